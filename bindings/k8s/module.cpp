@@ -64,34 +64,34 @@ std::shared_ptr<Cluster> open(Server server) {
 }
 
 template <class T>
-std::shared_ptr<T> within(std::shared_ptr<Object> cluster, std::string subject, std::string path) {
+std::shared_ptr<T> within(const std::shared_ptr<Object>& cluster, std::string subject, std::string path) {
   return std::make_shared<T>(cluster->connection(), std::move(subject), std::move(path));
 }
 
-void identify(std::shared_ptr<Object> object, std::string uid) { object->set_uid(std::move(uid)); }
+void identify(const std::shared_ptr<Object>& object, std::string uid) { object->set_uid(std::move(uid)); }
 
-void renew_with(std::shared_ptr<Object> cluster, Callback<bool> renew) {
+void renew_with(const std::shared_ptr<Object>& cluster, Callback<bool> renew) {
   cluster->connection()->renew_with(std::move(renew));
 }
 
-void use_token(std::shared_ptr<Object> cluster, std::optional<Secret> token) {
+void use_token(const std::shared_ptr<Object>& cluster, std::optional<Secret> token) {
   cluster->connection()->use_token(std::move(token).value_or(Secret()));
 }
 
-void use_certificate(std::shared_ptr<Object> cluster, std::string certificate, std::string from, Secret key) {
+void use_certificate(const std::shared_ptr<Object>& cluster, std::string certificate, std::string from, Secret key) {
   cluster->connection()->use_certificate(std::move(certificate), std::move(from), std::move(key));
 }
 
-std::shared_ptr<Manifest> manifest(Body content, Any shown, std::string name) {
+std::shared_ptr<Manifest> manifest(const Body& content, Any shown, std::string name) {
   return std::make_shared<Manifest>(
       Manifest{.json = content.manifest->json, .shown = std::move(shown), .name = std::move(name)});
 }
 
-std::optional<std::string> from_base64(std::string text) { return net::base64_decoded(text); }
-std::string text_to_base64(std::string text) { return net::base64_encoded(text); }
+std::optional<std::string> from_base64(const std::string& text) { return net::base64_decoded(text); }
+std::string text_to_base64(const std::string& text) { return net::base64_encoded(text); }
 /// The value of a Secret; nullopt: not base64. `redacted`: it is a password, which nothing may show; other values are
 /// ordinary words, such as names of users.
-std::optional<Secret> open_secret(std::string text, std::string origin, bool redacted) {
+std::optional<Secret> open_secret(const std::string& text, std::string origin, bool redacted) {
   auto value = net::base64_decoded(text);
   if (!value) return std::nullopt;
   if (redacted) return Secret(std::move(*value), std::move(origin));
@@ -99,15 +99,15 @@ std::optional<Secret> open_secret(std::string text, std::string origin, bool red
   return Secret(std::move(*value), std::move(origin));
 }
 // Not registered for redaction: its value in base64 is redacted together with the secret itself.
-Secret to_base64(Secret secret) {
+Secret to_base64(const Secret& secret) {
   const UnregisteredSecrets scope;
   return {net::base64_encoded(secret.reveal()), secret.origin()};
 }
 
-std::string sha256(std::string text) { return sha256_hex(text); }
+std::string sha256(const std::string& text) { return sha256_hex(text); }
 
 /// {id, file}, or nil.
-std::optional<std::vector<std::string>> known(std::string name, std::optional<std::string> id) {
+std::optional<std::vector<std::string>> known(const std::string& name, const std::optional<std::string>& id) {
   const auto cluster = known_cluster(name, id);
   if (!cluster) return std::nullopt;
   return std::vector<std::string>{cluster->id, cluster->file};

@@ -43,13 +43,11 @@ void add_diff(const std::string& diff, std::size_t most, Html& page) {
   for (std::size_t begin = 0; begin < shown.size();) {
     const auto end = std::min(shown.find('\n', begin), shown.size() - 1) + 1;
     const auto line = shown.substr(begin, end - begin);
-    const bool is_head = begin < head;
+    const char sign = begin < head ? ' ' : line.front();
     begin = end;
-    if (is_head) {
-      page.text(line, Html::Lines::kept);
-    } else if (line.front() == '+') {
+    if (sign == '+') {
       page.markup("<ins>").text(line, Html::Lines::kept).markup("</ins>");
-    } else if (line.front() == '-') {
+    } else if (sign == '-') {
       page.markup("<del>").text(line, Html::Lines::kept).markup("</del>");
     } else {
       page.text(line, Html::Lines::kept);

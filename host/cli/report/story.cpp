@@ -1,6 +1,7 @@
 #include "host/cli/report/story.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "host/base/call_text.hpp"
 #include "host/cli/run_words.hpp"
@@ -149,8 +150,8 @@ std::string Story::answered_at(journal::ChangeId change) const {
 }
 
 const Value* Story::last_error() const {
-  for (auto session = sessions_.rbegin(); session != sessions_.rend(); ++session) {
-    const auto* error = session->result == nullptr ? nullptr : session->result->field("error");
+  for (const auto& session : std::views::reverse(sessions_)) {
+    const auto* error = session.result == nullptr ? nullptr : session.result->field("error");
     if (error != nullptr) return error;
   }
   return nullptr;
@@ -183,13 +184,13 @@ std::string Story::host_at(const std::string& address) const {
 // "host 10.0.0.7 (web1) > engine tcp://..." is web1. Of "host 10.0.0.7" and "mysql root@10.0.0.7:3306" the inventory
 // knows the name. What names no host ("this machine", "cluster prod") stands for itself.
 std::string Story::host_of_subject(const std::string& subject) const {
-  const auto outermost = subject.substr(0, subject.find(kWithin));
-  if (const auto at = outermost.rfind('@'); at != std::string::npos) {
-    const auto host = host_at(outermost.substr(at + 1, outermost.find(':', at) - at - 1));
-    return host.empty() ? outermost : host;
+  const auto outermost = std::string_view(subject).substr(0, subject.find(kWithin));
+  if (const auto at = outermost.rfind('@'); at != std::string_view::npos) {
+    const auto host = host_at(std::string(outermost.substr(at + 1, outermost.find(':', at) - at - 1)));
+    return host.empty() ? std::string(outermost) : host;
   }
-  if (!outermost.starts_with(kHost)) return outermost;
-  const auto name = outermost.substr(kHost.size());
+  if (!outermost.starts_with(kHost)) return std::string(outermost);
+  const std::string name(outermost.substr(kHost.size()));
   const auto bracket = std::min(name.find(" ("), name.size());
   if (const auto host = host_at(name.substr(0, bracket)); !host.empty()) return host;
   const bool has_name = bracket < name.size() && name.ends_with(')') && name.find(" (port ") == std::string::npos;
