@@ -1,7 +1,10 @@
 -- opshost run ark.recover --inventory FILE [--target WHAT]: finds what is broken in an Ark site and recovers it, each
 -- part by its own procedure. WHAT is what the alarm names: an address, a container, a host or a business database.
+local agendas = require "ark.recovery.agenda"
 local component = require "ark.recovery.component"
 local diagnosis = require "ark.recovery.diagnosis"
+local ops = require "ops"
+local planned = require "shared.planned"
 local procedure = require "ops.procedure"
 local report = require "ark.report"
 local settings = require "ark.recovery.settings"
@@ -38,9 +41,12 @@ end
 
 -- One finding ---------------------------------------------------------------------------------------------------------
 
--- Errors of one recovery after which the others go on. Refusals and questions without an answer end the run.
+-- Errors of one recovery after which it counts as failed.
 local PASSING = { "docker.*", "ssh.*", "zk.*", "mysql.*", "http.*", "local.*", "service.*", "group.failed",
   "procedure.goal", "procedure.failed", "procedure.guard", "procedure.require" }
+
+-- Errors that leave it as it is: a question without an answer, a no, or another run on its host.
+local WAITING = { "answer.needed", "procedure.refused", "procedure.target_busy", "procedure.unfinished" }
 
 -- The deployment's folders do not always tell on which host a lost container was.
 local function host_of(ctx, finding, states)
@@ -58,12 +64,11 @@ local function host_of(ctx, finding, states)
 end
 
 -- A plan does not see what a recovery would do after an error, and has to say so.
-local function end_plan(ctx, failure)
-  local result = ctx:step("what follows", {
+local function end_plan(ctx, name, failure)
+  ctx:step(name, {
     done = function() return false, failure.message end,
     run = function() end,
   })
-  return result.value == true
 end
 
 -- Returns whether it succeeded.
@@ -76,8 +81,45 @@ local function recover(ctx, world, finding, states)
   end, PASSING)
   if not failure then return true end
   ctx:log("not recovered: " .. failure.message)
-  if world.is_planned then end_plan(ctx, failure) end
+  if world.is_planned then end_plan(ctx, "what follows", failure) end
   return false
+end
+
+local function is_waiting(failure)
+  for _, code in ipairs(WAITING) do
+    if failure.code == code then return true end
+  end
+  return false
+end
+
+-- Recovers findings at the same time, or leaves them to a person. Returns how many succeeded.
+local function attend_to(ctx, world, batch, states)
+  local agenda, items, succeeded = world.agenda, {}, 0
+  for _, finding in ipairs(batch) do
+    local name, other = agenda:begin(finding), agenda:leave_with(finding)
+    if other then
+      ctx:log(("%s is left as it is: it waits for %s"):format(name, other))
+    else
+      if finding.procedure == "host" and finding.fault == "crash" then agenda:follow(finding.host) end
+      items[#items + 1] = { name = name, finding = finding }
+    end
+  end
+  -- A resume runs failed items again. `ctx:try` would record that nobody has answered.
+  local results = ctx:each(items, { on_error = "collect" }, function(item)
+    return recover(ctx, world, item.finding, states)
+  end)
+  for _, failed in ipairs(results.failed) do
+    if not is_waiting(failed.error) then error(failed.error, 0) end
+    agenda:leave(failed.item.finding, failed.error)
+    ctx:log(failed.item.name .. " is left as it is; the end of this run says why")
+    if world.is_planned then end_plan(ctx, "what follows for " .. failed.item.name, failed.error) end
+  end
+  for _, result in ipairs(results.succeeded) do
+    agenda:finish(result.item.finding, result.value)
+    if result.value then succeeded = succeeded + 1 end
+  end
+  world.has_recovered = world.has_recovered or succeeded > 0
+  return succeeded
 end
 
 -- Looks ---------------------------------------------------------------------------------------------------------------
@@ -109,7 +151,7 @@ local function look(ctx, world)
   require_an_answer(ctx, world, seen.states)
   local findings = {}
   for _, finding in ipairs(seen.findings) do
-    if world.crashed[finding.host or ""] and finding.fault == "software" then finding.fault = "crash" end
+    if world.agenda.crashed[finding.host or ""] and finding.fault == "software" then finding.fault = "crash" end
     if not world.away[finding.host or ""] then findings[#findings + 1] = finding end
   end
   seen.findings, seen.unseen = targets.select(findings, world.target), targets.unseen(seen.unseen, world.target)
@@ -120,43 +162,74 @@ end
 
 -- Rounds --------------------------------------------------------------------------------------------------------------
 
--- A person has agreed to recover a crashed host, and with it to what follows on it.
-local function is_agreed(world, findings)
-  for _, finding in ipairs(findings) do
-    if not world.crashed[finding.host or ""] then return false end
-  end
-  return true
-end
+local function named(name, round) return round == 1 and name or ("%s, %d"):format(name, round) end
 
-local function recover_all(ctx, world, seen, round)
-  if round == 1 or not is_agreed(world, seen.findings) then
-    ctx:confirm("begin", {
+-- Returns the findings that a person agrees to recover. Without a yes the first round ends the run, and a later one has
+-- what was agreed to before.
+local function agreed(ctx, world, seen, round)
+  local agenda, list = world.agenda, seen.findings
+  local new = agenda:unagreed(list)
+  if #new == 0 then return list end
+  local function ask()
+    ctx:confirm(named("begin", round), {
       text = ("%s:\n%s\n%sRecover that, in this order?"):format(round == 1 and "This is broken"
-        or "This is still broken, or broke meanwhile", table_of(seen.findings), awaited_text(seen)),
+        or "This is still broken, or broke meanwhile", table_of(new), awaited_text(seen)),
     })
   end
-  -- A plan changes nothing, so there is nothing new to see after it.
-  world.is_planned = ctx:step("look at the site again", {
-    run = function() return "yes" end,
-    assume = "only in a run",
-  }).value ~= "yes"
-  local succeeded = 0
-  for _, finding in ipairs(seen.findings) do
-    if finding.procedure == "host" and finding.fault == "crash" then world.crashed[finding.host] = true end
-    ctx:group(("%s %s"):format(finding.host or "-", finding.container or finding.port or finding.procedure), function()
-      if recover(ctx, world, finding, seen.states) then succeeded = succeeded + 1 end
-    end)
+  if round == 1 then
+    ask()
+  else
+    local _, failure = ops.try(ask, WAITING)
+    for _, finding in ipairs(failure and new or {}) do agenda:leave(finding, failure) end
+    if failure then return agenda:open(list) end
   end
-  return succeeded
+  agenda:agree(new)
+  return list
+end
+
+-- Recorded: a resume may succeed where nobody had answered, and still has to come by the steps behind it.
+local function is_to_look(ctx, world, stage, succeeded)
+  return not world.is_planned and ctx:fact("look again after " .. stage, function() return succeeded > 0 end)
+end
+
+-- Returns whether to look again.
+local function recover_all(ctx, world, list, states, round)
+  local succeeded, stages = 0, world.agenda:stages(list)
+  for index, stage in ipairs(stages) do
+    for _, batch in ipairs(stage) do succeeded = succeeded + attend_to(ctx, world, batch, states) end
+    if index < #stages and is_to_look(ctx, world, ("part %d of round %d"):format(index, round), succeeded) then
+      return true
+    end
+  end
+  return succeeded > 0
+end
+
+-- What is to do, or nil. Only a look that finds something is recorded: at the end a resume looks anew, because what was
+-- repaired meanwhile may show more. The second result is the look, if it is not from the journal.
+local function look_for_work(ctx, world, round)
+  local now
+  local seen = ops.try(function()
+    return ctx:fact(named("what is broken", round), function()
+      now = look(ctx, world)
+      local open = world.agenda:open(now.findings, settings.attempts)
+      if #open == 0 then ctx:fail("nothing is to do") end
+      return { findings = open, notes = now.notes, awaited = now.awaited, states = now.states }
+    end)
+  end, { "procedure.failed" })
+  return seen, now
 end
 
 -- Returns whether to look again.
 local function one_round(ctx, world, round)
-  local seen = ctx:fact("what is broken", function() return look(ctx, world) end)
-  for _, note in ipairs(round == 1 and seen.notes or {}) do ctx:log(note) end
-  if #seen.findings > 0 then return recover_all(ctx, world, seen, round) > 0 and not world.is_planned end
-  world.well = #seen.unseen == 0 and seen or nil
-  return false
+  local seen, now = look_for_work(ctx, world, round)
+  for _, note in ipairs(round == 1 and (seen or now).notes or {}) do ctx:log(note) end
+  world.last_look = not seen and now or nil
+  if not seen then return false end
+  local list = agreed(ctx, world, seen, round)
+  -- A plan changes nothing, so there is nothing new to see after it.
+  if round == 1 then world.is_planned = planned.is_plan(ctx, "look at the site again") end
+  local has_changed = recover_all(ctx, world, list, seen.states, round)
+  return not world.is_planned and (has_changed or now == nil)
 end
 
 local function look_at_butler(ctx, world)
@@ -177,23 +250,29 @@ local function is_there(world)
   return #survey.select(survey.containers(world.swarm), { host = target.host, name = target.container }) > 0
 end
 
--- Unless all is well, this looks once more. Nothing depends on that look, so it is not recorded: after a repair by
--- hand, a resume looks anew.
-local function conclude(ctx, world, has_recovered)
-  local seen = world.well or look(ctx, world)
+-- Ends the run with what waits for a person, is still broken or could not be looked at. This look is not recorded,
+-- because nothing depends on it.
+local function conclude(ctx, world)
+  local seen, agenda = world.last_look or look(ctx, world), world.agenda
   local title = world.target and world.target.title or "the site"
   if seen.others > 0 then
     ctx:log(("%d other faults of the site are left alone; without --target they are recovered, too"):format(
       seen.others))
   end
-  if #seen.findings > 0 then ctx:fail(("this is still broken:\n%s"):format(table_of(seen.findings))) end
-  if #seen.unseen > 0 then
-    ctx:fail(("nothing broken was found of %s, but this could not be looked at: %s"):format(title,
-      table.concat(seen.unseen, "; ")))
+  local broken, problems, unseen = agenda:open(seen.findings), {}, table.concat(seen.unseen, "; ")
+  if #agenda.left > 0 then problems[1] = "this was left as it is, and the rest went on:\n" .. agenda:text() end
+  if #broken > 0 then
+    problems[#problems + 1] = "this is still broken:\n" .. table_of(broken)
+  elseif unseen ~= "" then
+    problems[#problems + 1] = (#problems == 0 and "nothing broken was found of " .. title .. ", but this" or "this")
+      .. " could not be looked at: " .. unseen
   end
+  local text = table.concat(problems, "\n")
+  if #agenda.left > 0 then error(agenda:failure(text), 0) end
+  if text ~= "" then ctx:fail(text) end
   ctx:log(("%s %s: %d containers were looked at"):format(title, is_there(world) and "is well"
     or "is not there any more, and nothing lacks it", seen.count))
-  if has_recovered then look_at_butler(ctx, world) end
+  if world.has_recovered then look_at_butler(ctx, world) end
 end
 
 local function check_maintenance(ctx, world)
@@ -207,16 +286,12 @@ local function check_maintenance(ctx, world)
 end
 
 local function run(ctx, p)
-  local world = worlds.open(ctx)
-  world.crashed = {}
+  local world, round = worlds.open(ctx), 1
+  world.agenda = agendas.new()
   world.target = p.target and ctx:fact("target", function() return targets.find(ctx, world, p.target) end) or nil
   check_maintenance(ctx, world)
-  local has_recovered = false
-  for round = 1, settings.rounds do
-    if not ctx:group("round " .. round, function() return one_round(ctx, world, round) end) then break end
-    has_recovered = true
-  end
-  if world.is_planned then look_at_butler(ctx, world) else conclude(ctx, world, has_recovered) end
+  while one_round(ctx, world, round) do round = round + 1 end
+  if world.is_planned then look_at_butler(ctx, world) else conclude(ctx, world) end
 end
 
 return procedure.define {

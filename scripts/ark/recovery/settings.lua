@@ -59,8 +59,8 @@ settings.overload = { cpu = 30, disk = 30, traffic = 100e6 }
 
 -- How often an applier that stops again and again is repaired, until a person has to look.
 settings.replication_repairs = 5
--- How often a recovery looks at the site again, because more broke meanwhile, until it gives up.
-settings.rounds = 3
+-- How often a run recovers the same thing that fails or breaks again, until a person has to look.
+settings.attempts = 3
 -- Columns whose values are not shown: Lua patterns for their names in lower case.
 settings.secret_columns = { "pass", "pwd", "secret", "token", "key" }
 

@@ -14,7 +14,7 @@ answers() { cat >answers.json; }
 # Which container an answer is for is in its path.
 duplicate=$(container hitsdb-mysql_dbpaas_2)
 answers <<END
-{ "round 1/ark3 $duplicate/recovery/ark.recovery.control_database/replication of $duplicate, 1/the refused row": "replace" }
+{ "ark3 $duplicate/recovery/ark.recovery.control_database/replication of $duplicate, 1/the refused row": "replace" }
 END
 
 lasting_facts ark3 >before.txt

@@ -17,7 +17,7 @@ trap put_back EXIT
 duplicate=$(container hitsdb-mysql_dbpaas_2)
 txc=$(container txc-server_txc_2)
 cat >answers.json <<END
-{ "round 1/ark3 $duplicate/recovery/ark.recovery.control_database/replication of $duplicate, 1/the refused row": "replace" }
+{ "ark3 $duplicate/recovery/ark.recovery.control_database/replication of $duplicate, 1/the refused row": "replace" }
 END
 settings() { sql ark3 hitsdb-mysql_dbpaas_2 "SELECT @@slave_exec_mode, @@slave_parallel_threads"; }
 lasting_facts ark3 >before.txt

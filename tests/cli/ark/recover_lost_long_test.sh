@@ -48,11 +48,11 @@ wait_until replica_has
 count=$(messages ark2 1 count)
 lab break ark "$broken"
 zookeeper_out_of_reach -I
-ark run --inventory "$LAB_ARK_INVENTORY" --answers <(echo '{ "round 1/begin": "yes" }') ark.recover --target 10.96.14.33
+ark run --inventory "$LAB_ARK_INVENTORY" --answers <(echo '{ "begin": "yes" }') ark.recover --target 10.96.14.33
 exits 3 "nobody agreed to what happens to the messages"
 holds "it says what that is" grep -qF "The broker 10.96.14.33 is the primary of the group ark-cluster/broker-a. Its store comes from $(container middleware-mq-deploy-broker_mq_2) on ark3, and so the last messages before the loss may be lost: those that the replica had not copied yet. Go on?" "$TMPDIR/stderr"
 primary=$(container middleware-mq-deploy-broker_mq_1)
-echo "{ \"round 1/ark2 $primary/recovery/ark.recovery.broker/anew/messages\": \"go on\" }" >answers.json
+echo "{ \"ark2 $primary/recovery/ark.recovery.broker/anew/messages\": \"go on\" }" >answers.json
 recover run --target 10.96.14.33
 exits 0 "a broker that is gone"
 cat "$TMPDIR/stdout"

@@ -49,7 +49,7 @@ exits 3 "nobody says yes"
 holds "it asks" grep -qF "This is broken:
 $table
 Recover that, in this order?" <(cat "$TMPDIR/stderr")
-echo '{ "round 1/begin": "no" }' >no.json
+echo '{ "begin": "no" }' >no.json
 ark run --inventory "$LAB_ARK_INVENTORY" --answers no.json ark.recover
 exits 5 "somebody says no"
 same "what happened until then" "" "$(seen events.txt)"
