@@ -227,8 +227,8 @@ local function service_of(now)
   return "NOBODY CAN WRITE"
 end
 
-local function recover(ctx, world, pair, fault)
-  local server = instances.server(world, pair.own)
+-- Gives its clients a side that they can write to. Returns the roles that were there before.
+local function make_writable(ctx, world, pair, fault)
   local before = ctx:fact("roles before", function() return look_at_both(world, pair) end)
   if before.own == "RW" and before.other == "RW" then
     ctx:fail(("%s and %s are both writable, and their data diverges. Find out which one the clients use, make the "
@@ -236,10 +236,14 @@ local function recover(ctx, world, pair, fault)
   end
   ctx:log(("%s: %s"):format(before.seen, service_of(before)))
   -- Nobody can take over from a server whose partner does not answer either: so it has to come back first.
-  local is_first = not ANSWERS[before.other]
-  if is_first then bring_back(ctx, world, pair, server, fault) end
+  if not ANSWERS[before.other] then bring_back(ctx, world, pair, instances.server(world, pair.own), fault) end
   if pair.other then await_writer(ctx, world, pair) end
-  if not is_first then bring_back(ctx, world, pair, server, fault) end
+  return before
+end
+
+local function complete(ctx, world, pair, fault, before)
+  local server = instances.server(world, pair.own)
+  if ANSWERS[before.other] then bring_back(ctx, world, pair, server, fault) end
   if before.own ~= "RW" then fence(ctx, world, pair, server) end
   replicate(ctx, world, pair, server)
   show_roles(ctx, world, pair)
@@ -256,12 +260,17 @@ return procedure.define {
   },
   uses = component.USES,
   run = function(ctx, p)
-    local world = worlds.of_host(ctx, p.target)
+    local world, before = worlds.of_host(ctx, p.target), {}
     ctx:require("the inventory names the account for business databases", function()
       return instances.has_account(world.machine.host), "dbnode_user, dbnode_password"
     end)
-    for _, pair in ipairs(ctx:fact("databases", function() return pairs_of(ctx, world, p.port) end)) do
-      ctx:group(named(pair.own), function() recover(ctx, world, pair, p.fault) end)
+    local list = ctx:fact("databases", function() return pairs_of(ctx, world, p.port) end)
+    -- Clients wait for the first part of each, and the second one may take hours.
+    for index, pair in ipairs(list) do
+      ctx:group(named(pair.own), function() before[index] = make_writable(ctx, world, pair, p.fault) end)
+    end
+    for index, pair in ipairs(list) do
+      ctx:group(named(pair.own) .. ", its server", function() complete(ctx, world, pair, p.fault, before[index]) end)
     end
   end,
 }

@@ -48,8 +48,8 @@ local function lacks_data(world, side, container)
     and rebuild.is_gone(worlds.machine(world, side.host), snapshot.describe(world.swarm, container))
 end
 
---- Returns all pairs, as ark.survey has them.
-function M.control(world, containers, found)
+-- Returns all pairs, as ark.survey has them.
+local function control(world, containers, found)
   local databases = judge(world, containers)
   for _, pair in ipairs(databases) do
     for index, side in ipairs(pair.sides) do
@@ -89,15 +89,22 @@ end
 
 -- Business databases --------------------------------------------------------------------------------------------------
 
-local function add_instance(world, found, instance, side, seen, place)
+-- Whether the data of a server that does not answer is gone.
+local function is_lost(world, one)
+  return one.side.error ~= nil and not one.side.is_unknown and not instances.has_data(world, one.instance)
+end
+
+-- `more`: further fields of the finding.
+local function add_instance(found, one, seen, more)
   local _, usual = kinds.of({ class = "business_database" })
-  local is_lost = side.error and not side.is_unknown and not instances.has_data(world, instance)
-  found:add({
+  local instance = one.instance
+  local finding = {
     host = instance.host, port = instance.port, pair = "instance " .. instance.pair, procedure = "business_database",
-    fault = is_lost and "hardware" or "software", is_down = not side.server_runs,
-    seen = ("business database %d: %s"):format(instance.port, is_lost and rebuild.GONE or seen),
-    place = is_lost and findings.LAST or place or usual,
-  })
+    fault = one.is_lost and "hardware" or "software", is_down = not one.side.server_runs,
+    seen = ("business database %d: %s"):format(instance.port, seen), place = one.is_lost and findings.LAST or usual,
+  }
+  for field, value in pairs(more or {}) do finding[field] = value end
+  found:add(finding)
 end
 
 -- The sides of each pair: {{instance, side}, ...} by pair, `side` being nil if its host is down or not known.
@@ -117,53 +124,60 @@ local function look_at_pairs(world, list, states)
   return order
 end
 
--- What is wrong with the roles of a pair, and whether that comes before everything else: the other side is on a host
--- that is down, and ADHA has not switched over.
+local NO_WRITER = "no side is writable"
+
+-- What is wrong with the roles of a pair; nil: nothing, or nobody knows. A host that is down has no writable side.
 local function role_of_pair(pair, states)
-  local writable, unknown, is_urgent = 0, false, false
+  local writable = 0
   for _, one in ipairs(pair) do
+    local is_known = one.side and not one.side.is_unknown or states[one.instance.host or ""] == "down"
     if one.side and one.side.role == "RW" then writable = writable + 1 end
-    if not one.side then is_urgent = states[one.instance.host or ""] == "down" end
-    unknown = unknown or (one.side and one.side.is_unknown) or not one.side and not is_urgent
+    if not is_known then return nil end
   end
-  if writable > 1 then return "both sides are writable" end
-  if writable == 1 or unknown then return nil end
-  return "no side is writable", is_urgent
+  return writable > 1 and "both sides are writable" or writable == 0 and NO_WRITER or nil
+end
+
+-- The side that can be made writable first: one that answers, else one that only has to be started.
+local function successor(pair)
+  local found
+  for _, one in ipairs(pair) do
+    if one.side and one.side.role then return one end
+    if one.side and not one.is_lost then found = found or one end
+  end
+  return found
 end
 
 local function judge_pair(world, found, pair, states)
-  local role, is_urgent = role_of_pair(pair, states)
-  local is_told = false
+  for _, one in ipairs(pair) do one.is_lost = one.side ~= nil and is_lost(world, one) end
+  local role = role_of_pair(pair, states)
+  local speaker = role and successor(pair)
   for index, one in ipairs(pair) do
     local side, partner = one.side, pair[3 - index]
-    local problem = side and not side.is_unknown and side_problem(side, partner and partner.side)
+    local problem = side and not side.is_unknown and (one.is_lost and rebuild.GONE
+      or side_problem(side, partner and partner.side)) or nil
     if side and side.is_unknown then
       found:miss(("business database %d on %s: %s"):format(one.instance.port, one.instance.host, side.error),
         one.instance.host)
+    elseif one == speaker then
+      add_instance(found, one, problem and problem .. "; " .. role or role, role == NO_WRITER
+        and { place = findings.FIRST, partner = partner and partner.instance.host, is_decided_once = true } or nil)
     elseif problem then
-      add_instance(world, found, one.instance, side, role and problem .. "; " .. role or problem)
-      is_told = not is_urgent
-    end
-  end
-  for _, one in ipairs(role and not is_told and pair or {}) do
-    if one.side and one.side.role then
-      add_instance(world, found, one.instance, one.side, role, is_urgent and findings.FIRST or nil)
-      return
+      add_instance(found, one, problem)
     end
   end
 end
 
---- `databases`: from M.control; `states`: of the hosts, from ark.recovery.container_faults.
-function M.business(world, databases, states, found)
+-- Returns whether somebody could be asked which ones there are.
+local function business(world, databases, found, states)
   if not world.hosts[1] or not instances.has_account(world.hosts[1]) then
     found:note("the business databases were not looked at: the inventory names no account for them (dbnode_user, "
       .. "dbnode_password)")
-    return
+    return true
   end
   local platform, problem = instances.platform(world, databases)
   if not platform then
     found:miss("the business databases: " .. problem)
-    return
+    return false
   end
   local list = instances.list(world, platform)
   for _, instance in ipairs(list) do
@@ -173,6 +187,14 @@ function M.business(world, databases, states, found)
     end
   end
   for _, pair in ipairs(look_at_pairs(world, list, states)) do judge_pair(world, found, pair, states) end
+  return true
+end
+
+--- Looks at all databases. Returns {pairs, lacks_platform}: the control databases, as ark.survey has them, and whether
+--- nobody could be asked for the business databases. `states`: of the hosts, from ark.recovery.container_faults.
+function M.all(world, containers, found, states)
+  local databases = control(world, containers, found)
+  return { pairs = databases, lacks_platform = not business(world, databases, found, states) }
 end
 
 return M

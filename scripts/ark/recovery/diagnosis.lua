@@ -5,6 +5,7 @@ local findings = require "ark.recovery.findings"
 local ops = require "ops"
 local service_faults = require "ark.recovery.service_faults"
 local survey = require "ark.survey"
+local urgency = require "ark.recovery.urgency"
 
 local M = {}
 
@@ -17,9 +18,7 @@ local LOOKS = {
   { name = "the stopped containers", look = container_faults.stopped },
   { name = "the lost containers", look = container_faults.lost },
   { name = "Swarm's ZooKeeper", look = service_faults.swarm_zookeeper },
-  { name = "the databases", look = function(world, containers, found, states)
-    database_faults.business(world, database_faults.control(world, containers, found), states, found)
-  end },
+  { name = "the databases", look = database_faults.all },
   { name = "the probes", look = service_faults.failing },
   { name = "the brokers", look = service_faults.brokers },
   { name = "the domains", look = service_faults.domains },
@@ -46,10 +45,11 @@ end
 function M.read(world)
   local containers, found = survey.containers(world.swarm), findings.new()
   local states, listed = container_faults.hosts(world, found)
-  local awaited = look_at_all(world, containers, states, listed, found)[container_faults.lost]
+  local values = look_at_all(world, containers, states, listed, found)
   container_faults.networks(world, containers, found)
+  urgency.set(found, values[database_faults.all], containers)
   local data = found:data()
-  data.count, data.awaited, data.states = #containers, awaited or {}, states
+  data.count, data.awaited, data.states = #containers, values[container_faults.lost] or {}, states
   return data
 end
 

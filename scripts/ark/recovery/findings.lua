@@ -1,9 +1,11 @@
 -- Collects what a look at a site finds, as plain data for the journal. Three lists:
---   findings   what is broken: {host, container, port, pair, procedure, fault, seen, place, is_down}
+--   findings   what is broken: {host, container, port, pair, procedure, fault, seen, place, is_down, partner,
+--              is_decided_once}
 --   notes      what a person should know
 --   unseen     what could not be looked at: {host, seen}
 -- A finding without a container is the host itself, or the business database at `port`. `procedure` recovers it,
 -- without "ark.recovery."; `fault` is "software", "crash" or "hardware". The sides of a database have the same `pair`.
+-- Of a side that is to take over, `partner` is the host of the other one, and a person is asked once.
 local kinds = require "ark.recovery.kinds"
 
 local M = {}
@@ -12,8 +14,9 @@ Findings.__index = Findings
 
 function M.new() return setmetatable({ findings = {}, notes = {}, unseen = {} }, Findings) end
 
---- Places in the order of recoveries: a database that nobody can write to comes before everything else, a host before
---- what runs on it. Data that is lost is rebuilt by people, which may take hours, and so it comes last.
+--- Places in the order of recoveries: the switch of a business database that nobody can write to comes first, but for
+--- what makes it possible. A host comes before what runs on it. Data that is lost is rebuilt by people, which may take
+--- hours, and so it comes last.
 M.FIRST, M.HOST, M.LAST = -1, 0, 1000
 
 -- Servers tell an error at length, and its first words are enough to know it.
@@ -42,17 +45,19 @@ function Findings:add(finding)
 end
 
 --- `options`: `fault`, default is "software"; `is_down`: it does not run, and comes before those that only fail;
---- `has_data`: of a lost database the data is there.
+--- `has_data`: of a lost database the data is there; `takes_over`: {host} of the other side.
 function Findings:add_container(container, seen, options)
   options = options or {}
   local procedure, place = kinds.of(container)
   if options.fault == "hardware" and container.class == "database" and not options.has_data then place = M.LAST end
+  local takes_over = options.takes_over
   -- The procedure for hosts takes all base containers at once.
   local is_base = container.class == "base"
   self:add({
     host = container.host, container = not is_base and container.name or nil, procedure = procedure,
     fault = options.fault or "software", seen = is_base and ("%s: %s"):format(container.name, seen) or seen,
-    place = place, is_down = options.is_down, pair = container.pair,
+    place = place, is_down = options.is_down, pair = container.pair, is_decided_once = takes_over ~= nil or nil,
+    partner = takes_over and takes_over.host,
   })
 end
 

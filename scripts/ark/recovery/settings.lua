@@ -23,6 +23,9 @@ settings.recoveries = {
   { procedure = "container" },
 }
 
+-- Procedures of containers that are needed to switch business databases over: they come first if one needs that.
+settings.for_switches = { zookeeper = true, adha = true }
+
 -- Components of which a procedure needs the containers.
 settings.components = { dncs = "middleware-dncs", registrator = "registrator" }
 -- Components whose containers keep data that their other nodes have, too. One is made anew only while those are well.

@@ -70,11 +70,13 @@ function M.find(ctx, world, text)
     silent == "" and "" or ("; it may be on %s, where Docker does not answer: recover that first"):format(silent)))
 end
 
--- A container and a database need their host, and a database its other side.
+-- A container and a database need their host, and a database its other side. What ran on a host may be taken over.
 local function concerns(finding, target)
   if target.pair and finding.pair == target.pair then return true end
+  local is_host = not target.container and not target.port
+  if is_host and finding.partner and finding.partner == target.host then return true end
   if finding.host and finding.host ~= target.host then return false end
-  if finding.procedure == "host" or not target.container and not target.port then return finding.host ~= nil end
+  if finding.procedure == "host" or is_host then return finding.host ~= nil end
   return finding.container == target.container and finding.port == target.port
 end
 

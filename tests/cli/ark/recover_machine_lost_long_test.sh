@@ -16,11 +16,12 @@ without_drds() { lasting_facts ark1 | grep -v drds-server | sed -E '/^ark[123] +
 without_drds >before.txt
 
 lab break ark machine-lost
-name() { echo "round 1/ark3 $(container "$1")/recovery/ark.recovery"; }
+name() { echo "$1 $(container "$2")/recovery/ark.recovery"; }
 cat >answers.json <<END
 {
-  "$(name middleware-mq-deploy-broker_mq_2).broker/anew/messages": "go on",
-  "$(name ark-metadb_ark_1).control_database/the writable side": "ark3"
+  "$(name ark3 middleware-mq-deploy-broker_mq_2).broker/anew/messages": "go on",
+  "$(name ark1 ark-metadb_ark_2).control_database/the role of $(container ark-metadb_ark_2)": "read-only",
+  "$(name ark3 ark-metadb_ark_1).control_database/the writable side": "ark3"
 }
 END
 recover run --target "$LAB_ARK3"

@@ -1,6 +1,7 @@
 -- What a look at a whole site finds, on hosts that are made up.
 local diagnosis = require "ark.recovery.diagnosis"
 local fake_site = require "ark.fake_site"
+local instances = require "ark.recovery.instances"
 local t = require "testing"
 local test = t.test
 
@@ -58,17 +59,17 @@ end
 test("a site that is well starts one program in each container", function()
   local known = '{"doms": ["a.b"], "count": 1}'
   local listed = "c  broker-a  0  10.0.1.33:10911  V3\n"
-  local instances = "instance_id\thost_name\tip\tport\trole\n5\telsewhere\t10.0.0.9\t3701\tmaster\n"
+  local listing = "instance_id\thost_name\tip\tport\trole\n5\telsewhere\t10.0.0.9\t3701\tmaster\n"
   local containers = { {
     server("middleware-mq-deploy-namesrv_mq_1", "fine\n" .. BETWEEN .. listed),
     server("middleware-mq-deploy-broker_mq_1", "fine\n", "10.0.1.33"),
     server("middleware-dncs_dncs_1", BETWEEN .. known),
     server("csb-broker_csb_1", "fine\n"),
-    side("ark-metadb_ark_1", "RW"), side("dbpaas-metadb_dbpaas_1", "RO", instances),
+    side("ark-metadb_ark_1", "RW"), side("dbpaas-metadb_dbpaas_1", "RO", listing),
   }, {
     server("middleware-mq-deploy-namesrv_mq_2", "fine\n" .. BETWEEN .. listed),
     server("middleware-dncs_dncs_2", BETWEEN .. known),
-    side("ark-metadb_ark_2", "RO"), side("dbpaas-metadb_dbpaas_2", "RW", instances),
+    side("ark-metadb_ark_2", "RO"), side("dbpaas-metadb_dbpaas_2", "RW", listing),
   } }
   local vars = { run_scripts = "/s", control_host = "h1", dbnode_user = "looker" }
   local world = fake_site.world(fake_site.machine { name = "h1", vars = vars, containers = containers[1],
@@ -79,4 +80,75 @@ test("a site that is well starts one program in each container", function()
   for _, of_host in ipairs(containers) do
     for _, one in ipairs(of_host) do t.equal({ one.name, one.asked }, { one.name, 1 }) end
   end
+end)
+
+-- States of a business database. Of the last one the data is gone.
+local function answering(role)
+  return { container_runs = true, server_runs = true, role = role, replication = { sql = true, connecting = true } }
+end
+local REPLICA, WRITER = answering "RO", answering "RW"
+local DEAD = { container_runs = true, server_runs = false, error = "its server does not answer" }
+local LOST = { container_runs = true, server_runs = false, error = "its server does not answer" }
+
+-- What a look finds on two hosts with the sides of a business database, which are in these states; nil: that host is
+-- down. `platform`: roles of the platform's own database; `more`: further containers of the first host. Returns a list
+-- of "HOST WHAT at PLACE: SEEN".
+local function business(sides, platform, more)
+  local rows = "instance_id\thost_name\tip\tport\trole\n5\th1\th1\t3701\tmaster\n5\th2\th2\t3701\tslave\n"
+  local vars, files = { dbnode_user = "looker" }, { ["/u01/my3701/data/mysql"] = {} }
+  local on_first = more or {}
+  on_first[#on_first + 1] = side("dbpaas-metadb_dbpaas_1", platform[1], rows)
+  local world = fake_site.world(
+    fake_site.machine { name = "h1", vars = vars, containers = on_first, files = sides.h1 ~= LOST and files or {} },
+    fake_site.machine { name = "h2", vars = vars, containers = { side("dbpaas-metadb_dbpaas_2", platform[2], rows) },
+      files = files })
+  local original = instances.server
+  instances.server = function(_, instance) return { look = function() return sides[instance.host] end } end
+  local containers = world.swarm.containers
+  function world.swarm.containers()
+    local list = containers()
+    if not sides.h1 then world.swarm.answered.h1, world.swarm.units.h1 = nil, "unreachable" end
+    return list
+  end
+  local ok, seen = pcall(diagnosis.read, world)
+  instances.server = original
+  if not ok then error(seen, 0) end
+  local found = {}
+  for index, one in ipairs(seen.findings) do
+    found[index] = ("%s %s at %.3f: %s"):format(one.host, one.port or one.container or one.procedure, one.place,
+      one.seen)
+  end
+  return found
+end
+
+test("a business database that nobody can write to: its switch comes first, and the lost side last", function()
+  t.equal(business({ h1 = LOST, h2 = REPLICA }, { "RW", "RO" }), {
+    "h2 3701 at -1.000: business database 3701: no side is writable",
+    "h1 3701 at 1000.000: business database 3701: its data is gone, or its disk is not mounted",
+  })
+  t.equal(business({ h1 = DEAD, h2 = REPLICA }, { "RW", "RO" })[2],
+    "h1 3701 at 10.000: business database 3701: its server does not answer")
+  t.equal(business({ h1 = LOST, h2 = WRITER }, { "RW", "RO" }), {
+    "h1 3701 at 1000.000: business database 3701: its data is gone, or its disk is not mounted" })
+  t.equal(business({ h2 = REPLICA }, { "RW", "RO" })[1],
+    "h2 3701 at -1.000: business database 3701: no side is writable")
+end)
+
+test("if both sides are down, the one with its data comes first", function()
+  t.equal(business({ h1 = LOST, h2 = DEAD }, { "RW", "RO" }), {
+    "h2 3701 at -1.000: business database 3701: its server does not answer; no side is writable",
+    "h1 3701 at 1000.000: business database 3701: its data is gone, or its disk is not mounted",
+  })
+end)
+
+test("what a switch needs comes before it: the platform's database and ADHA", function()
+  local more = { { name = "task_7_g0_adha-console_adha", status = "exited" },
+    { name = "task_7_g0_csb-broker_csb_1", status = "exited" } }
+  t.equal(business({ h1 = DEAD, h2 = REPLICA }, { "RO", "RO" }, more), {
+    "h1 task_7_g0_dbpaas-metadb_dbpaas_1 at -1.998: dbpaas-metadb_dbpaas: no side is writable",
+    "h1 task_7_g0_adha-console_adha at -1.997: it does not run (exited)",
+    "h2 3701 at -1.000: business database 3701: no side is writable",
+    "h1 task_7_g0_csb-broker_csb_1 at 8.010: it does not run (exited)",
+    "h1 3701 at 10.000: business database 3701: its server does not answer",
+  })
 end)

@@ -61,6 +61,10 @@ test("an alarm concerns its host, and the other side of its database", function(
   t.equal(targets.select(all, { host = "h1" }), { host, beside })
   t.equal(targets.select(all, { container = "somewhere" }), { lost })
   t.equal(targets.select(all, nil), all)
+  -- It takes over from a database of the host.
+  local successor = { host = "h2", port = 3701, pair = "instance 5", partner = "h1" }
+  t.equal(targets.select({ successor }, { host = "h1" }), { successor })
+  t.equal(targets.select({ successor }, { host = "h1", container = "csb" }), {})
 end)
 
 test("the role of a broker", function()
