@@ -8,6 +8,7 @@ declare -gA FAULTS=(
   [database-lost]="ark-metadb: the container of the read-only side (ark1) is gone, and its data"
   [dbnode-dead]="business database 3701: the server on ark1 was killed, ADHA has switched to ark2"
   [dbnode-not-switched]="business database 3701: the server on ark1 was killed, and ADHA has not switched"
+  [dbnode-lost]="business database 3702: the server on ark3 is dead and its data gone, and ADHA has not switched"
   [broker-down]="MQ: the primary broker (ark2) was killed without grace"
   [zk-process-dead]="middleware's ZooKeeper: the server in container 3 (ark3) was killed, its container runs"
   [zk-no-quorum]="middleware's ZooKeeper: containers 2 and 3 are dead, container 1 has no quorum"
@@ -157,6 +158,18 @@ mend_dbnode_not_switched() { mend_dbnode_dead; }
 # Also switches back: ark1 is the normal writable side.
 mend_dbnode_dead() {
   mend_pair_of 3701
+  list_instances
+}
+
+break_dbnode_lost() {
+  on_machine ark3 pkill -KILL -f my3702/my.cnf
+  wait_until 20 "the dead server" not dbnode_sql ark3 3702 "SELECT 1"
+  on_machine ark3 find /var/docker/volumes/dbnode-3702 -mindepth 1 -delete
+}
+
+mend_dbnode_lost() {
+  rebuild_databases ark3
+  mend_pair_of 3702
   list_instances
 }
 
