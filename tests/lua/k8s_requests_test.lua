@@ -80,6 +80,7 @@ test("what a node says of a log that is gone is no line of it", function()
   local pod = "/api/v1/namespaces/default/pods/a"
   for _, said in ipairs { "unable to retrieve container logs for docker://17",
     "rpc error: code = Unknown desc = Error: No such container: 17",
+    'failed to try resolving symlinks in path "/var/log/pods/a/0.log": lstat: no such file or directory',
     'failed to get container status {"docker" "17"}: rpc error: code = Unknown' } do
     fake.with_server({
       ["GET " .. pod] = { json = { kind = "Pod", metadata = { name = "a", uid = "1" }, spec = {},

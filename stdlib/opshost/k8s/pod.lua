@@ -101,7 +101,8 @@ end
 
 -- What a node says instead of a log that is gone, or behind its last line. The answer is a success nevertheless, but
 -- only a container's lines have a time.
-local NO_LOG = { "^unable to retrieve container logs for ", "^failed to get container status ", "^rpc error: code = " }
+local NO_LOG = { "^unable to retrieve container logs for ", "^failed to get container status ", "^rpc error: code = ",
+  "^failed to try resolving symlinks in path ", "^failed to open log file ", "^failed to watch file " }
 
 local function tells_of_no_log(line)
   if line.time then return false end
@@ -143,9 +144,12 @@ local function goes_on(self, container)
     if one.name == container and one.restartPolicy ~= "Always" then return false end
   end
   for _, status in ipairs(document.status.containerStatuses or {}) do
-    local ended = (not container or status.name == container) and status.state and status.state.terminated
-    local policy = document.spec.restartPolicy
+    local state, policy = (not container or status.name == container) and status.state, document.spec.restartPolicy
+    local ended = state and state.terminated
     if ended and (policy == "Never" or policy == "OnFailure" and ended.exitCode == 0) then return false end
+    -- Nothing starts in a deleted pod. The pod itself stays for its finalizers, or until its node has cleaned up, which
+    -- a kubelet of 1.20 may do a minute later.
+    if state and not state.running and document.metadata.deletionTimestamp then return false end
   end
   return true
 end
@@ -160,8 +164,8 @@ local function check_lost(failure, options)
   if not is_lost or not options.follow then raw_error(failure, 0) end
 end
 
---- Opens a followed log once more. nil: the pod is gone.
-local function reopen(self, open, timeout)
+--- Opens a followed log once more. nil: the pod is gone, or is deleted and has no log any more.
+local function reopen(self, open, timeout, container)
   local give_up = native.now() + timeout
   while true do
     native.sleep(PAUSE)
@@ -169,7 +173,8 @@ local function reopen(self, open, timeout)
     -- A log is asked for by the name of the pod. Asked behind it, the answer is about the same one.
     local is_there, problem = waiting.try(function()
       local now = preview.current(self, "read")
-      return now ~= nil and now.metadata.uid == handles.state_of(self).uid
+      if not now or now.metadata.uid ~= handles.state_of(self).uid then return false end
+      return stream ~= nil or not now.metadata.deletionTimestamp or goes_on(self, container)
     end, MAY_PASS)
     if is_there == false then return nil end
     if stream and is_there then return stream end
@@ -209,7 +214,7 @@ function pods.logs(self, options)
         -- After a lost connection the last lines may be missing, also if the container has ended since.
         if not options.follow or ok and (options.previous or not goes_on(self, container)) then return nil end
         is_again = last ~= nil
-        local again = reopen(self, open, options.timeout)
+        local again = reopen(self, open, options.timeout, container)
         if not again then
           if ok then return nil end
           requests.fail(object.cluster, "not_found", handles.name_of(object)

@@ -121,20 +121,24 @@ local function take(self, held, event)
   if event.type == "deleted" then
     self.there[uid] = nil
   elseif pod_status.owner(document) == self.owner then
-    self.there[uid] = true
     if not self.readers[uid] and has_started(document, pods.container_of(document, self.options)) then
       self.readers[uid] = { run = reader_of(self, held, document) }
       keep_running(self, self.readers[uid])
     end
+    -- A deleted pod may stay long after its log has ended.
+    self.there[uid] = document.metadata.deletionTimestamp and self.readers[uid] and "ending" or "staying"
   end
 end
 
---- True if no line can come any more: the workload is gone, and its pods too.
+--- True if no line can come any more: the workload is gone, and its pods are deleted and read to their end.
 local function is_over(self, workload)
-  if not self.is_listed or next(self.there) then return false end
+  if not self.is_listed then return false end
+  for _, state in pairs(self.there) do
+    if state == "staying" then return false end
+  end
   for uid, reader in pairs(self.readers) do
     if not reader.is_done then return false end
-    self.readers[uid] = nil
+    if not self.there[uid] then self.readers[uid] = nil end
   end
   local now = preview.current(workload, "read")
   return not now or now.metadata.uid ~= self.uid

@@ -6,6 +6,8 @@ local ops = require "ops"
 local support = {}
 
 support.kubeconfig = os.getenv "LAB_K8S_KUBECONFIG"
+support.version = os.getenv "LAB_K8S_VERSION"
+support.minor = tonumber(support.version:match "^v1%.(%d+)")
 
 --- A connection as the administrator, or as another context of the lab.
 function support.connect(options)
@@ -41,6 +43,14 @@ end
 
 function support.config_map(name, data)
   return { apiVersion = "v1", kind = "ConfigMap", metadata = { name = name }, data = data }
+end
+
+--- Takes a pod out of the cluster at once. A kubelet of 1.20 may keep a deleted pod until it next collects containers,
+--- which it does once a minute.
+function support.remove_pod(namespace, name)
+  machine.run { os.getenv "LAB_K8S_KUBECTL", "--kubeconfig", support.kubeconfig, "--cache-dir", machine.temp(),
+    "--namespace", namespace, "delete", "pod", name, "--force", "--grace-period=0", "--ignore-not-found",
+    "--wait=false" }
 end
 
 --- Waits until a file of the lab has a line that fits: a regular expression of `grep -E`.

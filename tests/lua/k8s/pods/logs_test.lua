@@ -69,7 +69,7 @@ test("the logs of a workload, one pod after the other", function()
 end)
 
 test("a workload is followed over all its pods: new ones join, ended ones leave", function()
-  support.in_namespace(function(cluster)
+  support.in_namespace(function(cluster, namespace)
     local manifest = support.workload("StatefulSet", "web", { image = IMAGE, replicas = 1 })
     manifest.spec.podManagementPolicy = "Parallel"
     manifest.spec.template.spec.containers[1].command = { "sh", "-c",
@@ -87,10 +87,15 @@ test("a workload is followed over all its pods: new ones join, ended ones leave"
     t.equal(next_line(), "web-1: hello web-1")
     -- A deadline of the script ends one call, and loses nothing.
     t.raises("deadline.exceeded", nil, function() ops.deadline("300ms", lines) end)
-    cluster:pod("web-0"):delete()
+    support.remove_pod(namespace, "web-0")
     t.equal(next_line(), "web-0: hello web-0")
     t.raises("k8s.timeout", nil, web:logs { follow = true, since = "1s", timeout = "300ms", tail = 0 })
+    -- The logs end with the containers, however long their pods stay.
+    local staying = cluster:pod "web-1"
+    staying:set { metadata = { finalizers = { "lab.test/stays" } } }
     web:delete()
     t.equal(lines(), nil)
+    t.truthy(staying:inspect().metadata.deletionTimestamp)
+    staying:set { metadata = { finalizers = ops.null } }
   end)
 end)

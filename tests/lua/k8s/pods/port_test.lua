@@ -57,8 +57,10 @@ test("a pod that goes in the middle of its answer, and one that has its name lat
   with_server(function(pod)
     local pieces = http.chunks("http://127.0.0.1:8080/cgi-bin/endless", { via = pod, timeout = "30s" })
     t.equal(pieces(), "begun\n")
+    local metadata = pod:inspect().metadata
     pod:delete()
     t.raises("http.connection_lost", nil, pieces)
+    support.remove_pod(metadata.namespace, metadata.name)
     pod:wait_gone()
     t.raises("k8s.not_found", nil, function() http.get("http://127.0.0.1:8080/a", { via = pod }) end)
   end)

@@ -81,14 +81,14 @@ test("files: whole ones, with the mode they had", function()
 end)
 
 test("a pod that was replaced is another one", function()
-  support.in_namespace(function(cluster)
+  support.in_namespace(function(cluster, namespace)
     local set = support.workload("StatefulSet", "db", { replicas = 1, image = os.getenv "LAB_K8S_IMAGE" })
     set.spec.template.spec.containers[1].command = { "sleep", "1000" }
     set.spec.template.spec.terminationGracePeriodSeconds = 1
     cluster:create(set)
     cluster:workload("statefulset/db"):wait_rolled_out()
     local pod = cluster:pod "db-0"
-    pod:delete()
+    support.remove_pod(namespace, "db-0")
     pod:wait_gone()
     cluster:workload("statefulset/db"):wait_rolled_out()
     t.raises("k8s.not_running", nil, function() pod:run { "true" } end)
