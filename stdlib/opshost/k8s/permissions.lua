@@ -45,9 +45,11 @@ end
 local CHANGES = { change = { create = true, update = true, patch = true, ["*"] = true },
   destroy = { delete = true, deletecollection = true, ["*"] = true } }
 
+-- Everybody may "create" questions about themselves: what may I do, and from 1.28 on, who am I.
+local QUESTIONS = { ["authorization.k8s.io"] = true, ["authentication.k8s.io"] = true }
+
 local function allows_any(rule, verbs)
-  -- Everybody may ask such questions.
-  if #rule.apiGroups == 1 and rule.apiGroups[1] == "authorization.k8s.io" then return false end
+  if #rule.apiGroups == 1 and QUESTIONS[rule.apiGroups[1]] then return false end
   for _, verb in ipairs(rule.verbs) do
     if verbs[verb] then return true end
   end
