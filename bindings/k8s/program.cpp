@@ -68,9 +68,12 @@ bool never_began(std::string_view words) {
 
 std::string shown(const Command& command) { return one_line(command.text(), kShownCommand); }
 
-/// Servers before 1.30 cannot end the stdin of a program, so `head` does.
+/// Servers before 1.30 cannot end the stdin of a program, so `head` does. A second `head` reads what the program has
+/// left: containerd does not tell of the end while input is unread.
 std::vector<std::string> with_input_of(std::size_t size, std::vector<std::string> argv) {
-  std::vector<std::string> all = {"sh", "-c", "head -c " + std::to_string(size) + " | \"$@\"", "sh"};
+  const auto head = "head -c " + std::to_string(size);
+  std::vector<std::string> all = {"sh", "-c", head + " | { \"$@\"; code=$?; " + head + " >/dev/null; exit $code; }",
+                                  "sh"};
   all.insert(all.end(), std::make_move_iterator(argv.begin()), std::make_move_iterator(argv.end()));
   return all;
 }
