@@ -16,9 +16,9 @@ all:
 END
 run preflight --inventory site.yaml p.lua
 exits 5 "an administrator, and one who may only read"
-holds "the first can begin" grep -Fx "ok      host admin, k8s: Kubernetes v1.20.2" "$TMPDIR/stdout"
+holds "the first can begin" grep -Fx "ok      host admin, k8s: Kubernetes $LAB_K8S_VERSION" "$TMPDIR/stdout"
 holds "the second cannot" grep -Fx \
-  "not ok  host viewer, k8s: Kubernetes v1.20.2, where the user may change nothing in the namespace kube-system" "$TMPDIR/stdout"
+  "not ok  host viewer, k8s: Kubernetes $LAB_K8S_VERSION, where the user may change nothing in the namespace kube-system" "$TMPDIR/stdout"
 
 cat >delete.lua <<'END'
 local cluster = require("k8s").connect { context = "viewer", namespace = "default" }

@@ -105,7 +105,7 @@ holds "and nowhere else" no_password
 # Another cluster ------------------------------------------------------------------------------------------------------
 
 touch go
-"$LAB_COMMAND" break k8s other-cluster >/dev/null
+"$LAB_COMMAND" break "$LAB_K8S_GROUP" other-cluster >/dev/null
 other=$(kubectl get namespace kube-system -o 'jsonpath={.metadata.uid}')
 unchanged() {
   [ "$(kubectl -n "$namespace" get deploy web -o 'jsonpath={.spec.replicas}')" = 1 ] &&
@@ -133,7 +133,7 @@ run run "$procedure" --namespace "$namespace" --go "$PWD/go"
 exits 5 "and for a new run"
 holds "still nothing was changed there" unchanged
 
-"$LAB_COMMAND" mend k8s other-cluster >/dev/null
+"$LAB_COMMAND" mend "$LAB_K8S_GROUP" other-cluster >/dev/null
 run resume "$run_id"
 exits 0 "with the right one the run goes on"
 holds "to its end" [ "$(kubectl -n "$namespace" get cm -o name | grep -c /old)" = 0 ]

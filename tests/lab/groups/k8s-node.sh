@@ -10,6 +10,12 @@ source "$LAB_SOURCE/lib/docker.sh"
 # shellcheck source=../lib/images.sh
 source "$LAB_SOURCE/lib/images.sh"
 
+# What another version replaces, with start_runtime and remove_pod_containers.
+KUBELET_RUNTIME_OPTIONS=(--container-runtime docker --docker-endpoint "unix://$LAB_DIR/docker/docker.sock"
+  --experimental-dockershim-root-directory "$LAB_DISK/kubelet/dockershim" --pod-infra-container-image "$K8S_PAUSE_IMAGE")
+KUBELET_SETTINGS=("cgroupsPerQOS: false" "featureGates: {DevicePlugins: false}")
+start_runtime() { :; }
+
 group_summary() { echo "node 'worker' of the cluster of k8s, which runs pods with the engine of docker"; }
 group_after() { echo docker k8s; }
 group_artefacts() { echo "$K8S_ARTEFACT" k8s-pki; }
@@ -38,7 +44,6 @@ authorization: {mode: AlwaysAllow}
 tlsCertFile: $K8S_CERTIFICATES/worker.pem
 tlsPrivateKeyFile: $K8S_CERTIFICATES/worker-key.pem
 cgroupDriver: cgroupfs
-cgroupsPerQOS: false
 enforceNodeAllocatable: []
 failSwapOn: false
 oomScoreAdj: 0
@@ -48,8 +53,8 @@ imageGCHighThresholdPercent: 100
 nodeStatusUpdateFrequency: 1s
 nodeStatusReportFrequency: 5m
 volumePluginDir: $LAB_DIR/k8s/plugins
-featureGates: {DevicePlugins: false}
 CONF
+  printf '%s\n' "${KUBELET_SETTINGS[@]}"
 }
 
 # A kubelet sets these parameters of the kernel, also for the machine outside of the lab, unless they have its values.
@@ -80,14 +85,13 @@ start_kubelet() {
   start_daemon k8s-kubelet unshare --mount --propagation unchanged bash "$LAB_SOURCE/lib/group.sh" k8s-node run_kubelet \
     "$(artefact "$K8S_ARTEFACT")/bin/kubelet" --config "$dir/kubelet.yaml" --kubeconfig "$dir/kubelet.conf" \
     --hostname-override worker --node-ip "$K8S_WORKER_ADDRESS" --root-dir "$disk" --cert-dir "$disk/pki" \
-    --container-runtime docker --docker-endpoint "unix://$LAB_DIR/docker/docker.sock" \
-    --experimental-dockershim-root-directory "$disk/dockershim" --pod-infra-container-image "$K8S_PAUSE_IMAGE"
+    "${KUBELET_RUNTIME_OPTIONS[@]}"
 }
 
 # It is ready, and the controllers have seen it.
 worker_is_ready() {
   k8s_get /api/v1/nodes/worker |
-    jq -e '.spec.taints == null and any(.status.images[]?.names[]; . == "lab/busybox:1") and any(.status.conditions[]; .type == "Ready" and .status == "True")'
+    jq -e '.spec.taints == null and any(.status.images[]?.names[]; endswith("lab/busybox:1")) and any(.status.conditions[]; .type == "Ready" and .status == "True")'
 }
 kubelet_answers() { curl -sf --max-time 5 http://127.0.0.1:10248/healthz; }
 
@@ -107,6 +111,7 @@ group_mend() {
 group_up() {
   local kind
   make_pause_image
+  start_runtime
   start_kubelet
   wait_ready k8s-kubelet kubelet_answers
   await_ready k8s-kubelet worker_is_ready

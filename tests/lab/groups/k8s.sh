@@ -4,7 +4,12 @@
 K8S_SERVER=https://127.0.0.1:16443 K8S_FRONT=https://127.0.0.1:16444 K8S_WEBHOOK=https://127.0.0.1:16445
 K8S_ETCD=http://127.0.0.1:12379 K8S_CONTROLLERS_PORT=16252
 K8S_NODES=(node1 node2 node3)
+
+# What another version replaces.
 K8S_ARTEFACT="suite-bookworm-kubernetes"
+K8S_CONTROLLERS=http://127.0.0.1:$K8S_CONTROLLERS_PORT
+K8S_CONTROLLERS_OPTIONS=(--address 127.0.0.1 --port "$K8S_CONTROLLERS_PORT" --secure-port 0)
+K8S_WEBHOOK_VERSION=v1beta1
 
 # shellcheck source=../k8s/kubeconfig.sh
 source "$LAB_SOURCE/k8s/kubeconfig.sh"
@@ -17,7 +22,7 @@ group_summary() { echo "Kubernetes 1.20 API server $K8S_SERVER, with controllers
 group_after() { :; }
 group_artefacts() { echo "$K8S_ARTEFACT" k8s-pki; }
 group_obstacle() { suite_obstacle "$K8S_ARTEFACT"; }
-group_serves() { echo "k8s: Kubernetes $(k8s_get /version | jq -r '.gitVersion | ltrimstr("v")')"; }
+group_serves() { echo "k8s: Kubernetes $(k8s_version | tr -d v)"; }
 
 # k8s_get PATH, k8s_post PATH <DOCUMENT: the answer. The audit log leaves out this user.
 k8s_request() {
@@ -25,6 +30,7 @@ k8s_request() {
 }
 k8s_get() { k8s_request "$1"; }
 k8s_post() { k8s_request "$1" -H "Content-Type: application/json" --data-binary @-; }
+k8s_version() { k8s_get /version | jq -r .gitVersion; }
 
 k8s_store() { python3 -B "$LAB_SOURCE/k8s/store.py" "$K8S_ETCD" "$@"; }
 
@@ -78,7 +84,7 @@ start_controllers() {
   client_conf controllers >"$dir/controllers.conf"
   start_daemon k8s-controllers bash "$LAB_SOURCE/lib/group.sh" k8s after_api_server \
     "$(artefact "$K8S_ARTEFACT")/bin/kube-controller-manager" --kubeconfig "$dir/controllers.conf" --leader-elect=false \
-    --address 127.0.0.1 --port "$K8S_CONTROLLERS_PORT" --secure-port 0 --flex-volume-plugin-dir "$dir/plugins" \
+    "${K8S_CONTROLLERS_OPTIONS[@]}" --flex-volume-plugin-dir "$dir/plugins" \
     --use-service-account-credentials --service-account-private-key-file "$pki/accounts-key.pem" \
     --root-ca-file "$pki/ca.pem" --cluster-signing-cert-file "$pki/ca.pem" --cluster-signing-key-file "$pki/ca-key.pem"
 }
@@ -105,15 +111,16 @@ start_webhook() {
 
 # They see only objects with their name in the label lab.test/webhook. Only v1beta1 has webhooks with side effects.
 register_webhooks() {
-  jq -n --arg ca "$(inline ca)" --arg address "$K8S_WEBHOOK" '
+  jq -n --arg ca "$(inline ca)" --arg address "$K8S_WEBHOOK" --arg version "$K8S_WEBHOOK_VERSION" '
     {metadata: {name: "lab"}, webhooks: [["side-effects", "Some"], ["refuses", "None"], ["warns", "None"]] | map(
+      select(.[1] == "None" or $version == "v1beta1") |
       . as [$name, $effects] | {
         name: "\($name).lab.test", sideEffects: $effects, admissionReviewVersions: ["v1"],
         clientConfig: {url: "\($address)/\($name)", caBundle: $ca},
         objectSelector: {matchLabels: {"lab.test/webhook": $name}},
         rules: [{apiGroups: ["*"], apiVersions: ["*"], resources: ["*"], operations: ["CREATE", "UPDATE"]}]
       })}' |
-    k8s_post /apis/admissionregistration.k8s.io/v1beta1/validatingwebhookconfigurations
+    k8s_post "/apis/admissionregistration.k8s.io/$K8S_WEBHOOK_VERSION/validatingwebhookconfigurations"
 }
 
 make_plugin_folder() {
@@ -123,13 +130,16 @@ make_plugin_folder() {
   : >"$LAB_DIR/k8s/plugin/calls"
 }
 
-controllers_run() { curl -sf --max-time 5 "http://127.0.0.1:$K8S_CONTROLLERS_PORT/healthz"; }
+# Where they speak TLS, they have signed their own certificate.
+controllers_run() { curl -sf --insecure --max-time 5 "$K8S_CONTROLLERS/healthz"; }
 
 # The controllers take the taint off a new node that is ready.
 nodes_are_ready() { k8s_get /api/v1/nodes | jq -e --argjson count "${#K8S_NODES[@]}" '[.items[] | select(.spec.taints == null)] | length >= $count'; }
-# What the controllers make for a new cluster: an account for pods, and the rights of the role "view".
+# What the controllers make for a new cluster: an account for pods, before 1.24 with a token, and the rights of the role
+# "view".
 cluster_is_complete() {
-  k8s_get /api/v1/namespaces/default/serviceaccounts/default | jq -e '.secrets | length > 0' &&
+  k8s_get /api/v1/namespaces/default/serviceaccounts/default |
+    jq -e --arg version "$(k8s_version)" '(.secrets | length > 0) or ($version | split(".")[1] | tonumber >= 24)' &&
     k8s_get /apis/rbac.authorization.k8s.io/v1/clusterroles/view | jq -e '.rules | length > 0'
 }
 
@@ -174,7 +184,9 @@ JSON
   kubeconfig >"$dir/kubeconfig"
   plugin_kubeconfig >"$dir/plugin-kubeconfig"
 
+  publish LAB_K8S_GROUP "${group:?}"
   publish LAB_K8S_SERVER "$K8S_SERVER"
+  publish LAB_K8S_VERSION "$(k8s_version)"
   publish LAB_K8S_KUBECONFIG "$dir/kubeconfig"
   publish LAB_K8S_KUBECTL "$(artefact "$K8S_ARTEFACT")/bin/kubectl"
   publish LAB_K8S_CA "$K8S_CERTIFICATES/ca.pem"

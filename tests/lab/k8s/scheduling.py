@@ -43,7 +43,8 @@ def is_selected(pod: Document, node: Document) -> bool:
 
 
 def has_images(node: Document, pod: Document) -> bool:
-    names = {name for image in node["status"].get("images", []) for name in image["names"]}
+    # containerd names images with their registry.
+    names = {name.removeprefix("docker.io/") for image in node["status"].get("images", []) for name in image["names"]}
     return {container["image"] for container in pod["spec"]["containers"]} <= names
 
 

@@ -37,12 +37,14 @@ test("lists: each document as kubectl has it", function()
   support.in_namespace(function(cluster, namespace)
     cluster:create(support.workload("Deployment", "web"))
     cluster:workload("deployment/web"):wait_rolled_out()
+    -- From 1.21 on kubectl leaves managedFields out, unless it is told.
+    local whole = support.minor >= 21 and { "-o", "json", "--show-managed-fields" } or { "-o", "json" }
     for _, kind in ipairs { "deployments", "replicasets", "pods", "configmaps", "serviceaccounts" } do
-      local theirs = data.from_json(kubectl(namespace, "get", kind, "-o", "json")).items
+      local theirs = data.from_json(kubectl(namespace, "get", kind, unpack(whole))).items
       t.truthy(#theirs > 0, kind)
       t.equal(cluster:objects(kind), without_null(theirs))
     end
-    local roles = data.from_json(kubectl(namespace, "get", "clusterroles", "-o", "json")).items
+    local roles = data.from_json(kubectl(namespace, "get", "clusterroles", unpack(whole))).items
     t.equal(#cluster:objects "clusterroles", #roles)
   end)
 end)

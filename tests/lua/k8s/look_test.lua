@@ -16,7 +16,8 @@ test("contexts, and who is allowed what", function()
     t.equal({ cluster:alive(), cluster:can("delete", "deployment").allowed }, { true, allowed })
   end
   local version = support.connect():version()
-  t.equal({ version.version, version.minor, version.context, #version.uid }, { "v1.20.2", 20, "admin", 36 })
+  t.equal({ version.version, version.minor, version.context, #version.uid },
+    { support.version, support.minor, "admin", 36 })
   t.equal(support.connect({ context = "nobody" }):version().uid, nil)
   local failure = t.raises("k8s.forbidden", nil, function() support.connect({ context = "nobody" }):pods() end)
   t.equal({ failure.detail.status, failure.detail.reason, failure.detail.request },

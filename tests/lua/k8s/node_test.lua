@@ -35,8 +35,8 @@ end
 
 local function budget(cluster, name, spec)
   spec.selector = { matchLabels = { app = name } }
-  local one = cluster:create { apiVersion = "policy/v1beta1", kind = "PodDisruptionBudget", metadata = { name = name },
-    spec = spec }
+  local one = cluster:create { apiVersion = support.minor >= 21 and "policy/v1" or "policy/v1beta1",
+    kind = "PodDisruptionBudget", metadata = { name = name }, spec = spec }
   ops.wait_until(function()
     local status = one:inspect().status
     return (status.observedGeneration or 0) > 0 and status.expectedPods > 0, status

@@ -1,0 +1,61 @@
+# A node for the group `k8s34` that runs pods, as `k8s-node`: a kubelet of 1.34 on containerd. The engine of the group docker
+# only gives its bridge and its images.
+
+# shellcheck source=k8s-node.sh
+source "$LAB_SOURCE/groups/k8s-node.sh"
+
+K8S_ARTEFACT="conda-kubernetes"
+CONTAINERD_SOCKET=$LAB_DIR/k8s/containerd.sock
+KUBELET_RUNTIME_OPTIONS=(--container-runtime-endpoint "unix://$CONTAINERD_SOCKET")
+# Else containerd makes the cgroups of pods outside those of the lab, where they would stay.
+KUBELET_SETTINGS=("cgroupsPerQOS: true" "cgroupRoot: /opshost-lab-$LAB_NAME")
+
+group_summary() { echo "node 'worker' of the cluster of k8s34, which runs pods with containerd"; }
+group_after() { echo docker k8s34; }
+group_artefacts() { echo "$K8S_ARTEFACT" k8s-pki suite-bookworm-cni; }
+
+pod_ctr() { ctr --address "$CONTAINERD_SOCKET" --namespace k8s.io "$@"; }
+
+# A process of the lab cannot lower its score for the kernel's OOM killer, which containerd does for the first one of a pod.
+containerd_conf() {
+  cat <<CONF
+version = 2
+root = "$LAB_DISK/containerd/root"
+state = "/run/containerd-k8s"
+[grpc]
+address = "$CONTAINERD_SOCKET"
+[plugins."io.containerd.grpc.v1.cri"]
+sandbox_image = "$K8S_PAUSE_IMAGE"
+restrict_oom_score_adj = true
+disable_apparmor = true
+disable_hugetlb_controller = true
+[plugins."io.containerd.grpc.v1.cri".cni]
+bin_dir = "$(artefact suite-bookworm-cni)/usr/lib/cni"
+conf_dir = "$LAB_DIR/k8s/cni"
+CONF
+}
+
+start_runtime() {
+  local dir=$LAB_DIR/k8s controller
+  for controller in $(findmnt --noheadings --list --types cgroup --output TARGET); do
+    mkdir -p "$controller/opshost-lab-$LAB_NAME"
+  done
+  make_disk containerd 1g "$LAB_DISK/containerd"
+  mkdir "$dir/cni"
+  jq -n --arg addresses "$dir/cni/addresses" '{cniVersion: "0.4.0", name: "pods", plugins: [{type: "bridge", bridge: "pods0",
+    isGateway: true, ipam: {type: "host-local", subnet: "10.245.0.0/24", dataDir: $addresses}}]}' >"$dir/cni/pods.conflist"
+  containerd_conf >"$dir/containerd.toml"
+  start_daemon k8s-containerd containerd --config "$dir/containerd.toml"
+  wait_ready k8s-containerd pod_ctr version
+  docker_in "$LAB_DIR/docker" save "$K8S_PAUSE_IMAGE" lab/busybox:1 | pod_ctr images import -
+}
+
+# The kubelet removes what has ended.
+remove_pod_containers() {
+  local task running=0
+  for task in $(pod_ctr tasks list | awk '$3 == "RUNNING" { print $1 }'); do
+    running=1
+    pod_ctr tasks kill --signal KILL "$task" || true
+  done
+  return "$running"
+}
