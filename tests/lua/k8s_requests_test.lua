@@ -94,6 +94,24 @@ test("what a node says of a log that is gone is no line of it", function()
   end
 end)
 
+test("a followed log that the node cannot read is neither empty nor endless", function()
+  local pod, said = "/api/v1/namespaces/default/pods/a", 'failed to open log file "/var/log/pods/a/0.log"'
+  local function raised(phase, code)
+    local failure
+    fake.with_server({
+      ["GET " .. pod] = { json = { kind = "Pod", metadata = { name = "a", namespace = "default", uid = "1" }, spec = {},
+        status = { phase = phase } } },
+      ["GET " .. pod .. "/log"] = { text = said .. "\n" },
+    }, function(server)
+      local cluster = k8s.connect({ server = server, verify = false })
+      failure = t.raises(code, nil, cluster:pod("a"):logs { follow = true, timeout = "2s" })
+    end)
+    return failure.message
+  end
+  t.equal(raised("Succeeded", "k8s.not_found"), said)
+  t.equal(raised("Running", "k8s.timeout"), "no line of pod a in default within 2s; its node says: " .. said)
+end)
+
 -- Tokens --------------------------------------------------------------------------------------------------------------
 
 test("a token file is read again after the server has refused its token", function()

@@ -200,19 +200,25 @@ function pods.logs(self, options)
   end
   return function()
     stream = stream or open()
+    -- `no_log`: what the node has said instead of a line.
+    local give_up, no_log = native.now() + options.timeout, nil
     while true do
       local ok, text = raw_pcall(stream)
       if not ok then check_lost(text, options) end
       local line = ok and text and line_of(text)
       if line and tells_of_no_log(line) then
         if not options.follow then requests.fail(object.cluster, "not_found", line.text) end
+        no_log = line.text
       elseif line and not is_repeated(line) then
         if line.time ~= last then last, told = line.time or last, {} end
         told[line.text] = true
         return line
       elseif not line then
         -- After a lost connection the last lines may be missing, also if the container has ended since.
-        if not options.follow or ok and (options.previous or not goes_on(self, container)) then return nil end
+        if not options.follow or ok and (options.previous or not goes_on(self, container)) then
+          if no_log and not last then requests.fail(object.cluster, "not_found", no_log) end
+          return nil
+        end
         is_again = last ~= nil
         local again = reopen(self, open, options.timeout, container)
         if not again then
@@ -221,6 +227,10 @@ function pods.logs(self, options)
             .. " is gone, and the last lines of its log may be missing")
         end
         stream = again
+        if native.now() >= give_up then
+          requests.fail(object.cluster, "timeout", ("no line of %s within %s%s"):format(handles.name_of(object),
+            native.duration_text(options.timeout), no_log and "; its node says: " .. no_log or ""))
+        end
       end
     end
   end

@@ -126,7 +126,7 @@ local function take(self, held, event)
       keep_running(self, self.readers[uid])
     end
     -- A deleted pod may stay long after its log has ended.
-    self.there[uid] = document.metadata.deletionTimestamp and self.readers[uid] and "ending" or "staying"
+    self.there[uid] = document.metadata.deletionTimestamp and "ending" or "staying"
   end
 end
 
