@@ -45,7 +45,13 @@ end
 
 -- Roles ---------------------------------------------------------------------------------------------------------------
 
--- {is, seen}: `is` is "RW", "RO", "down" or "unknown".
+-- A server that was given half of its data, or none, answers too. But it replicates from nobody.
+local function is_incomplete(world, instance, side)
+  return side.role == "RO" and not side.replication
+    and (instance.is_reported or rebuild.is_open(worlds.machine(world, instance.host), instances.name(instance)))
+end
+
+-- {is, seen}: `is` is "RW", "RO", "incomplete", "down" or "unknown".
 local function look(world, instance)
   if not instance then return { is = "down", seen = "it has no other side" } end
   if not instance.host then
@@ -53,6 +59,7 @@ local function look(world, instance)
   end
   local side = instances.server(world, instance).look()
   local is = side.role or side.is_unknown and "unknown" or "down"
+  if is_incomplete(world, instance, side) then is = "incomplete" end
   return { is = is, seen = ("%s is %s%s"):format(named(instance), is, side.is_unknown and ", " .. side.error or "") }
 end
 
@@ -118,8 +125,8 @@ local function force_switch(ctx, world, pair)
     hook = "ark.business_database.switch",
     args = { instance = pair.own.pair, from = from, to = to },
     done = function()
-      local side = look(world, to)
-      return side.is == "RW", side.seen
+      local new, old = look(world, to), look(world, from)
+      return new.is == "RW" and old.is ~= "RW", new.seen .. "; " .. old.seen
     end,
     timeout = settings.times.switch,
   })
@@ -188,14 +195,33 @@ local function bring_back(ctx, world, pair, server, fault)
   end
 end
 
--- One that comes back writable beside its successor must not be written to.
+local function fail_two_writers(ctx, pair)
+  ctx:fail(("%s and %s are both writable, and their data diverges. Find out which one the clients use, make the "
+    .. "other read-only (SET GLOBAL read_only = 1), and run this again"):format(named(pair.own), named(pair.other)))
+end
+
+-- The role that the platform lists now, which a switch has changed since the run began.
+local function listed_role(ctx, world, instance)
+  for _, one in ipairs(instances.list(world, platform_of(ctx, world))) do
+    if one.address == instance.address and one.port == instance.port then return one.role end
+  end
+  return nil
+end
+
+-- One that comes back writable beside its successor must not be written to. The successor itself is never shut.
 local function fence(ctx, world, pair, server)
   ctx:step("only one side of " .. server.name .. " is writable", {
     done = function()
       local now = look_at_both(world, pair)
       return now.own ~= "RW" or now.other ~= "RW", now.seen
     end,
-    run = function() server.set("read_only", 1) end,
+    run = function()
+      local now = look_at_both(world, pair)
+      if now.own == "RW" and now.other == "RW" and listed_role(ctx, world, pair.own) ~= "slave" then
+        fail_two_writers(ctx, pair)
+      end
+      server.set("read_only", 1)
+    end,
   })
 end
 
@@ -211,12 +237,14 @@ end
 -- The platform's view, as the guide has one check it.
 local function show_roles(ctx, world, pair)
   ctx:log(ctx:fact("roles at the end", function()
-    local parts = { look_at_both(world, pair).seen }
-    for _, one in ipairs(instances.list(world, platform_of(ctx, world))) do
+    local parts, platform = { look_at_both(world, pair).seen }, platform_of(ctx, world)
+    for _, one in ipairs(instances.list(world, platform)) do
       if one.pair == pair.own.pair then
         parts[#parts + 1] = ("the platform lists %s as %s"):format(named(one), one.role)
       end
     end
+    local latest = instances.switches(platform, { pair.own, pair.other })[1]
+    parts[#parts + 1] = latest and "the last line of ADHA is " .. latest or nil
     return table.concat(parts, "; ")
   end))
 end
@@ -227,23 +255,41 @@ local function service_of(now)
   return "NOBODY CAN WRITE"
 end
 
--- Gives its clients a side that they can write to. Returns the roles that were there before.
-local function make_writable(ctx, world, pair, fault)
-  local before = ctx:fact("roles before", function() return look_at_both(world, pair) end)
-  if before.own == "RW" and before.other == "RW" then
-    ctx:fail(("%s and %s are both writable, and their data diverges. Find out which one the clients use, make the "
-      .. "other read-only (SET GLOBAL read_only = 1), and run this again"):format(named(pair.own), named(pair.other)))
-  end
-  ctx:log(("%s: %s"):format(before.seen, service_of(before)))
-  -- Nobody can take over from a server whose partner does not answer either: so it has to come back first.
-  if not ANSWERS[before.other] then bring_back(ctx, world, pair, instances.server(world, pair.own), fault) end
-  if pair.other then await_writer(ctx, world, pair) end
-  return before
+-- Whether a server that is down only has to be started.
+local function can_start(world, instance)
+  return ops.try(function()
+    return instances.has_data(world, instance)
+      and not rebuild.is_open(worlds.machine(world, instance.host), instances.name(instance))
+  end, { "ssh.*" }) == true
 end
 
-local function complete(ctx, world, pair, fault, before)
+-- If no side serves, the primary comes back first: it may have rows that the replica lacks. So does the only side with
+-- all the data. Returns whether the other side was started.
+local function start_partner(ctx, world, pair, before)
+  local other = pair.other
+  if ANSWERS[before.own] or not other or before.other ~= "down" then return false end
+  if other.role ~= "master" and before.own ~= "incomplete" then return false end
+  if not ctx:fact("the other side has its data", function() return can_start(world, other) end) then return false end
+  start_server(ctx, worlds.also(ctx, world, other.host), other, instances.server(world, other))
+  return true
+end
+
+-- Gives its clients a side that they can write to. Returns the roles that were there before, and whether its own server
+-- was brought back for that.
+local function make_writable(ctx, world, pair, fault)
+  local before = ctx:fact("roles before", function() return look_at_both(world, pair) end)
+  if before.own == "RW" and before.other == "RW" then fail_two_writers(ctx, pair) end
+  ctx:log(("%s: %s"):format(before.seen, service_of(before)))
+  -- Nobody can take over from a server whose partner does not answer either: so it has to come back first.
+  local is_alone = not ANSWERS[before.other] and not start_partner(ctx, world, pair, before)
+  if is_alone then bring_back(ctx, world, pair, instances.server(world, pair.own), fault) end
+  if pair.other then await_writer(ctx, world, pair) end
+  return before, is_alone
+end
+
+local function complete(ctx, world, pair, fault, before, is_back)
   local server = instances.server(world, pair.own)
-  if ANSWERS[before.other] then bring_back(ctx, world, pair, server, fault) end
+  if not is_back then bring_back(ctx, world, pair, server, fault) end
   if before.own ~= "RW" then fence(ctx, world, pair, server) end
   replicate(ctx, world, pair, server)
   show_roles(ctx, world, pair)
@@ -260,17 +306,22 @@ return procedure.define {
   },
   uses = component.USES,
   run = function(ctx, p)
-    local world, before = worlds.of_host(ctx, p.target), {}
+    local world, before, is_back = worlds.of_host(ctx, p.target), {}, {}
     ctx:require("the inventory names the account for business databases", function()
       return instances.has_account(world.machine.host), "dbnode_user, dbnode_password"
     end)
     local list = ctx:fact("databases", function() return pairs_of(ctx, world, p.port) end)
     -- Clients wait for the first part of each, and the second one may take hours.
     for index, pair in ipairs(list) do
-      ctx:group(named(pair.own), function() before[index] = make_writable(ctx, world, pair, p.fault) end)
+      pair.own.is_reported = p.fault == "hardware"
+      ctx:group(named(pair.own), function()
+        before[index], is_back[index] = make_writable(ctx, world, pair, p.fault)
+      end)
     end
     for index, pair in ipairs(list) do
-      ctx:group(named(pair.own) .. ", its server", function() complete(ctx, world, pair, p.fault, before[index]) end)
+      ctx:group(named(pair.own) .. ", its server", function()
+        complete(ctx, world, pair, p.fault, before[index], is_back[index])
+      end)
     end
   end,
 }
