@@ -76,6 +76,10 @@ local function recover(ctx, world, finding, states)
   ctx:log(("%s%s: %s (%s)"):format(finding.host or "no host", finding.container and " " .. finding.container or "",
     finding.seen, KINDS[finding.fault]))
   local _, failure = ctx:try("recovery", function()
+    if finding.procedure == "detached" then
+      ctx:call("ark.cleanup_detached", { host = finding.host, container = finding.container })
+      return
+    end
     ctx:call("ark.recovery." .. finding.procedure, { target = host_of(ctx, finding, states),
       container = finding.container, port = finding.port, fault = finding.fault })
   end, PASSING)
@@ -85,7 +89,9 @@ local function recover(ctx, world, finding, states)
   return false
 end
 
+-- Who answers "stop" about a change in doubt means the whole run.
 local function is_waiting(failure)
+  if failure.detail and failure.detail.is_in_doubt then return false end
   for _, code in ipairs(WAITING) do
     if failure.code == code then return true end
   end
@@ -96,10 +102,11 @@ end
 local function attend_to(ctx, world, batch, states)
   local agenda, items, succeeded = world.agenda, {}, 0
   for _, finding in ipairs(batch) do
-    local name, other = agenda:begin(finding), agenda:leave_with(finding)
+    local name, is_left = agenda:begin(finding), agenda:is_left(finding)
+    local other = not is_left and agenda:leave_with(finding)
     if other then
       ctx:log(("%s is left as it is: it waits for %s"):format(name, other))
-    else
+    elseif not is_left then
       if finding.procedure == "host" and finding.fault == "crash" then agenda:follow(finding.host) end
       items[#items + 1] = { name = name, finding = finding }
     end
@@ -164,27 +171,31 @@ end
 
 local function named(name, round) return round == 1 and name or ("%s, %d"):format(name, round) end
 
--- Returns the findings that a person agrees to recover. Without a yes the first round ends the run, and a later one has
--- what was agreed to before.
-local function agreed(ctx, world, seen, round)
-  local agenda, list = world.agenda, seen.findings
-  local new = agenda:unagreed(list)
-  if #new == 0 then return list end
-  local function ask()
-    ctx:confirm(named("begin", round), {
-      text = ("%s:\n%s\n%sRecover that, in this order?"):format(round == 1 and "This is broken"
-        or "This is still broken, or broke meanwhile", table_of(new), awaited_text(seen)),
-    })
-  end
+local function confirm(ctx, heading, new, seen)
+  ctx:confirm("begin", {
+    text = ("%s:\n%s\n%sRecover that, in this order?"):format(heading, table_of(new), awaited_text(seen)),
+  })
+end
+
+-- Asks about the findings that nobody has agreed to. Without a yes the first round ends the run, and a later one leaves
+-- them. They keep their places among the others, so that a resume with a yes has the same steps around them.
+local function agree(ctx, world, seen, round)
+  local agenda = world.agenda
+  local new = agenda:unagreed(seen.findings)
+  if #new == 0 then return end
   if round == 1 then
-    ask()
-  else
-    local _, failure = ops.try(ask, WAITING)
-    for _, finding in ipairs(failure and new or {}) do agenda:leave(finding, failure) end
-    if failure then return agenda:open(list) end
+    confirm(ctx, "This is broken", new, seen)
+    return agenda:agree(new)
   end
-  agenda:agree(new)
-  return list
+  -- A resume asks again unless a step of the same group has followed. So it keeps a yes, and no other answer.
+  local results = ctx:each({ "round " .. round }, { on_error = "collect" }, function()
+    confirm(ctx, "This is still broken, or broke meanwhile", new, seen)
+    ctx:step("agreed", { run = function() end })
+  end)
+  local failure = results.failed[1] and results.failed[1].error
+  if not failure then return agenda:agree(new) end
+  if not is_waiting(failure) then error(failure, 0) end
+  for _, finding in ipairs(new) do agenda:leave(finding, failure) end
 end
 
 -- Recorded: a resume may succeed where nobody had answered, and still has to come by the steps behind it.
@@ -225,10 +236,10 @@ local function one_round(ctx, world, round)
   for _, note in ipairs(round == 1 and (seen or now).notes or {}) do ctx:log(note) end
   world.last_look = not seen and now or nil
   if not seen then return false end
-  local list = agreed(ctx, world, seen, round)
+  agree(ctx, world, seen, round)
   -- A plan changes nothing, so there is nothing new to see after it.
   if round == 1 then world.is_planned = planned.is_plan(ctx, "look at the site again") end
-  local has_changed = recover_all(ctx, world, list, seen.states, round)
+  local has_changed = recover_all(ctx, world, seen.findings, seen.states, round)
   return not world.is_planned and (has_changed or now == nil)
 end
 

@@ -8,7 +8,9 @@ Agenda.__index = Agenda
 
 --- `left`: what waits for a person, a list of {name, finding, failure}. `failure` is the error that says for what; nil:
 --- it waits for `other`, the name of another one.
-function M.new() return setmetatable({ left = {}, tries = {}, failed = {}, agreed = {}, crashed = {} }, Agenda) end
+function M.new()
+  return setmetatable({ left = {}, tries = {}, failed = {}, decided = {}, agreed = {}, crashed = {} }, Agenda)
+end
 
 --- The name of a finding, for people and for the paths of its steps.
 function M.name(finding)
@@ -57,7 +59,10 @@ function Agenda:begin(finding)
 end
 
 --- After a failure another attempt comes behind what is still to do.
-function Agenda:finish(finding, has_succeeded) self.failed[name_of(finding)] = not has_succeeded end
+function Agenda:finish(finding, has_succeeded)
+  local name = name_of(finding)
+  self.failed[name], self.decided[name] = not has_succeeded, has_succeeded and finding.is_decided_once
+end
 
 -- People --------------------------------------------------------------------------------------------------------------
 
@@ -86,6 +91,14 @@ function Agenda:leave(finding, failure)
   self.left[#self.left + 1] = { name = name_of(finding), finding = finding, failure = failure }
 end
 
+--- Whether a finding is left to a person.
+function Agenda:is_left(finding)
+  for _, one in ipairs(self.left) do
+    if one.name == name_of(finding) then return true end
+  end
+  return false
+end
+
 --- Leaves a finding that needs one which was left: the other side of its database. Returns the name of that, or nil.
 function Agenda:leave_with(finding)
   for _, one in ipairs(finding.pair and self.left or {}) do
@@ -100,13 +113,12 @@ end
 --- The findings that are not left to a person. `most`: without those that were recovered that often, or once where a
 --- person decides whether anything is changed.
 function Agenda:open(list, most)
-  local left, found = {}, {}
-  for _, one in ipairs(self.left) do left[one.name] = true end
+  local found = {}
   for _, finding in ipairs(list) do
     local name = name_of(finding)
-    local is_decided = finding.is_decided_once and self.failed[name] == false
+    local is_decided = finding.is_decided_once and self.decided[name]
     local is_over = most and (is_decided or (self.tries[name] or 0) >= most)
-    if not left[name] and not is_over then found[#found + 1] = finding end
+    if not self:is_left(finding) and not is_over then found[#found + 1] = finding end
   end
   return found
 end

@@ -54,7 +54,8 @@ end
 
 function doubt.refuse(step)
   raw_error(native.new_error("procedure.refused", 'the step "' .. step.path
-    .. '" is in doubt, and the answer was to stop; check what it changed, then resume'), 0)
+    .. '" is in doubt, and the answer was to stop; check what it changed, then resume',
+    { detail = { is_in_doubt = true } }), 0)
 end
 
 --- Decides whether the step runs again, about which a person was asked already. Holds until its next attempt.

@@ -48,6 +48,12 @@ test("who decided against a switch is not asked again, and after a failure it is
   end
 end)
 
+test("a switch is offered although the same side was repaired before", function()
+  local agenda, before = agendas.new(), finding("db", 10)
+  agenda:finish(before, true)
+  t.equal(#agenda:open({ finding("db", findings.FIRST, { is_decided_once = true }) }, 3), 1)
+end)
+
 test("what waits for a person is left, with the other side of its database", function()
   local agenda = agendas.new()
   local first, side = finding("db1", 2, { pair = "p" }), finding("db2", 2, { pair = "p", host = "h2" })
