@@ -2,6 +2,7 @@
 -- nothing that the platform manages: containers without its labels and name, and endpoints without a container. Nothing
 -- else on a host is touched.
 local component = require "ark.recovery.component"
+local container_faults = require "ark.recovery.container_faults"
 local procedure = require "ops.procedure"
 local report = require "ark.report"
 local site = require "ark.site"
@@ -10,18 +11,11 @@ local survey = require "ark.survey"
 local worlds = require "ark.recovery.world"
 local param = procedure.param
 
-local function vlan_of(container)
-  for network, address in pairs(container.addresses) do
-    if network:find(site.vlan) then return network, address end
-  end
-  return nil
-end
-
 local function containers(list)
   local found = {}
   for _, container in ipairs(list) do
-    local network, address = vlan_of(container)
-    if container.is_foreign and network then
+    local network, address = container_faults.detached_in(container)
+    if network then
       found[#found + 1] = { kind = "container", host = container.host, name = container.name, id = container.id,
         network = network, address = address, why = container.why }
     end
@@ -58,7 +52,7 @@ local function endpoints(world, list)
 end
 
 -- Only what can be seen completely can be called detached.
-local function find(ctx, world, host)
+local function find(ctx, world, host, name)
   local list = survey.containers(world.swarm)
   local silent = world.swarm:silent()
   if #silent > 0 then
@@ -68,7 +62,7 @@ local function find(ctx, world, host)
   local found, all = {}, containers(list)
   for _, one in ipairs(endpoints(world, list)) do all[#all + 1] = one end
   for _, one in ipairs(all) do
-    if not host or one.host == host then found[#found + 1] = one end
+    if (not host or one.host == host) and (not name or one.name == name) then found[#found + 1] = one end
   end
   table.sort(found, function(one, other) return one.host .. one.name < other.host .. other.name end)
   return found
@@ -110,9 +104,10 @@ end
 local function run(ctx, p)
   local world = worlds.open(ctx)
   if p.host then site_access.host(ctx, world.hosts, p.host) end
-  local found = ctx:fact("detached", function() return find(ctx, world, p.host) end)
+  local found = ctx:fact("detached", function() return find(ctx, world, p.host, p.container) end)
   if #found == 0 then
-    ctx:log("nothing is detached" .. (p.host and " on " .. p.host or ""))
+    ctx:log((p.container and p.container .. " is not detached" or "nothing is detached")
+      .. (p.host and " on " .. p.host or ""))
     return
   end
   local rows = { { "host", "what", "name", "address", "why" } }
@@ -127,7 +122,10 @@ return procedure.define {
   summary = "Remove containers of an Ark site that nothing manages any more",
   source = "Ark fault recovery guide 5.3",
   api = 1,
-  params = { host = param.string { optional = true, doc = "only those on this host; default is all hosts" } },
+  params = {
+    host = param.string { optional = true, doc = "only those on this host; default is all hosts" },
+    container = param.string { optional = true, doc = "only the one with this name" },
+  },
   uses = component.USES,
   run = run,
 }

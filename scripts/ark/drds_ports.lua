@@ -16,6 +16,15 @@ function M.words()
   return table.concat(words, " and ")
 end
 
+--- A command that prints those ports of a node that are closed, and nothing where it cannot tell.
+function M.command(address)
+  local command = { "sh", "-c", ('for port in %s; do "$@" "$port" 2>/dev/null || [ $? -ge %d ] || echo "$port"; done')
+    :format(table.concat(site.drds_ports, " "), CANNOT_TELL), "sh" }
+  for _, word in ipairs(site.commands.connect) do command[#command + 1] = word end
+  command[#command + 1] = address
+  return command
+end
+
 local function on_vlan(container)
   for network in pairs(container.addresses) do
     if network:find(site.vlan) then return true end

@@ -1,12 +1,10 @@
 -- opshost run ark.recovery.arms --inventory FILE --target HOST: recovers the containers of ARMS. With --fault hardware
 -- it shows which of them overloads the host: the guide has no repair for that.
 local component = require "ark.recovery.component"
-local metrics = require "ark.recovery.metrics"
-local ops = require "ops"
+local overload = require "ark.recovery.overload"
 local revival = require "ark.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local survey = require "ark.survey"
 
 -- Consoles ------------------------------------------------------------------------------------------------------------
 
@@ -48,43 +46,9 @@ end
 
 -- Overload ------------------------------------------------------------------------------------------------------------
 
--- The containers that are beyond a limit, and the number of those without metrics.
-local function culprits(world)
-  local found, without = {}, 0
-  local containers = survey.select(survey.containers(world.swarm), { host = world.machine.name, running = true })
-  local looks = ops.each(containers, {}, function(container)
-    local result = survey.ask(world.swarm, container, metrics.command(1))
-    return { metrics = result and result.exit_code == 0 and metrics.parse(result.stdout) or nil }
-  end)
-  for index, container in ipairs(containers) do
-    local read = looks[index].value.metrics
-    local over = read and metrics.overload(read)
-    if not read then without = without + 1 end
-    if over then found[#found + 1] = ("%s (%s)"):format(container.name, over) end
-  end
-  return found, without
-end
-
 local function show_overload(ctx, world, fault)
   if fault ~= "hardware" then return end
-  local seen = ctx:fact("load", function()
-    local read = metrics.parse(world.machine.ssh:read(metrics.command(3), { accept = "any" }).stdout)
-    if not read then return {} end
-    local over = metrics.overload(read)
-    if not over then return { is_read = true } end
-    local found, without = culprits(world)
-    return { is_read = true, over = over, culprits = found, without = without }
-  end)
-  if not seen.is_read then
-    ctx:log(("%s has no metrics: `%s` there prints none"):format(world.machine.name,
-      table.concat(metrics.command(3), " ")))
-  elseif not seen.over then
-    ctx:log(world.machine.name .. " was not overloaded in the last three days, by its metrics")
-  else
-    ctx:log(("%s was overloaded: %s. By their metrics responsible: %s (%d containers have none)"):format(
-      world.machine.name, seen.over, #seen.culprits > 0 and table.concat(seen.culprits, ", ")
-      or "no container; look at its other programs and its disks", seen.without))
-  end
+  ctx:log(ctx:fact("load", function() return (overload.describe(world, world.machine)) end))
 end
 
 return component.define {

@@ -1,5 +1,6 @@
 -- Finds hosts and containers that are broken: what does not answer, does not run, is gone, or fails its probe.
 local health = require "ark.health"
+local kinds = require "ark.recovery.kinds"
 local network_steps = require "ark.network_steps"
 local ops = require "ops"
 local patience = require "ark.patience"
@@ -99,6 +100,31 @@ function M.stopped(world, containers, found)
       else
         add_stopped(world, found, container)
       end
+    end
+  end
+end
+
+--- The network of the platform in which a container has an address although the platform does not manage it, and that
+--- address; nil: it is not detached.
+function M.detached_in(container)
+  for network, address in pairs(container.is_foreign and container.addresses or {}) do
+    if network:find(site.vlan) then return network, address end
+  end
+  return nil
+end
+
+--- A site may run containers of its own. So a detached one is a fault only if the alarm names it.
+function M.detached(world, containers, found)
+  local target = world.target or {}
+  for _, container in ipairs(containers) do
+    local _, address = M.detached_in(container)
+    local seen = address and ("it has the address %s, and the platform does not manage it"):format(address)
+    if seen and target.host == container.host and target.container == container.name then
+      found:add({ host = container.host, container = container.name, procedure = "detached", fault = "software",
+        seen = seen, place = select(2, kinds.of(container)), is_decided_once = true })
+    elseif seen and not world.target then
+      found:note(("%s on %s: %s; ark.cleanup_detached removes such containers"):format(container.name, container.host,
+        seen))
     end
   end
 end

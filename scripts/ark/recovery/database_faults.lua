@@ -52,6 +52,10 @@ end
 local function control(world, containers, found)
   local databases = judge(world, containers)
   for _, pair in ipairs(databases) do
+    if #pair.sides == 1 and pair.sides[1].role == "RO" then
+      found:miss(("the writable side of %s, which is on no host that answers"):format(pair.name), pair.sides[1].host,
+        pair.name)
+    end
     for index, side in ipairs(pair.sides) do
       local problem = side_problem(side, pair.sides[3 - index]) or index == 1 and role_problem(pair.sides)
       local container = survey.select(containers, { host = side.host, name = side.container })[1]
@@ -137,12 +141,18 @@ local function role_of_pair(pair, states)
   return writable > 1 and "both sides are writable" or writable == 0 and NO_WRITER or nil
 end
 
--- The side that can be made writable first: one that answers, else one that only has to be started.
+-- How soon a side can be made writable without a loss; nil: never. One that answers and replicates from nobody may lack
+-- its data, and a dead primary may have rows that a dead replica lacks.
+local function rank(one)
+  if not one.side or one.is_lost then return nil end
+  if one.side.role then return one.side.replication and 1 or 4 end
+  return one.instance.role == "master" and 2 or 3
+end
+
 local function successor(pair)
   local found
   for _, one in ipairs(pair) do
-    if one.side and one.side.role then return one end
-    if one.side and not one.is_lost then found = found or one end
+    if rank(one) and (not found or rank(one) < rank(found)) then found = one end
   end
   return found
 end
@@ -157,7 +167,7 @@ local function judge_pair(world, found, pair, states)
       or side_problem(side, partner and partner.side)) or nil
     if side and side.is_unknown then
       found:miss(("business database %d on %s: %s"):format(one.instance.port, one.instance.host, side.error),
-        one.instance.host)
+        one.instance.host, "instance " .. one.instance.pair)
     elseif one == speaker then
       add_instance(found, one, problem and problem .. "; " .. role or role, role == NO_WRITER
         and { place = findings.FIRST, partner = partner and partner.instance.host, is_decided_once = true } or nil)

@@ -3,6 +3,7 @@ local container_faults = require "ark.recovery.container_faults"
 local database_faults = require "ark.recovery.database_faults"
 local findings = require "ark.recovery.findings"
 local ops = require "ops"
+local overload = require "ark.recovery.overload"
 local service_faults = require "ark.recovery.service_faults"
 local survey = require "ark.survey"
 local urgency = require "ark.recovery.urgency"
@@ -20,8 +21,12 @@ local LOOKS = {
   { name = "Swarm's ZooKeeper", look = service_faults.swarm_zookeeper },
   { name = "the databases", look = database_faults.all },
   { name = "the probes", look = service_faults.failing },
+  { name = "ADHA", look = service_faults.adha },
+  { name = "the ports of DRDS", look = service_faults.drds },
   { name = "the brokers", look = service_faults.brokers },
   { name = "the domains", look = service_faults.domains },
+  { name = "the detached containers", look = container_faults.detached },
+  { name = "the load of ARMS", look = overload.look },
 }
 
 -- All at the same time: most of it is waiting for engines that start a program in a container.

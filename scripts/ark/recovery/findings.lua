@@ -1,11 +1,12 @@
 -- Collects what a look at a site finds, as plain data for the journal. Three lists:
 --   findings   what is broken: {host, container, port, pair, procedure, fault, seen, place, is_down, partner,
---              is_decided_once}
+--              is_decided_once, is_for_switches}
 --   notes      what a person should know
---   unseen     what could not be looked at: {host, seen}
+--   unseen     what could not be looked at: {host, pair, seen}
 -- A finding without a container is the host itself, or the business database at `port`. `procedure` recovers it,
--- without "ark.recovery."; `fault` is "software", "crash" or "hardware". The sides of a database have the same `pair`.
--- Of a side that is to take over, `partner` is the host of the other one, and a person is asked once.
+-- without "ark.recovery.", or is "detached" for ark.cleanup_detached; `fault` is "software", "crash" or "hardware". The
+-- sides of a database have the same `pair`. Of a side that is to take over, `partner` is the host of the other one, and
+-- a person is asked once.
 local kinds = require "ark.recovery.kinds"
 
 local M = {}
@@ -75,8 +76,10 @@ end
 
 function Findings:note(text) self.notes[#self.notes + 1] = text end
 
---- `host`: where; nil if it concerns the whole site.
-function Findings:miss(seen, host) self.unseen[#self.unseen + 1] = { host = host, seen = short(seen) } end
+--- `host`: where; nil if it concerns the whole site. `pair`: the database that it concerns, with both its sides.
+function Findings:miss(seen, host, pair)
+  self.unseen[#self.unseen + 1] = { host = host, pair = pair, seen = short(seen) }
+end
 
 local function comes_first(one, other)
   if one.place ~= other.place then return one.place < other.place end

@@ -1,6 +1,7 @@
 -- Finds what is broken in services that span hosts, although each of their containers looks well.
 local container_faults = require "ark.recovery.container_faults"
 local domains = require "ark.recovery.domains"
+local drds_ports = require "ark.drds_ports"
 local ops = require "ops"
 local patience = require "ark.patience"
 local settings = require "ark.recovery.settings"
@@ -46,8 +47,9 @@ local function is_listed(world, broker, brokers)
   return false
 end
 
--- Servers that know a service as a whole, so that they are asked for more than their health.
-local ASKED = { [site.components.name_server] = true, [settings.components.dncs] = true }
+-- Servers that are asked for more than their probe.
+local ASKED = { [site.components.name_server] = true, [settings.components.dncs] = true,
+  [site.components.drds_server] = true, [settings.components.adha] = true }
 
 --- The probes of all other servers.
 function M.failing(world, containers, found)
@@ -56,6 +58,26 @@ function M.failing(world, containers, found)
     if not ASKED[container.component] then others[#others + 1] = container end
   end
   container_faults.failing(world, others, found)
+end
+
+--- The probe of ADHA's console, and its monitor: without that nothing switches databases over.
+function M.adha(world, containers, found)
+  local consoles = survey.select(containers, { component = settings.components.adha, running = true })
+  local said = container_faults.failing(world, consoles, found, settings.commands.adha_monitor)
+  for _, console in ipairs(consoles) do
+    local result = said[console.id]
+    if result and result.exit_code == 1 then found:add_container(console, "its monitor does not run") end
+  end
+end
+
+--- The probes of DRDS nodes, and both of their ports.
+function M.drds(world, containers, found)
+  ops.each(survey.select(containers, { component = site.components.drds_server, running = true }), {}, function(node)
+    local _, address = next(node.addresses)
+    local said = container_faults.failing(world, { node }, found, drds_ports.command(address or "127.0.0.1"))[node.id]
+    local closed = said and said.stdout:match("%d+")
+    if closed then found:add_container(node, ("its port %s is closed"):format(closed)) end
+  end)
 end
 
 --- The probes of name servers, and brokers that run and that none of these lists. Name servers that have just started

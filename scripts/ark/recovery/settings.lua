@@ -27,7 +27,7 @@ settings.recoveries = {
 settings.for_switches = { zookeeper = true, adha = true }
 
 -- Components of which a procedure needs the containers.
-settings.components = { dncs = "middleware-dncs", registrator = "registrator" }
+settings.components = { adha = "adha-console", dncs = "middleware-dncs", registrator = "registrator" }
 -- Components whose containers keep data that their other nodes have, too. One is made anew only while those are well.
 settings.replicated = { zk = true, ["tlog-hbase"] = true }
 

@@ -5,6 +5,8 @@ local run_scripts = require "ark.run_scripts"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.survey"
 
+local FIRST = require("ark.recovery.findings").FIRST
+
 local M = {}
 
 local function of_container(container)
@@ -70,22 +72,26 @@ function M.find(ctx, world, text)
     silent == "" and "" or ("; it may be on %s, where Docker does not answer: recover that first"):format(silent)))
 end
 
+local function is_host(target) return not target.container and not target.port end
+
 -- A container and a database need their host, and a database its other side. What ran on a host may be taken over.
 local function concerns(finding, target)
   if target.pair and finding.pair == target.pair then return true end
-  local is_host = not target.container and not target.port
-  if is_host and finding.partner and finding.partner == target.host then return true end
+  if is_host(target) and finding.partner and finding.partner == target.host then return true end
   if finding.host and finding.host ~= target.host then return false end
-  if finding.procedure == "host" or is_host then return finding.host ~= nil end
+  if finding.procedure == "host" or is_host(target) then return finding.host ~= nil end
   return finding.container == target.container and finding.port == target.port
 end
 
 --- The findings that concern the target; nil is the whole site.
 function M.select(findings, target)
   if not target then return findings end
-  local found = {}
+  local found, has_switch = {}, false
   for _, finding in ipairs(findings) do
-    if concerns(finding, target) then found[#found + 1] = finding end
+    has_switch = has_switch or finding.place == FIRST and concerns(finding, target)
+  end
+  for _, finding in ipairs(findings) do
+    if concerns(finding, target) or has_switch and finding.is_for_switches then found[#found + 1] = finding end
   end
   return found
 end
@@ -94,7 +100,8 @@ end
 function M.unseen(list, target)
   local texts = {}
   for _, one in ipairs(list) do
-    if not target or not one.host or one.host == target.host then texts[#texts + 1] = one.seen end
+    local is_there = not target or not one.host or one.host == target.host and (not one.pair or is_host(target))
+    if is_there or one.pair and one.pair == target.pair then texts[#texts + 1] = one.seen end
   end
   return texts
 end

@@ -55,9 +55,15 @@ end
 function M.set(found, databases, containers)
   if databases then add_survivors(found, databases.pairs, containers) end
   if not has_switch(found) and not (databases and databases.lacks_platform) then return end
+  local hosts = {}
   for _, finding in ipairs(found.findings) do
-    -- Their order stays as it is.
-    if is_for_switches(finding) then finding.place = findings.FIRST - 1 + finding.place / 1000 end
+    if finding.host and is_for_switches(finding) then hosts[finding.host] = true end
+  end
+  for _, finding in ipairs(found.findings) do
+    -- Their order stays as it is: no container comes back on a host that lacks its network.
+    if is_for_switches(finding) or finding.place == findings.HOST and hosts[finding.host] then
+      finding.place, finding.is_for_switches = findings.FIRST - 1 + finding.place / 1000, true
+    end
   end
 end
 

@@ -3,6 +3,7 @@ local diagnosis = require "ark.recovery.diagnosis"
 local fake_site = require "ark.fake_site"
 local instances = require "ark.recovery.instances"
 local t = require "testing"
+local targets = require "ark.recovery.targets"
 local test = t.test
 
 test("a look at a site: what does not run, what is gone, and what could not be looked at", function()
@@ -141,6 +142,14 @@ test("if both sides are down, the one with its data comes first", function()
   })
 end)
 
+test("a dead primary comes before a dead replica, and a side that replicates before one that may lack data", function()
+  local function first(sides) return business(sides, { "RW", "RO" })[1]:match("^h%d 3701 at %-1") end
+  local alone = { container_runs = true, server_runs = true, role = "RO" }
+  t.equal(first { h1 = DEAD, h2 = DEAD }, "h1 3701 at -1")
+  t.equal(first { h1 = alone, h2 = REPLICA }, "h2 3701 at -1")
+  t.equal(first { h1 = alone, h2 = DEAD }, "h2 3701 at -1")
+end)
+
 test("what a switch needs comes before it: the platform's database and ADHA", function()
   local more = { { name = "task_7_g0_adha-console_adha", status = "exited" },
     { name = "task_7_g0_csb-broker_csb_1", status = "exited" } }
@@ -151,4 +160,37 @@ test("what a switch needs comes before it: the platform's database and ADHA", fu
     "h1 task_7_g0_csb-broker_csb_1 at 8.010: it does not run (exited)",
     "h1 3701 at 10.000: business database 3701: its server does not answer",
   })
+end)
+
+test("what a switch needs comes behind its own host, also if the alarm names the database alone", function()
+  local found = require("ark.recovery.findings").new()
+  found:add { host = "h1", container = "adha", procedure = "adha", fault = "software", seen = "", place = 3 }
+  found:add { host = "h1", container = "csb", procedure = "csb", fault = "software", seen = "", place = 8 }
+  found:add { host = "h2", port = 3701, procedure = "business_database", fault = "software", seen = "", place = -1 }
+  found:add_host("h1", "its containers have no network")
+  require("ark.recovery.urgency").set(found, nil, {})
+  local order = {}
+  for index, one in ipairs(targets.select(found:data().findings, { host = "h2", port = 3701 })) do
+    order[index] = one.procedure
+  end
+  t.equal(order, { "host", "adha", "business_database" })
+end)
+
+test("a read-only side whose partner is nowhere is not called well", function()
+  local seen = diagnosis.read(fake_site.world(fake_site.machine { name = "h1",
+    containers = { side("ark-metadb_ark_1", "RO") } }))
+  local missed = { "the writable side of ark-metadb, which is on no host that answers" }
+  t.equal(targets.unseen(seen.unseen), missed)
+  t.equal(targets.unseen(seen.unseen, { host = "h2", container = "x", pair = "ark-metadb" }), missed)
+  t.equal(targets.unseen(seen.unseen, { host = "h1", container = "csb" }), {})
+end)
+
+test("what a probe does not tell: a port of DRDS, and the monitor of ADHA", function()
+  local world = fake_site.world(fake_site.machine { name = "h1", containers = {
+    server("drds-server_drds_1", BETWEEN .. "3406\n", "10.0.1.41"), server("drds-server_drds_2", BETWEEN, "10.0.1.42"),
+    server("adha-console_adha", { exit_code = 1, stdout = BETWEEN, stderr = "" }) } })
+  local found = {}
+  for index, one in ipairs(diagnosis.read(world).findings) do found[index] = one.container .. ": " .. one.seen end
+  t.equal(found, { "task_7_g0_adha-console_adha: its monitor does not run",
+    "task_7_g0_drds-server_drds_1: its port 3406 is closed" })
 end)
