@@ -61,6 +61,7 @@ for _, entry in ipairs {
   { "procedure.refused", "the procedure or a person refused to continue",
     "remove the reason in the message, then run or resume it" },
   { "procedure.failed", "the procedure found a problem", "repair the problem in the message, then resume" },
+  { "procedure.found", "the run is done, and found a problem", "repair the problem in the message, then run it again" },
   { "procedure.tolerated", "some hosts failed, not more than max_fail allows", "repair them, then resume" },
   { "procedure.unvisited", "a resumed run did not reach a step that is already done",
     "read values that decide which steps follow with ctx:fact; correct the script, then resume" },
@@ -337,6 +338,10 @@ method { "log",
   params = { { "text", "string", "the message" } },
   doc = "Write a line to the journal and to stdout",
   run = function(text) native.internal("procedure/talk").log(text) end }
+method { "found",
+  params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
+  doc = "Report a problem that the run found: it continues, ends as done, and its exit code is 2",
+  run = function(text, seen) native.internal("procedure/talk").found(text, seen) end }
 method { "fail",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.failed" },

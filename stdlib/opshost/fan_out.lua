@@ -321,11 +321,11 @@ local function finish(state)
   return state.results
 end
 
---- The failures in fan-outs that the script never checked, as one error, or nil. Called at the end of the script;
---- clears the list.
+--- The failures in fan-outs that the script never checked, as one error; else what a procedure has found (ctx:found),
+--- or nil. Called at the end of the script; clears the list.
 function native.overlooked_failures()
   local failed = overlooked.take()
-  if #failed == 0 then return nil end
+  if #failed == 0 then return native.internal("procedure/run").found end
   local them = #failed == 1 and "it" or "them"
   local failure = native.new_error("group.overlooked",
     count_of(#failed, "item") .. " failed, and the script did not check " .. them .. ":\n"

@@ -1,6 +1,6 @@
 -- opshost run --inventory FILE ark.deployment.check --mode physical: checks the environment of a deployment, on all
--- hosts at once. With --fix it also corrects what it can. Exit code 0: nothing fails; 2: something does. A run that has
--- corrected something keeps its hosts until then: repair the rest, and `opshost resume` looks again.
+-- hosts at once. With --fix it also corrects what it can. Exit code 0: nothing fails; 2: something does. The check is
+-- done then, too: repair the rest, and run it again.
 local csv = require "shared.csv"
 local data = require "data"
 local findings = require "ark.deployment.findings"
@@ -129,7 +129,7 @@ local function run(ctx, p)
   if p.format == "table" then print_hints(rows) end
   local failures = findings.failures(rows, world.hosts)
   if #failures == 0 then return end
-  ctx:fail(("the environment is not ready:\n  %s"):format(table.concat(failures, "\n  ")))
+  ctx:found(("the environment is not ready:\n  %s"):format(table.concat(failures, "\n  ")))
 end
 
 return procedure.define {

@@ -5,4 +5,5 @@
 --   changes   it may make changes, so it locks its hosts
 --   undos     path -> the step with its `undo`
 --   aborted   the stop with which a person ended the run at a failed step; its `failure` is that of the step
+--   found     the error with all problems of ctx:found, for the end of the run
 return { mode = "run", resuming = false, options = {}, undos = {}, claimed = {}, hooks = {} }

@@ -1,4 +1,4 @@
--- ctx:log, ctx:fail, ctx:refuse.
+-- ctx:log, ctx:found, ctx:fail, ctx:refuse.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -15,9 +15,24 @@ function talk.log(text)
   native.write(text .. "\n")
 end
 
+local function with_seen(text, seen) return text .. (seen == nil and "" or "; seen: " .. native.describe(seen)) end
+
 function talk.stop(code, text, seen)
-  error(native.new_error(code, text .. (seen == nil and "" or "; seen: " .. native.describe(seen)),
-    { detail = { seen = seen } }), 0)
+  error(native.new_error(code, with_seen(text, seen), { detail = { seen = seen } }), 0)
+end
+
+local findings = {}
+
+--- Keeps a problem for the end of the run, which is done all the same. One error has all of them, a line each.
+function talk.found(text, seen)
+  if run.mode == "plan" then
+    local path = frames.current().path
+    return native.plan_remark(path == "" and "the run" or path, "finds: " .. with_seen(text, seen))
+  end
+  -- A rollback or a clean-up only replays the script.
+  if run.mode ~= "run" then return end
+  findings[#findings + 1] = with_seen(text, seen)
+  run.found = native.new_error("procedure.found", table.concat(findings, "\n"))
 end
 
 return talk

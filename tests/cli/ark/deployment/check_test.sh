@@ -82,7 +82,7 @@ answer yes
 check --answers answers.json ark.deployment.check "${known[@]}" --ask
 exits 2 "a person says yes to the rest"
 holds "only the database is not as required" test "$(grep -c '^  [0-9]' "$TMPDIR/stderr")" = 1
-holds "it says why" grep -qx '  13 MySQL 5.6 with UTF-8: its character set is latin1 \[procedure.failed\]' \
+holds "it says why" grep -qx '  13 MySQL 5.6 with UTF-8: its character set is latin1 \[procedure.found\]' \
   "$TMPDIR/stderr"
 answer no
 check --answers answers.json ark.deployment.check "${known[@]}" --ask
@@ -100,7 +100,7 @@ echo "disk 600000000000" >"$node3/lab/disks"
 : >"$node3/lab/answering"
 check ark.deployment.check "${vlan[@]}" --ntp 127.9.1.251 --sms 127.9.0.1:1 --mail 127.9.0.1:1
 exits 2 "a bad host"
-sed -n 's/^  \([0-9]* .*\)/\1/p' "$TMPDIR/stderr" | sed 's/ \[procedure.failed\]$//' >failures.txt
+sed -n 's/^  \([0-9]* .*\)/\1/p' "$TMPDIR/stderr" | sed 's/ \[procedure.found\]$//' >failures.txt
 same "what is said of it" '1 CentOS or RHEL 7.2, no minimal installation on node3: CentOS Linux release 7.1.1503 (Core)
 2 telnet and sshpass can be installed on node3: yum has no telnet and no sshpass
 3 time of an NTP server on all hosts: its clock is 7 s ahead
@@ -149,11 +149,6 @@ vm.max_map_count = 262144" "$(cat "$node3/sysctl.conf" "$node3/sysctl.d/90-ark.c
 same "the firewall" "active enabled" "$(cat "$node3/lab/units/firewalld")"
 
 echo '{ "hosts of the platform": "yes", "stop the firewall": "yes", "switch SELinux off": "yes" }' >answers.json
-check --answers answers.json ark.deployment.check "${known[@]}" --fix
-exits 5 "another one while that is not finished"
-run abandon "$(grep -oE 'opshost abandon [0-9-]+' "$TMPDIR/stderr" | head -1 | cut -d ' ' -f 3)" --reason "the firewall may go"
-exits 0 "a person has changed his mind"
-
 check --answers answers.json ark.deployment.check "${known[@]}" --fix
 exits 0 "with them"
 same "the firewall" "inactive disabled" "$(cat "$node3/lab/units/firewalld")"
