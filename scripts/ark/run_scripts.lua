@@ -1,6 +1,7 @@
 -- The run scripts that the deployment left on the control host: for each container the `docker run` that made it. Their
 -- variables have passwords, so no script and no variable may get into the journal.
 local container_class = require "ark.container_class"
+local secret = require "ops.secret"
 local shell_words = require "ark.shell_words"
 local site = require "ark.site"
 
@@ -26,12 +27,14 @@ local function bytes(text)
   return number and UNITS[(unit == "" and "b" or unit):lower()] * tonumber(number)
 end
 
--- Swarm chooses a host by these variables, and keeps them in a label.
-local AFFINITY, AFFINITIES = "^affinity:", "com.docker.swarm.affinities"
+--- Swarm chooses a host by variables such as "constraint:nodetype==drds", and keeps them in labels.
+M.CONSTRAINTS = "com.docker.swarm.constraints"
+local CHOICES = { affinity = "com.docker.swarm.affinities", constraint = M.CONSTRAINTS }
 
 local function add_variable(spec, text)
-  if text:find(AFFINITY) then
-    spec.labels[AFFINITIES] = ('["%s"]'):format((text:gsub(AFFINITY, ""):gsub('["\\]', "\\%0")))
+  local choice, rule = text:match("^(%a+):(.*)$")
+  if CHOICES[choice] then
+    spec.labels[CHOICES[choice]] = ('["%s"]'):format((rule:gsub('["\\]', "\\%0")))
     return
   end
   local name, value = text:match("^([^=]+)=(.*)$")
@@ -102,6 +105,16 @@ function M.parse(text)
   return nil
 end
 
+--- The options of a parsed script for `Engine:create`, which no plan and no journal shows with the values of its
+--- variables.
+function M.options(spec)
+  local options, env = {}, {}
+  for name, value in pairs(spec) do options[name] = value end
+  for name, value in pairs(spec.env) do env[name] = secret.hide(value) end
+  options.env = env
+  return options
+end
+
 -- Prints each line behind the path of its file and a NUL.
 local READ_ALL = [[find "$0" -type f -size -1024k -exec grep -aZ '' /dev/null {} +]]
 
@@ -127,11 +140,11 @@ function M.control(world)
   return nil
 end
 
--- The host of the inventory that a folder is named after.
-local function host_in(path, world)
+--- The host that a folder of the path is named after; nil: none. `hosts`: a list of what has a `name`.
+function M.host_in(path, hosts)
   for part in path:gmatch("[^/]+") do
-    for _, machine in ipairs(world.machines) do
-      if machine.name == part then return machine.name end
+    for _, host in ipairs(hosts) do
+      if host.name == part then return host.name end
     end
   end
   return nil
@@ -158,8 +171,9 @@ function M.read(world)
     local name = ok and spec and spec.name or file.content:match("%-%-name[= ]['\"]?([%w_.-]+)")
     if name then
       scripts[#scripts + 1] = {
-        name = name, path = file.path, host = host_in(file.path:sub(#control.host.vars.run_scripts + 1), world),
-        spec = ok and spec or nil, problem = not ok and tostring(spec) or nil,
+        name = name, path = file.path,
+        host = M.host_in(file.path:sub(#control.host.vars.run_scripts + 1), world.machines), spec = ok and spec or nil,
+        problem = not ok and tostring(spec) or nil,
       }
     end
   end

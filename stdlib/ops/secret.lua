@@ -69,6 +69,13 @@ print(password)]],
   end,
 }
 
+module.fn { "hide",
+  params = { { "text", "string", "a text with secrets that the script has read or made" } },
+  returns = "secret",
+  doc = "Hide a text as a whole; its words are still shown elsewhere",
+  run = function(text) return native.hidden_text(text, "a hidden text") end,
+}
+
 module.fn { "from",
   params = { { "reference", "string", "\"env:NAME\", \"file:PATH\", \"command:PROGRAM ARGUMENT...\" or \"input\"" } },
   returns = "secret",

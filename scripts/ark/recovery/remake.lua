@@ -152,7 +152,7 @@ local function create(ctx, world, container, before, grace, has_data)
       local id = find_new(world, container, before)
       return id ~= "", id == "" and "there is none" or id:sub(1, 12)
     end,
-    run = function() world.machine.engine:create(spec) end,
+    run = function() world.machine.engine:create(run_scripts.options(spec)) end,
     -- Its name is taken once it is there.
     repeatable = true,
     sensitive = true,

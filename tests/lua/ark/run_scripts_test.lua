@@ -73,3 +73,11 @@ test("a lost container is classed by its script, without its variables", functio
   t.equal({ container.class, container.component, container.host, container.address, container.is_gone, container.env },
     { "middleware", "tlog-console", "h1", "10.0.1.30", true })
 end)
+
+test("the options for an engine hide the values of variables, and leave the script as it is", function()
+  local spec = run_scripts.parse("docker run -e url=db://me:pw@h -e constraint:nodetype==drds --name a image:1")
+  local options = run_scripts.options(spec)
+  t.equal(tostring(options.env.url), "<***>")
+  t.equal(options.labels, { ["com.docker.swarm.constraints"] = '["nodetype==drds"]' })
+  t.equal(spec.env, { url = "db://me:pw@h" })
+end)
