@@ -60,6 +60,7 @@ greets() {
   item ntp
   [ -z "$ntp" ] || (
     exec 3<>"/dev/udp/$ntp/123" || exit
+    date +%s.%N
     printf "\033$(printf '\\0%.0s' {1..47})" >&3
     timeout 3 head -c 48 <&3 | od -An -v -tu1 | tr '\n' ' '
     date +%s.%N
@@ -71,15 +72,17 @@ exit 0
 -- Seconds from 1900, where NTP begins to count, to 1970.
 local EPOCH = 2208988800
 
---- How far the clock of a host is from that of the NTP server, in seconds; nil: the server has not answered. `text`:
---- the 48 bytes of the answer as numbers, and the host's time.
+--- How far the clock of a host is from that of the NTP server at least, in seconds; nil: the server has not answered.
+--- `text`: the host's time before the question, the 48 bytes of the answer as numbers, and the host's time after it. A
+--- busy host takes long in between.
 function M.clock_offset(text)
   local words = {}
   for word in text:gmatch("%S+") do words[#words + 1] = tonumber(word) end
-  if #words ~= 49 then return nil end
+  if #words ~= 50 then return nil end
   local sent = 0
-  for i = 41, 44 do sent = sent * 256 + words[i] end
-  return words[49] - (sent - EPOCH + words[45] / 256)
+  for i = 42, 45 do sent = sent * 256 + words[i] end
+  local server = sent - EPOCH + words[46] / 256
+  return math.max(0, words[1] - server) + math.min(0, words[50] - server)
 end
 
 -- The lines of each item.

@@ -38,3 +38,13 @@ test("only addresses count as those that answer", function()
   local connection = { read = function() return { stdout = "Welcome!\n198.51.100.7\n" } end }
   t.equal(probe.answering(connection, {}), { "198.51.100.7" })
 end)
+
+test("a clock is off by no more than what a slow answer cannot explain", function()
+  -- The server sent its answer 1000 s after 1970 began: 2208989800 s after 1900.
+  local answer = ("0 "):rep(40) .. "131 170 130 104 0 0 0 0"
+  local function offset(before, after) return probe.clock_offset(("%d\n%s %d"):format(before, answer, after)) end
+  t.equal(offset(997, 1004), 0)
+  t.equal(offset(1007, 1010), 7)
+  t.equal(offset(990, 995), -5)
+  t.equal(probe.clock_offset("997\n 1000"), nil)
+end)
