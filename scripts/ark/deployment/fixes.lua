@@ -12,7 +12,7 @@ local M = {}
 local function open(host, password)
   local as_root = { as_user = host.user ~= "root" and "root" or nil }
   if as_root.as_user and password then as_root.as_user_password = password end
-  return { name = host.name, ssh = ssh.connect(host), as_root = as_root }
+  return { name = host.name, ssh = ssh.connect(host), as_root = as_root, kept = {} }
 end
 
 local function with(host, options)
@@ -22,13 +22,14 @@ end
 
 local function run(host, command) host.ssh:run(command, with(host, { repeatable = true })) end
 
--- Writes a file if its text changes.
+-- Writes a file if its text changes. The drop-in is always written in the same way, since a plan cannot know whether an
+-- earlier step will have made it.
 local function correct(host, path, change)
-  if host.ssh:exists(path, with(host, {})) then
-    host.ssh:edit(path, change, with(host, { repeatable = true }))
-  else
-    host.ssh:write_file(path, change(""), with(host, { mode = "0644" }))
-  end
+  local exists = host.ssh:exists(path, with(host, {}))
+  if exists and path ~= sysctl.drop_in then return host.ssh:edit(path, change, with(host, { repeatable = true })) end
+  local text = exists and host.ssh:read_file(path, with(host, {})) or ""
+  if change(text) ~= text then host.ssh:write_file(path, change(text), with(host, { mode = "0644" })) end
+  return nil
 end
 
 local function set_parameter(ctx, host, seen, key)
@@ -41,8 +42,16 @@ local function set_parameter(ctx, host, seen, key)
   local wrong, is_there = sysctl.lasting(seen, key)
   if not is_there then wrong = { sysctl.drop_in } end
   for _, path in ipairs(wrong) do
+    -- With the parameters of earlier steps, whose changes a plan does not find in the file.
+    host.kept[path] = host.kept[path] or {}
+    table.insert(host.kept[path], key)
     ctx:step(("keep %s in %s"):format(key, path), {
-      run = function() correct(host, path, function(text) return sysctl.corrected(text, key) end) end,
+      run = function()
+        correct(host, path, function(text)
+          for _, one in ipairs(host.kept[path]) do text = sysctl.corrected(text, one) end
+          return text
+        end)
+      end,
       repeatable = true,
     })
   end
