@@ -131,9 +131,9 @@ local function level(side)
   return lag == 0, lag and lag .. " s behind" or "it does not know how far behind it is"
 end
 
--- Runs START SLAVE also on the side that will write, because each side replicates from the other. `nobody`: the other
--- side is dead or not started yet, so it is enough that the receiver waits for it.
-local function replicate(ctx, world, of, nobody)
+--- Runs START SLAVE also on the side that will write, because each side replicates from the other. `nobody`: the other
+--- side is dead or not started yet, so it is enough that the receiver waits for it.
+function M.replicate(ctx, world, of, nobody)
   local name = of.side.container
   ctx:step("replicate in " .. name, {
     done = function()
@@ -231,7 +231,7 @@ local function comes_first(of, writes) return of.other ~= nil and of.other.host 
 function M.start(ctx, world, of, writes, partner_dead)
   network_steps.start(ctx, world, snapshot.container(world.before, of.side.container))
   M.start_server(ctx, world, of)
-  replicate(ctx, world, of, partner_dead or comes_first(of, writes))
+  M.replicate(ctx, world, of, partner_dead or comes_first(of, writes))
   if not writes then return end
   local levelled = of.other and not partner_dead and M.await_level(ctx, world, of) or false
   M.open_for_writing(ctx, world, of, partner_dead, levelled)

@@ -32,8 +32,10 @@ function Machine:unit(name)
   return status and status.state
 end
 
---- Whether Docker runs. A positive answer is cached until one of the units is started or stopped here.
+--- Whether Docker runs. A positive answer is cached until one of the units is started or stopped here. False while
+--- `awaits_restart` is set: what that engine tells would not hold afterwards.
 function Machine:docker_runs()
+  if self.awaits_restart then return false end
   self.docker_ran = self.docker_ran or self:unit(site.docker.service) == "running"
   return self.docker_ran
 end

@@ -19,7 +19,7 @@ site.container_name = "^task_(%d+)_g(%d+)_(.+)$"
 -- names.
 site.base = {
   words = { "openvswitch", "networkplugin", "swarm" },
-  names = { "ovs", "vlan" },
+  names = { "ovs", "vlan", "registry" },
 }
 -- Classes of containers that have neither a label nor a known name: name -> "base", "database", "broker",
 -- "drds_server", "middleware". An entry overrides labels and names.

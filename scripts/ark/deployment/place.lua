@@ -7,6 +7,7 @@ local addresses = require "ark.addresses"
 local csv = require "shared.csv"
 local data = require "data"
 local docker = require "docker"
+local host_labels = require "ark.deployment.host_labels"
 local inventory = require "ops.inventory"
 local ipv4 = require "ark.deployment.ipv4"
 local machine = require "local"
@@ -48,19 +49,6 @@ local function read_pool(ctx, p)
   return pool or ctx:refuse(("--first %d, --last %d: %s"):format(p.first, p.last, problem))
 end
 
--- Labels are written as in YAML, or as Panama has them: '{"nodetype":"drds"}'.
-local function read_labels(ctx, host)
-  local labels = host.vars.ark_labels
-  if type(labels) == "string" then
-    labels = ops.try(function() return data.from_json(host.vars.ark_labels) end, { "data.*" })
-  end
-  if labels ~= nil and type(labels) ~= "table" or labels == nil and host.vars.ark_labels ~= nil then
-    ctx:refuse(('the variable ark_labels of %s is no set of labels, such as {"nodetype":"drds"}'):format(host.name),
-      host.vars.ark_labels)
-  end
-  return labels
-end
-
 -- What the site has already: the addresses in use, and the number of containers of each host.
 local function read_site(endpoint, hosts)
   local engine = docker.connect("tcp://" .. endpoint, { tls = false })
@@ -81,7 +69,7 @@ local function run(ctx, p)
   local task = { components = read_components(ctx, p.components), pool = read_pool(ctx, p), used = used, hosts = {} }
   for i, host in ipairs(hosts) do
     used[host.address] = host.name
-    task.hosts[i] = { name = host.name, labels = read_labels(ctx, host), count = counts[host.name] }
+    task.hosts[i] = { name = host.name, labels = host_labels.read(ctx, host), count = counts[host.name] }
   end
   if p.gateway then used[p.gateway] = "the gateway" end
   local missing = check_parts(ctx, task.components, p.products)

@@ -74,14 +74,16 @@ end
 
 --- Places containers. Fields of `task`:
 ---   components   a list of {name, count, labels}
----   hosts        a list of {name, labels, count}, with the number of containers that run there already
+---   hosts        a list of {name, labels, count, by_component}, with the number of containers that run there already,
+---                and of those of each component
 ---   pool         the addresses, {first, last} as numbers; nil: containers use the hosts' network
 ---   used         address -> who has it
 --- Returns a list of {container, host, address}, and a list of problems: then the task would fail.
 function M.place(task)
   local placed, problems, hosts = {}, {}, {}
   for i, host in ipairs(task.hosts) do
-    hosts[i] = { name = host.name, labels = host.labels or {}, count = host.count or 0, by_component = {} }
+    hosts[i] = { name = host.name, labels = host.labels or {}, count = host.count or 0,
+      by_component = host.by_component or {} }
   end
   local next_address = task.pool and free_addresses(task.pool, task.used)
   local without = 0

@@ -95,6 +95,7 @@ end
 -- Whether the registry has all that is on its disk.
 local function has_all(machine, root, url)
   local folder = root .. "/docker/registry/v2/repositories"
+  if not machine:exists(folder) then return false, folder .. " does not exist" end
   local tags = content.tags(machine:read({ "find", folder, "-path", "*/_manifests/tags/*/current", "-prune" }).stdout)
   local missing, failure = ops.try(function()
     return content.missing(url, { via = machine.ssh, proxy = "none" }, tags)

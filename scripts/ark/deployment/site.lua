@@ -71,6 +71,87 @@ site.modules_at_boot = "/etc/modules-load.d/ark.conf"
 --   host       all questions to one host
 --   unpack     to list or unpack a package of images
 --   registry   until the registry has what was unpacked
-site.times = { host = "3m", clock = "1s", unpack = "1h", registry = "10s" }
+--   image      to fetch or load one image
+--   swarm      until Swarm has all hosts
+--   acceptance until a new site is well
+site.times = { host = "3m", clock = "1s", unpack = "1h", registry = "10s", image = "30m", swarm = "2m",
+  acceptance = "5m" }
+
+-- Installation --------------------------------------------------------------------------------------------------------
+
+-- Folder of the tasks below the folder of Ark on the client host. Panama's archives are there (task_7.tgz, with one run
+-- script for each container), and the run scripts of an installed site (task_7/HOST/NAME.sh).
+site.tasks = "tasks"
+
+-- Services that set the clock, the first that a host has: their unit and the file that names their servers.
+site.time_services = {
+  { unit = "chronyd", file = "/etc/chrony.conf" },
+  { unit = "chrony", file = "/etc/chrony/chrony.conf" },
+  { unit = "ntpd", file = "/etc/ntp.conf" },
+  { unit = "ntp", file = "/etc/ntp.conf" },
+}
+
+-- The file that tells containers about their host: its run scripts mount it.
+site.host_info = { path = "/etc/hostinfo", text = "ip=ADDRESS\nhostname=HOST\n" }
+
+-- Settings of Docker on all hosts. Swarm reaches the engines at `port`, with certificates in `certificates`; the client
+-- host makes them, and keeps their authority in `authority`.
+site.engine = {
+  settings = "/etc/docker/daemon.json",
+  unit_settings = "/etc/systemd/system/docker.service.d/ark.conf",
+  port = 2376,
+  certificates = "/etc/docker/tls",
+  authority = "/etc/docker/ark-authority",
+  group = "docker",
+}
+
+-- The containers of the base, in the order in which they start. The guide does not print how its installer starts them:
+-- compare the options with those of your package.
+--   image   text that only the name of this image has in the packages, or a complete name with its registry
+--   on      "client": only on the client host; "managers": on as many hosts as there are Swarm managers
+--   saved   file beside the packages in which `docker save` has put the image: there is no registry yet to fetch it
+--           from
+--   run     options of `docker run`, the image and its arguments. Replaced are IMAGE, HOST, ADDRESS (of the host),
+--           REGISTRY (folder of the image registry), and MANAGERS and ZOOKEEPERS: the addresses of the hosts with Swarm
+--           managers, ZOOKEEPERS with their ports
+site.base_containers = {
+  { name = "registry", image = "registry:2", saved = "registry.tar", on = "client",
+    run = "--net=host -e REGISTRY_HTTP_ADDR=:80 -v REGISTRY:/var/lib/registry IMAGE" },
+  { name = "ovs", image = "openvswitch", run = "--net=host IMAGE" },
+  { name = "vlan", image = "networkplugin", run = "--net=host IMAGE" },
+  { name = "swarm-zookeeper", image = "zookeeper", on = "managers",
+    run = "--net=host -v /var/docker/volumes/swarm-zookeeper:/alidata/zookeeper -e zookeeper.port=2181 "
+      .. "-e zk_ips=MANAGERS -e RequestedIP=ADDRESS IMAGE" },
+  { name = "swarm-agent", image = "base/swarm", run = "--net=host IMAGE join --advertise=ADDRESS:2376 "
+    .. "zk://ZOOKEEPERS/swarm" },
+  { name = "swarm-manager", image = "base/swarm", on = "managers",
+    run = "--net=host -v /etc/docker/tls:/etc/docker/tls:ro IMAGE manage -H :4000 --replication "
+      .. "--advertise=ADDRESS:4000 --tlsverify --tlscacert=/etc/docker/tls/ca.pem --tlscert=/etc/docker/tls/client.pem "
+      .. "--tlskey=/etc/docker/tls/client-key.pem zk://ZOOKEEPERS/swarm" },
+}
+
+-- The command that makes the containers' network on a host. Replaced are NETWORK (its name), SUBNET, GATEWAY, VLAN (its
+-- number) and INTERFACE (the host's network card).
+site.network_command = "docker network create -d macvlan --subnet=SUBNET --gateway=GATEWAY "
+  .. "-o parent=INTERFACE.VLAN NETWORK"
+site.network_name = "vlanVLAN"
+-- The test of that network where no container runs yet: it ends with exit code 0 if the gateway answers. Replaced are
+-- NETWORK, GATEWAY, ADDRESS (a free one), and IMAGE, that of the first container of the base.
+site.network_test = "docker run --rm --net=NETWORK --ip=ADDRESS --entrypoint=ping IMAGE -n -c 3 -W 2 GATEWAY"
+
+-- The parts of the middleware, one after the other: the next one begins when all probes of one succeed. The last one
+-- has all that is in no other.
+--   class, components   its containers
+--   before, since       only for these versions of Aliware
+site.middleware_parts = {
+  { name = "metadata databases", class = "database" },
+  { name = "HAProxy", components = { "haproxy" }, before = "3.1" },
+  { name = "DNCS and DNS", components = { "middleware-dncs", "dns", "registrator" }, since = "3.1" },
+  { name = "coordination", components = { "zk", "middleware-mq-deploy-namesrv" } },
+  { name = "middleware" },
+}
+
+-- The account with which the sides of a control database replicate. The installation gives it a random password.
+site.replication_account = "ark_replication"
 
 return site

@@ -1,0 +1,211 @@
+-- Docker on the hosts of a new site: Swarm reaches each engine over TLS, and the engines take images from the site's
+-- own registry.
+local engine_settings = require "ark.deployment.engine_settings"
+local ops = require "ops"
+local service = require "ops.service"
+local settings = require "ark.deployment.site"
+local site = require "ark.site"
+
+local M = {}
+
+local ROOT = { as_user = site.docker.as_user }
+local AGAIN = { as_user = site.docker.as_user, repeatable = true }
+
+-- Certificates --------------------------------------------------------------------------------------------------------
+
+-- Runs on the client host. Arguments: the folders of the authority and of the certificates, and name and address of a
+-- host. Signs a certificate for that host, and brings it there with those of the authority and of the clients. They
+-- last for ten years.
+local CERTIFY = [==[
+set -euo pipefail
+sudo -n bash -euc '
+  umask 077
+  mkdir -p "$0/$1"
+  cd "$0"
+  exec 9>lock
+  flock 9
+  sign() {
+    openssl req -newkey rsa:2048 -nodes -keyout "$1-key.pem" -out "$1.csr" -subj "/CN=$2"
+    openssl x509 -req -in "$1.csr" -CA ca.pem -CAkey ca-key.pem -set_serial "0x$(openssl rand -hex 15)" -days 3650 \
+      -extfile <(printf "%b" "$3") -out "$1.new"
+    mv "$1.new" "$1.pem"
+  }
+  [ -e ca.pem ] || {
+    openssl req -x509 -newkey rsa:2048 -nodes -keyout ca-key.pem -out ca.new -days 3650 -subj "/CN=engines of Ark"
+    mv ca.new ca.pem
+  }
+  [ -e client.pem ] || sign client "clients of the engines" "extendedKeyUsage=clientAuth"
+  sign "$1/server" "$1" "subjectAltName=IP:$2,DNS:$1\nextendedKeyUsage=serverAuth"' "$1" "$3" "$4"
+sudo -n tar -c -C "$1" ca.pem client.pem client-key.pem -C "$3" server.pem server-key.pem |
+  ssh -o BatchMode=yes "$4" "sudo -n sh -c 'umask 077 && mkdir -p $2 && tar -x -C $2'"]==]
+
+-- Prints a line for each certificate that the authority has signed and whose key is there.
+local VERIFY = [[cd "$0" && [ -s server-key.pem ] && [ -s client-key.pem ] &&
+openssl verify -CAfile ca.pem server.pem client.pem | grep ': OK$']]
+
+local function certify(ctx, client, machine)
+  local about = settings.engine
+  ctx:step("certificates", {
+    done = function()
+      local result = machine.ssh:read({ "sh", "-c", VERIFY, about.certificates },
+        { as_user = site.docker.as_user, accept = "any" })
+      return select(2, result.stdout:gsub("\n", "")) == 2, about.certificates
+    end,
+    run = function()
+      client.ssh:run({ "bash", "-c", CERTIFY, "bash", about.authority, about.certificates, machine.name,
+        machine.address }, { repeatable = true })
+    end,
+  })
+end
+
+-- Docker --------------------------------------------------------------------------------------------------------------
+
+-- Without it a login reaches Docker's socket only as root, and this library could not look at the site.
+local function allow_login(ctx, machine, user)
+  local group = settings.engine.group
+  ctx:step(("%s may use Docker"):format(user), {
+    done = function()
+      local groups = " " .. machine.ssh:read({ "id", "-nG", user }).stdout:gsub("\n", " ")
+      return user == "root" or groups:find(" " .. group .. " ", 1, true) ~= nil, "its groups are" .. groups
+    end,
+    run = function()
+      machine.ssh:run({ "groupadd", "-f", group }, AGAIN)
+      machine.ssh:run({ "usermod", "-a", "-G", group, user }, AGAIN)
+    end,
+    repeatable = true,
+  })
+end
+
+local function text_of(machine, path)
+  return machine.ssh:exists(path, ROOT) and machine.ssh:read_file(path, ROOT) or nil
+end
+
+local function endpoint_of(machine) return ("tcp://%s:%d"):format(machine.address, settings.engine.port) end
+
+local function unit_of(machine)
+  local shown = machine.ssh:read({ "systemctl", "show", "--property=ExecStart", site.docker.service }).stdout
+  return engine_settings.unit(shown, endpoint_of(machine))
+end
+
+local function wanted_settings(ctx, world, machine)
+  return engine_settings.wanted {
+    version = ctx:fact("version of Docker", function() return machine.ssh:read({ "docker", "--version" }).stdout end),
+    folder = world.docker_folder, certificates = settings.engine.certificates, registries = world.registries,
+  }
+end
+
+local function are_written(machine, wanted)
+  local text = text_of(machine, settings.engine.settings)
+  return text ~= nil and engine_settings.with(text, wanted) == text and unit_of(machine) == nil
+end
+
+local function write_settings(ctx, machine, wanted)
+  local about = settings.engine
+  ctx:step("settings of Docker", {
+    done = function() return are_written(machine, wanted), about.settings end,
+    run = function()
+      local text, unit = text_of(machine, about.settings), unit_of(machine)
+      machine.ssh:write_file(about.settings, engine_settings.with(text, wanted),
+        { as_user = site.docker.as_user, parents = true })
+      if not unit then return end
+      machine.ssh:write_file(about.unit_settings, unit, { as_user = site.docker.as_user, parents = true })
+      machine.ssh:run({ "systemctl", "daemon-reload" }, AGAIN)
+    end,
+    repeatable = true,
+  })
+end
+
+-- Whether the running engine has the settings, which count from its start on: a boolean and what was seen. The port
+-- comes first, since the login may not yet be allowed to ask an engine that lacks them.
+local function has_settings(world, machine)
+  if not machine:docker_runs() then return false, "Docker is stopped" end
+  local command = { unpack(site.commands.connect) }
+  command[#command + 1], command[#command + 2] = machine.address, tostring(settings.engine.port)
+  if machine.ssh:read(command, { accept = "any" }).exit_code ~= 0 then
+    return false, "it does not listen at " .. endpoint_of(machine)
+  end
+  local info = machine.engine:info()
+  if info.DockerRootDir ~= world.docker_folder then return false, "its data is in " .. info.DockerRootDir end
+  local known = info.RegistryConfig and info.RegistryConfig.IndexConfigs or {}
+  for _, name in ipairs(world.registries) do
+    if not known[name] or known[name].Secure ~= false then return false, "it does not know the registry " .. name end
+  end
+  return true, "Docker runs with them"
+end
+
+-- The number of containers that a restart for new settings would end.
+local function count_affected(ctx, world, machine, wanted)
+  return ctx:fact("running containers", function()
+    return are_written(machine, wanted) and has_settings(world, machine) and 0 or #machine:shims()
+  end)
+end
+
+-- Asks before the settings are written: after a no they would still count from the next boot on.
+local function confirm_restart(ctx, world, counts)
+  local affected = {}
+  for _, host in ipairs(world.hosts) do
+    if counts[host.name] > 0 then affected[#affected + 1] = ("%d on %s"):format(counts[host.name], host.name) end
+  end
+  if #affected == 0 then return end
+  ctx:confirm("restart Docker", {
+    text = ("Docker has to be restarted for its new settings, which ends running containers: %s. It keeps its data in "
+      .. "%s then, and knows no container of another folder. Restart it?"):format(table.concat(affected, ", "),
+      world.docker_folder),
+  })
+end
+
+local function start(ctx, world, machine)
+  ctx:step("start Docker", {
+    -- Only a run looks again behind the restart. The rest of a plan does not ask the engine of before.
+    done = function()
+      machine.awaits_restart = false
+      return has_settings(world, machine)
+    end,
+    run = function()
+      machine.docker_ran = nil
+      machine.ssh:run({ "systemctl", "enable", site.docker.service }, AGAIN)
+      service.restart(machine.ssh, site.docker.service, { as_user = site.docker.as_user, timeout = site.times.docker })
+      machine.awaits_restart = true
+    end,
+    timeout = site.times.docker,
+    repeatable = true,
+  })
+end
+
+--- Writes what Docker needs on all hosts. `world.docker_folder`: for its data; `world.registries`: names of the
+--- registries that it reaches without TLS; `world.user`: the login of all hosts.
+function M.run(ctx, world)
+  local wanted, counts = {}, {}
+  ctx:group("before", function()
+    ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
+      wanted[host.name] = wanted_settings(ctx, world, world.of[host.name])
+      counts[host.name] = count_affected(ctx, world, world.of[host.name], wanted[host.name])
+    end)
+  end)
+  confirm_restart(ctx, world, counts)
+  ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
+    local machine = world.of[host.name]
+    certify(ctx, world.client, machine)
+    allow_login(ctx, machine, world.user)
+    write_settings(ctx, machine, wanted[host.name])
+  end)
+end
+
+--- Starts Docker with these settings.
+function M.start(ctx, world)
+  ctx:each(world.hosts, { parallel = #world.hosts }, function(host) start(ctx, world, world.of[host.name]) end)
+end
+
+--- Whether Docker is installed: a boolean, and the names of the hosts where it is not.
+function M.is_installed(world)
+  local missing = {}
+  local units = ops.each(world.hosts, {}, function(host)
+    return world.of[host.name]:unit(site.docker.service) or "none"
+  end)
+  for i, host in ipairs(world.hosts) do
+    if units[i].value == "none" then missing[#missing + 1] = host.name end
+  end
+  return #missing == 0, #missing == 0 and "on all hosts" or "not on " .. table.concat(missing, ", ")
+end
+
+return M

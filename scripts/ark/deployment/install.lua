@@ -1,0 +1,101 @@
+-- opshost run --inventory FILE ark.deployment.install --target HOST --folder /home/admin/ark: installs Ark on bare
+-- hosts, in the five steps of the guide. HOST is the client host. It has ark.properties and the archive of the task in
+-- its folder of Ark, and the packages of images in the registry's folder. Each step can be run alone and again.
+local base_steps = require "ark.deployment.base_steps"
+local engine_steps = require "ark.deployment.engine_steps"
+local host_steps = require "ark.deployment.host_steps"
+local installation = require "ark.deployment.installation"
+local middleware_steps = require "ark.deployment.middleware_steps"
+local network_check = require "ark.deployment.network_check"
+local ops = require "ops"
+local procedure = require "ops.procedure"
+local readiness = require "ark.deployment.readiness"
+local run_script_files = require "ark.deployment.run_script_files"
+local trust_steps = require "ark.deployment.trust_steps"
+local param = procedure.param
+
+local function set_up_hosts(ctx, world)
+  ctx:group("requirements", function() readiness.correct(ctx, world.sorted, world.found, world.accepted) end)
+  ctx:group("settings", function() host_steps.run(ctx, world) end)
+end
+
+local function install_base(ctx, world)
+  ctx:group("settings", function() engine_steps.run(ctx, world) end)
+  ctx:group("engines", function() engine_steps.start(ctx, world) end)
+  ctx:group("registry", function() base_steps.run_registry(ctx, world) end)
+  ctx:group("containers", function() base_steps.run(ctx, world) end)
+end
+
+local function install_middleware(ctx, world)
+  local all = { unpack(world.base) }
+  for _, script in ipairs(world.scripts) do all[#all + 1] = script end
+  run_script_files.keep(ctx, world.client, world.scripts_folder, all)
+  middleware_steps.run(ctx, world)
+  ctx:log(("The site runs. For ark.recover, add these variables to the inventory: control_host: %s, run_scripts: %s")
+    :format(world.client.name, world.scripts_folder))
+end
+
+-- `is_done(world, machine)`: whether a host has what later steps need of this one, and what was seen. The test of the
+-- network leaves nothing behind that would tell.
+local STEPS = {
+  { name = "trust", run = trust_steps.run, is_done = trust_steps.is_done },
+  { name = "hosts", run = set_up_hosts, is_done = host_steps.is_done },
+  { name = "base", run = install_base, is_done = base_steps.is_done },
+  { name = "network", run = network_check.run },
+  { name = "middleware", run = install_middleware },
+}
+
+local NAMES, NUMBERS = {}, {}
+for i, step in ipairs(STEPS) do NAMES[i], NUMBERS[step.name] = step.name, i end
+
+-- The chosen steps as {name = true}, and the number of the last one.
+local function chosen(ctx, names)
+  local is_chosen, last = {}, 0
+  for _, name in ipairs(names) do
+    if not NUMBERS[name] then ctx:refuse("there is no step " .. name, table.concat(NAMES, ", ")) end
+    is_chosen[name], last = true, math.max(last, NUMBERS[name])
+  end
+  return is_chosen, last
+end
+
+local function is_done_everywhere(world, step)
+  local results = ops.each(world.hosts, {}, function(host) return { step.is_done(world, world.of[host.name]) } end)
+  local lacks = {}
+  for i, host in ipairs(world.hosts) do
+    local is_done, seen = unpack(results[i].value)
+    if not is_done then lacks[#lacks + 1] = ("%s: %s"):format(host.name, seen) end
+  end
+  return #lacks == 0, #lacks == 0 and "on all hosts" or table.concat(lacks, "; ")
+end
+
+local function run(ctx, p)
+  local is_chosen, last = chosen(ctx, p.steps)
+  local world = installation.read(ctx, p)
+  ctx:require("Docker is installed", function() return engine_steps.is_installed(world) end)
+  for i = 1, last do
+    local step = STEPS[i]
+    if step.is_done and not is_chosen[step.name] then
+      ctx:require(("the step %s was run before"):format(step.name), function()
+        return is_done_everywhere(world, step)
+      end)
+    end
+  end
+  for _, step in ipairs(STEPS) do
+    if is_chosen[step.name] then ctx:group(step.name, function() step.run(ctx, world) end) end
+  end
+end
+
+return procedure.define {
+  summary = "Install Ark on bare hosts",
+  source = "Ark deployment guide 6",
+  api = 1,
+  params = {
+    target = param.host { doc = "the client host" },
+    folder = param.string { doc = "folder of Ark on it, with bin/ark.properties and tasks/task_ID.tgz" },
+    task = param.string { optional = true, doc = "number of the task, if there are several" },
+    steps = param.strings { default = NAMES, doc = "only these, always in the order " .. table.concat(NAMES, ", ") },
+    accept = param.strings { default = {}, doc = "numbers of requirements (ark.deployment.check) that may fail" },
+  },
+  uses = { ssh = "change", docker = "change", http = "observe", zk = "observe", ["local"] = "observe" },
+  run = run,
+}

@@ -1,0 +1,234 @@
+-- What an installation works with, read before its first change: ark.properties, the task, the packages of images, and
+-- the hosts as they are. Refuses what does not fit together.
+local base_scripts = require "ark.deployment.base_scripts"
+local docker = require "docker"
+local host_labels = require "ark.deployment.host_labels"
+local image_packages = require "ark.deployment.image_packages"
+local inventory = require "ops.inventory"
+local ipv4 = require "ark.deployment.ipv4"
+local machine = require "ark.machine"
+local properties_check = require "ark.deployment.properties_check"
+local readiness = require "ark.deployment.readiness"
+local run_script_files = require "ark.deployment.run_script_files"
+local settings = require "ark.deployment.site"
+local site = require "ark.site"
+local site_access = require "ark.site_access"
+local ssh = require "ssh"
+local survey = require "ark.deployment.survey"
+local task = require "ark.deployment.task"
+
+local M = {}
+
+-- An address or a name in ark.properties.
+local function text_of(value) return type(value) == "number" and ipv4.text(value) or value end
+
+-- The hosts of the inventory that ark.properties lists, too.
+local function check_hosts(ctx, hosts, client, values)
+  local problems, known = {}, {}
+  for _, host in ipairs(hosts) do known[host.address] = host.name end
+  for _, number in ipairs(values.hosts) do
+    local address = ipv4.text(number)
+    if not known[address] then problems[#problems + 1] = address .. " is not in the inventory" end
+    known[address] = nil
+  end
+  for address, name in pairs(known) do
+    problems[#problems + 1] = ("%s (%s) is not in ark.properties"):format(name, address)
+  end
+  if ipv4.text(values.client) ~= client.address then
+    problems[#problems + 1] = ("the client is %s there, and not %s"):format(ipv4.text(values.client), client.name)
+  end
+  table.sort(problems)
+  if #problems > 0 then
+    ctx:refuse("inventory and ark.properties have different hosts", table.concat(problems, "; "))
+  end
+end
+
+-- On virtual machines the containers use the network of their host, so the base is another one.
+local function check_mode(ctx, mode)
+  if mode and (mode:lower():find("virt") or mode:lower() == "vm") then
+    ctx:refuse("ark.properties is for virtual machines, and opshost installs on physical ones only; use the installer "
+      .. "of the package", mode)
+  end
+end
+
+local function read_properties(ctx, client, folder)
+  local place = {
+    exists = function(path) return client.ssh:exists(path) end,
+    read_file = function(path) return client.ssh:read_file(path) end,
+  }
+  local found = properties_check.read(place, folder, "physical", client.name)
+  for _, warning in ipairs(found.warnings) do ctx:log(warning) end
+  -- Before the mistakes: a file for virtual machines rightly lacks some parameters.
+  check_mode(ctx, found.values.mode)
+  if #found.problems > 0 then ctx:refuse(properties_check.problem_text(found)) end
+  return found.values
+end
+
+-- The hosts that get Swarm managers, the client host first.
+local function managers(hosts, client)
+  local list = { client }
+  for _, host in ipairs(hosts) do
+    if host.name ~= client.name and #list < site.swarm_manager.count then list[#list + 1] = host end
+  end
+  -- Two of them have no majority when one is down.
+  return #list < site.swarm_manager.count and { client } or list
+end
+
+local function connect(world)
+  world.of = {}
+  for _, host in ipairs(world.hosts) do
+    local opened = machine.open(host)
+    if not host.vars.docker_endpoint then
+      -- A login has its groups from its beginning, and the account gets Docker's group on the way. So this is a
+      -- connection of its own, which begins with its first use.
+      opened.engine = docker.connect("unix:///var/run/docker.sock",
+        { via = ssh.connect { host = host, keepalive = "10s" }, timeout = site.times.start })
+    end
+    world.of[host.name] = opened
+  end
+  world.client = world.of[world.client_name]
+end
+
+local function read_network(values)
+  local subnet = values.subnet
+  return {
+    name = base_scripts.filled(settings.network_name, { VLAN = tostring(values["VLAN id"]) }), vlan = values["VLAN id"],
+    gateway = ipv4.text(values.gateway), subnet = ("%s/%d"):format(ipv4.text(subnet.first), subnet.bits),
+    pool = ipv4.pool(subnet, values["first address"], values["last address"]),
+  }
+end
+
+-- The names of a host's containers, asked by root: the account may not be allowed to use Docker yet.
+local function containers_of(opened)
+  local names = {}
+  local listed = opened.ssh:read({ "docker", "ps", "--all", "--format", "{{.Names}}" },
+    { as_user = site.docker.as_user }).stdout
+  for name in listed:gmatch("[^\n]+") do names[#names + 1] = name end
+  return names
+end
+
+-- The hosts that containers have already: {name = host}. That is where they are, or else where an earlier run has put
+-- their run scripts, so that a lost container comes back beside its data.
+local function earlier_places(ctx, world)
+  local there, is_installed = {}, {}
+  for _, kept in ipairs(run_script_files.list(world.client, world.scripts_folder)) do
+    if world.of[kept.host] then there[kept.name], is_installed[kept.host] = kept.host, true end
+  end
+  for _, host in ipairs(world.hosts) do
+    local opened = world.of[host.name]
+    if opened:docker_runs() then
+      for _, name in ipairs(containers_of(opened)) do there[name] = host.name end
+    elseif is_installed[host.name] then
+      -- It may be out for maintenance, and its containers have an order to start in.
+      ctx:refuse(("Ark is installed on %s, and Docker is stopped there; nothing was changed. Bring the host back with "
+        .. "ark.maintenance.start or ark.recover"):format(host.name))
+    end
+  end
+  return there
+end
+
+-- Puts each container of the task on a host.
+local function place(ctx, world)
+  local hosts = {}
+  for i, host in ipairs(world.hosts) do hosts[i] = { name = host.name, labels = host_labels.read(ctx, host) } end
+  local places = ctx:fact("places of the containers", function()
+    local places, problems = task.places(world.scripts, hosts, earlier_places(ctx, world))
+    if #problems > 0 then ctx:refuse("the task cannot be placed:\n  " .. table.concat(problems, "\n  ")) end
+    return places
+  end)
+  for _, script in ipairs(world.scripts) do script.host = places[script.name] end
+end
+
+-- Without outside access the client host takes the place of the registries that the run scripts name.
+local function read_registries(ctx, world, is_online)
+  local names = image_packages.registries(world.scripts)
+  if #names == 0 then ctx:refuse("no image of the task has a registry in its name; download the task again") end
+  world.is_online, world.registry, world.registries = is_online, names[1], is_online and {} or names
+  world.packages = is_online and {} or image_packages.find(world.client, world.registry_folder)
+end
+
+local function read_base(ctx, world, client)
+  local images = ctx:fact("images of the packages", function()
+    return world.is_online and {} or image_packages.images(world.client, world.registry_folder, world.packages)
+  end)
+  local problems
+  world.base, problems = base_scripts.read { hosts = world.hosts, client = client.name, images = images,
+    managers = managers(world.hosts, client), registry = world.registry, folder = world.registry_folder,
+    is_online = world.is_online }
+  if #problems > 0 then
+    ctx:refuse("the base has no images; see base_containers in ark.deployment.site:\n  "
+      .. table.concat(problems, "\n  "))
+  end
+end
+
+local function open(ctx, p)
+  local all = ctx:fact("hosts", inventory.hosts)
+  local sorted, client = survey.sort(all), site_access.host(ctx, all, p.target)
+  local world = { hosts = sorted.hosts, sorted = sorted, client_name = client.name }
+  connect(world)
+  local values = read_properties(ctx, world.client, p.folder)
+  check_hosts(ctx, world.hosts, client, values)
+  world.release, world.user, world.ntp = values.version, values.user, text_of(values["NTP server"])
+  world.docker_folder, world.registry_folder = values["Docker folder"], values["image registry"]
+  world.network = read_network(values)
+  local name, archive = task.find(ctx, world.client, p.folder, p.task)
+  world.scripts_folder = ("%s/%s/%s"):format(p.folder, settings.tasks, name)
+  world.scripts = task.read(ctx, world.client, archive, world.hosts)
+  local problems = task.problems(world.scripts, world.network)
+  if #problems > 0 then
+    ctx:refuse(("%s does not fit ark.properties; correct one of them in Panama:\n  %s"):format(archive,
+      table.concat(problems, "\n  ")))
+  end
+  read_registries(ctx, world, values["outside access"].yes)
+  place(ctx, world)
+  read_base(ctx, world, client)
+  return world, { mode = "physical", version = tostring(values.version), ntp = world.ntp, packages = true,
+    gateway = world.network.gateway, subnet = values.subnet }
+end
+
+-- The platform's tools use this account, and reach its files on all hosts.
+local function check_login(ctx, world)
+  for _, host in ipairs(world.found.hosts) do
+    if not host.seen then ctx:refuse(("%s does not answer: %s"):format(host.name, host.problem)) end
+    if host.seen.user ~= world.user then
+      ctx:refuse(("the login of %s is %s, and ark.properties has the account %s: log in as that"):format(host.name,
+        host.seen.user, world.user))
+    end
+  end
+end
+
+-- Entries for /etc/hosts: all hosts by their own names, and the registry on the client host.
+local function names_of(world, found)
+  local entries = {}
+  for i, host in ipairs(world.hosts) do
+    entries[#entries + 1] = { address = host.address, name = found.hosts[i].seen.host_name }
+    if host.name ~= found.hosts[i].seen.host_name then
+      entries[#entries + 1] = { address = host.address, name = host.name }
+    end
+  end
+  for _, name in ipairs(world.registries) do
+    entries[#entries + 1] = { address = world.client.address, name = name:match("^[^:]+") }
+  end
+  return entries
+end
+
+--- Reads all that. `p`: the parameters of ark.deployment.install. Returns what the steps call `world`:
+---   hosts, of, client   the hosts of the inventory; each as `ark.machine` has it, by its name; the client host so
+---   scripts, base       the run scripts of the task and of the base, each with its `host`; kept in `scripts_folder`
+---   sorted, found       as `ark.deployment.survey` and `ark.deployment.readiness` return them
+---   accepted            {number = true}: requirements that may fail
+---   network             {name, vlan, gateway, subnet, pool} of the containers; `interfaces`: network cards by host
+---   names               entries for /etc/hosts
+--- and values of ark.properties: release, user, ntp, docker_folder, registry_folder.
+function M.read(ctx, p)
+  local accepted = readiness.accepted(ctx, p.accept)
+  local world, about = open(ctx, p)
+  world.accepted = accepted
+  world.found = readiness.require_hosts(ctx, world.sorted, about, accepted)
+  check_login(ctx, world)
+  world.names, world.interfaces = names_of(world, world.found), {}
+  for _, host in ipairs(world.found.hosts) do world.interfaces[host.name] = host.seen.interface end
+  return world
+end
+
+return M

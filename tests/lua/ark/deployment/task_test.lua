@@ -1,0 +1,97 @@
+-- The run scripts of a task: how its archive is read, and where its containers go.
+local base_scripts = require "ark.deployment.base_scripts"
+local ipv4 = require "ark.deployment.ipv4"
+local middleware_steps = require "ark.deployment.middleware_steps"
+local t = require "testing"
+local task = require "ark.deployment.task"
+local version = require "ops.version"
+local test = t.test
+
+test("files of an archive have their exact text", function()
+  t.equal(task.files("4 a/b.sh\nx\n2 0 empty\n3 c\n9 d"), {
+    { path = "a/b.sh", text = "x\n2 " }, { path = "empty", text = "" }, { path = "c", text = "9 d" },
+  })
+end)
+
+local function script(component, number, fields)
+  local one = { name = ("%s_%d"):format(component, number), component = component, product = "p", labels = {} }
+  for name, value in pairs(fields or {}) do one[name] = value end
+  return one
+end
+
+test("containers of a kind go to different hosts, and those that exist stay", function()
+  local scripts = { script("db", 1), script("db", 2), script("zk", 1), script("zk", 2), script("zk", 3) }
+  local hosts = { { name = "h1" }, { name = "h2" }, { name = "h3" } }
+  local places, problems = task.places(scripts, hosts, { db_1 = "h2", zk_2 = "h1" })
+  t.equal(#problems, 0)
+  t.equal(places.db_1, "h2")
+  t.equal(places.zk_2, "h1")
+  t.truthy(places.db_2 ~= "h2", "the sides of a pair are apart")
+  t.truthy(places.zk_1 ~= "h1" and places.zk_3 ~= "h1" and places.zk_1 ~= places.zk_3, "the members are apart")
+end)
+
+test("a folder named after a host decides, and so do labels", function()
+  local drds = { ["com.docker.swarm.constraints"] = '["nodetype==drds"]' }
+  local scripts = { script("a", 1, { host = "h2" }), script("drds-server", 1, { labels = drds }) }
+  local places = task.places(scripts, { { name = "h1" }, { name = "h2", labels = { nodetype = "drds" } } }, {})
+  t.equal(places, { a_1 = "h2", ["drds-server_1"] = "h2" })
+  local _, problems = task.places(scripts, { { name = "h1" }, { name = "h2" } }, {})
+  t.equal(problems, { "drds-server_p: no host has the label nodetype=drds" })
+end)
+
+test("a task that does not fit the network is told all of it", function()
+  local network = { name = "vlan7", pool = assert(ipv4.pool(ipv4.subnet "10.0.1.0/24", 10, 20)) }
+  local function at(number, address, name)
+    return script("a", number, { address = address, spec = { network = name or "vlan7" } })
+  end
+  t.equal(task.problems({ at(1, "10.0.1.10"), at(2, "10.0.1.20"), at(3, nil, "host") }, network), {})
+  t.equal(task.problems({ at(1, "10.0.1.10"), at(1, "10.0.1.11"), at(2, "10.0.1.10"), at(3, "10.0.1.21"),
+    at(4, "10.0.1.12", "vlan8") }, network), {
+    "a_1: two run scripts make it",
+    "a_2: a_1 has the address 10.0.1.10, too",
+    "a_3: its address 10.0.1.21 is not among 10.0.1.10 to 10.0.1.20",
+    "a_4: its network is vlan8, and not vlan7",
+  })
+end)
+
+local function names(parts)
+  local list = {}
+  for i, part in ipairs(parts) do
+    local scripts = {}
+    for j, one in ipairs(part.scripts) do scripts[j] = one.component end
+    list[i] = part.name .. ": " .. table.concat(scripts, " ")
+  end
+  return list
+end
+
+test("databases come first, then what finds names in this version", function()
+  local scripts = { script("haproxy", 1), script("middleware-dncs", 1), script("tlog", 1), script("zk", 1),
+    script("ark-metadb", 1, { class = "database" }) }
+  t.equal(names(middleware_steps.parts(scripts, version.parse "3.0.9")), { "metadata databases: ark-metadb",
+    "HAProxy: haproxy", "coordination: zk", "middleware: middleware-dncs tlog" })
+  t.equal(names(middleware_steps.parts(scripts, version.parse "3.1.0")), { "metadata databases: ark-metadb",
+    "DNCS and DNS: middleware-dncs", "coordination: zk", "middleware: haproxy tlog" })
+end)
+
+test("the base is made from the settings, with managers on three hosts", function()
+  local hosts = {}
+  for i = 1, 4 do hosts[i] = { name = "h" .. i, address = "10.0.0." .. i } end
+  local images = { "base/openvswitch:2", "base/networkplugin:1", "base/swarm:1", "alios/zookeeper:3" }
+  local about = { hosts = hosts, client = "h1", managers = { hosts[1], hosts[2], hosts[3] }, images = images,
+    registry = "registry.site", folder = "/images" }
+  local scripts, problems = base_scripts.read(about)
+  t.equal(#problems, 0)
+  local counts = {}
+  for _, one in ipairs(scripts) do
+    t.equal(one.class, "base")
+    counts[one.name] = (counts[one.name] or 0) + 1
+  end
+  t.equal(counts, { registry = 1, ovs = 4, vlan = 4, ["swarm-zookeeper"] = 3, ["swarm-agent"] = 4,
+    ["swarm-manager"] = 3 })
+  t.equal(scripts[2].spec.image, "registry.site/base/openvswitch:2")
+  t.equal(scripts[#scripts].text:match("zk://%S+"), "zk://10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/swarm")
+
+  about.images = { images[2], images[3], images[4], "other/zookeeper:4" }
+  t.equal((select(2, base_scripts.read(about))), { "ovs: no package has an image whose name contains openvswitch",
+    "swarm-zookeeper: several images have zookeeper in their names: alios/zookeeper:3, other/zookeeper:4" })
+end)
