@@ -84,6 +84,8 @@ set(OPSHOST_IN_LAB "${CMAKE_SOURCE_DIR}/tests/support/in_lab")
 # The first use of a lab on a machine also creates its images.
 set(OPSHOST_LAB_TIMEOUT 1800)
 set(OPSHOST_GROUPS_WITH_TWO_LABS net-ssh docker-net-ssh)
+# Labs that only long tests use. Without that label `make test` would start them, and create their images, for nothing.
+set(OPSHOST_LONG_LABS lab.bare)
 
 # The lines of lab_groups for a test file, as a list; empty: none.
 function(opshost_lab_lines out suite file)
@@ -104,7 +106,7 @@ endfunction()
 # The label of tests and labs with these groups: ";site" for a whole site, else none.
 function(opshost_site_label out groups)
   set(label "")
-  if("ark" IN_LIST groups OR "hotdb" IN_LIST groups OR "tianqing" IN_LIST groups)
+  if("ark" IN_LIST groups OR "bare" IN_LIST groups OR "hotdb" IN_LIST groups OR "tianqing" IN_LIST groups)
     set(label ";site")
   endif()
   set(${out} "${label}" PARENT_SCOPE)
@@ -122,6 +124,9 @@ function(opshost_lab_fixture lab which kind)
   set_tests_properties(${lab}.down PROPERTIES FIXTURES_CLEANUP ${lab})
   set_tests_properties(${lab}.up ${lab}.down PROPERTIES LABELS "lab${kind}" TIMEOUT ${OPSHOST_LAB_TIMEOUT}
     SKIP_RETURN_CODE 77)
+  if(lab IN_LIST OPSHOST_LONG_LABS)
+    set_property(TEST ${lab}.up ${lab}.down APPEND PROPERTY LABELS long)
+  endif()
   # One after the other, and first: machines that all boot at once with two cores reach the lab's limit for a start.
   if(kind STREQUAL ";site")
     set_tests_properties(${lab}.up PROPERTIES RESOURCE_LOCK site.up COST ${OPSHOST_COST_OF_SITE})
