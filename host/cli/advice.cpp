@@ -8,8 +8,12 @@ namespace opshost::cli {
 
 namespace {
 
-/// Drops "the message suggests a similar one" from the advice if the message suggests none.
+/// Drops "the message suggests a similar one" from the advice if the message suggests none. Replaces "then resume" if
+/// the message is that of a plan, which leaves no run to resume.
 std::string fitting(const std::string& advice, std::string_view message) {
+  constexpr std::string_view kPlanAgain = ", then plan again";
+  if (const auto resume = advice.find(", then resume"); resume != std::string::npos && message.ends_with(kPlanAgain))
+    return advice.substr(0, resume) + std::string(kPlanAgain);
   const auto claim = advice.find("; the message suggests a similar one");
   const bool shows =
       message.find("did you mean") != std::string_view::npos || message.find("the nearest") != std::string_view::npos;

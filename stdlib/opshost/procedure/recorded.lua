@@ -116,9 +116,14 @@ end
 
 local WORDS = { yes = "holds now", no = "does not hold now" }
 
+--- What to do after a refusal. A plan leaves no run to resume; host/cli/advice.cpp knows a plan by these last words.
+local function way_on(of_run)
+  return ", then " .. (run.mode == "plan" and "plan again" or of_run)
+end
+
 local function fail_precondition(path, seen)
   fail("procedure.require", 'the precondition "' .. path .. '" does not hold' .. seen_text(seen)
-    .. "; nothing was begun that depends on it. Make it true, then resume or run again")
+    .. "; nothing was begun that depends on it. Make it true" .. way_on("resume or run again"))
 end
 
 function recorded.require(name, fn)
@@ -165,7 +170,7 @@ function recorded.guard(name, fn, body)
   local function ask() return boolean_answer("the guard", name, fn()) end
   local function refuse(change, seen)
     fail("procedure.guard", 'the guard "' .. path .. '" does not allow ' .. change .. seen_text(seen)
-      .. "; nothing was sent. Make its condition true, then resume")
+      .. "; nothing was sent. Make its condition true" .. way_on("resume"))
   end
   if run.mode == "plan" then return frames.scoped({ guard = planned_guard(path, ask, refuse) }, body) end
   return frames.scoped({

@@ -51,6 +51,10 @@ refused() {
 unmet() {
   echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]"
 }
+# as_said_by plan | run MESSAGE: a plan leaves nothing to resume.
+as_said_by() {
+  if [[ $1 == plan ]]; then echo "${2/then resume or run again/then plan again}"; else echo "$2"; fi
+}
 # held NAME CHANGE SEEN: how it says that a guard holds a change back.
 held() {
   echo "the guard \"$1\" does not allow $2; seen: \"$3\"; nothing was sent. Make its condition true, then resume [procedure.guard]"
@@ -59,7 +63,7 @@ stop_is_refused() {
   local why=$1 text=$2 target=${3:-ark1}
   watch "$target" events.txt
   procedure plan stop "$target"
-  refused "a plan, $why" "$text"
+  refused "a plan, $why" "$(as_said_by plan "$text")"
   procedure run stop "$target" --writable-side outage
   refused "a run, $why" "$text"
   unwatch
@@ -98,7 +102,7 @@ for verb in plan run; do
   procedure "$verb" stop ark1 --writable-side outage
   without_lag
   refused "$verb, the side that stays is behind" \
-    "$(unmet "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it is N s behind")"
+    "$(as_said_by "$verb" "$(unmet "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it is N s behind")")"
 done
 unwatch
 sql ark3 dbpaas-metadb_minidbpaas_2 "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = 0; START SLAVE"
