@@ -121,7 +121,7 @@ void Model::set_variable(std::size_t group, Variable variable) {
 std::size_t Model::host(const std::string& name, std::size_t offset) {
   const auto [entry, is_new] = host_numbers_.try_emplace(name, hosts_.size());
   if (is_new) {
-    check_name(name, " \t,!&@*?[]=\n", "host", offset);
+    check_name(name, " \t,;!&@*?[]=\n", "host", offset);
     hosts_.push_back({.name = name, .offset = offset});
     if (hosts_.size() > kMostHosts) fail_limit(offset, kMostHosts, "hosts");
   }

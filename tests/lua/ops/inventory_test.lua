@@ -238,6 +238,13 @@ test("what stands twice counts once, and of two values the last", function()
   t.equal(yaml("a: {hosts: {'h[1-2]': {x: 1}, h2: {x: 2}}}\n"):host("h2").vars.x, 2)
 end)
 
+test("the row of a spreadsheet is no host; a semicolon still begins a comment", function()
+  refused(ini, "h1,10.0.0.1\n", "inventory.syntax", 'site:1:1: "h1,10.0.0.1" is no name for a host')
+  refused(ini, "h1;10.0.0.1\n", "inventory.syntax", 'site:1:1: "h1;10.0.0.1" is no name for a host')
+  local site = ini("; h0;10.0.0.1\n[web] ; the front\n  ;h2\nh1 path=a;b # c;d\n")
+  t.equal({ #site:hosts(), site:host("h1").vars }, { 1, { path = "a;b" } })
+end)
+
 test("a text that is no inventory", function()
   refused(ini, "[a", "inventory.syntax", "site:1:1: the section's closing bracket is missing")
   refused(ini, "[a:vrs]\n", "inventory.syntax",
