@@ -142,3 +142,65 @@ test("Docker 1.11: a program gets its environment and directory from the contain
       Cmd = { "env", "WORD=a b", "/bin/sh", "-c", 'cd "$0" && exec "$@"', "/data", "mysql", "-e", "select 1" } })
   end)
 end)
+
+local function speaking(version, answers)
+  answers["GET /_ping"] = { text = "OK", headers = { ["Api-Version"] = version } }
+  return answers
+end
+
+test("Docker 1.12: images are loaded with progress, because its quiet report is no JSON", function()
+  local file = machine.temp() .. "/images.tar"
+  machine.write_file(file, "an archive")
+  local report = '{"status":"Loading layer","progressDetail":{"current":512,"total":1024},"id":"5f70bf18a086"}\r\n'
+    .. '{"stream":"Loaded image: mysql:5.6\\n"}\r\n'
+  for version, query in pairs({ ["1.24"] = "quiet=0", ["1.25"] = "quiet=1" }) do
+    with_engine(speaking(version, { ["POST /v" .. version .. "/images/load"] = { text = report } }),
+      function(engine, asked)
+        t.equal(engine:load_image(file), { "mysql:5.6" })
+        t.equal(fake.changes(asked), { "POST /images/load?" .. query })
+      end)
+  end
+end)
+
+test("Docker 1.13 to 17.04: an update of cpus is sent as a quota, or refused where a quota is ignored", function()
+  local function with_web(version, nano_cpus, fn)
+    local path = "/v" .. version .. "/containers/"
+    local web = { json = { Id = ID, Name = "/web", HostConfig = { NanoCpus = nano_cpus } } }
+    with_engine(speaking(version, { ["GET " .. path .. "web/json"] = web, ["GET " .. path .. ID .. "/json"] = web,
+      ["POST " .. path .. ID .. "/update"] = { text = "{}" } }),
+      function(engine, asked) fn(engine:container("web"), asked) end)
+  end
+  with_web("1.26", 0, function(web, asked)
+    web:update({ cpus = 0.5 })
+    t.equal(data.from_json(last(asked()).body), { CpuPeriod = 100000, CpuQuota = 50000 })
+  end)
+  with_web("1.28", 2000000000, function(web, asked)
+    t.raises("docker.api_version", "cpus of a container that was made with cpus needs API 1.29 or newer; this "
+      .. "connection speaks 1.28", function() web:update({ cpus = 0.5 }) end)
+    t.equal(fake.changes(asked), {})
+  end)
+  with_web("1.29", 2000000000, function(web, asked)
+    web:update({ cpus = 0.5 })
+    t.equal(data.from_json(last(asked()).body), { NanoCpus = 500000000 })
+  end)
+end)
+
+test("Docker 1.11: networks are chosen by label and driver here, because it refuses these filters", function()
+  with_engine(speaking("1.23", { ["GET /v1.23/networks"] = { json = {
+    { Id = "1", Name = "front", Driver = "bridge", Labels = { role = "web" } },
+    { Id = "2", Name = "back", Driver = "overlay", Labels = { role = "db" } },
+    { Id = "3", Name = "bare", Driver = "bridge" },
+  } } }), function(engine, asked)
+    local function names(options)
+      local list = {}
+      for i, network in ipairs(engine:networks(options)) do list[i] = network.name end
+      t.equal(last(asked()).query, "")
+      table.sort(list)
+      return list
+    end
+    t.equal(names({ driver = "bridge" }), { "bare", "front" })
+    t.equal(names({ label = "role" }), { "back", "front" })
+    t.equal(names({ label = "role=db" }), { "back" })
+    t.equal(names({ label = "role=db", driver = "bridge" }), {})
+  end)
+end)

@@ -80,3 +80,21 @@ test("what the engine says of itself in the middle of an output is its error, no
     end
   end)
 end)
+
+test("a missing program, in the words of Docker up to 17.11", function()
+  local words = 'oci runtime error: exec failed: exec: "mkae": executable file not found in $PATH'
+  local wrapped = "rpc error: code = 2 desc = " .. words
+  with_engine({
+    ["POST " .. PATH .. "/exec"] = CREATED,
+    ["POST /v1.41/exec/e1/start"] = { { stream = { { 1, words } } }, { stream = { { 1, wrapped } } },
+      { stream = { { 1, "rpc error: code = 2 desc = a program's own" } } } },
+    ["GET /v1.41/exec/e1/json"] = { json = { ID = "e1", Running = false, ExitCode = 126 } },
+  }, function(engine)
+    local web = engine:container("web")
+    for _, said in ipairs({ words, wrapped }) do
+      t.raises("docker.not_found", 'there is no program "mkae" in container web: ' .. said,
+        function() web:run({ "mkae" }) end)
+    end
+    t.raises("docker.exit", nil, function() web:run({ "client" }) end)
+  end)
+end)

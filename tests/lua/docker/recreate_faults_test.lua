@@ -1,5 +1,6 @@
 -- A container is made anew, and something goes wrong in the middle: what the error says, and what is put back.
 -- opshost: one version
+local data = require "data"
 local fake = require "fake_engine"
 local ops = require "ops"
 local t = require "testing"
@@ -60,6 +61,27 @@ test("all goes well", function()
     local made = engine:container("web"):recreate({ grace = "1s" })
     t.equal({ made:id(), made:name() }, { NEW, "web" })
     t.equal(fake.changes(asked), { STOP, RENAME, CREATE, START_NEW, DELETE_OLD })
+  end)
+end)
+
+test("Docker 28: the gateway's priority and the mount of an image are kept, in an API that has them", function()
+  local mounts = { { Type = "image", Source = "tools:1", Target = "/tools" } }
+  local web = old("web", true)
+  web.json.HostConfig = { NetworkMode = "front", Mounts = mounts }
+  web.json.NetworkSettings = { Networks = { front = { GwPriority = 7 } } }
+  local newer = {}
+  for what, answer in pairs(answers({ ["GET " .. OLD .. "/json"] = { web, old(ASIDE, false) },
+    ["GET /_ping"] = { text = "OK", headers = { ["Api-Version"] = "1.48" } } })) do
+    newer[what:gsub("/v1%.41/", "/v1.48/")] = answer
+  end
+  fake.with_engine(newer, function(engine, asked)
+    engine:container("web"):recreate({ grace = "1s" })
+    local sent
+    for _, request in ipairs(asked()) do
+      if request.path == "/v1.48/containers/create" then sent = data.from_json(request.body) end
+    end
+    t.equal(sent.HostConfig.Mounts, mounts)
+    t.equal(sent.NetworkingConfig.EndpointsConfig, { front = { GwPriority = 7 } })
   end)
 end)
 
