@@ -46,6 +46,16 @@ end)
 
 local ca = lab.cert_path .. "/ca.pem"
 
+test("DOCKER_CERT_PATH with ca.pem alone: the engine is verified, and gets no client certificate", function()
+  local folder = machine.temp()
+  machine.write_file(folder .. "/ca.pem", machine.read_file(ca))
+  local ours = machine.read(ops.shell "readlink /proc/$PPID/exe").stdout:gsub("\n", "")
+  local script = 'local _, failure = pcall(function() require("docker").connect():ping() end) print(failure.message)'
+  local environment = { DOCKER_HOST = lab.tls_endpoint, DOCKER_CERT_PATH = folder, DOCKER_TLS_VERIFY = "1" }
+  t.equal(machine.read({ ours, "eval", script }, { env = environment }).stdout,
+    host .. " wants a client certificate, and none was given\n")
+end)
+
 -- A key and a certificate in a new folder; `how` is what openssl is told of the certificate.
 local function certificate(how)
   local folder = machine.temp()

@@ -19,10 +19,28 @@ local function certificate(names)
   return file
 end
 
+-- The same, issued by an intermediate authority, which is in ".ca" without its root. ".other" has the same root.
+local function certificate_of_intermediate(names)
+  local file = machine.temp() .. "/server.pem"
+  local function issue(path, name, issuer, extension)
+    machine.run({ "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days",
+      "2", "-subj", "/CN=" .. name, "-addext", extension, "-keyout", path .. ".key", "-out", path,
+      unpack(issuer and { "-CA", issuer, "-CAkey", issuer .. ".key" } or {}) })
+  end
+  local signs = "keyUsage=keyCertSign"
+  issue(file .. ".root", "root", nil, signs)
+  issue(file .. ".ca", "intermediate", file .. ".root", signs)
+  issue(file .. ".other", "other", file .. ".root", signs)
+  issue(file, "web", file .. ".ca", "subjectAltName=" .. names)
+  machine.write_file(file, machine.read_file(file) .. machine.read_file(file .. ".ca")
+    .. machine.read_file(file .. ".key"))
+  return file
+end
+
 --- fn(plain, secure, ca): a server's two addresses and the file that vouches for the second.
-local function server_test(name, fn)
+local function server_test(name, fn, make_certificate)
   test(name, function()
-    local file = certificate("DNS:web.invalid,DNS:localhost,IP:127.0.0.1")
+    local file = (make_certificate or certificate)("DNS:web.invalid,DNS:localhost,IP:127.0.0.1")
     local port_file = machine.temp() .. "/port"
     local ok, failure
     pcall(ops.group, function(group)
@@ -61,6 +79,13 @@ server_test("https: nobody vouches for it, another name, not verified, plain the
     function() http.get((plain:gsub("http:", "https:")) .. "/echo", { ca_file = ca }) end)
   t.equal(failure.detail.problem, "no_tls")
 end)
+
+server_test("https: an intermediate authority is trusted without its root, and only that one", function(_, secure, ca)
+  t.equal(http.get(secure .. "/echo", { ca_file = ca }).status, 200)
+  local other = ca:gsub("%.ca$", ".other")
+  local failure = t.raises("http.tls", nil, function() http.get(secure .. "/echo", { ca_file = other }) end)
+  t.equal(failure.detail.problem, "unknown_ca")
+end, certificate_of_intermediate)
 
 server_test("https that redirects to plain http is not followed", function(plain, secure, ca)
   t.raises("http.redirect", secure .. "/redirect?to=" .. plain .. "/echo redirects from https to plain " .. plain
