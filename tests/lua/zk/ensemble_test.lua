@@ -122,6 +122,22 @@ local function words_of(id, mode, more)
   }
 end
 
+test("a follower that answers srvr alone, as by default, has a quorum; a session tells the voters", function()
+  support.roles()
+  local words = { srvr = words_of(1, "follower").srvr, sessions = support.ports[1] }
+  for _, word in ipairs({ "ruok", "conf", "mntr" }) do
+    words[word] = word .. " is not executed because it is not in the whitelist.\n"
+  end
+  support.with_words({ words }, function(names)
+    local report = zk.ensemble(names, { timeout = "30s", connect_timeout = "30s" })
+    t.equal({ report.quorum, report.servers[1].refused_words, report.servers[1].survives_loss },
+      { true, { "ruok", "conf", "mntr" }, nil })
+    t.equal(zk.ensemble_text(report):match("[^\n]*$"), "quorum: yes, "
+      .. (tells_voters and "1 of 3 voters serve (1 asked)" or "1 of 1 asked serve")
+      .. ", leader: not asked, zxids 0 apart")
+  end)
+end)
+
 test("two that lead are no quorum anybody can vouch for", function()
   support.with_words({ words_of(1, "leader"), words_of(2, "follower"), words_of(3, "leader") }, function(names)
     local report = zk.ensemble(names)

@@ -87,6 +87,10 @@ test("what is not there is named, with the nearest there is", function()
     t.raises("zk.not_found", '"' .. root .. '/confg" does not exist; did you mean "' .. root .. '/config"?', function()
       z:get(root .. "/confg")
     end)
+    z:create(root .. "/app", "")
+    t.raises("zk.not_found", '"' .. root .. '/ap" does not exist; did you mean "' .. root .. '/app"?', function()
+      z:get(root .. "/ap")
+    end)
     t.raises("zk.not_found", '"' .. root .. '/a/b/c" does not exist; the nearest node above it is "' .. root .. '"',
       function() z:set(root .. "/a/b/c", "") end)
     local failure = t.raises("zk.not_found", '"' .. root .. '/a/b" cannot be created: "' .. root
@@ -214,6 +218,20 @@ test("an access list says who may do what", function()
     t.raises("usage.argument", "acl: an empty list would allow nothing, which servers refuse", function()
       z:set_acl(path, {})
     end)
+  end)
+end)
+
+test("the version of set_acl is that of the access list, not that of the data", function()
+  support.with_root({}, function(z, root)
+    local path = z:create(root .. "/node", "")
+    z:set(path, "1")
+    z:set(path, "2")
+    local acl = { { scheme = "world", id = "anyone", permissions = "ar" } }
+    t.raises("zk.bad_version", '"' .. path .. '" was changed by somebody else: its version is no longer the given one',
+      function() z:set_acl(path, acl, { version = 2 }) end)
+    z:set_acl(path, acl, { version = 0 })
+    local node = z:exists(path)
+    t.equal({ node.version, node.acl_version }, { 2, 1 })
   end)
 end)
 
