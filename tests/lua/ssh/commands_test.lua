@@ -119,6 +119,21 @@ test("a daemon that keeps the output open is neither waited for nor killed", fun
   t.equal(host:run({ "true" }).output_open, false)
 end)
 
+test("over a slow link the output is whole, though the exit status overtakes its end", function()
+  lab.with_relay(0.1, function(way)
+    local far = lab.connect(way)
+    -- A little more than the receive window: the rest fits into the pipe, so the command ends before it is sent.
+    local size = 2 * 1024 * 1024 + 30000
+    local writes = "head -c " .. size .. " /dev/zero"
+    local result = far:read(ops.shell(writes))
+    t.equal({ #result.stdout, result.output_open }, { size, false })
+    result = far:run(ops.shell("sleep 1000 & printf %10d $!; " .. writes))
+    host:run({ "kill", result.stdout:match "%d+" })
+    t.equal({ #result.stdout, result.output_open }, { 10 + size, true })
+    far:close()
+  end)
+end)
+
 test("as_user: what runs too long is ended as that user", function()
   local mark = "opshost-test-" .. tostring(math.random(1e9))
   local failure = t.raises("ssh.timeout", nil, function()
