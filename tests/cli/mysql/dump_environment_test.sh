@@ -43,4 +43,24 @@ done
 unset MYSQL_HOST MYSQL_TCP_PORT
 holds "the dump is the server's own" grep -q "($LAB_MYSQL_PRIMARY_PORT)" dump.sql
 holds "and the other one was left alone" test "$(on "$LAB_MYSQL_TLS_SOCKET" 'SELECT server FROM environment.t')" = "$LAB_MYSQL_TLS_PORT"
+
+# The mysqldump of early MySQL 8.0 asks for column statistics unless it is told not to. Older servers and MariaDB have none.
+mkdir early
+cat >early/mysqldump <<'END'
+#!/bin/sh
+if [ "$2" = --help ]; then echo '  --column-statistics Add an ANALYZE TABLE statement'; exec "$REAL" "$@"; fi
+asks=yes
+for word; do
+  shift
+  if [ "$word" = --skip-column-statistics ]; then asks=; else set -- "$@" "$word"; fi
+done
+[ -z "$asks" ] || { echo "mysqldump: Unknown table 'COLUMN_STATISTICS' in information_schema (1109)" >&2; exit 2; }
+touch dumped-by-early
+exec "$REAL" "$@"
+END
+chmod +x early/mysqldump
+REAL=$(command -v mysqldump || command -v mariadb-dump) PATH=$PWD/early:$PATH run run copy.lua socket
+exits 0 "a mysqldump that wants column statistics"
+prints 1
+holds "it made the dump" test -e dumped-by-early
 finish
