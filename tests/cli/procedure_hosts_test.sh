@@ -35,6 +35,26 @@ working_on ''
 run run p.lua --hosts wbe2.invalid
 exits 0 "a procedure that goes to no host by its name"
 
+# There a misspelt name shows only in the middle of the run.
+cat >late.lua <<'LUA'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define { summary = "x", api = 1, uses = { ["local"] = "change", http = "observe" },
+  params = { host = procedure.param.host { doc = "x" }, asks = procedure.param.string { doc = "x" } },
+  run = function(ctx, p)
+    ctx:step("work", { run = function() machine.mkdir(p.host) end })
+    ctx:step("ask", { run = function() require("http").get("http://" .. p.asks) end })
+  end }
+LUA
+run run late.lua --host wbe3.invalid --asks wbe3.invalid
+exits 4 "a misspelt host, after a change"
+hide_ids
+same "the way out" 'The run RUN on wbe3.invalid is not finished. Go on with: opshost resume RUN
+A resume keeps the hosts. If "wbe3.invalid" is misspelt, abandon the run: opshost abandon RUN --reason TEXT' "$(tail -n 2 "$TMPDIR/stderr")"
+run run late.lua --host web4 --asks wbe3.invalid
+exits 4 "a misspelt name that is no host of the run"
+hide_ids
+same "the way out" 'The run RUN on web4 is not finished. Go on with: opshost resume RUN' "$(tail -n 1 "$TMPDIR/stderr")"
+
 # Of an inventory they are selected as --limit has it.
 printf '[web]\nweb[1-3]\n[db]\ndb1\n' >hosts.ini
 chosen() {

@@ -35,6 +35,7 @@ finds() {
   same "what is found" "$1" "$(grep -o '"targets":"[^"]*"' "$TMPDIR/stdout" | cut -d '"' -f 4 | paste -s -d ' ')"
 }
 finds "db1 web2 web1"
+same "the targets as lists" '["db1"] ["web2"] ["web1"]' "$(grep -oP '"target_list":\K\[.*?\]' "$TMPDIR/stdout" | paste -s -d ' ')"
 finds "db1 web2" --procedure other
 finds "web1" --procedure touch.lua
 finds "web1" --procedure "$PWD/touch.lua"

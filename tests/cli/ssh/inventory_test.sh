@@ -19,6 +19,10 @@ run eval --inventory site.ini 'return require("ssh").connect({ host = "web2" }):
 exits 0 "a name of the chosen inventory"
 prints reached
 
+run eval --inventory site.ini 'require("ssh").hosts({ "web1", "web2" }):read({ "false" })'
+exits 2 "hosts that fail, in a script that does not look"
+same "stderr's first line" 'opshost: eval:1: 2 items failed, and the script did not check them:' "$(seen_stderr | head -n 1)"
+
 procedure 'local ssh = require "ssh"
 ctx:each(ops.inventory.hosts(), {}, function(host)
   ctx:step("work", { run = function()

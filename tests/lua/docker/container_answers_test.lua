@@ -2,6 +2,7 @@
 -- opshost: one version
 local docker = require "docker"
 local fake = require "fake_engine"
+local machine = require "local"
 local ops = require "ops"
 local t = require "testing"
 local test = t.test
@@ -110,4 +111,16 @@ test("a grace that nobody gives is the container's own, and the call waits as mu
   stopping(60, { grace = "5s" }, 5)
   -- It may take for ever.
   stopping(-1, nil, 3600)
+end)
+
+test("a listed container is used as a handle: the advice tells how to get one", function()
+  with_engine({ ["GET /v1.41/containers/json"] = { json = { { Id = ID, Names = { "/web" } } } } },
+    function(_, _, endpoint)
+      local ours = machine.read(ops.shell "readlink /proc/$PPID/exe").stdout:gsub("\n", "")
+      local script = ('for _, c in ipairs(require("docker").connect(%q, { tls = false }):containers()) do '
+        .. 'c:read({ "ls" }) end'):format(endpoint)
+      local said = machine.read({ ours, "eval", script }, { accept = { 1 } }).stderr
+      t.equal(said:match("opshost: .*"), "opshost: eval:1: attempt to call method 'read' (a nil value)\n"
+        .. "What to do: `read` is called on a value without methods; a Container has one, from Engine:container.\n")
+    end)
 end)
