@@ -124,18 +124,6 @@ local function of_side(world, pair, index)
     other = other }
 end
 
-local function start_new(ctx, world, pair)
-  local writing, its_side = of_side(world, pair, 1)
-  local reading, other_side = of_side(world, pair, 2)
-  database_steps.start_server(ctx, writing, its_side)
-  database_steps.start_server(ctx, reading, other_side)
-  ctx:require("both sides have the same databases", function() return have_same_databases(world, pair) end)
-  join(ctx, world, pair)
-  database_steps.replicate(ctx, reading, other_side)
-  database_steps.replicate(ctx, writing, its_side)
-  database_steps.open_for_writing(ctx, writing, its_side, false, false)
-end
-
 -- A site that was there before has its databases as its operators left them.
 local function await_well(ctx, world, pair)
   ctx:step("it is well", {
@@ -147,6 +135,32 @@ local function await_well(ctx, world, pair)
     run = function() end,
     timeout = site.times.database_level,
   })
+end
+
+-- Whether the data of a side is that of a pair in use. Only a running server tells: the container may have been
+-- stopped, or be new beside an old volume.
+local function was_joined(ctx, world, pair)
+  return ctx:fact("joined before", function()
+    local is_joined = false
+    for _, side in ipairs(look(world, pair)) do
+      if side.error then ctx:fail(("%s: %s"):format(side.container, side.error)) end
+      is_joined = is_joined or side.replication ~= nil
+    end
+    return is_joined
+  end)
+end
+
+local function start_new(ctx, world, pair)
+  local writing, its_side = of_side(world, pair, 1)
+  local reading, other_side = of_side(world, pair, 2)
+  database_steps.start_server(ctx, writing, its_side)
+  database_steps.start_server(ctx, reading, other_side)
+  ctx:require("both sides have the same databases", function() return have_same_databases(world, pair) end)
+  if was_joined(ctx, world, pair) then return await_well(ctx, world, pair) end
+  join(ctx, world, pair)
+  database_steps.replicate(ctx, reading, other_side)
+  database_steps.replicate(ctx, writing, its_side)
+  database_steps.open_for_writing(ctx, writing, its_side, false, false)
 end
 
 local function is_empty(ctx, pair, state)
