@@ -2,6 +2,7 @@
 -- the hosts as they are. Refuses what does not fit together.
 local base_scripts = require "ark.deployment.base_scripts"
 local docker = require "docker"
+local earlier_places = require "ark.deployment.earlier_places"
 local host_labels = require "ark.deployment.host_labels"
 local image_packages = require "ark.deployment.image_packages"
 local inventory = require "ops.inventory"
@@ -9,7 +10,6 @@ local ipv4 = require "ark.deployment.ipv4"
 local machine = require "ark.machine"
 local properties_check = require "ark.deployment.properties_check"
 local readiness = require "ark.deployment.readiness"
-local run_script_files = require "ark.deployment.run_script_files"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
 local site_access = require "ark.site_access"
@@ -98,41 +98,12 @@ local function read_network(values)
   }
 end
 
--- The names of a host's containers, asked by root: the account may not be allowed to use Docker yet.
-local function containers_of(opened)
-  local names = {}
-  local listed = opened.ssh:read({ "docker", "ps", "--all", "--format", "{{.Names}}" },
-    { as_user = site.docker.as_user }).stdout
-  for name in listed:gmatch("[^\n]+") do names[#names + 1] = name end
-  return names
-end
-
--- The hosts that containers have already: {name = host}. That is where they are, or else where an earlier run has put
--- their run scripts, so that a lost container comes back beside its data.
-local function earlier_places(ctx, world)
-  local there, is_installed = {}, {}
-  for _, kept in ipairs(run_script_files.list(world.client, world.scripts_folder)) do
-    if world.of[kept.host] then there[kept.name], is_installed[kept.host] = kept.host, true end
-  end
-  for _, host in ipairs(world.hosts) do
-    local opened = world.of[host.name]
-    if opened:docker_runs() then
-      for _, name in ipairs(containers_of(opened)) do there[name] = host.name end
-    elseif is_installed[host.name] then
-      -- It may be out for maintenance, and its containers have an order to start in.
-      ctx:refuse(("Ark is installed on %s, and Docker is stopped there; nothing was changed. Bring the host back with "
-        .. "ark.maintenance.start or ark.recover"):format(host.name))
-    end
-  end
-  return there
-end
-
 -- Puts each container of the task on a host.
 local function place(ctx, world)
   local hosts = {}
   for i, host in ipairs(world.hosts) do hosts[i] = { name = host.name, labels = host_labels.read(ctx, host) } end
   local places = ctx:fact("places of the containers", function()
-    local places, problems = task.places(world.scripts, hosts, earlier_places(ctx, world))
+    local places, problems = task.places(world.scripts, hosts, earlier_places.read(ctx, world))
     if #problems > 0 then ctx:refuse("the task cannot be placed:\n  " .. table.concat(problems, "\n  ")) end
     return places
   end)

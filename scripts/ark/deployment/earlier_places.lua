@@ -1,0 +1,65 @@
+-- The hosts that the containers of a task have from an earlier installation.
+local run_script_files = require "ark.deployment.run_script_files"
+local site = require "ark.site"
+
+local M = {}
+
+local ROOT = { as_user = site.docker.as_user }
+
+local function add(hosts_of, name, host)
+  hosts_of[name] = hosts_of[name] or {}
+  table.insert(hosts_of[name], host)
+  table.sort(hosts_of[name])
+end
+
+-- {name = hosts} of all containers, asked by root: the account may not be allowed to use Docker yet.
+local function read_containers(ctx, world, is_installed)
+  local hosts_of = {}
+  for _, host in ipairs(world.hosts) do
+    local opened = world.of[host.name]
+    if opened:docker_runs() then
+      local listed = opened.ssh:read({ "docker", "ps", "--all", "--format", "{{.Names}}" }, ROOT).stdout
+      for name in listed:gmatch("[^\n]+") do add(hosts_of, name, host.name) end
+    elseif is_installed[host.name] then
+      -- It may be out for maintenance, and its containers have an order to start in.
+      ctx:refuse(("Ark is installed on %s, and Docker is stopped there; nothing was changed. Bring the host back with "
+        .. "ark.maintenance.start or ark.recover"):format(host.name))
+    end
+  end
+  return hosts_of
+end
+
+-- Why the container of a script must be neither made nor started; nil: it may be.
+local function problem_of(world, script, existing, kept)
+  local hosts = existing[script.name]
+  if hosts then
+    return #hosts > 1 and ("it is on %s; delete the one that does not count"):format(table.concat(hosts, " and on "))
+      or nil
+  end
+  hosts = kept[script.name] or {}
+  if #hosts < 2 then return nil end
+  return ("it is gone, and %s has run scripts of it for %s; delete the one that does not count"):format(
+    world.scripts_folder, table.concat(hosts, " and for "))
+end
+
+--- {name = host}: where the containers of `world.scripts` are, or else where an earlier run has put their run scripts,
+--- so that a lost container comes back beside its data. Refuses where that is not certain.
+function M.read(ctx, world)
+  local kept, is_installed = {}, {}
+  for _, one in ipairs(run_script_files.list(world.client, world.scripts_folder)) do
+    if world.of[one.host] then
+      add(kept, one.name, one.host)
+      is_installed[one.host] = true
+    end
+  end
+  local existing, places, problems = read_containers(ctx, world, is_installed), {}, {}
+  for _, script in ipairs(world.scripts) do
+    local problem = problem_of(world, script, existing, kept)
+    if problem then problems[#problems + 1] = ("%s: %s"):format(script.name, problem) end
+    places[script.name] = (existing[script.name] or kept[script.name] or {})[1]
+  end
+  if #problems > 0 then ctx:refuse("the task does not fit the site:\n  " .. table.concat(problems, "\n  ")) end
+  return places
+end
+
+return M

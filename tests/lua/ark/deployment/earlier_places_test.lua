@@ -1,0 +1,39 @@
+-- A second installation: where the containers of its task are, and when that is not certain.
+local earlier_places = require "ark.deployment.earlier_places"
+local fake = require "ark.fake_site"
+local t = require "testing"
+local test = t.test
+
+local ZK = "task_7_g0_zk_ark_1"
+
+-- `about`: {kept, h1, h2}, the lines that list the run scripts and the containers.
+local function world_of(about)
+  local world = { hosts = {}, of = {}, scripts_folder = "/task_7", scripts = { { name = ZK } } }
+  for i, name in ipairs { "h1", "h2" } do
+    world.hosts[i] = { name = name }
+    world.of[name] = fake.machine { name = name, files = { ["/task_7"] = {} }, answers = { any = function(words)
+      return about[words:find("^find") and "kept" or name] or ""
+    end } }
+  end
+  world.client = world.of.h1
+  return world
+end
+
+local function read(about) return earlier_places.read(fake.ctx(), world_of(about)) end
+
+local function refusal(about)
+  local _, failure = pcall(read, about)
+  return failure.message and failure.message:match("^the task does not fit the site:\n  (.*)")
+end
+
+test("a container stays where it is, and a lost one comes back where its run script is", function()
+  t.equal(read {}, {})
+  t.equal(read { kept = "h1/" .. ZK .. ".sh\n", h1 = "ovs\n", h2 = "ovs\n" .. ZK .. "\n" }, { [ZK] = "h2" })
+  t.equal(read { kept = "h1/ovs.sh\nh2/ovs.sh\nh2/" .. ZK .. ".sh\n" }, { [ZK] = "h2" })
+end)
+
+test("a container with two hosts is refused", function()
+  t.equal(refusal { h1 = ZK, h2 = ZK }, ZK .. ": it is on h1 and on h2; delete the one that does not count")
+  t.equal(refusal { kept = ("h2/%s.sh\nh1/%s.sh\n"):format(ZK, ZK) },
+    ZK .. ": it is gone, and /task_7 has run scripts of it for h1 and for h2; delete the one that does not count")
+end)
