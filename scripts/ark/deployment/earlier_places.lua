@@ -1,4 +1,5 @@
 -- The hosts that the containers of a task have from an earlier installation.
+local container_class = require "ark.container_class"
 local run_script_files = require "ark.deployment.run_script_files"
 local site = require "ark.site"
 
@@ -29,12 +30,29 @@ local function read_containers(ctx, world, is_installed)
   return hosts_of
 end
 
+-- The container that another task has made for the same component, product and number; nil: there is none.
+local function of_other_task(name, existing)
+  local own, found = container_class.parse_name(name), nil
+  for other_name in pairs(own and existing or {}) do
+    local other = container_class.parse_name(other_name)
+    local is_same = other and other.task ~= own.task and other.component == own.component
+      and other.product == own.product and other.number == own.number
+    if is_same and (not found or other_name < found) then found = other_name end
+  end
+  return found
+end
+
 -- Why the container of a script must be neither made nor started; nil: it may be.
 local function problem_of(world, script, existing, kept)
   local hosts = existing[script.name]
   if hosts then
     return #hosts > 1 and ("it is on %s; delete the one that does not count"):format(table.concat(hosts, " and on "))
       or nil
+  end
+  local other = of_other_task(script.name, existing)
+  if other then
+    return ("%s on %s has its place; delete that container, or take this script out of the archive"):format(other,
+      existing[other][1])
   end
   hosts = kept[script.name] or {}
   if #hosts < 2 then return nil end

@@ -37,3 +37,9 @@ test("a container with two hosts is refused", function()
   t.equal(refusal { kept = ("h2/%s.sh\nh1/%s.sh\n"):format(ZK, ZK) },
     ZK .. ": it is gone, and /task_7 has run scripts of it for h1 and for h2; delete the one that does not count")
 end)
+
+test("a container that another task has replaced is not made beside its successor", function()
+  t.equal(refusal { kept = "h1/" .. ZK .. ".sh\n", h2 = "task_9_g0_zk_ark_1\n" },
+    ZK .. ": task_9_g0_zk_ark_1 on h2 has its place; delete that container, or take this script out of the archive")
+  t.equal(read { h2 = "task_9_g0_zk_ark_2\ntask_9_g0_zk_mq_1\ntask_7_g1_zk_ark_1\n" }, {})
+end)
