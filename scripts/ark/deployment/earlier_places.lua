@@ -1,5 +1,6 @@
 -- The hosts that the containers of a task have from an earlier installation.
 local container_class = require "ark.container_class"
+local recovery_settings = require "ark.recovery.settings"
 local run_script_files = require "ark.deployment.run_script_files"
 local site = require "ark.site"
 
@@ -55,6 +56,12 @@ local function problem_of(world, script, existing, kept)
       existing[other][1])
   end
   hosts = kept[script.name] or {}
+  -- There ark.recovery.drds_server puts the script of a node that is not to come back.
+  local released = ("%s/released/%s.sh"):format(recovery_settings.work_folder, script.name)
+  if #hosts == 0 and script.class == "drds_server" and world.client.ssh:exists(released, ROOT) then
+    return ("a recovery has released it; take its script out of the archive, or delete %s to have it made again")
+      :format(released)
+  end
   if #hosts < 2 then return nil end
   return ("it is gone, and %s has run scripts of it for %s; delete the one that does not count"):format(
     world.scripts_folder, table.concat(hosts, " and for "))

@@ -43,3 +43,14 @@ test("a container that another task has replaced is not made beside its successo
     ZK .. ": task_9_g0_zk_ark_1 on h2 has its place; delete that container, or take this script out of the archive")
   t.equal(read { h2 = "task_9_g0_zk_ark_2\ntask_9_g0_zk_mq_1\ntask_7_g1_zk_ark_1\n" }, {})
 end)
+
+test("a DRDS node that a recovery has released does not come back", function()
+  local world, node = world_of {}, "task_7_g0_drds-server_drds_1"
+  world.scripts = { { name = node, class = "drds_server" } }
+  t.equal(earlier_places.read(fake.ctx(), world), {})
+  local released = "/var/lib/ark-recovery/released/" .. node .. ".sh"
+  world.client.files[released] = {}
+  local _, failure = pcall(earlier_places.read, fake.ctx(), world)
+  t.equal(failure.message, "the task does not fit the site:\n  " .. node .. ": a recovery has released it; take its "
+    .. "script out of the archive, or delete " .. released .. " to have it made again")
+end)
