@@ -41,7 +41,38 @@ function M.list(client, folder)
   return list
 end
 
---- Keeps the scripts in a folder on the client host, as FOLDER/HOST/NAME.sh.
+-- The paths of scripts that are kept for a host that their container has left. Those of the base have the same name on
+-- each host.
+local function left_behind(client, folder, scripts)
+  local host_of, paths = {}, {}
+  for _, script in ipairs(scripts) do
+    if script.class ~= "base" then host_of[script.name] = script.host end
+  end
+  for _, kept in ipairs(M.list(client, folder)) do
+    if host_of[kept.name] and host_of[kept.name] ~= kept.host then
+      paths[#paths + 1] = ("%s/%s/%s.sh"):format(folder, kept.host, kept.name)
+    end
+  end
+  table.sort(paths)
+  return paths
+end
+
+-- No recovery makes a container that has two scripts.
+local function delete_left_behind(ctx, client, folder, scripts)
+  local paths
+  ctx:step("delete run scripts of former hosts", {
+    done = function()
+      paths = left_behind(client, folder, scripts)
+      return #paths == 0, #paths == 0 and "no container has moved" or table.concat(paths, ", ")
+    end,
+    run = function()
+      client.ssh:run({ "rm", "-f", "--", unpack(paths) }, { as_user = site.docker.as_user, repeatable = true })
+    end,
+    repeatable = true,
+  })
+end
+
+--- Keeps the scripts in a folder on the client host, as FOLDER/HOST/NAME.sh: one for each container.
 function M.keep(ctx, client, folder, scripts)
   local input = secret.hide(input_of(scripts))
   ctx:step("keep the run scripts", {
@@ -55,6 +86,7 @@ function M.keep(ctx, client, folder, scripts)
         { stdin = input, as_user = site.docker.as_user, repeatable = true })
     end,
   })
+  delete_left_behind(ctx, client, folder, scripts)
 end
 
 return M
