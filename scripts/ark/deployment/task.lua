@@ -3,6 +3,7 @@
 local ipv4 = require "ark.deployment.ipv4"
 local placement = require "ark.deployment.placement"
 local run_scripts = require "ark.run_scripts"
+local shell_words = require "ark.shell_words"
 local site = require "ark.deployment.site"
 
 local M = {}
@@ -41,6 +42,32 @@ function M.files(output)
   return files
 end
 
+-- The number of commands that may make a container, also with options in front of "run".
+local function count_runs(text)
+  local count = 0
+  for _, words in ipairs(shell_words.commands(text)) do
+    local is_docker, is_run = false, false
+    for _, word in ipairs(words) do
+      is_run = is_run or is_docker and (word == "run" or word == "create")
+      is_docker = is_docker or word:match("[^/]*$") == "docker"
+    end
+    if is_run then count = count + 1 end
+  end
+  return count
+end
+
+-- As run_scripts.parse, but raises a text for a script whose container would be left out.
+local function parse(text)
+  local spec, count = run_scripts.parse(text), count_runs(text)
+  if count > 1 then error(("it makes %d containers; give each a script of its own"):format(count), 0) end
+  if count == 1 and not spec then error("its container is not made by a plain `docker run`", 0) end
+  -- The name becomes that of a file.
+  if spec and not (spec.name or ""):find("^%w[%w_.-]*$") then
+    error("its container has no --name that Docker takes", 0)
+  end
+  return spec
+end
+
 --- The run scripts of an archive: a list of {name, text, spec, host, component, product, class, pair, labels, address},
 --- with the fields of a container as `ark.run_scripts` has them. `host`: of the folder that it is in, nil if that is
 --- named after none.
@@ -51,10 +78,10 @@ function M.read(ctx, client, archive, host_names)
     ctx:refuse(archive .. " has too much text: leave only the run scripts in it")
   end
   for _, file in ipairs(M.files(result.stdout)) do
-    local ok, spec = pcall(run_scripts.parse, file.text)
+    local ok, spec = pcall(parse, file.text)
     if not ok then
       problems[#problems + 1] = ("%s: %s"):format(file.path, tostring(spec))
-    elseif spec and spec.name then
+    elseif spec then
       local script = run_scripts.container({ name = spec.name, spec = spec },
         run_scripts.host_in(file.path, host_names))
       script.text, script.spec = file.text, spec

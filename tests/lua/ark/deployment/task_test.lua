@@ -1,5 +1,6 @@
 -- The run scripts of a task: how its archive is read, and where its containers go.
 local base_scripts = require "ark.deployment.base_scripts"
+local fake = require "ark.fake_site"
 local ipv4 = require "ark.deployment.ipv4"
 local middleware_steps = require "ark.deployment.middleware_steps"
 local t = require "testing"
@@ -11,6 +12,24 @@ test("files of an archive have their exact text", function()
   t.equal(task.files("4 a/b.sh\nx\n2 0 empty\n3 c\n9 d"), {
     { path = "a/b.sh", text = "x\n2 " }, { path = "empty", text = "" }, { path = "c", text = "9 d" },
   })
+end)
+
+test("no container of an archive is left out in silence", function()
+  local function read(texts)
+    local files = {}
+    for i, text in ipairs(texts) do files[i] = ("%d %d.sh\n%s"):format(#text, i, text) end
+    local client = fake.machine { name = "h1", answers = { any = function() return table.concat(files) end } }
+    return task.read(fake.ctx(), client, "task_7.tgz", {})
+  end
+  t.equal(#read { "#!/bin/sh\ndocker pull i\nexec docker run -d --name=a i run\n", "notes\n" }, 1)
+  local _, failure = pcall(read, { "docker run --name=a i\ndocker run --name=b i", "docker -H :4000 run --name=c i",
+    "docker run i", "docker run --name=../d i", "docker run --name=e i" })
+  t.equal(failure.message, [[
+run scripts of task_7.tgz are not understood:
+  1.sh: it makes 2 containers; give each a script of its own
+  2.sh: its container is not made by a plain `docker run`
+  3.sh: its container has no --name that Docker takes
+  4.sh: its container has no --name that Docker takes]])
 end)
 
 local function script(component, number, fields)
