@@ -31,4 +31,11 @@ procedure 'ctx:found("first") ctx:fail("second")'
 run run p.lua
 exits 2 "a run that fails after it"
 holds "it is the failure that is said" grep -q '^opshost: p.lua:4: second \[procedure.failed\]' "$TMPDIR/stderr"
+
+procedure 'ctx:fact("lamp", function() ctx:found("dark") return 1 end)'
+run run p.lua
+holds "not in a fact, which a resume skips" grep -q 'the finding "dark" is inside .*procedure.step_in_look' "$TMPDIR/stderr"
+procedure 'ctx:step("look", { run = function() ctx:found("dark") end })'
+run run p.lua
+holds "nor in a step" grep -qF 'the finding "dark" is inside the step "look", which a resume does not run again. Put it after that step [procedure.step_in_step]' "$TMPDIR/stderr"
 finish

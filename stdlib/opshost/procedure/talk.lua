@@ -25,6 +25,12 @@ local findings = {}
 
 --- Keeps a problem for the end of the run, which is done all the same. One error has all of them, a line each.
 function talk.found(text, seen)
+  -- A resume runs neither a finished step nor the function of a recorded fact again, and would end with exit code 0.
+  frames.refuse_in_read_only("the finding", text)
+  if native.step_path() then
+    talk.stop("procedure.step_in_step", ('the finding "%s" is inside the step "%s", which a resume does not run again. '
+      .. "Put it after that step"):format(text, native.step_path()))
+  end
   if run.mode == "plan" then
     local path = frames.current().path
     return native.plan_remark(path == "" and "the run" or path, "finds: " .. with_seen(text, seen))
