@@ -107,7 +107,11 @@ local function place(ctx, world)
     if #problems > 0 then ctx:refuse("the task cannot be placed:\n  " .. table.concat(problems, "\n  ")) end
     return places
   end)
-  for _, script in ipairs(world.scripts) do script.host = places[script.name] end
+  local strangers = task.assign(world.scripts, places)
+  if #strangers > 0 then
+    ctx:refuse("the archive of the task has other containers than when this run began; put the old one back, or "
+      .. "abandon the run and begin a new one", table.concat(strangers, ", "))
+  end
 end
 
 -- Without outside access the client host takes the place of the registries that the run scripts name.

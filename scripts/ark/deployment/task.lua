@@ -130,6 +130,21 @@ end
 
 local function kind_of(script) return ("%s_%s"):format(script.component or script.name, script.product or "") end
 
+--- Gives each script its `host`. `places`: from M.places, in a resume as the first attempt had them. Returns the names
+--- that only one of both has.
+function M.assign(scripts, places)
+  local strangers, is_known = {}, {}
+  for _, script in ipairs(scripts) do
+    script.host, is_known[script.name] = places[script.name], true
+    if not script.host then strangers[#strangers + 1] = script.name end
+  end
+  for name in pairs(places) do
+    if not is_known[name] then strangers[#strangers + 1] = name end
+  end
+  table.sort(strangers)
+  return strangers
+end
+
 --- Where the containers go: {name = host}, and a list of problems. `hosts`: a list of {name, labels}. `there`: {name =
 --- host} of the containers that exist; they stay where they are.
 function M.places(scripts, hosts, there)

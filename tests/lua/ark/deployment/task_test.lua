@@ -58,6 +58,13 @@ test("a folder named after a host decides, and so do labels", function()
   t.equal(problems, { "drds-server_p: no host has the label nodetype=drds" })
 end)
 
+test("a resume notices containers that the archive has gained or lost", function()
+  local scripts = { script("a", 1), script("b", 1) }
+  t.equal(task.assign(scripts, { a_1 = "h1", b_1 = "h2" }), {})
+  t.equal({ scripts[1].host, scripts[2].host }, { "h1", "h2" })
+  t.equal(task.assign(scripts, { a_1 = "h1", c_1 = "h2" }), { "b_1", "c_1" })
+end)
+
 test("a task that does not fit the network is told all of it", function()
   local network = { name = "vlan7", pool = assert(ipv4.pool(ipv4.subnet "10.0.1.0/24", 10, 20)) }
   local function at(number, address, name)
