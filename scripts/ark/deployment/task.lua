@@ -128,6 +128,14 @@ local function wanted_labels(script)
   return next(labels) and labels or nil
 end
 
+-- A constraint of a script that is no "label==value"; nil: it has none.
+local function other_constraint(script)
+  for rule in (script.labels[run_scripts.CONSTRAINTS] or ""):gmatch('"([^"]*)"') do
+    if not rule:find("^[^=]+==") then return rule end
+  end
+  return nil
+end
+
 local function kind_of(script) return ("%s_%s"):format(script.component or script.name, script.product or "") end
 
 --- Gives each script its `host`. `places`: from M.places, in a resume as the first attempt had them. Returns the names
@@ -168,6 +176,13 @@ function M.places(scripts, hosts, there)
   end
   for _, component in ipairs(components) do component.count = #names[component.name] end
   local placed, problems = placement.place { components = components, hosts = counted, used = {} }
+  for _, script in ipairs(scripts) do
+    local rule = not places[script.name] and other_constraint(script)
+    if rule then
+      problems[#problems + 1] = ("%s: its constraint %s is not understood; put its script in a folder with the name of "
+        .. "its host"):format(script.name, rule)
+    end
+  end
   for _, one in ipairs(placed) do
     local kind, number = one.container:match("^(.*)_(%d+)$")
     places[names[kind][tonumber(number)]] = one.host

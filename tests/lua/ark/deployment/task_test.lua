@@ -58,6 +58,13 @@ test("a folder named after a host decides, and so do labels", function()
   t.equal(problems, { "drds-server_p: no host has the label nodetype=drds" })
 end)
 
+test("a constraint that is not understood is not ignored", function()
+  local labels, hosts = { ["com.docker.swarm.constraints"] = '["nodetype!=drds"]' }, { { name = "h1" } }
+  t.equal((select(2, task.places({ script("a", 1, { labels = labels }) }, hosts, {}))), {
+    "a_1: its constraint nodetype!=drds is not understood; put its script in a folder with the name of its host" })
+  t.equal((select(2, task.places({ script("a", 1, { labels = labels, host = "h1" }) }, hosts, {}))), {})
+end)
+
 test("a resume notices containers that the archive has gained or lost", function()
   local scripts = { script("a", 1), script("b", 1) }
   t.equal(task.assign(scripts, { a_1 = "h1", b_1 = "h2" }), {})
