@@ -14,6 +14,7 @@
 #include "host/base/text.hpp"
 #include "host/base/time.hpp"
 #include "host/base/utf8.hpp"
+#include "host/journal/subject_host.hpp"
 #include "host/term/display_width.hpp"
 
 namespace opshost::gate {
@@ -407,15 +408,11 @@ Words words_of(const FunctionInfo& function, const ValueList& arguments, const s
 
 std::string place_name(const std::string& subject) {
   constexpr std::string_view kHost = "host ";
-  constexpr std::string_view kName = " (";
   const auto end = std::min(subject.find(kWithin), subject.size());
   const auto outer = subject.substr(0, end);
   if (outer.starts_with(kHost)) {
-    const auto address = outer.substr(kHost.size());
-    const auto name = address.find(kName);
-    if (name == std::string::npos || !address.ends_with(')')) return address;
-    return address.substr(name + kName.size(), address.size() - name - kName.size() - 1) + " (" +
-           address.substr(0, name) + ")";
+    const auto host = journal::host_in(subject);
+    return host.name.empty() ? outer.substr(kHost.size()) : host.name + " (" + host.address + ")";
   }
   if (outer.starts_with("cluster ") && end != subject.size()) {
     const auto inner = subject.substr(end + kWithin.size());

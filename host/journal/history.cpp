@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "host/journal/subject_host.hpp"
+
 namespace opshost::journal {
 
 namespace {
@@ -61,20 +63,9 @@ bool Change::can_be_asked() const {
 }
 
 std::vector<std::string> Change::hosts() const {
-  std::vector<std::string> hosts;
-  const auto outermost = subject.substr(0, subject.find(" > "));
-  // "host 10.0.0.7 (web1)", "mysql root@10.0.0.7:3306", "engine tcp://10.0.0.7:2375"
-  for (const std::string mark : {"host ", "@", "://"}) {
-    const auto at = outermost.find(mark);
-    if (at == std::string::npos) continue;
-    const auto begin = at + mark.size();
-    const auto end = std::min(outermost.find_first_of(mark == "host " ? " " : ":/ ", begin), outermost.size());
-    hosts.push_back(outermost.substr(begin, end - begin));
-    const auto name = outermost.find(" (", end);
-    if (name != std::string::npos && outermost.ends_with(')'))
-      hosts.push_back(outermost.substr(name + 2, outermost.size() - name - 3));
-    break;
-  }
+  auto [address, name] = host_in(subject);
+  std::vector<std::string> hosts{std::move(address), std::move(name)};
+  std::erase(hosts, "");
   return hosts;
 }
 

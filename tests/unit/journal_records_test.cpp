@@ -8,6 +8,7 @@
 #include "host/base/secret.hpp"
 #include "host/journal/doubt.hpp"
 #include "host/journal/history.hpp"
+#include "host/journal/subject_host.hpp"
 
 using namespace opshost;
 using namespace opshost::journal;
@@ -235,4 +236,33 @@ TEST_CASE("steps that were not visited are named, by group") {
   CHECK(run.history.unvisited("g") == std::vector<std::string>{"g/b"});
   run.history.step("g/b")->visited = true;
   CHECK(run.history.unvisited("g").empty());
+}
+
+namespace {
+
+std::string address_and_name(std::string_view subject) {
+  const auto host = host_in(subject);
+  return host.address + "|" + host.name;
+}
+
+}  // namespace
+
+TEST_CASE("the host of a change is the outermost one of its subject") {
+  CHECK(address_and_name("host 10.0.0.7 (web1) > engine tcp://10.0.0.9:2376 > container web") == "10.0.0.7|web1");
+  CHECK(address_and_name("host web1") == "web1|");
+  CHECK(address_and_name("job backup on host 10.0.0.7 (web1)") == "10.0.0.7|web1");
+  CHECK(address_and_name("engine tcp://10.0.0.9:2376 > container web") == "10.0.0.9|");
+  CHECK(address_and_name("mysql root@[::1]:3306") == "::1|");
+}
+
+TEST_CASE("a port is no name, and a jump host is not the host of a change") {
+  CHECK(address_and_name("host 10.0.0.7 (port 2222)") == "10.0.0.7|");
+  CHECK(address_and_name("mysql app@db1:3306 via root@jump") == "db1|");
+}
+
+TEST_CASE("sockets, clusters and this machine name no host") {
+  CHECK(address_and_name("engine unix:///run/docker.sock") == "|");
+  CHECK(address_and_name("mysql root@/run/mysqld/mysqld.sock") == "|");
+  CHECK(address_and_name("cluster prod > node n1 in prod") == "|");
+  CHECK(address_and_name("this machine > /etc/hosts") == "|");
 }

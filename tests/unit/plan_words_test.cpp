@@ -125,6 +125,7 @@ TEST_CASE("words tell whether they have all that the call does") {
 
 TEST_CASE("where a change happens") {
   CHECK(place_name("host 10.0.0.7 (web1) > engine tcp://10.0.0.7:2376 > container web") == "web1 (10.0.0.7)");
+  CHECK(place_name("host 10.0.0.7 (port 2222)") == "10.0.0.7 (port 2222)");
   CHECK(place_name("host web1") == "web1");
   CHECK(place_name("this machine > /etc/hosts") == "this machine");
   CHECK(place_name("cluster prod > namespace shop in prod > deployment web") == "namespace shop in prod");
