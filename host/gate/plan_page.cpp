@@ -68,6 +68,44 @@ bool is_said(const std::string& name, const std::string& words) {
   return true;
 }
 
+/// How much of a word fits: up to a slash or comma. Without one there, nothing, or as much as there is room for if it
+/// `must` be parted.
+std::size_t fitting_part(std::string_view word, std::size_t columns, bool must) {
+  std::size_t size = 0;
+  std::size_t good = 0;
+  while (size < word.size()) {
+    const auto letter = decode_utf8(word.substr(size));
+    const auto next = size + (letter ? letter->length : 1);
+    if (display_width(word.substr(0, next)) > columns) break;
+    size = next;
+    if (word[size - 1] == '/' || word[size - 1] == ',') good = size;
+  }
+  if (good > 0 || !must) return good;
+  return std::max<std::size_t>(size, 1);
+}
+
+/// Takes as many words as fit. One that is longer than the `longest` line is parted.
+std::string take_line(std::string_view& rest, std::size_t columns, std::size_t longest) {
+  std::size_t size = 0;
+  std::size_t used = 0;
+  while (size < rest.size()) {
+    const auto end = std::min(rest.find(' ', size), rest.size());
+    const auto word = rest.substr(size, end - size);
+    const auto width = display_width(word);
+    if (used + width > columns) {
+      const auto room = columns - std::min(used, columns);
+      if (width > longest || size == 0) size += fitting_part(word, room, size == 0);
+      break;
+    }
+    size = std::min(rest.find_first_not_of(' ', end), rest.size());
+    used += width + size - end;
+  }
+  std::string line(rest.substr(0, size));
+  rest.remove_prefix(size);
+  while (line.ends_with(' ')) line.pop_back();
+  return line;
+}
+
 class Page {
  public:
   Page(const Plan& plan, const PageOptions& options)
@@ -101,11 +139,14 @@ class Page {
     }
     if (!line.empty()) add_wrapped("", 4, line);
     if (!about.source.empty()) add_wrapped("", 4, "Source: " + about.source);
-    if (!plan_.exact()) {
-      const auto conclusion = plan_.conclusion();
-      const auto what = options_.failed ? "An error ended this plan: what would follow is missing."
-                                        : "The run may differ from this plan: see the lines with a question mark.";
-      add_wrapped("", 0, what, options_.failed ? Style::bad : Style::warning);
+    if (options_.failed) {
+      add_wrapped("", 0, "An error ended this plan: what would follow is missing.", Style::bad);
+    } else if (!plan_.exact()) {
+      add_wrapped(
+          "", 0,
+          "The run may differ where a question mark stands: it looks again there, and may leave a change out or "
+          "make it with other values.",
+          Style::warning);
     }
   }
 
@@ -155,8 +196,11 @@ class Page {
   }
 
   static std::string heading_of(const PageNode& group, bool is_elsewhere) {
-    if (!group.shared.empty())
-      return enumeration(group.shared) + " (" + std::to_string(group.shared.size()) + ")" + pace_of(group) + ":";
+    if (!group.shared.empty()) {
+      const bool has_one_place = is_elsewhere && group.place != kItsName;
+      return enumeration(group.shared) + " (" + std::to_string(group.shared.size()) + ")" + pace_of(group) +
+             (has_one_place ? ", on " + group.place : "") + ":";
+    }
     if (!is_elsewhere) return group.name + ":";
     const bool is_its_own = group.place.find(group.name) != std::string::npos;
     return (is_its_own ? group.place : group.name + ", on " + group.place) + ":";
@@ -167,12 +211,12 @@ class Page {
     const auto column = indent + marks_ + 2;
     switch (line.kind) {
       case NodeKind::change:
-        add_wrapped(before + mark(std::to_string(line.number)), column,
+        add_wrapped(before + mark(std::to_string(line.number), line.looks_again ? '?' : ' '), column,
                     words_with_name(line) + place_of_line(line, place), line.destroys ? Style::bad : Style::plain);
         break;
+      case NodeKind::now:
       case NodeKind::unsure:
-        add_wrapped(before + mark("?"), column, named(line, text_with_number(line.text, line.behind) + reads_of(line)),
-                    Style::warning);
+        add_wrapped(before + mark("", '?'), column, named(line, line.text), Style::warning);
         break;
       case NodeKind::by_hand:
         add_wrapped(before + mark(">"), column, "by hand: " + line.text, Style::strong);
@@ -192,20 +236,12 @@ class Page {
     const std::string before(column, ' ');
     switch (detail.kind) {
       case Detail::Kind::unsure:
-        return add_wrapped(before + "? ", column + 2, text_with_number(detail.text, detail.behind), Style::warning);
+        return add_wrapped(before + "? ", column + 2, detail.text, Style::warning);
       case Detail::Kind::removed:
         return add_wrapped(before + "- ", column + 2, detail.text, Style::bad);
       case Detail::Kind::added:
         return add_wrapped(before + "+ ", column + 2, detail.text, Style::good);
     }
-  }
-
-  [[nodiscard]] std::string text_with_number(const std::string& text, std::size_t behind) const {
-    return behind == 0 ? text : text + std::to_string(tree_.shown_as.at(behind));
-  }
-
-  static std::string reads_of(const PageNode& line) {
-    return line.reads > 1 ? " (" + std::to_string(line.reads) + " reads)" : "";
   }
 
   static std::string named(const PageNode& line, const std::string& text) {
@@ -214,9 +250,7 @@ class Page {
   }
 
   static std::string words_with_name(const PageNode& change) {
-    std::string words = change.text;
-    if (change.is_to_do) words += " (if still needed" + std::string(change.destroys ? "; cannot be undone)" : ")");
-    if (change.destroys && !change.is_to_do) words += " (cannot be undone)";
+    const auto words = change.text + (change.destroys ? " (cannot be undone)" : "");
     return is_said(change.name, change.text) ? words : change.name + ": " + words;
   }
 
@@ -286,8 +320,9 @@ class Page {
     add_numbers("A rollback does not take back ", kept, Style::plain);
   }
 
-  [[nodiscard]] std::string mark(const std::string& text) const {
-    return std::string(marks_ - std::min(marks_, text.size()), ' ') + text + "  ";
+  /// The number of a change, and the sign behind it.
+  [[nodiscard]] std::string mark(const std::string& number, char sign = ' ') const {
+    return std::string(marks_ - std::min(marks_, number.size()), ' ') + number + sign + " ";
   }
 
   /// Adds a paragraph behind `before`; its further lines begin at column `indent`. Redacted first, because the line
@@ -296,31 +331,13 @@ class Page {
                    Style style = Style::plain) {
     const auto safe = printable(as_one_line(redact(paragraph)));
     std::string_view rest = safe;
-    std::string line;
-    std::size_t column = before.size();
-    const auto end_line = [&](bool is_first) {
-      while (line.ends_with(' ')) line.pop_back();
-      text_ += (is_first ? before : std::string(indent, ' ')) + styled(line, style, options_.color) + "\n";
-      line.clear();
-      column = indent;
-    };
-    bool is_first = true;
-    while (!rest.empty()) {
-      const auto word = rest.substr(0, std::min(rest.find(' '), rest.size()));
-      const auto columns = display_width(word);
-      if (!line.empty() && column + columns > width_) {
-        end_line(is_first);
-        is_first = false;
-      }
-      line += word;
-      column += columns;
-      rest.remove_prefix(word.size());
-      const auto blanks = std::min(rest.find_first_not_of(' '), rest.size());
-      line.append(blanks, ' ');
-      column += blanks;
-      rest.remove_prefix(blanks);
-    }
-    end_line(is_first);
+    std::string start = before;
+    do {
+      const auto room = width_ - std::min(start.size(), width_ - 1);
+      text_ +=
+          start + styled(take_line(rest, room, width_ - std::min(indent, width_ - 1)), style, options_.color) + "\n";
+      start = std::string(indent, ' ');
+    } while (!rest.empty());
   }
 
   const Plan& plan_;

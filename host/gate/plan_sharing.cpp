@@ -7,8 +7,6 @@ namespace opshost::gate {
 
 namespace {
 
-constexpr std::string_view kItsName = "{name}";
-
 void replace_name(std::string& text, const std::string& name) {
   for (auto at = find_word(text, name); at != std::string::npos; at = find_word(text, name, at + kItsName.size()))
     text.replace(at, name.size(), kItsName);
@@ -42,18 +40,17 @@ std::size_t first_number(const PageNode& node) {
   return change == nullptr ? 0 : change->number;
 }
 
-/// The change as counted from the first one of its group; one before the group as it is.
+/// The change as counted from the first one of its group.
 std::string relative(std::size_t change, std::size_t first) {
-  return change >= first && first != 0 ? "+" + std::to_string(change - first) : std::to_string(change);
+  return change == 0 ? std::string() : std::to_string(change - first);
 }
 
-/// Equal for groups that do the same.
+/// Equal for groups that do the same, also if the plan knows less of the later ones.
 std::string signature(const PageNode& node, std::size_t first) {
   constexpr char kEnd = '\0';
   std::string text = std::to_string(static_cast<int>(node.kind)) + node.text + kEnd + node.call + kEnd + node.name +
-                     kEnd + node.place + kEnd + relative(node.number, first) + kEnd + relative(node.behind, first) +
-                     kEnd + std::to_string(node.reads) + (node.destroys ? "!" : "") + (node.is_to_do ? "?" : "") + kEnd;
-  for (const auto& below : node.below) text += below.text + kEnd + relative(below.behind, first) + kEnd;
+                     kEnd + node.place + kEnd + relative(node.number, first) + kEnd + (node.destroys ? "!" : "") + kEnd;
+  for (const auto& below : node.below) text += below.text + kEnd;
   for (const auto& other : node.shared) text += other + kEnd;
   for (const auto& part : node.parts) text += signature(part, first);
   return text + "}";
@@ -62,6 +59,12 @@ std::string signature(const PageNode& node, std::size_t first) {
 void note_numbers(const PageNode& node, const PageNode& same, std::vector<std::size_t>& shown_as) {
   if (is_change(node)) shown_as.at(node.number) = same.number;
   for (std::size_t i = 0; i < node.parts.size(); ++i) note_numbers(node.parts[i], same.parts[i], shown_as);
+}
+
+/// What is uncertain for one of the groups is so in the lines that they share.
+void add_doubts(PageNode& lines, const PageNode& same) {
+  lines.looks_again = lines.looks_again || same.looks_again;
+  for (std::size_t i = 0; i < lines.parts.size(); ++i) add_doubts(lines.parts[i], same.parts[i]);
 }
 
 bool is_part_of_word(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
@@ -112,6 +115,7 @@ void join_groups(std::vector<PageNode>& parts, std::vector<std::size_t>& shown_a
     first.shared.push_back(last->place == kItsName ? part.place : part.name);
     if (first.batches != 0 && is_next_batch) ++first.batches;
     note_numbers(part, *last, shown_as);
+    add_doubts(first, part);
   }
   parts = std::move(joined);
 }

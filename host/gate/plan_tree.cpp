@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "host/base/json_text.hpp"
 #include "host/base/text.hpp"
@@ -38,6 +39,7 @@ PageNode change_node(const Plan::Change& change) {
                 .call = change.function + json_text(change.arguments) + change.compared.content + change.diff,
                 .number = change.number,
                 .comes_after = change.comes_after,
+                .looks_again = change.unless_so,
                 .destroys = change.effect == Effect::destroy,
                 .place = place_name(change.subject)};
   auto lines = changed_lines(change.diff);
@@ -46,7 +48,6 @@ PageNode change_node(const Plan::Change& change) {
   } else {
     node.text += " (" + std::to_string(lines.size()) + " lines change)";
   }
-  if (change.unless_so) node.text += ", unless already done by then";
   return node;
 }
 
@@ -57,33 +58,35 @@ NodeKind kind_of(const Plan::Remark& remark) {
     case Plan::RemarkKind::by_hand:
       return NodeKind::by_hand;
     default:
-      // "before change 3 the file is refused": a text with its own number is about a change, too.
-      const bool is_sure = remark.behind == 0 && remark.text.find("assumed") == std::string::npos &&
-                           remark.text.find("before change ") == std::string::npos;
-      return is_sure ? NodeKind::note : NodeKind::unsure;
+      break;
   }
+  if (remark.behind != 0) return NodeKind::now;
+  // "before change 3 the file is refused"
+  const bool is_unsure =
+      remark.text.find("assumed") != std::string::npos || remark.text.find("before change ") != std::string::npos;
+  return is_unsure ? NodeKind::unsure : NodeKind::note;
+}
+
+/// A remark without the change that it names: on the page, that one may have another number.
+std::string without_number(const Plan::Remark& remark) {
+  if (remark.behind == 0) return remark.text;
+  auto text = remark.text.substr(0, remark.text.size() - std::to_string(remark.behind).size());
+  for (const std::string_view end : {" after change ", " before change "}) {
+    if (text.ends_with(end)) return text.substr(0, text.size() - end.size()) + (end[1] == 'b' ? " now" : "");
+  }
+  return text;
 }
 
 PageNode remark_node(const Plan& plan, const Plan::Remark& remark) {
-  PageNode node{.kind = kind_of(remark),
-                .path = remark.path,
-                .text = remark.text,
-                .behind = remark.behind,
-                .is_to_do = remark.kind == Plan::RemarkKind::to_do};
+  PageNode node{.kind = kind_of(remark), .path = remark.path, .text = without_number(remark)};
   for (const auto& question : plan.questions()) {
     if (node.kind == NodeKind::by_hand && question.path == remark.path) node.text = question.text;
   }
-  // The page may show the change under another number.
-  if (remark.behind != 0) node.text.resize(node.text.size() - std::to_string(remark.behind).size());
   return node;
 }
 
 PageNode read_node(const Plan::StaleRead& read) {
-  return {.kind = NodeKind::unsure,
-          .path = read.step,
-          .text = "goes by what was read before change ",
-          .behind = read.change,
-          .reads = 1};
+  return {.kind = NodeKind::now, .path = read.step, .text = "what follows goes by what is true now"};
 }
 
 PageNode unknown_node(const Plan::Unknown& unknown) {
@@ -150,26 +153,12 @@ class Builder {
 
 // Steps
 
-/// Reads of the same step behind the same change, as one line.
-void fold_reads(std::vector<PageNode>& parts) {
-  std::vector<PageNode> folded;
-  for (auto& part : parts) {
-    const bool is_more = !folded.empty() && part.reads > 0 && folded.back().reads > 0 &&
-                         folded.back().path == part.path && folded.back().behind == part.behind;
-    if (is_more) {
-      ++folded.back().reads;
-    } else {
-      folded.push_back(std::move(part));
-    }
-  }
-  parts = std::move(folded);
-}
-
 /// True for equal changes in different places: what a step does on several hosts.
 bool is_same_elsewhere(const PageNode& one, const PageNode& other) {
   const auto same_details = [](const Detail& a, const Detail& b) { return a.kind == b.kind && a.text == b.text; };
   return is_change(one) && is_change(other) && one.path == other.path && one.text == other.text &&
-         one.call == other.call && one.place != other.place && !one.place.empty() && !other.place.empty() &&
+         one.call == other.call && one.looks_again == other.looks_again && one.place != other.place &&
+         !one.place.empty() && !other.place.empty() &&
          std::equal(one.below.begin(), one.below.end(), other.below.begin(), other.below.end(), same_details);
 }
 
@@ -191,30 +180,26 @@ void join_places(std::vector<PageNode>& parts, std::vector<std::size_t>& shown_a
 /// The lines of one step: its only change with the rest below it, or a group.
 void add_step(std::vector<PageNode>& out, std::vector<PageNode> lines) {
   const auto changes = std::count_if(lines.begin(), lines.end(), is_change);
-  const bool is_plain = lines.size() == 1 || changes == 0 || lines.front().path.empty();
-  if (is_plain) {
+  if (changes == 0 || lines.front().path.empty()) {
     for (auto& line : lines) out.push_back(std::move(line));
     return;
   }
-  const bool may_be_done = std::any_of(lines.begin(), lines.end(), [](const PageNode& line) { return line.is_to_do; });
+  // What is true now is told by the mark of the changes.
+  const auto looks_again = std::erase_if(lines, [](const PageNode& line) { return line.kind == NodeKind::now; }) > 0;
+  for (auto& line : lines) line.looks_again = line.looks_again || (is_change(line) && looks_again);
   if (changes > 1) {
-    PageNode step{.kind = NodeKind::group, .path = lines.front().path, .name = lines.front().name};
-    if (may_be_done) step.name += " (if still needed)";
+    // Its lines have the path of the step, which no other group has.
+    PageNode step{.kind = NodeKind::group, .path = lines.front().path + '\n', .name = lines.front().name};
     for (auto& line : lines) {
-      if (line.is_to_do) continue;
       line.name.clear();
       step.parts.push_back(std::move(line));
     }
-    // Its lines have the path of the step, which no other group has.
-    step.path += '\n';
     out.push_back(std::move(step));
     return;
   }
   auto change = std::move(*std::find_if(lines.begin(), lines.end(), is_change));
-  change.is_to_do = may_be_done;
   for (auto& line : lines) {
-    if (is_change(line) || line.is_to_do) continue;
-    change.below.push_back({.kind = Detail::Kind::unsure, .text = std::move(line.text), .behind = line.behind});
+    if (!is_change(line)) change.below.push_back({.kind = Detail::Kind::unsure, .text = std::move(line.text)});
   }
   out.push_back(std::move(change));
 }
@@ -236,9 +221,10 @@ void gather_steps(std::vector<PageNode>& parts) {
 
 /// True for steps of which the page says the same: that they need no change, or may need one.
 bool is_said_together(const PageNode& one, const PageNode& other) {
-  if (one.kind == NodeKind::done) return other.kind == NodeKind::done;
-  return one.kind == NodeKind::unsure && other.kind == NodeKind::unsure && !one.name.empty() && one.reads == 0 &&
-         other.reads == 0 && one.text == other.text && one.behind == other.behind;
+  if (one.kind != other.kind) return false;
+  if (one.kind == NodeKind::done) return true;
+  return (one.kind == NodeKind::now || one.kind == NodeKind::unsure) && one.text == other.text &&
+         one.name.empty() == other.name.empty();
 }
 
 void fold_steps(std::vector<PageNode>& parts) {
@@ -249,6 +235,7 @@ void fold_steps(std::vector<PageNode>& parts) {
       continue;
     }
     auto& first = folded.back();
+    if (part.name == (first.shared.empty() ? first.name : first.shared.back())) continue;  // several reads in a row
     if (first.shared.empty()) first.shared.push_back(first.name);
     first.shared.push_back(part.name);
   }
@@ -272,12 +259,25 @@ void find_places(PageNode& node) {
 
 void arrange(PageNode& node, std::vector<std::size_t>& shown_as) {
   for (auto& part : node.parts) arrange(part, shown_as);
-  fold_reads(node.parts);
   join_places(node.parts, shown_as);
   gather_steps(node.parts);
   fold_steps(node.parts);
   find_places(node);
   join_groups(node.parts, shown_as);
+}
+
+/// Steps with changes that may not be needed any more in the run. Their changes get the mark, also if the line of a
+/// guard stands between them and that remark.
+std::set<std::string> steps_still_to_do(const Plan& plan) {
+  std::set<std::string> to_do;
+  for (const auto& remark : plan.remarks()) {
+    if (remark.kind == Plan::RemarkKind::to_do) to_do.insert(remark.path);
+  }
+  std::set<std::string> with_changes;
+  for (const auto& change : plan.changes()) {
+    if (to_do.contains(change.step)) with_changes.insert(change.step);
+  }
+  return with_changes;
 }
 
 }  // namespace
@@ -290,15 +290,21 @@ bool is_shown_whole(const Plan::Change& change) {
 
 PageTree tree_of(const Plan& plan) {
   Builder builder(plan);
+  const auto unsure = steps_still_to_do(plan);
   for (const auto& line : plan.lines()) {
     switch (line.kind) {
-      case Plan::Line::Kind::change:
-        builder.add(change_node(plan.changes()[line.index]));
+      case Plan::Line::Kind::change: {
+        auto node = change_node(plan.changes()[line.index]);
+        node.looks_again = node.looks_again || unsure.contains(node.path);
+        builder.add(std::move(node));
         break;
-      case Plan::Line::Kind::remark:
-        if (plan.remarks()[line.index].kind != Plan::RemarkKind::question)
-          builder.add(remark_node(plan, plan.remarks()[line.index]));
+      }
+      case Plan::Line::Kind::remark: {
+        const auto& remark = plan.remarks()[line.index];
+        const bool is_marked = remark.kind == Plan::RemarkKind::to_do && unsure.contains(remark.path);
+        if (remark.kind != Plan::RemarkKind::question && !is_marked) builder.add(remark_node(plan, remark));
         break;
+      }
       case Plan::Line::Kind::read:
         builder.add(read_node(plan.stale_reads()[line.index]));
         break;

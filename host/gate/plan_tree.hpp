@@ -8,17 +8,20 @@
 
 namespace opshost::gate {
 
+/// Stands for the name of each group in the lines that groups share.
+inline constexpr std::string_view kItsName = "{name}";
+
 /// A line below another one.
 struct Detail {
   enum class Kind : std::uint8_t { unsure, removed, added } kind;
   std::string text;
-  std::size_t behind = 0;  ///< as in Plan::Remark
 };
 
 enum class NodeKind : std::uint8_t {
   group,
   change,
-  unsure,   ///< what the run may find otherwise
+  unsure,   ///< what only the run will know
+  now,      ///< what is true now, and what the run looks at again
   note,     ///< anything else beside the changes
   done,     ///< a step that needs no change
   by_hand,  ///< a task for a person
@@ -33,9 +36,7 @@ struct PageNode {
   std::string call{};           ///< of a change: all that its words may leave out; only compared
   std::size_t number = 0;       ///< of the change; of several equal ones, the first
   ChangeNumbers comes_after{};  ///< as in Plan::Change
-  std::size_t behind = 0;       ///< as in Plan::Remark
-  std::size_t reads = 0;        ///< number of reads that the line is about
-  bool is_to_do = false;        ///< the step is not done now, but may be by then
+  bool looks_again = false;     ///< of a change: the run may leave it out, or make it with other values
   bool destroys = false;        ///< it cannot be undone
   std::string place{};          ///< where it happens (place_name); of a group: where all of it does, or empty
   std::vector<Detail> below{};

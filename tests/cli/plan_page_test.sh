@@ -58,7 +58,8 @@ touch web1/running web2/running web3/running
 page='Release a new version of the shop
 release.lua --no-force --grace 1m30s --hosts web1,web2,web3 --version 2.5
 Source: Shop manual, chapter 4
-The run may differ from this plan: see the lines with a question mark.
+The run may differ where a question mark stands: it looks again there, and may
+leave a change out or make it with other values.
 All of this runs on this machine.
 
 Questions
@@ -69,23 +70,21 @@ Questions
 
 database:
    1  dump the database: run mysqldump shop
-   2  raise the limit: write db.cnf (if still needed)
+   2? raise the limit: write db.cnf
       - max = 100
       + max = 500
-      ? goes by what was read before change 1
  >  by hand: Take the shop out of the load balancer.
 web1, web2, web3 (3), one after the other:
-   3  stop: delete {name}/running (if still needed; cannot be undone)
+   3? stop: delete {name}/running (cannot be undone)
   install:
      4  create the directory {name}/2.5
      5  run tar -xf /srv/shop-2.5.tar.gz -C {name}
-   6  start: run touch {name}/running, unless already done by then
-      ? already done; checked again after change 1
+   6? start: run touch {name}/running
    7  clean-up: unlock: delete {name}/lock (cannot be undone)
- ?  folder, other folder: already done; checked again after change 1
+  ? folder, other folder: already done; checked again
 18  start the worker: run worker --daemon
 19  note: run touch '\''pid-<stdout of change 18>'\''
- ?  watch: unknown from here, because stdout of change 18 is not known before
+  ? watch: unknown from here, because stdout of change 18 is not known before
     the run
 
 Cannot be undone: changes 3, 7
@@ -130,6 +129,29 @@ All of this runs on this machine.
 No plan can tell whether commands, SQL and requests can be undone.
 Not shown in full here, but by --details: change 1
 1 change; the plan is exact'
+cat >long.lua <<'END'
+local machine = require "local"
+machine.mkdir("/srv/" .. ("a-long-name/"):rep(8) .. "end")
+machine.read({ "true" })
+machine.read({ "true" })
+machine.run({ "logger", ("数据库"):rep(15) })
+END
+run plan --page long.lua
+exits 10 "long words, and reads in a row"
+prints "long.lua
+The run may differ where a question mark stands: it looks again there, and may
+leave a change out or make it with other values.
+All of this runs on this machine.
+
+ 1  create the directory /srv/a-long-name/a-long-name/a-long-name/a-long-name/
+    a-long-name/a-long-name/a-long-name/a-long-name/end
+  ? what follows goes by what is true now
+ 2  run logger
+    '数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数
+    据库数据库数据库'
+
+No plan can tell whether commands, SQL and requests can be undone.
+2 changes; the plan is not exact: 0 unknowns, 2 reads a change may alter"
 echo 'require("local").exists("/")' >reads.lua
 run plan --page reads.lua
 exits 0 "nothing to do"
@@ -144,7 +166,7 @@ An error ended this plan: what would follow is missing.
 All of this runs on this machine.
 
  1  create the directory a
- ?  unknown from here, because an error ended the plan
+  ? unknown from here, because an error ended the plan
 
 1 change; the plan is not exact: 1 unknown, 0 reads a change may alter'
 finish

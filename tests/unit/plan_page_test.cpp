@@ -97,6 +97,33 @@ TEST_CASE("hosts that do the same share their lines, and the page says how many 
         "8 changes; the plan is exact\n");
 }
 
+TEST_CASE("lines that hosts share have a question mark if the plan is unsure of one of them") {
+  Draft draft;
+  for (int i = 1; i <= 2; ++i) {
+    const auto name = "web" + std::to_string(i);
+    draft.step(name + "/stop", "stop", {name});
+    if (i == 2)
+      draft.plan.add_remark("web2/stop", "not done now; checked again after change ", 1, Plan::RemarkKind::to_do);
+    draft.change(kStop, host(i) + " > engine tcp://x > container shop");
+    draft.step(name + "/log", "log", {name});
+    draft.change(kRun, host(i), {Value(ValueList{"logger", "log"})});
+  }
+  CHECK(draft.page().find("(2), one after the other:\n"
+                          "   1? stop the container shop\n"
+                          "   2  run logger log\n") != std::string::npos);
+}
+
+TEST_CASE("items that share their lines on one host name that host") {
+  Draft draft;
+  for (const std::string name : {"shop", "blog"}) {
+    draft.step(name + "/stop", "stop", {name});
+    draft.change(kStop, host(1) + " > engine tcp://x > container " + name);
+  }
+  draft.step("log", "log", {});
+  draft.change(kRun, host(2), {Value(ValueList{"logger", "log"})});
+  CHECK(draft.page().starts_with("\nshop, blog (2), one after the other, on web1 (10.0.0.1):\n"));
+}
+
 TEST_CASE("a host that does something else has its own lines") {
   Draft draft;
   work_on(draft, 1, "/var/log/shop");
@@ -200,7 +227,8 @@ TEST_CASE("what cannot be undone, what a rollback leaves, and what only the run 
         "Clean the shop\n"
         "shop.clean --target web1 --note 'two words'\n"
         "Source: Shop manual\n"
-        "The run may differ from this plan: see the lines with a question mark.\n"
+        "The run may differ where a question mark stands: it looks again there, and may\n"
+        "leave a change out or make it with other values.\n"
         "All of this runs on web1 (10.0.0.1).\n"
         "\n"
         "Questions\n"
@@ -212,12 +240,11 @@ TEST_CASE("what cannot be undone, what a rollback leaves, and what only the run 
         "      ? only the run will know the answer\n"
         "\n"
         " 1  clean: delete /srv/shop/cache (cannot be undone)\n"
-        " 2  log: run logger\n"
-        "    " +
-            std::string(232, 'x') +
-            "…\n"
-            " ?  well: holds now; checked again after change 1\n"
-            " ?  unknown from here, because stdout of change 2 is not known before the run\n"
+        " 2  log: run logger\n    " +
+            std::string(76, 'x') + "\n    " + std::string(76, 'x') + "\n    " + std::string(76, 'x') +
+            "\n    xxxx…\n"
+            "  ? well: holds now; checked again\n"
+            "  ? unknown from here, because stdout of change 2 is not known before the run\n"
             "\n"
             "Cannot be undone: change 1\n"
             "No plan can tell whether commands, SQL and requests can be undone.\n"
