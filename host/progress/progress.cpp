@@ -1,7 +1,6 @@
 #include "host/progress/progress.hpp"
 
 #include <signal.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,6 +16,7 @@
 #include "host/progress/picture.hpp"
 #include "host/progress/terminal_area.hpp"
 #include "host/term/output.hpp"
+#include "host/term/screen.hpp"
 
 namespace opshost::progress {
 
@@ -37,12 +37,6 @@ void notice_continuation() {
   action.sa_handler = note_continued;
   action.sa_flags = SA_RESTART;
   sigaction(SIGCONT, &action, nullptr);
-}
-
-bool are_same_terminal(int one, int other) {
-  struct stat first{};
-  struct stat second{};
-  return is_terminal(one) && fstat(one, &first) == 0 && fstat(other, &second) == 0 && first.st_rdev == second.st_rdev;
 }
 
 /// The first of the calls that work on a part.

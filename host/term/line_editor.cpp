@@ -15,6 +15,7 @@
 #include "host/base/terminal.hpp"
 #include "host/base/utf8.hpp"
 #include "host/term/display_width.hpp"
+#include "host/term/text_above_entry.hpp"
 
 namespace opshost {
 
@@ -246,7 +247,7 @@ std::optional<char> LineEditor::next_byte() {
   }
   while (true) {
     if (waiting_bytes() == 0) draw();
-    if (!hooks_.wait()) return std::nullopt;
+    if (const TextAboveEntry above(view_.erased(), view_.again()); !hooks_.wait()) return std::nullopt;
     if (!has_input(input_)) continue;  // the terminal has another size
     char byte = 0;
     const ssize_t got = ::read(input_, &byte, 1);  // one byte at a time: text typed ahead belongs to the next reader

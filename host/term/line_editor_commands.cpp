@@ -12,6 +12,7 @@
 #include "host/base/terminal.hpp"
 #include "host/term/display_width.hpp"
 #include "host/term/line_editor.hpp"
+#include "host/term/text_above_entry.hpp"
 
 namespace opshost {
 
@@ -236,7 +237,10 @@ unsigned char LineEditor::complete() {
     return change(std::move(now));
   }
   if (has_listed_) return CC_ERROR;  // people press it twice, as in bash
-  const auto found = hooks_.complete(to_utf8(std::wstring_view(now.text).substr(0, now.cursor)));
+  const auto found = [&] {
+    const TextAboveEntry above(view_.erased(), view_.again());  // servers are asked for names meanwhile
+    return hooks_.complete(to_utf8(std::wstring_view(now.text).substr(0, now.cursor)));
+  }();
   const std::string_view common = found.names.empty() ? std::string_view() : common_beginning(found.names);
   if (common.size() > found.typed) {
     now.insert(to_wide(common.substr(found.typed)));

@@ -202,6 +202,20 @@ void LineView::update(std::string& out, std::size_t index, const Row& row) {
   old = row;
 }
 
+std::string LineView::erased() const {
+  if (rows_.empty()) return {};
+  return (at_.row > 0 ? movement(at_.row, 'A') : "") + "\r\x1b[J";
+}
+
+std::string LineView::again() const {
+  LineView anew(color_);
+  anew.size_ = size_;
+  std::string out;
+  for (std::size_t i = 0; i < rows_.size(); ++i) anew.update(out, i, rows_[i]);
+  anew.move_to(out, at_);
+  return out;
+}
+
 std::string LineView::leave() {
   std::string out;
   if (!rows_.empty()) move_to_row(out, rows_.size() - 1);

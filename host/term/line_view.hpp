@@ -36,6 +36,10 @@ class LineView {
   std::string draw(const Picture& picture, Size size);
   /// The bytes that put the cursor on the first row below the text. The next picture begins there.
   std::string leave();
+  /// The bytes that remove the picture; the cursor then stands where it began.
+  [[nodiscard]] std::string erased() const;
+  /// The bytes that draw the picture once more, from the cursor's row on.
+  [[nodiscard]] std::string again() const;
   /// True if the last picture had more rows than the terminal.
   [[nodiscard]] bool is_cut() const { return is_cut_; }
   /// Something else was written: the next picture begins in the cursor's row.

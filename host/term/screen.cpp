@@ -1,6 +1,7 @@
 #include "host/term/screen.hpp"
 
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 
 #include "host/base/color.hpp"
 #include "host/base/terminal.hpp"
@@ -13,6 +14,12 @@ std::optional<Screen> screen_of(int descriptor) {
   winsize size{};
   if (ioctl(descriptor, TIOCGWINSZ, &size) == 0 && size.ws_row > 0) screen.height = size.ws_row;
   return screen;
+}
+
+bool are_same_terminal(int one, int other) {
+  struct stat first{};
+  struct stat second{};
+  return is_terminal(one) && fstat(one, &first) == 0 && fstat(other, &second) == 0 && first.st_rdev == second.st_rdev;
 }
 
 }  // namespace opshost

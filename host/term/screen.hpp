@@ -14,4 +14,6 @@ struct Screen {
 /// nullopt: the descriptor is not a terminal, so its reader gets the format for programs.
 std::optional<Screen> screen_of(int descriptor);
 
+bool are_same_terminal(int one, int other);
+
 }  // namespace opshost
