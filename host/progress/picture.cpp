@@ -277,7 +277,10 @@ std::string counts(const std::vector<const Part*>& parts) {
   for (const auto state : kOrder) {
     const auto count = std::count_if(parts.begin(), parts.end(),
                                      [state](const Part* part) { return !part->caught && part->state == state; });
-    if (count > 0) text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + word_for(state);
+    if (count == 0) continue;
+    const auto* around = parts.front()->parent;
+    const bool never_begins = state == State::waiting && around != nullptr && around->over();
+    text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + (never_begins ? "not begun" : word_for(state));
   }
   return text;
 }

@@ -32,15 +32,20 @@ std::size_t plain_lines(std::string_view text, std::size_t columns, std::size_t 
   return lines;
 }
 
-/// Length of the common beginning that needs no new drawing. Only ASCII text before any colour, so that its columns
-/// are its bytes.
+/// Length of the common beginning that needs no new drawing. Terminals differ in the width of some characters beyond
+/// ASCII. So behind those it ends in the middle of blanks, where two columns more or less overwrite nothing. It never
+/// ends within a colour.
 std::size_t same_beginning(std::string_view before, std::string_view after) {
-  std::size_t length = 0;
-  while (length < before.size() && length < after.size() && before[length] == after[length] && after[length] >= ' ' &&
-         after[length] < '\x7f') {
-    ++length;
-  }
-  return length;
+  constexpr std::string_view kGap = "    ";
+  const auto differs = std::mismatch(before.begin(), before.end(), after.begin(), after.end()).second;
+  const auto same = after.substr(0, static_cast<std::size_t>(differs - after.begin()));
+  const auto other = std::find_if(same.begin(), same.end(), [](char c) { return c < ' ' || c > '~'; });
+  const auto ascii = static_cast<std::size_t>(other - same.begin());
+  const auto gap = same.rfind(kGap);
+  if (gap == std::string_view::npos || gap < ascii) return ascii;
+  const auto color = same.rfind('\x1b', gap);
+  const bool is_plain = color == std::string_view::npos || same.substr(color).starts_with("\x1b[0m");
+  return is_plain ? gap + kGap.size() / 2 : ascii;
 }
 
 /// Draws the line at the cursor over the old one.
@@ -48,7 +53,7 @@ std::string changed_line(std::string_view before, std::string_view after) {
   constexpr std::size_t kLeast = 6;  // less is not worth the sequence that moves the cursor
   auto same = same_beginning(before, after);
   if (same < kLeast) same = 0;
-  return move(same, 'C').append(after.substr(same)).append(kClearLine) + "\r";
+  return move(display_width(after.substr(0, same)), 'C').append(after.substr(same)).append(kClearLine) + "\r";
 }
 
 /// The changes between two drawings of the same width.

@@ -34,6 +34,11 @@ std::string name_in(const Part& group, std::string_view path) {
   return std::string(group.path.empty() ? path : path.substr(group.path.size() + 1));
 }
 
+bool holds_failure(const Part& group) {
+  return std::any_of(group.parts.begin(), group.parts.end(),
+                     [](const auto& part) { return part->state == State::failed && !part->caught; });
+}
+
 void mark_caught(Part& part) {
   part.caught = true;
   for (const auto& inner : part.parts) mark_caught(*inner);
@@ -150,6 +155,8 @@ void RunTree::end_item(Part& fan_out, State state, TimePoint now) {
 }
 
 void RunTree::leave(Part& part, State state, TimePoint now) {
+  // A stop behind a failure must not hide it: abort() at a repair prompt, or a fan-out that begins no more items.
+  if (state == State::stopped && holds_failure(part)) state = State::failed;
   if (part.parent != nullptr && part.parent->fan_out && !part.over()) end_item(*part.parent, state, now);
   part.state = state;
   part.ended = now;

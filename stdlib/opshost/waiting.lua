@@ -56,6 +56,18 @@ function waiting.until_true(timeout, every, look, ...)
   end
 end
 
+-- The same within a step: the picture of a run shows what was last seen, for as long as the wait lasts.
+local function shown_until_true(step, timeout, every, look)
+  local ok, reached, seen = raw_pcall(waiting.until_true, timeout, every, function()
+    local is_reached, now_seen = look()
+    if not is_reached then native.see_step(step, now_seen) end
+    return is_reached, now_seen
+  end)
+  native.see_step(step, "")
+  if not ok then raw_error(reached, 0) end
+  return reached, seen
+end
+
 function waiting.wait_until(fn, options)
   -- In a plan the wait could not end, because planned changes are not made.
   if native.is_plan() and native.planned_changes() > 0 then
@@ -67,7 +79,13 @@ function waiting.wait_until(fn, options)
     raw_error(native.new_error("wait.not_boolean",
       "the function given to ops.wait_until returned " .. type(reached) .. ", not a boolean (a missing return?)"), 0)
   end
-  local reached, seen = waiting.until_true(options.timeout, options.every, look)
+  local step = native.step_path()
+  local reached, seen
+  if step then
+    reached, seen = shown_until_true(step, options.timeout, options.every, look)
+  else
+    reached, seen = waiting.until_true(options.timeout, options.every, look)
+  end
   if reached then return seen end
   raw_error(native.new_error("wait.timeout", "waited " .. native.duration_text(options.timeout) .. " for "
     .. options.what .. seen_text(seen), { detail = { seen = seen } }), 0)

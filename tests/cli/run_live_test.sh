@@ -8,8 +8,8 @@ source "$OPSHOST_SOURCE/tests/support/screen.sh"
 source "$OPSHOST_SOURCE/tests/support/shell_screen.sh"
 export OPSHOST_STATE=$PWD/state
 
-# Times and ids differ; what stands before them does not.
-screen() { in_tmux capture-pane -p | without_blanks | sed -E 's/ +([0-9]+m)?[0-9.]+s$/ TIME/; s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g'; }
+# Times and ids differ; what stands before them does not. JOIN=-J: a line that the terminal has wrapped is one line.
+screen() { in_tmux capture-pane -p ${JOIN:+"$JOIN"} | without_blanks | sed -E "$SAME_EACH_TIME"; }
 
 functions='local function await(file) return function() return machine.exists(file) ~= nil, "等待 " .. file end end
 local function wait(file) machine.run({ "sh", "-c", "until test -e " .. file .. "; do sleep 0.02; done" }, { timeout = "10m" }) end '
@@ -76,6 +76,19 @@ p.lua  RUN TIME
 $
 END
 
+procedure "$functions"'
+ctx:step("restart", { run = function()
+  ops.wait_until(await("ready"), { every = "10ms" })
+  wait("later")
+end })'
+open_shell 60 20
+enters 'opshost run p.lua'
+sees 'restart  waits; last seen: 等待 ready'
+touch ready
+sees 'restart  local.run('
+touch later
+wait_until is_back
+
 # Hosts ---------------------------------------------------------------------------------------------------------------
 
 rm -r made end go state
@@ -109,6 +122,20 @@ touch end
 wait_until is_back
 holds "the recap counts them" has '29 without a failure'
 holds "failures have a line of their own" has 'web3                     0           0       1'
+
+procedure 'ctx:each({ "web1", "数据库", "web3" }, { parallel = 1 }, function(host)
+  ctx:step("stop", { done = function() return host ~= "web1" or machine.exists("stopped") ~= nil end,
+    run = function() machine.mkdir("stopped") end })
+  ctx:step("start", { run = function()
+    machine.run({ "sh", "-c", host == "数据库" and "echo 端口 3306 在用 >&2; exit 1" or "true" })
+  end })
+end)'
+rm -r state
+open_shell 80 40
+enters 'opshost run p.lua'
+sees 'is not finished'
+wait_until is_back
+JOIN=-J shows_kept recap.80
 
 # Questions -----------------------------------------------------------------------------------------------------------
 

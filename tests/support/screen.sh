@@ -7,11 +7,18 @@
 #   pastes FILE                     pastes the file's text, marked as terminals do
 #   resizes 40 24
 #   shows 'what' <<'END' ... END    waits for this whole screen, without blanks at the ends of rows and empty rows below
+#   shows_kept NAME                 the same for the screen in tests/cli/screens/NAME; SCREENS=write makes that file again
 #   sees 'text'                     waits until the text is on the screen
 command -v tmux >/dev/null || {
   echo "skipped: tmux is missing"
   exit 77
 }
+
+# For sed: what differs from run to run in a picture, its recap and the messages around it. The last rule is for a
+# warning that only says how slow this machine is just now; it may take two rows.
+# shellcheck disable=SC2034  # for the tests
+readonly SAME_EACH_TIME='s/ +([0-9]+m)?[0-9.]+s$/ TIME/; s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g; s/^[0-9:]{8} /HH:MM:SS /
+/ has run for 100 ms/ { /meanwhile$/!N; d }'
 
 screens=0
 in_tmux() { tmux -S "$TMPDIR/screen$screens" -f /dev/null "$@"; }
@@ -52,4 +59,11 @@ shows() {
     not_ok "another screen"
     diff -u --label expected --label seen <(printf '%s\n' "$expected") <(screen) || true
   fi
+}
+
+# With SCREENS=write the screen is taken as it is now, so wait for its last line first.
+shows_kept() {
+  local file=$OPSHOST_SOURCE/tests/cli/screens/$1
+  [[ ${SCREENS:-} != write ]] || screen >"$file"
+  shows "$1" <"$file"
 }

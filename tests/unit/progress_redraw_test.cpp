@@ -78,6 +78,16 @@ TEST_CASE("wide characters and colours before a change") {
   CHECK(terminal.show({"停止 container"}) == "停止 container");
 }
 
+TEST_CASE("a time behind wide characters and colours is sent without them") {
+  Terminal terminal;
+  terminal.show({"\x1b[31m停止容器…\x1b[0m      9s"});
+  CHECK(terminal.show({"\x1b[31m停止容器…\x1b[0m     10s"}) == "停止容器…     10s");
+  CHECK(terminal.sent < 40);
+  const Drawn red{.lines = {"\x1b[31m停止      1s\x1b[0m"}, .columns = 20};
+  const Drawn later{.lines = {"\x1b[31m停止      2s\x1b[0m"}, .columns = 20};
+  CHECK(redraw(red, later, {}, kSmall).find(later.lines.front()) != std::string::npos);
+}
+
 // Some terminals wrap old lines anew when they become narrower, others cut them off.
 TEST_CASE("in a narrower window a new page begins, and no text is lost") {
   for (const std::string left : {"said\none\na line of\n18 bytes\n", "said\none\na line of \n"}) {
