@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "host/base/terminal.hpp"
+#include "host/base/without_credentials.hpp"
 #include "host/cli/repl_prompt.hpp"
 #include "host/gate/scope.hpp"
 #include "host/log/error_output.hpp"
@@ -72,6 +73,15 @@ class RepairPrompt::Lines final : public ReplPrompt {
     const bool is_of_run =
         waiter != nullptr && waiter->fiber != nullptr && waiter->fiber->scope && waiter->fiber->scope->uses;
     return !is_of_run;
+  }
+
+  /// The shell passes no gate, but who reads the run later has to know that something was done.
+  bool admit_shell_line(const std::string& line) override {
+    const auto kept = without_credentials(line);
+    lua_pushlstring(runtime_.vm().state(), kept.data(), kept.size());
+    const auto outcome = call_repair(runtime_, "record_shell_line", 1);
+    if (!outcome.returned) report(outcome, session_, runtime_);
+    return outcome.returned;
   }
 
   /// Ctrl-C ends the typed text, or the line that runs: the newest fiber that belongs to no group.

@@ -37,6 +37,8 @@ class ReplPrompt {
   virtual bool forget_interrupt();
   /// False for calls that no line of this prompt makes.
   [[nodiscard]] virtual bool is_typed(const Call& /*call*/) const { return true; }
+  /// Called before a line for the shell runs. False: it must not run, and the person was told why.
+  virtual bool admit_shell_line(const std::string& /*line*/) { return true; }
 
  private:
   /// A word that begins with a colon.

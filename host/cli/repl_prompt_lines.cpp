@@ -160,6 +160,7 @@ bool ReplPrompt::run_shell_line(const std::string& line) {
     say("A line for the shell may change something, and this was started with --observe-only.\n");
     return false;
   }
+  if (!admit_shell_line(line)) return false;
   standard_output().flush();
   standard_error().flush();
   int code = 0;

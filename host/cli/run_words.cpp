@@ -43,6 +43,10 @@ bool is_script(const journal::History& history) {
   return history.start() != nullptr && history.start()->flag("script");
 }
 
+bool is_typed(const journal::Record& record) {
+  return record.kind == "shell" || (record.kind == "intent" && record.text("step").empty());
+}
+
 std::string next_command(const journal::RunFolder& folder, const journal::History& history) {
   if (!history.unfinished() || is_script(history)) return {};
   const auto state = history.state();

@@ -22,6 +22,9 @@ std::string error_text(const Value& error);
 /// Plain scripts cannot be resumed.
 bool is_script(const journal::History& history);
 
+/// True for the record of a change or of a line for the shell that a person typed at a procedure's failed step.
+bool is_typed(const journal::Record& record);
+
 /// The command that an unfinished run needs: "opshost resume RUN", or `cleanup` if it only owes clean-ups. Empty: none.
 std::string next_command(const journal::RunFolder& folder, const journal::History& history);
 

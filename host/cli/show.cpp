@@ -96,11 +96,16 @@ std::string script_text(const History& history) {
   return text;
 }
 
-/// Changes that a person made at the prompt of a failed step.
-std::string typed_text(const History& history) {
+/// Changes that a person made at the prompt of a failed step, and lines for the shell.
+std::string typed_text(const journal::RunFolder& folder, const History& history) {
+  if (is_script(history)) return {};
   std::string text;
-  for (const auto& [id, change] : history.changes()) {
-    if (change.step.empty() && !is_script(history)) text += "  " + change_text(change) + "\n";
+  for (const auto& record : journal::read_records(folder)) {
+    // A run that goes on may have more records than `history` has read.
+    if (!is_typed(record) || record.number > history.last_number()) continue;
+    const bool is_shell = record.kind == "shell";
+    text += "  " + (is_shell ? "!" + printable(record.text("line")) : change_text(*history.change(record.count("id"))));
+    text += "\n";
   }
   return text.empty() ? text : "changed at the prompt\n" + text;
 }
@@ -138,7 +143,7 @@ int show(const std::string& name, bool json) {
   }
   const auto steps = steps_text(history);
   standard_output().write(head_text(folder, history) + (steps.empty() ? "" : "steps\n" + steps) + script_text(history) +
-                          typed_text(history) + rest_text(history) + next_text(folder, history));
+                          typed_text(folder, history) + rest_text(history) + next_text(folder, history));
   return 0;
 }
 

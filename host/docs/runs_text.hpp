@@ -17,6 +17,8 @@ Without a terminal, or with `TERM=dumb`, only warnings and output are shown; `--
 - `skip()` takes the step as done; `skip(VALUE)` gives it a value for the steps behind it. The journal has who skipped it.
 - `abort()`, or Ctrl-D, ends the run for all hosts. `opshost resume` can go on later, also if the process is killed while the prompt is open.
 
+Changes made at this prompt are in the journal, and so is the text of each `!` line; `opshost show` and `opshost report` list them.
+
 `--events FILE` appends a line of JSON for each event to FILE; `-` is stdout. Each line has `event`, `run` (the run's id), `time` (UTC) and, if it has several, `state`. New fields and events may be added.
 
 - `run`: `begun` with `procedure` and `targets`; `resumed` with `mode`: resume, cleanup or rollback. At the end its state as `opshost runs` shows it, with `exit_code`, `error`, `owed` (clean-ups) and `unfinished` (a resume or clean-up is needed).

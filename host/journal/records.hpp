@@ -30,6 +30,7 @@
 //   outcome   id, result | error                    durable before the fiber continues; a plain script's: later
 //   acted     path, value                           when `run` returned
 //   decided   path, answer, by                      the operator's decision about a step in doubt, or a failed one
+//   shell     path, line                            before a `!` line of the prompt at the failed step `path` runs
 //   end       path, state, seen, value | error, by  state: done, already (nothing to do), skipped (`by` whom), failed
 //   cleanup   path, group, state                    state: registered, ran, failed
 //   answer    path, kind, value, by                 the answer of a person

@@ -7,12 +7,14 @@ source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 source "$OPSHOST_SOURCE/tests/support/screen.sh"
 source "$OPSHOST_SOURCE/tests/support/shell_screen.sh"
 export OPSHOST_STATE=$PWD/state
+screen() { in_tmux capture-pane -p | without_blanks | sed -E "$SAME_EACH_TIME"; }
 sent() { wc -l <sent; }
 has_sent() { [[ $(sent) == "$1" ]]; }
 runs() {
   open_shell 100 30
   enters "opshost run $*"
 }
+is_waiting() { [[ $(screen | tail -n 1) == 'repair>' ]]; }
 ends() { holds "it ends" wait_until is_back; }
 
 procedure 'local port = 80
@@ -35,6 +37,8 @@ enters 'port + code'
 sees '83'
 enters 'retry()'
 holds "it failed again, and was sent twice because it was asked for" wait_until has_sent 2
+enters '!echo looked with password=hunter2'
+sees 'looked with'
 enters 'machine.write_file("mended", "")'
 enters 'retry()'
 ends
@@ -42,6 +46,41 @@ holds "the step has run to its end" test "$(cat value)" = 83
 holds "three times in all" test "$(sent)" = 3
 run show last
 holds "the journal has who decided" grep -q '"k":"decided","path":"start","answer":"retry","by":"' state/runs/*/journal.jsonl
+same "and what was typed" 'changed at the prompt
+  !echo looked with password=***
+  local.write_file("mended", {bytes = 0' "$(grep -A 2 '^changed at the prompt' "$TMPDIR/stdout" | cut -d, -f1,2)"
+who=$(sed -n 's/^by  *//p' "$TMPDIR/stdout")
+run report last page.html
+holds "a report of it" python3 "$OPSHOST_SOURCE/tests/support/read_report" page.html page.txt
+same "it has what was typed, and the decisions" 'Changed at the prompt
+WHEN, WHO
+!echo looked with password=*** in the shell; what it did is not recorded
+WHEN, WHO
+local.write_file("mended", <0 bytes>)
+Questions
+The step "start" failed
+retry WHO at the prompt, WHEN
+The step "start" failed
+retry WHO at the prompt, WHEN' "$(sed -n '/^Changed at/,/^Who worked/p' page.txt |
+  sed -E '$d; /^$/d; s/[0-9: -]*[0-9:]{8} UTC/ WHEN/; s/^ //; s/ [0-9.]+m?s$//' | sed "s/$who/WHO/")"
+
+# The same as a whole screen, on one of three hosts.
+cp p.lua one_step.lua
+procedure 'ctx:each({ "web1", "数据库", "web3" }, { parallel = 1 }, function(host)
+  local lock = host .. ".lock"
+  ctx:step("unlock", { done = function() return host ~= "数据库" or machine.exists("free") ~= nil end,
+    run = function() error(lock .. " is held", 0) end })
+end)'
+open_shell 80 30
+enters 'opshost run --on-failure repl p.lua'
+for line in 'lock' '!touch free' 'retry()'; do
+  holds "the prompt waits" wait_until is_waiting
+  enters "$line"
+  sees "repair> $line"
+done
+ends
+shows_kept repair.80
+mv one_step.lua p.lua
 
 # skip() ----------------------------------------------------------------------------------------------------------------
 
@@ -98,7 +137,7 @@ procedure 'ops.deadline("300ms", function()
 end)'
 runs --on-failure repl p.lua
 enters 'help one-liners'
-sees 'Check whether a port is open:'
+sees 'Undo a run by a rollback:'
 enters '!echo from the $((1 + 1))nd shell'
 sees 'from the 2nd shell'
 enters 'ops.sleep("400ms")'
@@ -120,10 +159,41 @@ ends
 holds "the prompt ends with its step" has 'The run was stopped meanwhile, so there is nothing to decide any more.'
 holds "and the reason is told" has 'the other one'
 
+procedure 'ctx:group("both", function(group)
+  group:spawn(function() ctx:step("one", { run = function() ctx:fail("broken") end }) end)
+  group:spawn(function()
+    ops.wait_until(function() return machine.exists("speak") ~= nil end, { every = "10ms" })
+    local _ = machine.read({ "true" })["std" .. "ot"]
+    print("what another host prints")
+  end)
+end)'
+open_shell 40 20
+enters 'opshost run --on-failure repl p.lua'
+sees 'repair>'
+keys C-l
+types '"a line 数据库 that is longer than the window" .. 1'
+keys Left
+sees '.. 1'
+touch speak
+sees 'what another host prints'
+types '4'
+shows "messages and output go above what is typed" <<'END'
+HH:MM:SS warning: p.lua:8: a CommandResu
+lt has no field "stdot", so it is nil; d
+id you mean "stdout"?
+what another host prints
+repair> "a line 数据库 that is longer th
+an the window" .. 41
+END
+keys Enter
+sees 'dow41'
+enters 'skip()'
+ends
+
 # Several hosts ------------------------------------------------------------------------------------------------------------
 
 # is_asked STEP: the prompt waits for the decision about it.
-is_asked() { has "The step \"$1\" failed" && [[ $(screen | tail -n 1) == 'repair>' ]]; }
+is_asked() { has "The step \"$1\" failed" && is_waiting; }
 asks() { holds "the prompt is about $1" wait_until is_asked "$1"; }
 
 broken_hosts='function(name)
@@ -139,6 +209,7 @@ for fan_out in 'each({ "web1", "web2" }, { parallel = 1, on_error = "collect" }'
   enters 'abort()'
   ends
   holds "the failure ends the run" has 'no space left'
+  holds "the picture has the host as failed" grep -qE '^ +web1 +start: failed: no space left' <(screen)
   holds "no other host is changed after abort()" test ! -e web2
 done
 

@@ -18,16 +18,25 @@ std::string plain_text(const Story& story, const Value& field) {
   return text == nullptr ? kept_text(story.folder(), field) : *text;
 }
 
+/// A decision about a step in doubt is by "terminal" or by an option. One at a repair prompt has the person's name.
+bool is_of_repair(const Record& record) {
+  const auto by = record.text("by");
+  return record.kind == "decided" && by != "terminal" && !by.starts_with("--");
+}
+
 std::string who_answered(const Story& story, const Record& record) {
   const auto by = record.text("by");
   const auto who = story.session_of(record).who;
-  return (by == "terminal" ? who + " at the terminal" : "by " + by + " of " + who) + ", " + story.clock(record.time) +
-         " UTC";
+  const auto how = is_of_repair(record) ? who + " at the prompt"
+                   : by == "terminal"   ? who + " at the terminal"
+                                        : "by " + by + " of " + who;
+  return how + ", " + story.clock(record.time) + " UTC";
 }
 
 void add_answer(const Story& story, const Record& record, Html& page) {
   const bool decides = record.kind == "decided";
-  const auto question = decides ? "The step \"" + record.text("path") + "\" was in doubt" : record.text("text");
+  const std::string trouble = is_of_repair(record) ? "\" failed" : "\" was in doubt";
+  const auto question = decides ? "The step \"" + record.text("path") + trouble : record.text("text");
   const auto* value = record.field(decides ? "answer" : "value");
   page.markup("<dt>").text(question, Html::Lines::kept).markup("</dt>\n<dd>");
   page.put("<strong>", value == nullptr ? std::string() : plain_text(story, *value), "</strong> ");

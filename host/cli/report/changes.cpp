@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "host/base/call_text.hpp"
 #include "host/base/size.hpp"
@@ -113,6 +114,24 @@ void add_changes_of_script(const Story& story, Html& page) {
   page.markup("<section><h2>Changes</h2>\n");
   for (const auto& [id, change] : story.history().changes()) add_change(story, change, longest_text(story), page);
   page.markup("</section>\n");
+}
+
+void add_typed_changes(const Story& story, Html& page) {
+  if (is_script(story.history())) return;
+  const auto most = longest_text(story);
+  bool is_empty = true;
+  for (const auto& record : story.records()) {
+    if (!is_typed(record)) continue;
+    if (std::exchange(is_empty, false)) page.markup("<section><h2>Changed at the prompt</h2>\n");
+    page.put("<p class=\"note\">", story.clock(record.time) + " UTC, " + story.session_of(record).who, "</p>\n");
+    if (record.kind == "shell") {
+      page.put("<div class=\"change\"><code>!", shortened(record.text("line"), most), "</code>");
+      page.markup(" <span class=\"note\">in the shell; what it did is not recorded</span></div>\n");
+    } else {
+      add_change(story, *story.history().change(record.count("id")), most, page);
+    }
+  }
+  if (!is_empty) page.markup("</section>\n");
 }
 
 }  // namespace opshost::cli

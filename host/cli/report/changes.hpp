@@ -11,6 +11,9 @@ void add_change(const Story& story, const journal::Change& change, std::size_t m
 /// Adds the changes of a plain script, which has no steps.
 void add_changes_of_script(const Story& story, Html& page);
 
+/// Adds what a person changed at the prompt of a failed step, and the lines for the shell that were typed there.
+void add_typed_changes(const Story& story, Html& page);
+
 /// The length to which a run's texts are shortened, so that a browser can open the page of a run with many changes.
 std::size_t longest_text(const Story& story);
 

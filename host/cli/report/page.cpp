@@ -147,6 +147,7 @@ std::string report_page(const Story& story, const std::string& advice) {
   add_time_line(story, page);
   add_steps(story, page);
   add_changes_of_script(story, page);
+  add_typed_changes(story, page);
   add_answers(story, page);
   add_facts(story, page);
   add_sessions(story, page);

@@ -122,6 +122,7 @@ class StepsPart {
     std::string about = "began " + story_.clock(step.began_at);
     if (step.attempts > 1) about += ", " + counted(step.attempts, "attempt");
     if (step.reopened) about += ", was " + step.state + " before a clean-up that may have undone it";
+    if (!step.by.empty()) about += ", decided by " + step.by;
     if (!step.at.empty()) about += ", " + step.at;
     if (step.changes.empty()) about += ", no change";
     page_.put("<p class=\"note\">", about, "</p>\n");

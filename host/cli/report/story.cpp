@@ -7,6 +7,7 @@
 #include "host/cli/run_words.hpp"
 #include "host/journal/identity.hpp"
 #include "host/journal/run_summary.hpp"
+#include "host/journal/subject_host.hpp"
 
 namespace opshost::cli {
 
@@ -72,11 +73,12 @@ Story::Story(journal::RunFolder folder) : folder_(std::move(folder)), records_(j
     stretch.hosts = hosts_of(*stretch.step);
     if (seen.insert(stretch.step).second) steps_.push_back(stretch.step);
   }
-  if (is_script(history_)) add_changes_of_script();
+  add_changes_without_step();
 }
 
-void Story::add_changes_of_script() {
+void Story::add_changes_without_step() {
   for (const auto& [id, change] : history_.changes()) {
+    if (!change.step.empty()) continue;
     const auto until = answered_at(id);
     stretches_.push_back(
         {.step = nullptr,
@@ -175,26 +177,15 @@ void Story::read_host_names() {
   }
 }
 
-std::string Story::host_at(const std::string& address) const {
-  const auto known = addresses_.find(address);
-  if (known != addresses_.end()) return known->second;
-  return hosts_.contains(address) ? address : std::string();
-}
-
 // "host 10.0.0.7 (web1) > engine tcp://..." is web1. Of "host 10.0.0.7" and "mysql root@10.0.0.7:3306" the inventory
-// knows the name. What names no host ("this machine", "cluster prod") stands for itself.
+// knows the name. What names no known host ("this machine", "cluster prod") stands for itself.
 std::string Story::host_of_subject(const std::string& subject) const {
-  const auto outermost = std::string_view(subject).substr(0, subject.find(kWithin));
-  if (const auto at = outermost.rfind('@'); at != std::string_view::npos) {
-    const auto host = host_at(std::string(outermost.substr(at + 1, outermost.find(':', at) - at - 1)));
-    return host.empty() ? std::string(outermost) : host;
-  }
-  if (!outermost.starts_with(kHost)) return std::string(outermost);
-  const std::string name(outermost.substr(kHost.size()));
-  const auto bracket = std::min(name.find(" ("), name.size());
-  if (const auto host = host_at(name.substr(0, bracket)); !host.empty()) return host;
-  const bool has_name = bracket < name.size() && name.ends_with(')') && name.find(" (port ") == std::string::npos;
-  return has_name ? name.substr(bracket + 2, name.size() - bracket - 3) : name;
+  auto [address, name] = journal::host_in(subject);
+  if (!name.empty()) return name;
+  if (hosts_.contains(address)) return address;
+  if (const auto known = addresses_.find(address); known != addresses_.end() && !address.empty()) return known->second;
+  const auto outermost = subject.substr(0, subject.find(kWithin));
+  return outermost.substr(outermost.starts_with(kHost) ? kHost.size() : 0);
 }
 
 std::vector<std::string> Story::hosts_of(const journal::Step& step) const {

@@ -24,7 +24,7 @@ struct Session {
 
 /// A time in which a step was worked on; of a plain script, a change. A step that is resumed has several.
 struct Stretch {
-  const journal::Step* step;       ///< nullptr: a plain script's change
+  const journal::Step* step;       ///< nullptr: a change of a plain script, or one typed at a failed step
   std::vector<std::string> hosts;  ///< see Story::hosts_of
   std::int64_t from;               ///< milliseconds since 1970
   std::int64_t until;
@@ -65,10 +65,8 @@ class Story {
   void read_session(const journal::Record& record);
   void read_stretch(const journal::Record& record);
   void end_open_stretches(const std::string& time);
-  void add_changes_of_script();
+  void add_changes_without_step();
   void read_host_names();
-  /// The known name of the host at an address; empty: none.
-  [[nodiscard]] std::string host_at(const std::string& address) const;
   [[nodiscard]] std::string host_of_subject(const std::string& subject) const;
 
   journal::RunFolder folder_;

@@ -51,6 +51,7 @@ rect.pause { fill: var(--line); }
 ol { margin: 0; padding: 0; list-style: none; }
 ol ol { margin-left: .4rem; padding-left: .8rem; border-left: 1px solid var(--line); }
 summary { padding: .2rem 0; cursor: pointer; }
+summary .note { white-space: nowrap; }
 .state { display: inline-block; margin-right: .5rem; font-weight: 600; color: var(--good); }
 .state.already, .state.skipped { color: var(--faint); }
 .state.failed { color: var(--bad); }

@@ -148,6 +148,11 @@ function repair.go_on()
   person.give_back()
 end
 
+--- A line for the shell is about to run.
+function repair.record_shell_line(line)
+  native.record("shell", { path = open.step.path, line = line })
+end
+
 local function names_of(values)
   local names = {}
   for name in pairs(values) do names[#names + 1] = name end
@@ -171,7 +176,7 @@ function repair.fill(environment)
   return 'The step "' .. open.step.path .. '" failed, and the run waits:\n  ' .. tostring(failure):gsub("\n", "\n  ")
     .. "\n" .. (sent == "" and "It sent no change.\n" or "It sent:\n" .. sent)
     .. "Values: " .. names_of(values) .. "\n"
-    .. "retry() checks its goal and runs it again, skip() takes it as done, abort() ends the run here.\n"
+    .. "retry() checks its goal and runs it again, skip() takes it as done,\nabort() ends the run here.\n"
 end
 
 return repair
