@@ -7,6 +7,7 @@
 #include "host/base/exit_codes.hpp"
 #include "host/base/json_text.hpp"
 #include "host/cli/failure_report.hpp"
+#include "host/cli/option_choices.hpp"
 #include "host/cli/overlooked.hpp"
 #include "host/cli/repair_prompt.hpp"
 #include "host/cli/run_screen.hpp"
@@ -21,12 +22,6 @@
 namespace opshost::cli {
 
 namespace {
-
-std::string checked_decision(const std::string& option, const std::string& answer) {
-  if (answer != "retry" && answer != "skip" && answer != "stop")
-    throw Error("usage.option", option + " takes retry, skip or stop, got \"" + answer + "\"");
-  return answer;
-}
 
 std::string text_of(const std::string& path) {
   const std::ifstream file(path, std::ios::binary);
@@ -148,7 +143,7 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
           {.name = "--in-doubt",
            .value_name = "WHAT",
            .doc = "retry, skip or stop a step whose changes may have been made",
-           .set = [options](const std::string& answer) { options->in_doubt = checked_decision("--in-doubt", answer); }},
+           .set = [options](const std::string& answer) { options->in_doubt = checked_choice("--in-doubt", answer); }},
       });
 }
 
@@ -165,34 +160,29 @@ Option reopened_option(const std::shared_ptr<RunOptions>& options) {
   return {.name = "--reopened",
           .value_name = "WHAT",
           .doc = "retry, skip or stop a step that was done before a clean-up ran",
-          .set = [options](const std::string& answer) { options->reopened = checked_decision("--reopened", answer); }};
+          .set = [options](const std::string& answer) { options->reopened = checked_choice("--reopened", answer); }};
 }
 
 std::vector<Option> watching_options(RunOptions& options) {
-  return standing(Behind::unless_flag,
-                  {
-                      {.name = "--on-failure",
-                       .value_name = "WHAT",
-                       .doc = "stop, ask, rollback, or repl: a prompt at the failed step",
-                       .set =
-                           [&options](const std::string& what) {
-                             if (what != "stop" && what != "ask" && what != "rollback" && what != "repl")
-                               throw Error("usage.option",
-                                           "--on-failure takes stop, ask, rollback or repl, got \"" + what + "\"");
-                             options.on_failure = what;
-                           }},
-                      {.name = "--events",
-                       .value_name = "FILE",
-                       .doc = "write each event as a line of JSON to FILE (-: stdout)",
-                       .set =
-                           [&options](const std::string& file) {
-                             options.events_file = file == "-" ? file : std::filesystem::absolute(file).string();
-                           }},
-                      {.name = "--no-live",
-                       .value_name = "",
-                       .doc = "at a terminal: a line for each event, no live picture",
-                       .set = [&options](const std::string&) { options.live = false; }},
-                  });
+  return standing(
+      Behind::unless_flag,
+      {
+          {.name = "--on-failure",
+           .value_name = "WHAT",
+           .doc = "stop, ask, rollback, or repl: a prompt at the failed step",
+           .set = [&options](const std::string& what) { options.on_failure = checked_choice("--on-failure", what); }},
+          {.name = "--events",
+           .value_name = "FILE",
+           .doc = "write each event as a line of JSON to FILE (-: stdout)",
+           .set =
+               [&options](const std::string& file) {
+                 options.events_file = file == "-" ? file : std::filesystem::absolute(file).string();
+               }},
+          {.name = "--no-live",
+           .value_name = "",
+           .doc = "at a terminal: a line for each event, no live picture",
+           .set = [&options](const std::string&) { options.live = false; }},
+      });
 }
 
 namespace {

@@ -4,6 +4,7 @@
 
 #include "host/base/utf8.hpp"
 #include "host/cli/complete/sources.hpp"
+#include "host/cli/option_choices.hpp"
 
 namespace opshost::cli {
 
@@ -25,6 +26,11 @@ void offer_kind(const std::string& kind, const Position& position, const Modules
   if (kind != "SCRIPT" && kind != "PROCEDURE") return;
   offer_scripts(kind == "PROCEDURE", offers);
   offers.add_files(":scripts");
+}
+
+void offer_value(const Option& option, const Position& position, const Modules& modules, Offers& offers) {
+  for (const auto& choice : choices_of(option.name)) offers.add(choice, "");
+  offer_kind(option.value_name, position, modules, offers);
 }
 
 void offer_options(const std::vector<Option>& options, Offers& offers) {
@@ -64,8 +70,7 @@ void offer_flags(const Position& position, const Modules& modules, Offers& offer
     return option.behind == Behind::never || std::any_of(parameters->begin(), parameters->end(), is_its);
   });
   for (const auto& option : ours) {
-    if (option.name == flag && !option.value_name.empty())
-      return offer_kind(option.value_name, position, modules, offers);
+    if (option.name == flag && !option.value_name.empty()) return offer_value(option, position, modules, offers);
   }
   for (const auto& parameter : *parameters) offers.add(text_field(parameter, "flag"), text_field(parameter, "doc"));
   offer_options(ours, offers);
@@ -94,7 +99,7 @@ void offer(const std::vector<Command>& commands, const Position& position, const
     return;
   }
   const auto& command = *position.command;
-  if (position.option != nullptr) return offer_kind(position.option->value_name, position, modules, offers);
+  if (position.option != nullptr) return offer_value(*position.option, position, modules, offers);
   if (command.arguments_are_the_scripts && !position.arguments.empty()) return offer_flags(position, modules, offers);
   if (position.word.starts_with('-')) {
     offer_options(command.options, offers);
