@@ -16,11 +16,11 @@ namespace opshost::docs {
 
 namespace {
 
-constexpr std::array<std::string_view, 47> kFillers{
-    "a",   "an",    "and",  "all", "are",  "at",   "by",    "can",   "do",   "does", "for",  "from",
-    "get", "has",   "have", "how", "i",    "in",   "is",    "it",    "its",  "look", "make", "many",
-    "me",  "my",    "need", "of",  "on",   "one",  "or",    "see",   "show", "some", "that", "the",
-    "to",  "using", "want", "was", "what", "when", "where", "which", "who",  "why",  "with"};
+constexpr std::array<std::string_view, 48> kFillers{
+    "a",    "an",  "and",   "all",  "are", "at",   "by",   "can",   "did",   "do",   "does", "for",
+    "from", "get", "has",   "have", "how", "i",    "in",   "is",    "it",    "its",  "look", "make",
+    "many", "me",  "my",    "need", "of",  "on",   "one",  "or",    "see",   "show", "some", "that",
+    "the",  "to",  "using", "want", "was", "what", "when", "where", "which", "who",  "why",  "with"};
 
 /// Matches the beginnings of words: "plan" matches "planned", "lag" does not match "flag".
 bool has_word_beginning(const std::string& text, const std::string& word) {
@@ -225,10 +225,12 @@ std::vector<Page::Row> search(const Catalog& catalog, std::span<const std::strin
 }
 
 std::vector<Recipe> recipes(const Catalog& catalog, std::span<const std::string> words) {
-  constexpr std::string_view kCode = "\n\n    opshost eval ";
+  constexpr std::string_view kEval = "\n\n    opshost eval ";
+  constexpr std::string_view kAnyCommand = "\n\n    opshost ";
   std::vector<Recipe> found;
   for (const Topic& topic : catalog.topics()) {
-    for (auto at = topic.text.find(kCode); at != std::string::npos; at = topic.text.find(kCode, at + 1)) {
+    const auto mark = topic.name == "one-liners" ? kAnyCommand : kEval;  // elsewhere commands stand below prose
+    for (auto at = topic.text.find(mark); at != std::string::npos; at = topic.text.find(mark, at + 1)) {
       const auto before = topic.text.rfind('\n', at - 1);
       const auto begin = before == std::string::npos ? 0 : before + 1;
       const auto code = topic.text.find_first_not_of("\n ", at);

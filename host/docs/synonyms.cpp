@@ -28,12 +28,12 @@ bool has_word(std::string_view name, std::string_view word, bool only_first) {
 
 std::span<const EverydayWord> everyday_words() {
   static constexpr std::array words{
-      EverydayWord{"backup", "dump"},         EverydayWord{"bounce", "restart"}, EverydayWord{"cp", "copy"},
-      EverydayWord{"delay", "lag"},           EverydayWord{"download", "copy"},  EverydayWord{"failover", "switch"},
-      EverydayWord{"kill", "stop"},           EverydayWord{"listen", "port"},    EverydayWord{"machine", "host"},
-      EverydayWord{"promote", "switch"},      EverydayWord{"reboot", "restart"}, EverydayWord{"scp", "copy"},
-      EverydayWord{"server", "host"},         EverydayWord{"tail", "log"},       EverydayWord{"upload", "copy"},
-      EverydayWord{"vip", "virtual address"},
+      EverydayWord{"backup", "dump"},  EverydayWord{"bounce", "restart"},      EverydayWord{"cp", "copy"},
+      EverydayWord{"delay", "lag"},    EverydayWord{"download", "copy"},       EverydayWord{"failover", "switch"},
+      EverydayWord{"fix", "repair"},   EverydayWord{"kill", "stop"},           EverydayWord{"listen", "port"},
+      EverydayWord{"machine", "host"}, EverydayWord{"promote", "switch"},      EverydayWord{"reboot", "restart"},
+      EverydayWord{"scp", "copy"},     EverydayWord{"server", "host"},         EverydayWord{"tail", "log"},
+      EverydayWord{"upload", "copy"},  EverydayWord{"vip", "virtual address"},
   };
   return words;
 }

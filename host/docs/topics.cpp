@@ -1,5 +1,6 @@
 #include "host/base/exit_codes.hpp"
 #include "host/docs/help.hpp"
+#include "host/docs/one_liners_text.hpp"
 #include "host/docs/prompt_help.hpp"
 #include "host/docs/runs_text.hpp"
 #include "host/docs/words.hpp"
@@ -29,58 +30,6 @@ A program that exits with a code other than 0 raises an error with its output. L
     if found.exit_code == 0 then print("ready") end
 
 `read` and `run` work with the same options on this machine, on an ssh host and in a container.
-)";
-
-constexpr const char* kOneLiners =
-    R"(Frequent tasks as one shell line each; `opshost eval` prints the result.
-
-Free disk space of many hosts; equal answers are shown once:
-
-    opshost eval 'require("ssh").hosts{"web1", "web2"}:read{"df", "-h", "/"}'
-
-Run a command on many hosts at the same time:
-
-    opshost eval 'require("ssh").hosts{"web1", "web2"}:run{"systemctl", "reload", "nginx"}'
-
-Read a file of a host, such as its configuration:
-
-    opshost eval 'require("ssh").connect{host = "web1"}:read_file("/etc/app.conf")'
-
-Restart a service of this machine, or of an ssh host in place of `local`:
-
-    opshost eval 'require("ops").service.restart(require("local"), "nginx")'
-
-Restart a container:
-
-    opshost eval 'require("docker").connect():container("web"):restart()'
-
-The replication lag of a replica, in seconds:
-
-    opshost eval 'require("mysql").connect{host = "db2"}:replica_status().lag'
-
-The primary and its replicas, before a failover or to switch the primary:
-
-    opshost eval 'local m = require "mysql" return m.topology{a = m.connect{host = "db1"}, b = m.connect{host = "db2"}}'
-
-Upload a file; `get` downloads one:
-
-    opshost eval 'require("ssh").connect{host = "web1"}:put("app.conf", "/etc/app.conf")'
-
-The memory of a container in bytes, as in docker stats. With cgroups version 1 the file is /sys/fs/cgroup/memory/memory.usage_in_bytes.
-
-    opshost eval 'require("docker").connect():container("web"):read{"cat", "/sys/fs/cgroup/memory.current"}.stdout'
-
-Check whether a port is open:
-
-    opshost eval 'require("local").port_answers("web1", 8080)'
-
-Who has a port: the program that listens on port 80:
-
-    opshost eval 'require("local").read{"ss", "-Hltnp", "sport = :80"}.stdout'
-
-The latest lines of a container's log:
-
-    opshost eval 'for line in require("docker").connect():container("web"):logs{tail = 20} do print(line.text) end'
 )";
 
 constexpr const char* kDurations = R"(A duration is text with units or a number of seconds.
@@ -237,7 +186,7 @@ With `--json`, as data: one line of JSON for each value.
 constexpr const char* kPlan =
     R"(`opshost plan FILE` runs the script on the real systems. It makes the reads, and lists the changes without making them.
 
-On a terminal the plan is a page to sign: the questions with the answers taken, the changes in words, what only the run will know, and what cannot be undone. `--details` shows every call with its arguments and its line in the script, as it does in a pipe; `--page` shows the page there.
+On a terminal the plan is a page to sign: the questions with the answers taken, the changes in words, what only the run will know, and what cannot be undone. A question mark behind a number marks a change that the run may leave out or make with other values. `--details` shows every call with its arguments and its line in the script, as it does in a pipe; `--page` shows the page there.
 
     opshost plan --save plan.json restart.lua
     opshost run --as-planned plan.json restart.lua

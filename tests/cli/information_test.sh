@@ -77,6 +77,33 @@ for words in "free disk" "copy a file" stats failover upload "replication lag" "
   exits 0 "help $words"
   holds "the line that answers comes first" grep -q "^  opshost eval '" <(sed -n 1,3p "$TMPDIR/stdout")
 done
+# finds 'WORDS' 'TEXT': the first line that `help WORDS` gives to type has that text.
+finds() {
+  run help "$1"
+  holds "help $1" grep -qF -- "$2" <(grep -m 1 '^  opshost ' "$TMPDIR/stdout")
+}
+finds "which hosts are down" '"uptime"'
+finds "disk full" '"df"'
+finds "sudo" as_user
+finds "jump host" 'via ='
+finds "change a line in a config file" ':edit('
+finds "why did my container stop" ':status()'
+finds "run sql" ':query('
+finds "fix replication" ':replica_status()'
+finds "start replication" ':start_replica()'
+finds "move the vip" keepalived
+finds "read a zookeeper node" ':get('
+finds "wait until a port is open" wait_until
+finds "what happened last night" 'opshost runs --since'
+finds "undo a run" 'resume last --rollback'
+finds "report" 'opshost report'
+finds "resume" 'opshost resume'
+run help one-liners
+sed -n "s/^  opshost eval '\(.*\)'$/do local _ = function() \1 end end/p" "$TMPDIR/stdout" |
+  sed -E 's/function\(\) require/function() return require/' >one_liners.lua
+holds "there are one-liners" test "$(wc -l <one_liners.lua)" -gt 20
+run check one_liners.lua
+exits 0 "their functions and options exist"
 
 run help switch
 exits 0 "help on a method, without its module and its handle"
