@@ -1,10 +1,12 @@
 // opshost run SCRIPT [ARGUMENT...]: a procedure, or a plain script.
+#include "host/base/habits.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/describe.hpp"
 #include "host/cli/overlooked.hpp"
 #include "host/cli/procedure_run.hpp"
 #include "host/cli/saved_plan.hpp"
 #include "host/cli/script_check.hpp"
+#include "host/cli/script_kind.hpp"
 #include "host/declare/procedure.hpp"
 #include "host/journal/script_journal.hpp"
 #include "host/log/log.hpp"
@@ -29,6 +31,19 @@ int finish_script(const Outcome& outcome, journal::ScriptJournal& journal, const
   return ending.exit_code;
 }
 
+/// `run fix.lua --dry-run` must not make the changes. A script without `...` cannot see its arguments.
+void refuse_ignored_dry_run(const std::string& name, const std::string& text, const std::vector<std::string>& words) {
+  const bool may_take_them = text.find("...") != std::string::npos || text.find(".define") != std::string::npos ||
+                             kind_of(text) != ScriptKind::script;
+  if (may_take_them) return;
+  const auto instead = habit_of_option("--dry-run");
+  for (const auto& word : words) {
+    if (habit_of_option(word.substr(0, word.find('='))) != instead) continue;
+    throw Error("usage.option", name + " takes no arguments, so it would ignore " + word + " and make its changes; " +
+                                    std::string(instead));
+  }
+}
+
 int run_script(SessionOptions& session, RunOptions& options, const Modules& modules, const std::vector<Option>& ours,
                std::vector<std::string> arguments) {
   const auto runtime = open_session(session, modules);
@@ -37,6 +52,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   const auto script = find_named_script(name, *runtime);
   if (const auto refused = refuse_mistakes(script, name, session, *runtime)) return *refused;
   arguments.erase(arguments.begin());
+  refuse_ignored_dry_run(name, script.text, arguments);
   take_saved_plan(arguments, options, script.text);
   auto& vm = runtime->vm();
   const auto journal = std::make_shared<journal::ScriptJournal>(runtime->scheduler().io(), lasting_script_name(name),

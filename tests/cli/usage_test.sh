@@ -38,6 +38,19 @@ opshost: unknown option "--dry-run" of run; `opshost plan SCRIPT` shows what a r
 `opshost run --help` shows the usage.
 END
 
+echo 'require("local").mkdir("made")' >makes.lua
+run run makes.lua --dry-run
+exits 1 "a dry run behind a script that would ignore it"
+says <<'END'
+opshost: makes.lua takes no arguments, so it would ignore --dry-run and make its changes; `opshost plan SCRIPT` shows what a run would change, and changes nothing
+`opshost run --help` shows the usage.
+END
+holds "nothing was made" test ! -e made
+echo 'print(...)' >takes.lua
+run run takes.lua --dry-run
+exits 0 "a script that takes arguments gets it"
+prints --dry-run
+
 run run --workers 4 x.lua
 exits 1 "an option of the script in front of it"
 says <<'END'
