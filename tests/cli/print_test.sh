@@ -28,6 +28,8 @@ printed '{ { b = 1 }, { a = { 1, "x" }, c = true } }' \
   '[{"b":1},{"a":[1,"x"],"c":true}]'
 printed '{ { b = 1, a = 2, c = 3 } }, { columns = { "c", "b" } }' $'C  B\n3  1' '[{"b":1,"c":3}]'
 printed '{ { b = 1 } }, { columns = { "free_space" } }' 'FREE SPACE' '[{}]'
+# Programs read these titles, so they stay as the first release had them.
+printed '{ { db_1 = "up" } }' $'DB 1\nup' '[{"db_1":"up"}]'
 printed '{ name = "x", size = 5, on = false }' $'name  x\non    false\nsize  5' '{"name":"x","on":false,"size":5}'
 printed '{ "a", 2, { k = 1 } }' $'a\n2\n{k = 1}' '["a",2,{"k":1}]'
 printed '"text"' text '"text"'
