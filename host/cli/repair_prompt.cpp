@@ -101,7 +101,7 @@ class RepairPrompt::Lines final : public ReplPrompt {
   bool interrupted_ = false;
 };
 
-RepairPrompt::RepairPrompt(Runtime& runtime, const SessionOptions& session) : runtime_(runtime), session_(session) {
+RepairPrompt::RepairPrompt(Runtime& runtime, SessionOptions session) : runtime_(runtime), session_(std::move(session)) {
   if (!is_terminal(STDIN_FILENO) || !is_terminal(STDERR_FILENO)) {
     throw Error("usage.option", "--on-failure repl needs a terminal; without one, use stop and resume the run later");
   }

@@ -8,7 +8,7 @@ namespace opshost::cli {
 class RepairPrompt {
  public:
   /// Failed steps open it while this lives. Throws Error("usage.option") without a terminal.
-  RepairPrompt(Runtime& runtime, const SessionOptions& session);
+  RepairPrompt(Runtime& runtime, SessionOptions session);
   ~RepairPrompt();
   RepairPrompt(const RepairPrompt&) = delete;
   RepairPrompt& operator=(const RepairPrompt&) = delete;

@@ -114,11 +114,11 @@ LineEditor& LineEditor::of(editline* editor) {
   return *static_cast<LineEditor*>(self);
 }
 
-template <LineEditor::Command kCommand>
+template <LineEditor::Command Method>
 unsigned char LineEditor::call(editline* editor, int /*key*/) {
   auto& self = of(editor);
   try {
-    return (self.*kCommand)();
+    return (self.*Method)();
   } catch (const std::exception&) {
     self.failure_ = std::current_exception();
     return CC_ERROR;

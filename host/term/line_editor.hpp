@@ -65,7 +65,7 @@ class LineEditor {
   static int next_character(editline* editor, wchar_t* character);
   static char* prompt_of(editline* editor);
   static LineEditor& of(editline* editor);
-  template <Command kCommand>
+  template <Command Method>
   static unsigned char call(editline* editor, int key);
 
   void bind_keys();
@@ -101,7 +101,7 @@ class LineEditor {
   unsigned char clear_screen();
   unsigned char complete();
 
-  unsigned char change(EditedText edited);
+  unsigned char change(const EditedText& edited);
   unsigned char kill(std::size_t (*target)(const EditedText& edited));
   unsigned char go_in_history(std::optional<std::wstring> entry);
   void list(const Completion& found);

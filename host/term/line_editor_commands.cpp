@@ -67,7 +67,7 @@ void LineEditor::set(const EditedText& edited) {
   el_deletestr(editor, 1);
 }
 
-unsigned char LineEditor::change(EditedText edited) {
+unsigned char LineEditor::change(const EditedText& edited) {
   set(edited);
   return CC_REFRESH;
 }
@@ -92,7 +92,7 @@ unsigned char LineEditor::break_line() {
   const std::size_t begin = now.line_begin();
   const std::size_t text = std::min(now.text.find_first_not_of(L' ', begin), now.cursor);
   now.insert(L'\n' + now.text.substr(begin, text - begin));
-  return change(std::move(now));
+  return change(now);
 }
 
 unsigned char LineEditor::go_in_history(std::optional<std::wstring> entry) {
@@ -103,30 +103,30 @@ unsigned char LineEditor::go_in_history(std::optional<std::wstring> entry) {
 
 unsigned char LineEditor::go_up() {
   EditedText now = edited();
-  return now.move_up() ? change(std::move(now)) : go_in_history(entries_.older(now.text));
+  return now.move_up() ? change(now) : go_in_history(entries_.older(now.text));
 }
 
 unsigned char LineEditor::go_down() {
   EditedText now = edited();
-  return now.move_down() ? change(std::move(now)) : go_in_history(entries_.newer(now.text));
+  return now.move_down() ? change(now) : go_in_history(entries_.newer(now.text));
 }
 
 unsigned char LineEditor::go_to_begin() {
   EditedText now = edited();
   now.cursor = now.line_begin();
-  return change(std::move(now));
+  return change(now);
 }
 
 unsigned char LineEditor::go_to_end() {
   EditedText now = edited();
   now.cursor = now.line_end();
-  return change(std::move(now));
+  return change(now);
 }
 
 unsigned char LineEditor::kill(std::size_t (*target)(const EditedText& edited)) {
   EditedText now = edited();
   killed_.kill(now, target(now));
-  return change(std::move(now));
+  return change(now);
 }
 
 unsigned char LineEditor::kill_to_begin() {
@@ -151,7 +151,7 @@ unsigned char LineEditor::kill_word() {
 unsigned char LineEditor::yank() {
   EditedText now = edited();
   now.insert(killed_.text());
-  return change(std::move(now));
+  return change(now);
 }
 
 unsigned char LineEditor::undo() { return change(undone_.undo(edited())); }
@@ -170,7 +170,7 @@ unsigned char LineEditor::insert_last_word() {
   now.insert(*word);
   ++words_back_;
   with_last_word_ = now;
-  return change(std::move(now));
+  return change(now);
 }
 
 /// Any key but those of the search takes the entry and then does what it always does: Enter runs it.
@@ -219,7 +219,7 @@ unsigned char LineEditor::paste() {
   pasted.resize(pasted.size() - kEnd.size());
   EditedText now = edited();
   now.insert(cleaned(pasted));
-  return change(std::move(now));
+  return change(now);
 }
 
 unsigned char LineEditor::clear_screen() {
@@ -234,7 +234,7 @@ unsigned char LineEditor::complete() {
   // No completion for an indentation, or if more input is waiting than a second Tab: then the text is pasted.
   if (line.find_first_not_of(L" \t") == std::wstring_view::npos || waiting_bytes() > 1) {
     now.insert(L"\t");
-    return change(std::move(now));
+    return change(now);
   }
   if (has_listed_) return CC_ERROR;  // people press it twice, as in bash
   const auto found = [&] {
@@ -244,7 +244,7 @@ unsigned char LineEditor::complete() {
   const std::string_view common = found.names.empty() ? std::string_view() : common_beginning(found.names);
   if (common.size() > found.typed) {
     now.insert(to_wide(common.substr(found.typed)));
-    return change(std::move(now));
+    return change(now);
   }
   if (found.names.size() > 1 || !found.about.empty()) {
     list(found);
