@@ -1,5 +1,6 @@
 // opshost abandon RUN --reason TEXT: gives up a run and frees its targets.
 #include "host/cli/commands.hpp"
+#include "host/cli/machines/journal_copy.hpp"
 #include "host/journal/identity.hpp"
 #include "host/journal/run_journal.hpp"
 #include "host/journal/run_summary.hpp"
@@ -27,7 +28,7 @@ int abandon_unread(const journal::RunFolder& folder, const std::string& reason) 
 /// nullptr: its journal is damaged.
 std::shared_ptr<journal::RunJournal> reopened(asio::io_context& io, const journal::RunFolder& folder) {
   try {
-    return journal::RunJournal::reopen(io, folder);
+    return reopen_run(io, folder);
   } catch (const Error& error) {
     if (error.code() != "journal.damaged") throw;
     return nullptr;
@@ -49,6 +50,7 @@ int abandon(const std::string& name, const std::string& reason) {
   run->append("abandon", {{"reason", reason}, {"who", journal::identity()}}, journal::Room::reserved,
               [](const std::optional<Error>&) {});
   if (const auto failure = run->flush()) throw Error(*failure);
+  tell_copy_of_abandon(*run);
   std::vector<std::string> targets;
   const auto* start = run->history().start();
   const auto* listed = start == nullptr ? nullptr : start->field("targets");

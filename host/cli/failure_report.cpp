@@ -186,6 +186,8 @@ std::string run_text(RunJournal& run, const Error& error) {
     text += "Owed: the clean-up " + names(list) + "\n" + owed_text(history);
   if (const auto list = by_hand(history); !list.empty()) text += "Done by hand: " + names(list) + "\n";
   const auto named = "The run " + run.folder().id + targets_text(history);
+  if (const auto lost = run.copy_failure(); lost && lost->code() == "journal.copy_taken")
+    return text + named + " goes on from its journal on " + run.copy_target() + ".\n";
   const auto next = command(run);
   if (history.rolled_back())
     return text + named + " was rolled back." + (next.empty() ? "" : " Run what it owes: " + next) + "\n";

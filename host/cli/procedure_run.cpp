@@ -7,6 +7,7 @@
 #include "host/base/exit_codes.hpp"
 #include "host/base/json_text.hpp"
 #include "host/cli/failure_report.hpp"
+#include "host/cli/machines/journal_copy.hpp"
 #include "host/cli/option_choices.hpp"
 #include "host/cli/overlooked.hpp"
 #include "host/cli/repair_prompt.hpp"
@@ -112,6 +113,7 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, cons
     say("opshost: the end of the run is not in its journal: " + error.message() + "\n");
     if (exit_code == 0) exit_code = static_cast<int>(ExitCode::step_failed);
   }
+  if (outcome.returned || run->history().rolled_back()) warn_if_copy_is_behind(*run);
   if (outcome.returned) {
     report_end(*run, ending.state, ending.value, session, overlooked ? &overlooked->error : nullptr);
     if (overlooked) report_text(*overlooked, session, runtime);
@@ -292,6 +294,7 @@ Value options_value(const RunOptions& options) {
   if (options.in_doubt) fields.emplace_back("in_doubt", *options.in_doubt);
   if (options.reopened) fields.emplace_back("reopened", *options.reopened);
   if (options.on_failure) fields.emplace_back("on_failure", *options.on_failure);
+  if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
   return fields;
 }
 

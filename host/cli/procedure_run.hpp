@@ -19,6 +19,8 @@ struct RunOptions {
   std::optional<std::string> on_failure;    ///< --on-failure stop|ask|rollback|repl
   std::optional<std::string> events_file;   ///< --events FILE
   std::optional<std::string> as_planned;    ///< --as-planned FILE
+  std::optional<std::string> journal_copy;  ///< --journal-copy MACHINE; empty: none
+  bool take_over = false;                   ///< --take-over, of resume
 };
 
 /// --until, --yes, --answers, --in-doubt.

@@ -5,6 +5,7 @@
 
 #include "host/base/exit_code_of.hpp"
 #include "host/cli/commands.hpp"
+#include "host/cli/machines/journal_copy.hpp"
 #include "host/cli/procedure_run.hpp"
 #include "host/cli/saved_plan.hpp"
 #include "host/journal/remove_runs.hpp"
@@ -143,7 +144,7 @@ Outcome refused(const Error& error) {
 int take_on(const std::string& name, const std::string& mode, const SessionOptions& session, const RunOptions& options,
             Runtime& runtime) {
   const auto folder = journal::find_run(name);
-  auto run = journal::RunJournal::reopen(runtime.scheduler().io(), folder);
+  auto run = reopen_run(runtime.scheduler().io(), folder);
   check_can_be_taken_on(run->history(), folder, mode);
   take_on_hosts(*run, session.inventory);
   const auto edited = journal::edited_files(run->history());
@@ -167,6 +168,7 @@ int take_on(const std::string& name, const std::string& mode, const SessionOptio
                    {"name", run->history().start()->text("procedure")},
                    {"params", params == nullptr ? Value(ValueMap()) : run->value_of(*params)}};
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
+  settle_journal_copy(*run, options);
   runtime.gate().journal = run;
   runtime.vm().context().run = run.get();
   return run_procedure(runtime, procedure, std::move(request), options, session);
@@ -208,6 +210,8 @@ Command resume_command(const Modules& modules) {
       {.name = "--rollback", .value_name = "", .doc = "undo the run's changes", .set = [rollback](const std::string&) {
          *rollback = true;
        }});
+  command.options.push_back(journal_copy_option(*options));
+  command.options.push_back(take_over_option(*options));
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
   command.run = [=](const std::vector<std::string>& arguments) {
@@ -229,6 +233,8 @@ Command cleanup_command(const Modules& modules) {
                              .doc = "continue although files of the run were edited",
                              .set = [options](const std::string&) { options->edited = true; }});
   command.options.push_back(as_planned_option(*options));
+  command.options.push_back(journal_copy_option(*options));
+  command.options.push_back(take_over_option(*options));
   for (auto& option : watching_options(*options)) {
     if (option.name != "--on-failure") command.options.push_back(std::move(option));
   }

@@ -2,6 +2,7 @@
 #include "host/base/habits.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/describe.hpp"
+#include "host/cli/machines/journal_copy.hpp"
 #include "host/cli/overlooked.hpp"
 #include "host/cli/procedure_run.hpp"
 #include "host/cli/saved_plan.hpp"
@@ -57,6 +58,11 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   auto& vm = runtime->vm();
   const auto journal = std::make_shared<journal::ScriptJournal>(runtime->scheduler().io(), lasting_script_name(name),
                                                                 arguments, [&vm] { return lua::files_of(vm); });
+  if (!options.journal_copy.value_or("").empty()) {
+    journal->refuse_changes(
+        Error("usage.option", "--journal-copy is for the steps of a procedure, and this change of " + name +
+                                  " is in none; nothing was sent"));
+  }
   runtime->gate().journal = journal;
   hold_to_plan(options, *runtime);
   runtime->gate().begin(about_script(name, arguments));
@@ -100,6 +106,7 @@ Command run_command(const Modules& modules) {
   for (auto& option : run_options(options)) command.options.push_back(std::move(option));
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(as_planned_option(*options));
+  command.options.push_back(journal_copy_option(*options));
   command.options.push_back(unchecked_option(session));
   command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
   command.run = [session, options, modules, ours = command.options](const std::vector<std::string>& arguments) {

@@ -6,6 +6,7 @@
 #include "host/cli/commands.hpp"
 #include "host/cli/run_words.hpp"
 #include "host/journal/change_text.hpp"
+#include "host/journal/copy/receiver.hpp"
 #include "host/journal/identity.hpp"
 #include "host/journal/run_store.hpp"
 #include "host/term/output.hpp"
@@ -56,6 +57,11 @@ std::string head_text(const journal::RunFolder& folder, const History& history) 
   if (const auto* params = start.field("params"); params != nullptr)
     text += "parameters " + kept_text(folder, *params) + "\n";
   if (const auto* who = start.field("who")) text += "by         " + journal::identity_text(*who) + "\n";
+  if (journal::is_copy(folder, history)) {
+    text += "journal    a copy of that on " + printable(history.machine()) + "\n";
+  } else if (!history.journal_copy().empty()) {
+    text += "journal    copied to " + printable(history.journal_copy()) + "\n";
+  }
   text += "began      " + start.time + "\nstate      " + journal::state_text(folder, history) + ", " +
           took(start.time, history.last_time()) + "\n";
   if (const auto* result = history.result(); result != nullptr && result->field("value") != nullptr)

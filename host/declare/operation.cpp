@@ -8,6 +8,7 @@
 #include "host/fiber/scheduler.hpp"
 #include "host/fiber/stop.hpp"
 #include "host/gate/consent.hpp"
+#include "host/journal/run_journal.hpp"
 #include "host/lua/error_object.hpp"
 #include "host/lua/protect.hpp"
 #include "host/lua/unknown.hpp"
@@ -221,7 +222,9 @@ Awaitable<void> Operation::record_outcome() {
   }
   try {
     co_await context_.gate->journal->outcome(*change_, std::move(outcome));
-    if (const auto then = take_after_outcome()) co_await then();
+    // What follows deletes the traces of a tracked command, which a resume from a copy without this outcome needs.
+    const bool is_everywhere = context_.run == nullptr || !context_.run->copy_failure();
+    if (const auto then = take_after_outcome(); then && is_everywhere) co_await then();
   } catch (const std::exception& failure) {
     const bool sent = !error_ || error_->is_maybe_applied();
     Error unrecorded = error_from(failure);

@@ -1,5 +1,6 @@
 #include "host/base/exit_codes.hpp"
 #include "host/docs/help.hpp"
+#include "host/docs/machines_text.hpp"
 #include "host/docs/one_liners_text.hpp"
 #include "host/docs/prompt_help.hpp"
 #include "host/docs/runs_text.hpp"
@@ -310,6 +311,7 @@ std::span<const Topic> builtin_topics() {
       Topic{"globals", "why globals must be declared", kGlobals},
       Topic{"integers", "big numbers and byte strings", kIntegers},
       Topic{"inventory", "the hosts of a site, and how to reach them", kInventory},
+      Topic{"journal-copy", "a second journal on another machine, to resume from", kJournalCopy},
       Topic{"one-liners", "frequent tasks: disk space, lag, logs, files", kOneLiners},
       Topic{"output", "how values are shown at a terminal, in a pipe and as JSON", kOutput},
       Topic{"plan", "listing changes without making them", kPlan},

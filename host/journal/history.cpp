@@ -120,16 +120,19 @@ void History::apply(const Record& record) {
     left_plan_ = left_plan_ || (error != nullptr && text_field(*error, "code") == "gate.not_planned");
   }
   if (kind == "abandon") abandoned_ = record;
+  if (kind == "copy") journal_copy_.clear();
 }
 
 void History::apply_start(const Record& record) {
-  apply_plan(record);
+  apply_process(record);
   start_ = record;
-  const auto* files = record.field("files");
-  if (files != nullptr && files->get_if<ValueList>() != nullptr) files_ = *files->get_if<ValueList>();
 }
 
-void History::apply_plan(const Record& record) {
+void History::apply_process(const Record& record) {
+  const auto* files = record.field("files");
+  if (files != nullptr && files->get_if<ValueList>() != nullptr) files_ = *files->get_if<ValueList>();
+  journal_copy_ = record.text("copy");
+  if (const auto* who = record.field("who")) machine_ = text_field(*who, "host");
   const auto* plan = record.field("plan");
   if (plan == nullptr) return;
   plan_ = *plan;
@@ -149,10 +152,8 @@ std::vector<std::size_t> History::made_before_leaving_plan() const {
 }
 
 void History::apply_session(const Record& record) {
-  apply_plan(record);
+  apply_process(record);
   result_.reset();
-  const auto* files = record.field("files");
-  if (files != nullptr && files->get_if<ValueList>() != nullptr) files_ = *files->get_if<ValueList>();
 }
 
 void History::apply_step(const Record& record) {

@@ -128,6 +128,10 @@ class History {
 
   /// The latest `result` record; nullptr: none, or the run was resumed since.
   [[nodiscard]] const Record* result() const { return result_ ? &*result_ : nullptr; }
+  /// The machine that has the copy of this journal; empty: none.
+  [[nodiscard]] const std::string& journal_copy() const { return journal_copy_; }
+  /// The machine of the process that began or last continued the run.
+  [[nodiscard]] const std::string& machine() const { return machine_; }
   [[nodiscard]] const Record* abandoned() const { return abandoned_ ? &*abandoned_ : nullptr; }
   [[nodiscard]] bool rolling_back() const { return rolling_back_ && !rolled_back_; }
   [[nodiscard]] bool rolled_back() const { return rolled_back_; }
@@ -151,7 +155,7 @@ class History {
  private:
   void apply_start(const Record& record);
   void apply_session(const Record& record);
-  void apply_plan(const Record& record);
+  void apply_process(const Record& record);
   void apply_step(const Record& record);
   void apply_attempt(const Record& record);
   void apply_intent(const Record& record);
@@ -182,6 +186,8 @@ class History {
   bool left_plan_ = false;
   std::uint64_t last_number_ = 0;
   std::string last_time_;
+  std::string journal_copy_;
+  std::string machine_;
   bool rolling_back_ = false;
   bool rolled_back_ = false;
 };

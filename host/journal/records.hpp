@@ -13,9 +13,12 @@
 //   start     format, version, procedure, summary,  before anything else
 //             params, uses, targets, who, files,
 //             plan: {name, sha256, document}, the
-//             saved plan that the run is held to
+//             saved plan that the run is held to;
+//             copy: the machine of a second journal
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
-//             mode (resume, cleanup, rollback), plan
+//             mode (resume, cleanup, rollback),
+//             plan, copy
+//   copy      state (taken over, given up), who     when this journal becomes the only one (copy/sender.hpp)
 //   file      name, sha256, origin                  for each Lua file loaded after the start
 //   fact      path, value                           when it was read; durable before its fiber continues
 //   try       path, ok, value | error               when its function ended
@@ -69,7 +72,11 @@ namespace opshost::journal {
 /// Version of the format. Increase it with every change that an older opshost would misread in a resume. Each opshost
 /// can resume runs of all earlier formats. In every format the start record has `procedure`, `targets`, `version` and,
 /// from 2 on, `format`: a journal without it is of format 1.
-inline constexpr std::uint64_t kFormat = 2;
+inline constexpr std::uint64_t kFormat = 3;
+/// Format 3 adds only the copy of a journal, which an older opshost would let fall behind. So runs without a copy are
+/// still written in format 2.
+inline constexpr std::uint64_t kFormatWithCopy = 3;
+inline constexpr std::uint64_t kFormatWithoutCopy = 2;
 
 /// Maximum size of a record in bytes, with its line break.
 inline constexpr std::size_t kLargestRecord = 64UL * 1024;

@@ -10,6 +10,7 @@
 #include "host/base/secret.hpp"
 #include "host/base/time.hpp"
 #include "host/fiber/event.hpp"
+#include "host/journal/copy/sender.hpp"
 #include "host/log/log.hpp"
 
 namespace opshost::journal {
@@ -121,6 +122,11 @@ std::shared_ptr<RunJournal> RunJournal::reopen(asio::io_context& io, const RunFo
                                             errno_text(errno) + "); repair the disk");
   }
   return std::shared_ptr<RunJournal>(new RunJournal(io, folder, std::move(*lock), std::move(file), std::move(read)));
+}
+
+void RunJournal::keep_copy(std::unique_ptr<CopySender> copy) {
+  copy_target_ = copy->target();
+  writer_->keep_copy(std::move(copy));
 }
 
 Record RunJournal::new_record(std::string kind, ValueMap fields) {
@@ -237,7 +243,10 @@ Awaitable<ChangeId> RunJournal::intent(const Intent& intent) {
   append("intent", intent_fields(id, intent), Room::outcome, durable.done());
   try {
     co_await durable.wait();
-  } catch (const Error&) {
+  } catch (const Error& error) {
+    // Such an intent is in this journal all the same, and a resume has to know that the change was not sent.
+    if (error.code().starts_with("journal.copy_"))
+      append("outcome", outcome_fields(id, {.result = {}, .error = error}, false), Room::reserved, {});
     history_.forget_change(id);
     throw;
   }

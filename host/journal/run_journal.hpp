@@ -42,6 +42,15 @@ class RunJournal final : public Journal {
   /// Waits until all appended records are durable; returns the error if that fails. Call it outside of any fiber.
   std::optional<Error> flush() { return writer_->flush(); }
 
+  /// See Writer. The next `start` or `session` record names the copy.
+  void keep_copy(std::unique_ptr<CopySender> copy);
+  /// The machine to which this process sends the journal; empty: none.
+  [[nodiscard]] const std::string& copy_target() const { return copy_target_; }
+  /// Why the copy lacks records; nullopt: it has all that are durable, or there is no copy.
+  [[nodiscard]] std::optional<Error> copy_failure() const {
+    return copy_target_.empty() ? std::nullopt : writer_->copy_failure();
+  }
+
   /// `see` gets every further record that is added to the history, before it is durable.
   void on_record(std::function<void(const Record&)> see) { see_ = std::move(see); }
 
@@ -56,6 +65,7 @@ class RunJournal final : public Journal {
 
   asio::io_context& io_;
   RunFolder folder_;
+  std::string copy_target_;
   Descriptor lock_;
   History history_;
   TargetLocks locks_;

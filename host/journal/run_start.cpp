@@ -37,10 +37,13 @@ std::string text_of(const ValueMap& fields, std::string_view name) {
 void write(RunJournal& run, std::string kind, ValueMap fields) {
   run.append(std::move(kind), std::move(fields), Room::none, [](const std::optional<Error>&) {});
   if (auto failure = run.flush()) throw Error(std::move(*failure));
+  if (auto failure = run.copy_failure()) throw Error(std::move(*failure));
 }
 
-ValueMap with_session(ValueMap fields, const std::vector<FileHash>& files) {
-  fields.emplace_back("format", kFormat);
+ValueMap with_session(const RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
+  const bool has_copy = !run.copy_target().empty();
+  if (has_copy) fields.emplace_back("copy", run.copy_target());
+  fields.emplace_back("format", has_copy ? kFormatWithCopy : kFormatWithoutCopy);
   fields.emplace_back("version", std::string(build_info().version));
   fields.emplace_back("who", identity());
   fields.emplace_back("files", list_of(files));
@@ -60,13 +63,13 @@ void write_start(RunJournal& run, ValueMap fields, const std::vector<FileHash>& 
   std::error_code deleted;
   const auto folder = std::filesystem::current_path(deleted).string();
   if (!deleted) fields.emplace_back("cwd", to_journal_form(folder));
-  write(run, "start", with_session(std::move(fields), files));
+  write(run, "start", with_session(run, std::move(fields), files));
   to_syslog("run " + run.folder().id + " of " + procedure + " begins, by " + identity_text(identity()));
 }
 
 void write_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
   const auto mode = text_of(fields, "mode");
-  write(run, "session", with_session(std::move(fields), files));
+  write(run, "session", with_session(run, std::move(fields), files));
   to_syslog("run " + run.folder().id + " is continued (" + mode + "), by " + identity_text(identity()));
 }
 

@@ -13,6 +13,7 @@ void ScriptJournal::begin() {
 }
 
 Awaitable<ChangeId> ScriptJournal::intent(const Intent& intent) {
+  if (refusal_) throw Error(*refusal_);
   if (!run_) begin();
   const auto id = ++last_change_;
   if (intent.sensitive) sensitive_.insert(id);

@@ -26,6 +26,9 @@ class ScriptJournal final : public Journal {
   [[nodiscard]] std::string key_of(ChangeId change) const override { return run_->key_of(change); }
   Awaitable<void> outcome(ChangeId change, Outcome outcome) override;
 
+  /// Every change fails with this error, and is not sent.
+  void refuse_changes(Error why) { refusal_ = std::move(why); }
+
   /// nullptr: no change yet.
   [[nodiscard]] RunJournal* run() { return run_.get(); }
   /// True if a change was sent, or may have been.
@@ -38,6 +41,7 @@ class ScriptJournal final : public Journal {
   std::string script_;
   std::vector<std::string> arguments_;
   std::function<std::vector<FileHash>()> files_;
+  std::optional<Error> refusal_;
   std::shared_ptr<RunJournal> run_;
   ChangeId last_change_ = 0;
   std::set<ChangeId> sensitive_;  ///< changes whose result is not recorded

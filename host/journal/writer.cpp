@@ -10,6 +10,7 @@
 #include "host/base/fault_point.hpp"
 #include "host/base/sync_folder.hpp"
 #include "host/base/write_all.hpp"
+#include "host/journal/copy/sender.hpp"
 #include "host/journal/kill_points.hpp"
 
 namespace opshost::journal {
@@ -83,10 +84,33 @@ std::optional<Error> Writer::flush() {
   return broken_;
 }
 
+void Writer::keep_copy(std::unique_ptr<CopySender> copy) {
+  const std::lock_guard lock(mutex_);
+  copy_ = std::move(copy);
+}
+
+std::optional<Error> Writer::copy_failure() {
+  const std::lock_guard lock(mutex_);
+  return copy_failure_;
+}
+
+void Writer::wait_for_lines(std::unique_lock<std::mutex>& lock) {
+  const auto are_there = [this] { return ending_ || !inbox_.empty(); };
+  // Also with lines: those that nobody waits for are not sent, however many come.
+  while (copy_ && !ending_) {
+    changed_.wait_until(lock, copy_->next_report(), are_there);
+    if (std::chrono::steady_clock::now() < copy_->next_report()) break;
+    lock.unlock();
+    copy_->keep_alive();
+    lock.lock();
+  }
+  changed_.wait(lock, are_there);
+}
+
 void Writer::work() {
   std::unique_lock lock(mutex_);
   while (true) {
-    changed_.wait(lock, [this] { return ending_ || !inbox_.empty(); });
+    wait_for_lines(lock);
     if (inbox_.empty()) return;
     std::vector<Queued> lines = std::exchange(inbox_, {});
     busy_ = true;
@@ -100,19 +124,33 @@ void Writer::work() {
 
 void Writer::write_batch(std::vector<Queued>& lines) {
   std::vector<Told> told;
+  std::vector<std::size_t> need_copy;  // in `told`
   bool wants_sync = false;
   for (auto& line : lines) {
     auto failure = write_line(line);
     if (!line.done) continue;
+    if ((copy_ || copy_failure_) && line.room != Room::reserved) need_copy.push_back(told.size());
     told.emplace_back(std::move(line.done), std::move(failure));
     wants_sync = wants_sync || line.until == Until::durable;
   }
   (void)write_gathered();
   if (!broken_ && wants_sync) sync();
+  if (!broken_ && wants_sync && copy_) send_to_copy();
+  if (copy_failure_) {
+    for (const auto at : need_copy) told[at].second = copy_failure_;
+  }
   if (broken_) {
     for (auto& [done, result] : told) result = broken_;
   }
   report(std::move(told));
+}
+
+void Writer::send_to_copy() {
+  auto failure = copy_->catch_up(end_);
+  if (!failure) return fault_point("journal.copied");
+  const std::lock_guard lock(mutex_);
+  copy_failure_ = std::move(failure);
+  copy_.reset();
 }
 
 void Writer::sync() {
@@ -145,6 +183,7 @@ std::optional<Error> Writer::write_line(const Queued& line) {
   }
   for (const auto& value : line.files) {
     if (auto failure = write_value(value)) return failure;
+    if (copy_) copy_->add_value(value.name);
   }
   gathered_ += text;
   ++last_number_;

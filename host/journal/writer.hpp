@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -17,6 +18,8 @@
 #include "host/journal/records.hpp"
 
 namespace opshost::journal {
+
+class CopySender;
 
 /// When a line counts as done.
 enum class Until : std::uint8_t {
@@ -63,6 +66,12 @@ class Writer {
   /// On the loop's thread, outside of any fiber: writes all queued lines and waits until they are durable.
   std::optional<Error> flush();
 
+  /// From now on a line is durable only when the copy has it, too. Once the copy is lost, lines are still written, but
+  /// all fail except those with Room::reserved. Call it while no line is queued.
+  void keep_copy(std::unique_ptr<CopySender> copy);
+  /// Why the copy is lost; nullopt: it is not.
+  std::optional<Error> copy_failure();
+
   /// Number of fdatasync calls.
   [[nodiscard]] std::uint64_t syncs() const { return syncs_.load(); }
 
@@ -86,6 +95,8 @@ class Writer {
   std::optional<Error> write_gathered();
   std::optional<Error> write_value(const ValueFile& value);
   void sync();
+  void send_to_copy();
+  void wait_for_lines(std::unique_lock<std::mutex>& lock);
   bool has_room(const Queued& line, std::size_t size);
   bool reserve(std::uint64_t until);
   void report(std::vector<Told> told);
@@ -107,11 +118,13 @@ class Writer {
   bool is_named_ = false;  ///< the names of the journal and its folder are durable
   std::string folder_;
   std::optional<Error> broken_;
+  std::unique_ptr<CopySender> copy_;
 
   std::atomic<std::uint64_t> syncs_{0};
   std::mutex mutex_;
   std::condition_variable changed_;
   std::vector<Queued> inbox_;
+  std::optional<Error> copy_failure_;  ///< set only by the writer's thread
   bool busy_ = false;
   bool ending_ = false;
   std::thread thread_;

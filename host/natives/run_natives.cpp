@@ -11,6 +11,7 @@
 #include "host/declare/type_text.hpp"
 #include "host/fiber/scheduler.hpp"
 #include "host/gate/gate.hpp"
+#include "host/journal/copy/sender.hpp"
 #include "host/journal/last_run.hpp"
 #include "host/journal/run_start.hpp"
 #include "host/lua/error_object.hpp"
@@ -26,10 +27,20 @@ namespace {
 char procedure_key;
 char defined_at_key;
 
-/// Locks the targets. If a new run cannot get them, removes its folder.
-void take_targets(journal::RunJournal& run, const std::vector<std::string>& targets, bool is_new) {
+void begin_copy(journal::RunJournal& run, const std::string& target) {
+  try {
+    run.keep_copy(std::make_unique<journal::CopySender>(target, run.folder(), journal::CopySender::Expect::anything));
+  } catch (const Error& error) {
+    throw Error("journal.no_copy", "the run was not begun: " + error.message());
+  }
+}
+
+/// Locks the targets, and connects the copy of a new run's journal. If a new run cannot have both, removes its folder.
+void take_targets(journal::RunJournal& run, const std::vector<std::string>& targets, bool is_new,
+                  const std::optional<std::string>& copy) {
   try {
     for (const auto& target : targets) run.locks().take(target, run.folder().id);
+    if (is_new && copy) begin_copy(run, *copy);
   } catch (const Error&) {
     std::error_code ignored;
     if (is_new) {
@@ -59,7 +70,7 @@ void keep_plan(journal::RunJournal& run, ValueMap& fields, const gate::SignedPla
 }
 
 void begin_run(const RawValue& about, const std::vector<std::string>& targets, const RawValue& params,
-               const RawValue& hosts) {
+               const RawValue& hosts, const std::optional<std::string>& copy) {
   auto& context = context_of(about.state);
   auto& vm = Vm::of(about.state);
   const bool taken_on = context.run != nullptr;
@@ -67,7 +78,7 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   fields.emplace_back("targets", ValueList(targets.begin(), targets.end()));
   auto run = taken_on ? std::static_pointer_cast<journal::RunJournal>(context.gate->journal)
                       : journal::RunJournal::create(context.scheduler->io());
-  take_targets(*run, targets, !taken_on);
+  take_targets(*run, targets, !taken_on, copy);
   if (auto* progress = progress_of(about.state)) progress->follow(*run);
   keep_field(*run, fields, "params", params);
   keep_field(*run, fields, "hosts", hosts);
@@ -182,7 +193,7 @@ std::vector<journal::FileHash> files_of(const Vm& vm) {
 }
 
 void declare_run_natives(Module& natives) {
-  natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}},
+  natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}},
                   "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
   natives.observe("lock_target", lock_target, {{"name"}}, "Lock a further target");
   natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");

@@ -83,6 +83,12 @@ for _, entry in ipairs {
   { "journal.not_readable", "a run's journal cannot be read", "use the account that began the run, or root" },
   { "journal.full", "the journal's disk is full; nothing was sent", "make room there, then resume" },
   { "journal.broken", "the journal could not be written; no further change is sent", "repair the disk, then resume" },
+  { "journal.no_copy", "the copy of the journal cannot be made; the run was not begun",
+    "check that `ssh MACHINE opshost version` works without a question" },
+  { "journal.copy_lost", "the copy of the journal does not get its records; no further change is sent",
+    "resume the run when that machine answers, or without the copy: --journal-copy none" },
+  { "journal.copy_taken", "the run has gone on from the copy of its journal; no further change is sent from here",
+    "go on with the run on that machine, and abandon it on this one" },
   { "journal.damaged", "a journal was altered or damaged", "restore it, or abandon the run" },
   { "journal.newer", "a newer opshost wrote the journal", "resume the run with that version of opshost, or a newer"
     .. " one" },

@@ -193,7 +193,8 @@ local function begin(definition, p, request)
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
     if native.chosen_inventory() then fields.inventory, hosts = native.internal("chosen_inventory").record() end
   end
-  native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts)
+  native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts,
+    run.options.journal_copy)
   if run.resuming then native.internal("procedure/leftovers").delete() end
 end
 
