@@ -21,6 +21,7 @@ Command check_command(const Modules& modules);
 Command help_command(const Modules& modules);
 Command types_command(const Modules& modules);
 Command scripts_command(const Modules& modules);
+Command bundle_command(const Modules& modules);
 Command journal_copy_command(const Modules& modules);
 Command new_command(const Modules& modules);
 Command version_command(const Modules& modules, const std::vector<Binding>& bindings);

@@ -24,7 +24,7 @@ int main(int argc, char** argv) {
       cli::show_command(modules),      cli::report_command(modules),  cli::describe_command(modules),
       cli::preflight_command(modules), cli::new_command(modules),     cli::eval_command(modules),
       cli::repl_command(modules),      cli::check_command(modules),   cli::help_command(modules),
-      cli::types_command(modules),     cli::scripts_command(modules),
+      cli::types_command(modules),     cli::scripts_command(modules), cli::bundle_command(modules),
   };
   for (const auto& binding : bindings) {
     for (const auto& command : binding.commands) commands.push_back(command(modules));

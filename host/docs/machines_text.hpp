@@ -3,6 +3,20 @@
 
 namespace opshost::docs {
 
+inline constexpr const char* kBundles =
+    R"(`opshost bundle FOLDER` packs a site's scripts and opshost itself, as an archive or as a folder. The other machine needs only `sh`:
+
+    opshost bundle --inventory hosts.yml . north.tar.gz
+    scp north.tar.gz jump: && ssh jump tar -xf north.tar.gz
+    ssh -t jump north/opshost run --inventory hosts.yml deploy.lua
+
+- Only Lua files go in: those of the folder, and the script libraries of this machine. One that seems to have a password stops the command. `--with FILE` takes any file of the site as it is. All other files are left out and listed.
+- An inventory is written anew, as JSON, with the variables of `group_vars/` and `host_vars/`. It keeps addresses, ports, users, paths of keys, true and false, and the references `env:NAME`, `file:PATH` and `input`. What a reference leads to stays behind, and so do keys.
+- Other variables are left out and listed; a script that reads one fails and says so. `--variables a,b` names those that are no secrets. Passwords in plain text never go in.
+- The bundle runs in its folder `site/`, wherever it is called, so scripts find their files by the same relative paths.
+- The program has to be the static one; `--program FILE` names it.
+)";
+
 inline constexpr const char* kJournalCopy =
     R"(`opshost run --journal-copy MACHINE` keeps a second journal of a procedure on another machine. No change is sent before that machine has its record on disk. If this machine is lost, resume the run there:
 

@@ -301,6 +301,7 @@ std::string exit_code_text() {
 
 std::span<const Topic> builtin_topics() {
   static const std::array topics{
+      Topic{"bundles", "taking a site to a machine that has nothing", kBundles},
       Topic{"commands", "running programs on this machine, hosts and in containers", kCommands},
       Topic{"deadlines", "timeouts, deadlines and Ctrl-C", kDeadlines},
       Topic{"documents", "JSON and YAML", kDocuments},

@@ -43,7 +43,8 @@ end
 -- The value of a variable; raises if it is an unresolved template, also for hosts from a journal.
 local function value_of(host, name)
   local value = rawget(host.vars, name)
-  if value == nil then refused_variables.check(host, name) end
+  -- Also with a value: that of ssh_options may be only the part that Ansible's variables add.
+  refused_variables.check(host, name)
   if type(value) ~= "string" or not value:find("{{", 1, true) then return value end
   raw_error(native.new_error("inventory.template", name .. " of the host " .. native.describe(host.name) .. " is "
     .. native.describe(value) .. ", a template that only Ansible fills in; write the value", { target = host.name }), 0)

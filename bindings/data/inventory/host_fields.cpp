@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 
+#include "bindings/data/inventory/bundled.hpp"
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
 #include "bindings/data/inventory/ssh_arguments.hpp"
@@ -17,20 +18,7 @@ constexpr const char* kConnection = "ansible_connection";
 constexpr std::array<std::string_view, 3> kSshArguments{"ansible_ssh_args", "ansible_ssh_common_args",
                                                         "ansible_ssh_extra_args"};
 
-/// True if the value, or any value inside it, is a secret and not a reference to one. A template counts as a reference:
-/// Ansible fills it in.
-bool has_plain_secret(std::string_view name, const Value& value) {
-  if (const auto* list = value.get_if<ValueList>()) {
-    return std::any_of(list->begin(), list->end(),
-                       [&](const Value& element) { return has_plain_secret(name, element); });
-  }
-  if (const auto* map = value.get_if<ValueMap>()) {
-    return std::any_of(map->begin(), map->end(),
-                       [](const auto& field) { return has_plain_secret(field.first, field.second); });
-  }
-  const auto* text = value.get_if<std::string>();
-  return is_secret_field(name, value) && (text == nullptr || !is_template(*text));
-}
+bool is_left_out(const Variable& variable) { return variable.value == Value(std::string(kLeftOut)); }
 
 void refuse(std::optional<RefusedVariables>& refused, std::string_view name, const Error& problem) {
   if (!refused) refused.emplace();
@@ -73,11 +61,29 @@ constexpr const char* kSayWhere = "env:NAME, file:PATH, command:PROGRAM or input
 
 }  // namespace
 
+bool has_plain_secret(std::string_view name, const Value& value) {
+  if (const auto* list = value.get_if<ValueList>()) {
+    return std::any_of(list->begin(), list->end(),
+                       [&](const Value& element) { return has_plain_secret(name, element); });
+  }
+  if (const auto* map = value.get_if<ValueMap>()) {
+    return std::any_of(map->begin(), map->end(),
+                       [](const auto& field) { return has_plain_secret(field.first, field.second); });
+  }
+  const auto* text = value.get_if<std::string>();
+  return is_secret_field(name, value) && (text == nullptr || !is_template(*text));
+}
+
 std::optional<Error> Resolver::problem_of(const std::string& owner, const Variable& variable) const {
   const auto error = [&](const char* code, const std::string& problem) {
     return model_.sources().error(code, variable.offset, whose(variable, owner) + problem);
   };
   const bool is_secret = is_secret_name(variable.name);
+  if (is_left_out(variable)) {
+    return error("inventory.left_out",
+                 " was left out of this bundle; " + (is_secret ? std::string("say where the secret is: ") + kSayWhere
+                                                               : std::string("write its value there")));
+  }
   if (has_encrypted(variable.value)) {
     return error("inventory.encrypted", " is encrypted by ansible-vault, and only Ansible opens it; " +
                                             (is_secret ? std::string("say where the secret is: ") + kSayWhere
@@ -189,6 +195,7 @@ void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variable
     const auto found = variables.find(name);
     if (found == variables.end() || found->second.variable->value.is_null()) continue;
     const Variable& variable = *found->second.variable;
+    if (is_left_out(variable)) continue;  // take_variable has refused it
     const auto refuse_for = [&](const char* code, const std::string& problem) {
       refuse(host.refused, name,
              model_.sources().error(code, variable.offset, whose(variable, host.name) + ": " + problem));

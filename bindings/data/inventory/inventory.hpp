@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "bindings/data/inventory/bundled.hpp"
 #include "bindings/data/inventory/host.hpp"
 #include "bindings/data/inventory/model.hpp"
 
@@ -53,6 +54,9 @@ class Inventory {
   /// Throws Error inventory.unknown_group.
   [[nodiscard]] InventoryGroup group(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> groups() const;
+  [[nodiscard]] BundledInventory for_bundle(const std::vector<std::string>& named) const {
+    return bundled(model_, named);
+  }
 
  private:
   Model model_;

@@ -46,6 +46,8 @@ void declare_errors(Module& module) {
   module.error<DocumentPlace>(
       "inventory.plain_secret", "the inventory contains a plain-text password",
       "store the password in the environment, a file of mode 0600 or a password store, and refer to it there");
+  module.error<DocumentPlace>("inventory.left_out", "`opshost bundle` left the value of this variable behind",
+                              "write the value at the place in the message, or make the bundle with --variables NAME");
   module.error("inventory.limit", "the selection of hosts is invalid",
                "separate the terms by commas: 'db*,!db3,@group'");
 }
@@ -98,7 +100,9 @@ void declare(Module& module) {
       .observe("group", &Inventory::group, {{"name", "its name"}}, "One group", Raises{"inventory.unknown_group"})
       .observe("groups", &Inventory::groups, {}, "The names of all groups")
       .observe("add_files", &Inventory::add_files, {{"files", "files of group_vars/ and host_vars/"}},
-               "Add the variables of files", Hidden{});
+               "Add the variables of files", Hidden{})
+      .observe("bundled", &Inventory::for_bundle, {{"named", "variables that are no secrets"}},
+               "The inventory for `opshost bundle`", Hidden{});
   declare_errors(module);
 }
 

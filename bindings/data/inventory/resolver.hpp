@@ -10,6 +10,10 @@
 
 namespace opshost::data::inventory {
 
+/// True if the value, or any value inside it, is a secret and not a reference to one. A template counts as a reference:
+/// Ansible fills it in.
+bool has_plain_secret(std::string_view name, const Value& value);
+
 class Resolver {
  public:
   explicit Resolver(const Model& model) : model_(model) {}

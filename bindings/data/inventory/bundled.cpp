@@ -1,0 +1,164 @@
+#include "bindings/data/inventory/bundled.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "bindings/data/inventory/readers.hpp"
+#include "bindings/data/inventory/resolver.hpp"
+#include "host/base/json_text.hpp"
+#include "host/base/secret_patterns.hpp"
+
+namespace opshost::data::inventory {
+
+namespace {
+
+bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+/// Variables that say where a server is, and who logs in.
+bool tells_of_place(std::string_view name) {
+  return is_one_of(name, {"address",
+                          "port",
+                          "user",
+                          "via",
+                          "known_hosts",
+                          "ansible_host",
+                          "ansible_ssh_host",
+                          "ansible_connection",
+                          "opshost_production",
+                          "opshost_site",
+                          "ssh_host_key",
+                          "ssh_config",
+                          "ssh_keepalive",
+                          "ssh_connect_timeout",
+                          "docker_endpoint",
+                          "docker_cert_path",
+                          "mysql_database",
+                          "mysql_charset",
+                          "zk_chroot",
+                          "k8s_context",
+                          "k8s_namespace",
+                          "k8s_uid"}) ||
+         name.ends_with("_port") || name.ends_with("_user") || name.ends_with("_address");
+}
+
+/// A variable `key` may also be a site's own, with a key in place of a path.
+bool is_path_of_key(const Variable& variable) {
+  const auto* text = variable.value.get_if<std::string>();
+  if (text == nullptr || text->find('\n') != std::string::npos) return false;
+  if (is_one_of(variable.name, {"ansible_private_key_file", "ansible_ssh_private_key_file"})) return true;
+  std::error_code absent;
+  return variable.name == "key" && (text->starts_with("~/") || std::filesystem::exists(*text, absent));
+}
+
+bool is_harmless(const Variable& variable) {
+  const auto& value = variable.value;
+  if (value.is_null() || value.get_if<bool>() != nullptr || is_path_of_key(variable)) return true;
+  if (value.get_if<std::int64_t>() != nullptr) return tells_of_place(variable.name);
+  const auto* text = value.get_if<std::string>();
+  if (text == nullptr || text->find('\n') != std::string::npos) return false;
+  // Not "command:", whose words may be the secret.
+  if (text->empty() || (is_secret_reference(*text) && !text->starts_with("command:"))) return true;
+  return tells_of_place(variable.name) && find_secret_values(*text).empty();
+}
+
+/// One member a line, for the person who fills in what was left out.
+std::string lines_of(const ValueMap& members, const std::string& indent) {
+  std::string text;
+  for (const auto& [name, value] : members) {
+    const auto* map = value.get_if<ValueMap>();
+    text += (text.empty() ? "{\n  " : ",\n  ") + indent + json_text(name) + ": " +
+            (map == nullptr ? json_text(value) : lines_of(*map, indent + "  "));
+  }
+  return text.empty() ? "{}" : text + "\n" + indent + "}";
+}
+
+class Bundler {
+ public:
+  Bundler(const Model& model, const std::vector<std::string>& named) : model_(model), named_(named) {}
+
+  BundledInventory run() {
+    ValueMap groups;
+    for (const auto& group : model_.groups()) {
+      groups.emplace_back(group.name, members_of(group));
+      add_files("group_vars/" + group.name, model_.files_of_group(group.name));
+    }
+    if (model_.find_group("ungrouped") == Model::npos)
+      add_files("group_vars/ungrouped", model_.files_of_group("ungrouped"));
+    for (const auto& host : model_.hosts()) add_files("host_vars/" + host.name, model_.files_of_host(host.name));
+    result_.text = lines_of(groups, "") + "\n";
+    result_.secrets.assign(secrets_.begin(), secrets_.end());
+    result_.unknown.assign(unknown_.begin(), unknown_.end());
+    result_.named.assign(met_.begin(), met_.end());
+    return std::move(result_);
+  }
+
+ private:
+  Value value_for(const Variable& variable) {
+    const bool is_named = std::ranges::find(named_, variable.name) != named_.end();
+    if (is_named) met_.insert(variable.name);
+    const bool is_secret = has_encrypted(variable.value) || has_plain_secret(variable.name, variable.value);
+    if (!is_secret && (is_named || is_harmless(variable))) return variable.value;
+    (is_secret ? secrets_ : unknown_).insert(variable.name);
+    return std::string(kLeftOut);
+  }
+
+  /// The last value of each name, at its place: of two names for the same thing the later one wins.
+  ValueMap values_for(const std::vector<Variable>& variables) {
+    ValueMap values;
+    std::set<std::string_view> seen;
+    for (auto variable = variables.rbegin(); variable != variables.rend(); ++variable) {
+      if (seen.insert(variable->name).second) values.emplace_back(variable->name, value_for(*variable));
+    }
+    std::ranges::reverse(values);
+    return values;
+  }
+
+  ValueMap members_of(const Group& group) {
+    ValueMap members;
+    if (&group == &model_.groups().front()) {
+      // All hosts first, so that they keep their order.
+      ValueMap hosts;
+      for (const auto& host : model_.hosts()) hosts.emplace_back(host.name, values_for(host.variables));
+      members.emplace_back("hosts", std::move(hosts));
+    } else if (!group.hosts.empty()) {
+      ValueList hosts;
+      for (const auto host : group.hosts) hosts.emplace_back(model_.hosts()[host].name);
+      members.emplace_back("hosts", std::move(hosts));
+    }
+    ValueList children;
+    for (const auto child : group.children) children.emplace_back(model_.groups()[child].name);
+    if (!children.empty()) members.emplace_back("children", std::move(children));
+    auto values = values_for(group.variables);
+    if (group.priority != 1) values.emplace_back("ansible_group_priority", group.priority);
+    if (!values.empty()) members.emplace_back("vars", std::move(values));
+    return members;
+  }
+
+  void add_files(const std::string& folder, const FileVariables* files) {
+    if (files == nullptr) return;
+    if (!files->problems.empty()) throw Error(files->problems.front());
+    if (!files->readable.empty())
+      result_.beside[folder + "/vars.json"] = lines_of(values_for(files->variables), "") + "\n";
+    // Only the first line of an encrypted file: hosts that may depend on it are refused there as they are here.
+    if (!files->encrypted.empty()) result_.beside[folder + "/vault.yml"] = "$ANSIBLE_VAULT;1.1;AES256\n";
+    result_.sources.insert(result_.sources.end(), files->readable.begin(), files->readable.end());
+  }
+
+  const Model& model_;
+  const std::vector<std::string>& named_;
+  BundledInventory result_;
+  std::set<std::string> secrets_;
+  std::set<std::string> unknown_;
+  std::set<std::string> met_;
+};
+
+}  // namespace
+
+BundledInventory bundled(const Model& model, const std::vector<std::string>& named) {
+  return Bundler(model, named).run();
+}
+
+}  // namespace opshost::data::inventory
