@@ -5,6 +5,7 @@ list(REMOVE_ITEM sources "${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cpp")
 add_library(opshost_host STATIC ${sources})
 target_link_libraries(opshost_host PUBLIC
   opshost_options opshost_embedded opshost_build_info
-  opshost::luajit opshost::libedit opshost::boost opshost::cli11 opshost::rapidjson opshost::spdlog opshost::openssl)
+  opshost::luajit opshost::libedit opshost::boost opshost::cli11 opshost::rapidjson opshost::spdlog opshost::openssl
+  opshost::libsodium)
 opshost_precompile(opshost_host)
 opshost_unite(opshost_host)

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <openssl/evp.h>
+#include <sodium/crypto_hash_sha256.h>
 #include <sys/stat.h>
 
 #include <array>
@@ -35,11 +36,18 @@ int digit_value(char digit) {
 
 }  // namespace
 
+// libcrypto is faster for long texts, but its first digest costs more than the start of a script: it reads its
+// configuration and registers all its algorithms. The function of libsodium needs no preparation.
 std::string sha256_hex(std::string_view bytes) {
+  constexpr std::size_t kShort = std::size_t{256} * 1024;
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned length = 0;
-  if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &length, EVP_sha256(), nullptr) != 1)
+  unsigned length = crypto_hash_sha256_BYTES;
+  if (bytes.size() <= kShort) {
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the same bytes, unsigned
+    crypto_hash_sha256(digest.data(), reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
+  } else if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &length, EVP_sha256(), nullptr) != 1) {
     throw std::runtime_error("SHA-256 is not available in libcrypto");
+  }
   const std::string raw(digest.begin(), digest.begin() + length);
   return to_hex(raw);
 }
