@@ -58,6 +58,18 @@ void give_up_copy(RunJournal& run, const RunOptions& options) {
   record_end_of_copy(run, "given up");
 }
 
+std::unique_ptr<CopySender> connect_new_copy(const RunJournal& run, const std::string& target) {
+  try {
+    return std::make_unique<CopySender>(target, run.folder(), CopySender::Expect::anything);
+  } catch (const Error& error) {
+    if (error.code() != "journal.copy_taken") throw;
+    // Not the usual advice to go on there: after a take-over that journal is the outdated one.
+    throw Error("usage.option",
+                target + " has another journal of the run " + run.folder().id +
+                    ", so it cannot keep a copy; name another machine, or resume without --journal-copy");
+  }
+}
+
 void warn_of_copy(const RunJournal& run, const Error& error) {
   // Such a run is another one's to finish.
   if (error.code() == "journal.copy_taken") return log(Level::warn, error.message());
@@ -108,11 +120,15 @@ void settle_journal_copy(RunJournal& run, const RunOptions& options) {
     journal::remove_copy_mark(run.folder());
   }
   const auto wanted = options.journal_copy.value_or(history.journal_copy());
-  const bool is_same = wanted == history.journal_copy();
-  if (!is_same && !history.journal_copy().empty()) give_up_copy(run, options);
-  if (wanted.empty()) return;
-  const auto expect = is_same && !options.take_over ? CopySender::Expect::existing : CopySender::Expect::anything;
-  run.keep_copy(std::make_unique<CopySender>(wanted, run.folder(), expect));
+  if (wanted == history.journal_copy()) {
+    const auto expect = options.take_over ? CopySender::Expect::anything : CopySender::Expect::existing;
+    if (!wanted.empty()) run.keep_copy(std::make_unique<CopySender>(wanted, run.folder(), expect));
+    return;
+  }
+  // The new one first: a misspelt name must not cost the old copy.
+  auto copy = wanted.empty() ? nullptr : connect_new_copy(run, wanted);
+  if (!history.journal_copy().empty()) give_up_copy(run, options);
+  if (copy) run.keep_copy(std::move(copy));
 }
 
 void tell_copy_of_abandon(RunJournal& run) {

@@ -107,6 +107,12 @@ opshost: the run RUN has a journal of its own on COPY: it was begun, resumed or 
 What to do: go on with the run on that machine, and abandon it on this one.
 END
 done
+run resume --journal-copy "standby:$standby/./opshost" "$id"
+exits 1 "a machine with another journal of the run keeps no copy"
+tells <<END
+opshost: standby:$standby/./opshost has another journal of the run RUN, so it cannot keep a copy; name another machine, or resume without --journal-copy
+\`opshost resume --help\` shows the usage.
+END
 rm -r "$standby/state/runs/$id"
 run resume "$id"
 exits 2 "nor when the run is deleted there"
@@ -174,6 +180,9 @@ made "one two"
 
 lose_standby
 rm "$standby/down"
+run resume --journal-copy standby:/no/such/opshost "$id"
+exits 2 "a new copy that cannot be reached"
+holds "does not cost the old one" test -e "$standby/state/runs/$id/journal.jsonl"
 run resume --journal-copy none "$id"
 exits 0 "a copy that answers is given up without a question"
 holds "and deleted" test ! -e "$standby/state/runs/$id"
@@ -196,6 +205,9 @@ fresh_machines
 { OPSHOST_KILL_AT=12 run run steps.lua; } 2>/dev/null
 exits 137 "a run without a copy"
 id=$(run_id)
+run resume --answers missing.json --journal-copy "$copy" "$id"
+exits 1 "a resume that fails before its journal names the new copy"
+holds "leaves no journal there" test ! -e "$standby/state/runs/$id/journal.jsonl"
 run resume --in-doubt skip --journal-copy "$copy" "$id"
 exits 0 "gets one when it is resumed"
 same_journals "with all its records and values"
