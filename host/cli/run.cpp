@@ -11,6 +11,7 @@
 #include "host/declare/procedure.hpp"
 #include "host/journal/script_journal.hpp"
 #include "host/log/log.hpp"
+#include "host/script/source_lexer.hpp"
 
 namespace opshost::cli {
 
@@ -32,16 +33,25 @@ int finish_script(const Outcome& outcome, journal::ScriptJournal& journal, const
   return ending.exit_code;
 }
 
-/// `run fix.lua --dry-run` must not make the changes. A script without `...` cannot see its arguments.
-void refuse_ignored_dry_run(const std::string& name, const std::string& text, const std::vector<std::string>& words) {
-  const bool may_take_them = text.find("...") != std::string::npos || text.find(".define") != std::string::npos ||
-                             kind_of(text) != ScriptKind::script;
-  if (may_take_them) return;
+/// False for a plain script without `...`, which cannot see its arguments.
+bool may_take_arguments(const std::string& text) {
+  SourceLexer lexer(text);
+  for (auto token = lexer.next(); token.kind != Token::Kind::end; token = lexer.next()) {
+    const bool defines = token.kind == Token::Kind::name && token.text == "define";
+    if (token.kind == Token::Kind::broken || token.is("...") || defines) return true;
+  }
+  return kind_of(text) != ScriptKind::script;
+}
+
+/// `run fix.lua --dry-run` must not make the changes, nor `--journal-copy` make them without a copy.
+void refuse_ignored_options(const std::string& name, const std::string& text, const std::vector<std::string>& words) {
   const auto instead = habit_of_option("--dry-run");
   for (const auto& word : words) {
-    if (habit_of_option(word.substr(0, word.find('='))) != instead) continue;
+    const auto option = word.substr(0, word.find('='));
+    const bool is_copy = option == "--journal-copy";
+    if ((!is_copy && habit_of_option(option) != instead) || may_take_arguments(text)) continue;
     throw Error("usage.option", name + " takes no arguments, so it would ignore " + word + " and make its changes; " +
-                                    std::string(instead));
+                                    std::string(is_copy ? "only a procedure has a copy of its journal" : instead));
   }
 }
 
@@ -53,7 +63,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   const auto script = find_named_script(name, *runtime);
   if (const auto refused = refuse_mistakes(script, name, session, *runtime)) return *refused;
   arguments.erase(arguments.begin());
-  refuse_ignored_dry_run(name, script.text, arguments);
+  refuse_ignored_options(name, script.text, arguments);
   take_saved_plan(arguments, options, script.text);
   auto& vm = runtime->vm();
   const auto journal = std::make_shared<journal::ScriptJournal>(runtime->scheduler().io(), lasting_script_name(name),

@@ -38,11 +38,17 @@ opshost: unknown option "--dry-run" of run; `opshost plan SCRIPT` shows what a r
 `opshost run --help` shows the usage.
 END
 
-echo 'require("local").mkdir("made")' >makes.lua
+echo 'print "Making..." require("local").mkdir("made")' >makes.lua
 run run makes.lua --dry-run
 exits 1 "a dry run behind a script that would ignore it"
 says <<'END'
 opshost: makes.lua takes no arguments, so it would ignore --dry-run and make its changes; `opshost plan SCRIPT` shows what a run would change, and changes nothing
+`opshost run --help` shows the usage.
+END
+run run makes.lua --journal-copy standby
+exits 1 "a copy of its journal, which it would ignore too"
+says <<'END'
+opshost: makes.lua takes no arguments, so it would ignore --journal-copy and make its changes; only a procedure has a copy of its journal
 `opshost run --help` shows the usage.
 END
 holds "nothing was made" test ! -e made
