@@ -12,7 +12,7 @@ inline constexpr const char* kBundles =
 
 - Only Lua files go in: those of the folder, and the script libraries of this machine. One that seems to have a password stops the command. `--with FILE` takes any file of the site as it is. All other files are left out and listed.
 - An inventory is written anew, as JSON, with the variables of `group_vars/` and `host_vars/`. It keeps addresses, ports, users, paths of keys, true and false, and the references `env:NAME`, `file:PATH` and `input`. What a reference leads to stays behind, and so do keys.
-- Other variables are left out and listed; a script that reads one fails and says so. `--variables a,b` names those that are no secrets. Passwords in plain text never go in.
+- Other variables are left out and listed; a script that reads one fails and says so. `--variables a,b` names those that are no secrets. A value that is recognised as a password never goes in.
 - The bundle runs in its folder `site/`, wherever it is called, so scripts find their files by the same relative paths.
 - The program has to be the static one; `--program FILE` names it.
 )";

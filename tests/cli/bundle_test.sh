@@ -27,7 +27,7 @@ user=of_backup
 [locked]
 locked1
 [odd]
-odd1 key=HUSH4
+odd1 key=HUSH4 db_address='root:HUSH16@tcp(db:3306)/x' ora_user=scott/HUSH17 dsn=file:a.db?pw=HUSH18 url=mysql://a:HUSH19@db/x
 [servers:children]
 web
 db
@@ -68,7 +68,7 @@ bundle() {
 # far WORDS...: the bundle, from another folder and without the libraries of this machine.
 far() { OPSHOST_SCRIPTS='' OPSHOST=$here/far/north/opshost run "$@"; }
 
-bundle --inventory north/hosts.ini --inventory south/hosts.yml --variables rack,limits,logins \
+bundle --inventory north/hosts.ini --inventory south/hosts.yml --variables rack,limits,logins,url \
   --with north/sql/upgrade.sql north north.tar
 exits 0 "a bundle"
 prints "wrote HERE/north.tar
@@ -84,9 +84,9 @@ Left out, unless --with names the file:
   sql/users.sql
   HERE/libraries/notes.txt
 Left out of hosts.ini, as secrets:
-  logins,password
+  docker_endpoint,logins,password,url
 Left out of hosts.ini, unless --variables names them:
-  ansible_ssh_common_args,api_token,db_pw,docker_endpoint,key,pin
+  ansible_ssh_common_args,api_token,db_address,db_pw,dsn,key,ora_user,pin
 It runs in its folder site/, wherever it is called:
   north/opshost run --inventory hosts.ini.yml SCRIPT
   north/opshost run --inventory ../inventories/1/hosts.yml SCRIPT"
@@ -154,6 +154,9 @@ refused "--with takes a file of the site, and HERE/outside is outside of HERE/no
   --with outside north out
 refused "two different files would be site/hosts.yml in the bundle; name only one of them with --inventory or --with" \
   --inventory south/hosts.yml --with south/hosts.yml south out
+ln -s ../libraries north/shared
+refused "shared is a link to a folder with scripts, so no bundle was made; put a copy of that folder in its place" north out
+rm north/shared
 as_it_is="so no bundle was made; correct the file, or take it as it is: --with HERE/north/lib/db.lua"
 echo HUSH14 >north/lib/db.lua
 refused "lib/db.lua is not valid Lua, $as_it_is" north out

@@ -53,6 +53,22 @@ bool is_path_of_key(const Variable& variable) {
   return variable.name == "key" && (text->starts_with("~/") || std::filesystem::exists(*text, absent));
 }
 
+/// True for "root:PASSWORD@tcp(db)/x", and for the user "admin:PASSWORD" or "scott/PASSWORD".
+bool may_have_login(std::string_view name, std::string_view text) {
+  if (name == "user" || name.ends_with("_user")) return text.find_first_of(":/") != std::string_view::npos;
+  if (const auto scheme = text.find("://"); scheme != std::string_view::npos) text.remove_prefix(scheme + 3);
+  const auto at = text.rfind('@');
+  return at != std::string_view::npos && text.find_first_of(":/") < at;
+}
+
+/// True if a text in the value has what looks like a password, such as a URL with one.
+bool shows_secret(const Value& value) {
+  if (const auto* text = value.get_if<std::string>()) return !find_secret_values(*text).empty();
+  if (const auto* list = value.get_if<ValueList>()) return std::ranges::any_of(*list, shows_secret);
+  const auto* map = value.get_if<ValueMap>();
+  return map != nullptr && std::ranges::any_of(*map, [](const auto& member) { return shows_secret(member.second); });
+}
+
 bool is_harmless(const Variable& variable) {
   const auto& value = variable.value;
   if (value.is_null() || value.get_if<bool>() != nullptr || is_path_of_key(variable)) return true;
@@ -60,8 +76,9 @@ bool is_harmless(const Variable& variable) {
   const auto* text = value.get_if<std::string>();
   if (text == nullptr || text->find('\n') != std::string::npos) return false;
   // Not "command:", whose words may be the secret.
-  if (text->empty() || (is_secret_reference(*text) && !text->starts_with("command:"))) return true;
-  return tells_of_place(variable.name) && find_secret_values(*text).empty();
+  if (is_secret_reference(*text))
+    return !text->starts_with("command:") && text->find_first_of("?=@") == std::string::npos;
+  return text->empty() || (tells_of_place(variable.name) && !may_have_login(variable.name, *text));
 }
 
 /// One member a line, for the person who fills in what was left out.
@@ -99,7 +116,8 @@ class Bundler {
   Value value_for(const Variable& variable) {
     const bool is_named = std::ranges::find(named_, variable.name) != named_.end();
     if (is_named) met_.insert(variable.name);
-    const bool is_secret = has_encrypted(variable.value) || has_plain_secret(variable.name, variable.value);
+    const bool is_secret = has_encrypted(variable.value) || has_plain_secret(variable.name, variable.value) ||
+                           shows_secret(variable.value);
     if (!is_secret && (is_named || is_harmless(variable))) return variable.value;
     (is_secret ? secrets_ : unknown_).insert(variable.name);
     return std::string(kLeftOut);

@@ -65,6 +65,11 @@ std::string why_not_a_script(lua_State* state, const std::string& text) {
   return "seems to have a secret in line " + std::to_string(std::ranges::count(before, '\n') + 1);
 }
 
+bool has_scripts(const fs::path& folder) {
+  return std::ranges::any_of(fs::recursive_directory_iterator(folder, fs::directory_options::skip_permission_denied),
+                             [](const auto& entry) { return entry.path().extension() == ".lua"; });
+}
+
 }  // namespace
 
 bool is_in_folder(const fs::path& path, const fs::path& folder) {
@@ -150,6 +155,9 @@ bool BundleContents::add_folder(const fs::path& folder, const fs::path& to) {
       has_any = true;
     } else if (taken_.contains(path)) {
       has_any = true;
+    } else if (!is_hidden && !is_folder && entry.is_directory(leads_nowhere) && has_scripts(path)) {
+      throw Error("bundle.failed", shown(path) + " is a link to a folder with scripts, so no bundle was made; " +
+                                       "put a copy of that folder in its place");
     } else if (!is_folder) {
       files_left_.push_back(shown(path) + (entry.is_symlink() ? " (a link)" : ""));
     } else if (const auto before = files_left_.size(); !is_hidden && add_folder(path, to / path.filename())) {
