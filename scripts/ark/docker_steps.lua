@@ -81,6 +81,8 @@ function M.nothing_runs(machine, excluded)
   for _, container in ipairs(machine.engine:containers({ status = "running" })) do
     if not excluded[container.name] then running[#running + 1] = container.name end
   end
+  -- An engine lists the youngest first, and a plan of the same state has to read the same.
+  table.sort(running)
   return #running == 0, #running == 0 and "no container runs" or table.concat(running, ", ")
 end
 
