@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
 #include <set>
 
 #include "bindings/data/inventory/readers.hpp"
@@ -127,8 +128,8 @@ class Bundler {
   ValueMap values_for(const std::vector<Variable>& variables) {
     ValueMap values;
     std::set<std::string_view> seen;
-    for (auto variable = variables.rbegin(); variable != variables.rend(); ++variable) {
-      if (seen.insert(variable->name).second) values.emplace_back(variable->name, value_for(*variable));
+    for (const auto& variable : std::ranges::reverse_view(variables)) {
+      if (seen.insert(variable.name).second) values.emplace_back(variable.name, value_for(variable));
     }
     std::ranges::reverse(values);
     return values;

@@ -160,9 +160,12 @@ bool BundleContents::add_folder(const fs::path& folder, const fs::path& to) {
                                        "put a copy of that folder in its place");
     } else if (!is_folder) {
       files_left_.push_back(shown(path) + (entry.is_symlink() ? " (a link)" : ""));
-    } else if (const auto before = files_left_.size(); !is_hidden && add_folder(path, to / path.filename())) {
-      has_any = true;
     } else {
+      const auto before = files_left_.size();
+      const bool is_taken = !is_hidden && add_folder(path, to / path.filename());
+      has_any = has_any || is_taken;
+      if (is_taken) continue;
+      // One line for a folder that stays behind as a whole.
       files_left_.resize(before);
       files_left_.push_back(shown(path) + "/");
     }
