@@ -25,7 +25,8 @@ print("the file is", "this one" if is_this else "another")
 versions = {part["name"]: part["version"] for part in parts["components"]}
 expected = {"libc6-dev", "libssl-dev", "libssh2-1-dev", "libluajit-5.1-dev", "rapidjson-dev"}
 print("what is named:", "yes" if expected <= set(versions) else versions)
-named = dict(line.split() for line in open(sys.argv[3]) if line.startswith("  "))
+packages = open(sys.argv[3]).read().split("\nrunning with these")[0]
+named = dict(line.split() for line in packages.splitlines() if line.startswith("  "))
 other = {name: version for name, version in named.items() if versions.get(name, version) != version}
 print("what opshost names itself:", other or "yes")
 PY
