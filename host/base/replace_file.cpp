@@ -17,10 +17,12 @@ namespace opshost {
 
 namespace {
 
-/// Something else must never take the place of these names.
+/// Something else must never take the place of these names. /dev/stdout may lead to a file, and /dev/shm has only
+/// files.
 bool is_device(const std::string& path) {
   struct stat info{};
-  return path.starts_with("/dev/") || (::stat(path.c_str(), &info) == 0 && !S_ISREG(info.st_mode));
+  const bool is_name_of_device = path.starts_with("/dev/") && !path.starts_with("/dev/shm/");
+  return is_name_of_device || (::stat(path.c_str(), &info) == 0 && !S_ISREG(info.st_mode));
 }
 
 }  // namespace
