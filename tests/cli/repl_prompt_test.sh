@@ -118,7 +118,7 @@ ops.each({1, 2, 3}, {}, function(i) local.write_file("each" .. i, "") end)
 yes
 END
 exits 0 "a site in production"
-shows "north is in production: each line asks before it changes something."
+shows "north is in production: each line of Lua asks before it changes something."
 shows $'\e[31mnorth> \e[0m'
 shows 'north is in production. This line begins to change it:'
 holds "one question for each line" test "$(grep -c 'Go on with the whole line? \[y/N\]' "$TMPDIR/stdout")" = 4
