@@ -37,10 +37,19 @@ std::string default_of(const Value& param) {
   return value == nullptr ? "" : "default " + describe(*value);
 }
 
+/// A choice is shown by its words: "trial|poc".
+std::string kind_text(const Value& param) {
+  std::string words;
+  for (const auto& choice : list_of(param, "choices")) {
+    if (const auto* word = choice.get_if<std::string>()) words += (words.empty() ? "" : "|") + *word;
+  }
+  return words.empty() ? text_field(param, "kind") : words;
+}
+
 std::string params_text(const Value& about) {
   Table table({{"flag"}, {"kind"}, {"", Table::Align::left}, {"what"}});
   for (const auto& param : list_of(about, "params"))
-    table.add_row({text_field(param, "flag"), text_field(param, "kind"), default_of(param), text_field(param, "doc")});
+    table.add_row({text_field(param, "flag"), kind_text(param), default_of(param), text_field(param, "doc")});
   return table.empty() ? "no parameters\n" : table.text(wants_color(1));
 }
 

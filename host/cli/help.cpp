@@ -7,6 +7,8 @@
 #include "host/base/exit_codes.hpp"
 #include "host/base/terminal.hpp"
 #include "host/cli/commands.hpp"
+#include "host/cli/script_kind.hpp"
+#include "host/lua/script_files.hpp"
 #include "host/term/output.hpp"
 
 namespace opshost::cli {
@@ -15,6 +17,14 @@ namespace {
 
 int show_help(const Modules& modules, const std::vector<std::string>& words) {
   Runtime runtime({}, modules);
+  if (words.size() == 1 && words.front().find('.') != std::string::npos) {
+    const auto script = lua::find_script(words.front(), runtime.vm().options().script_path);
+    if (script && kind_of(script->text) == ScriptKind::procedure) {
+      standard_output().write(words.front() + " is a procedure: " + summary_of(script->text) + "\n`opshost describe " +
+                              words.front() + "` shows its parameters, steps and questions.\n");
+      return 0;
+    }
+  }
   const auto declared = runtime.declared_modules();
   const docs::Catalog catalog(declared, {}, docs::builtin_topics());
   const auto help = docs::help(catalog, words, {.width = terminal_width(STDOUT_FILENO)});

@@ -75,4 +75,10 @@ exits 0 "one that is built in"
 for line in 'in scripts/ark/database_steps.lua' 'in scripts/ark/drds_steps.lua' '  manual '; do
   holds "it has: $line" grep -qF -- "$line" "$TMPDIR/stdout"
 done
+run describe ark.deployment.size
+holds "a choice is shown by its words" grep -qE '^--mode +physical\|virtual +required' "$TMPDIR/stdout"
+run help ark.recover
+exits 0 "help with the name of a procedure"
+prints 'ark.recover is a procedure: Find what is broken in an Ark site, and recover it
+`opshost describe ark.recover` shows its parameters, steps and questions.'
 finish
