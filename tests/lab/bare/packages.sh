@@ -24,7 +24,7 @@ use_container_metadb=false
 metadb_ip=$ARK_NET.1
 metadb_port=3306
 metadb_user=ark
-metadb_password=not-used
+metadb_password=$BARE_DATABASE_PASSWORD
 internet=false
 registry_dir=$BARE_IMAGES
 CONF
