@@ -2,6 +2,7 @@
 -- hosts, in the five steps of the guide. HOST is the client host. It has ark.properties and the archive of the task in
 -- its folder of Ark, and the packages of images in the registry's folder. Each step can be run alone and again.
 local base_steps = require "ark.deployment.base_steps"
+local customer_database = require "ark.deployment.customer_database"
 local engine_steps = require "ark.deployment.engine_steps"
 local host_steps = require "ark.deployment.host_steps"
 local installation = require "ark.deployment.installation"
@@ -71,6 +72,7 @@ end
 local function run(ctx, p)
   local is_chosen, last = chosen(ctx, p.steps)
   local world = installation.read(ctx, p)
+  if is_chosen.middleware then customer_database.require_schemas(ctx, world.database, world.schemas) end
   ctx:require("Docker is installed", function() return engine_steps.is_installed(world) end)
   for i = 1, last do
     local step = STEPS[i]
@@ -95,7 +97,9 @@ return procedure.define {
     task = param.string { optional = true, doc = "number of the task, if there are several" },
     steps = param.strings { default = NAMES, doc = "only these, always in the order " .. table.concat(NAMES, ", ") },
     accept = param.strings { default = {}, doc = "numbers of requirements (ark.deployment.check) that may fail" },
+    schemas = param.strings { default = {}, doc = "for Aliware 3.0: its databases in the customer's MySQL" },
   },
-  uses = { ssh = "change", docker = "change", http = "observe", zk = "observe", ["local"] = "observe" },
+  uses = { ssh = "change", docker = "change", http = "observe", mysql = "observe", zk = "observe",
+    ["local"] = "observe" },
   run = run,
 }

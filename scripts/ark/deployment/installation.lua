@@ -1,6 +1,7 @@
 -- What an installation works with, read before its first change: ark.properties, the task, the packages of images, and
 -- the hosts as they are. Refuses what does not fit together.
 local base_scripts = require "ark.deployment.base_scripts"
+local customer_database = require "ark.deployment.customer_database"
 local docker = require "docker"
 local earlier_places = require "ark.deployment.earlier_places"
 local host_labels = require "ark.deployment.host_labels"
@@ -146,6 +147,7 @@ local function open(ctx, p)
   world.release, world.user, world.ntp = values.version, values.user, text_of(values["NTP server"])
   world.docker_folder, world.registry_folder = values["Docker folder"], values["image registry"]
   world.network = read_network(values)
+  world.database = customer_database.open(world.client, values, text_of(values["metadata address"]))
   local name, archive = task.find(ctx, world.client, p.folder, p.task)
   world.scripts_folder = ("%s/%s/%s"):format(p.folder, settings.tasks, name)
   world.scripts = task.read(ctx, world.client, archive, world.hosts)
@@ -193,13 +195,15 @@ end
 ---   sorted, found       as `ark.deployment.survey` and `ark.deployment.readiness` return them
 ---   accepted            {number = true}: requirements that may fail
 ---   network             {name, vlan, gateway, subnet, pool} of the containers; `interfaces`: network cards by host
+---   database, schemas   as `ark.deployment.customer_database` has them
 ---   names               entries for /etc/hosts
 --- and values of ark.properties: release, user, ntp, docker_folder, registry_folder.
 function M.read(ctx, p)
   local accepted = readiness.accepted(ctx, p.accept)
   local world, about = open(ctx, p)
-  world.accepted = accepted
-  world.found = readiness.require_hosts(ctx, world.sorted, about, accepted)
+  world.accepted, world.schemas = accepted, p.schemas
+  local database = world.database and customer_database.check(ctx, world.database, accepted)
+  world.found = readiness.require_hosts(ctx, world.sorted, about, accepted, database)
   check_login(ctx, world)
   world.names, world.interfaces = names_of(world, world.found), {}
   for _, host in ipairs(world.found.hosts) do world.interfaces[host.name] = host.seen.interface end

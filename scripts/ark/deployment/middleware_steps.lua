@@ -1,6 +1,7 @@
 -- Step 5 of the deployment guide: the containers of a task, in the parts that its version has, databases first.
 local acceptance = require "ark.deployment.acceptance"
 local container_steps = require "ark.container_steps"
+local customer_database = require "ark.deployment.customer_database"
 local maker = require "ark.deployment.container_maker"
 local metadata_steps = require "ark.deployment.metadata_steps"
 local settings = require "ark.deployment.site"
@@ -81,6 +82,7 @@ function M.run(ctx, world)
       maker.fetch_images(ctx, world.of[host.name], of_host(world.scripts, host))
     end)
   end)
+  customer_database.initialise(ctx, world.database, world.schemas)
   for _, part in ipairs(M.parts(world.scripts, world.release)) do
     ctx:group(part.name, function() run_part(ctx, world, part) end)
   end

@@ -45,8 +45,9 @@ end
 
 --- Looks at all hosts, and refuses to go on if one of them does not meet what opshost cannot correct. `about`: see
 --- `ark.deployment.survey`. `accepted`: {number = true}, requirements that need not be met. Returns what was found.
-function M.require_hosts(ctx, sorted, about, accepted)
-  local found = { about = about, others = {}, hosts = ctx:fact("hosts before", function()
+--- `database`: what was seen of the customer's database, or nil.
+function M.require_hosts(ctx, sorted, about, accepted, database)
+  local found = { about = about, others = { database = database }, hosts = ctx:fact("hosts before", function()
     return survey.read_hosts(sorted, about)
   end) }
   local list = failures(found, accepted, function(requirement) return not fixes.is_known(requirement) end)

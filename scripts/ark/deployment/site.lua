@@ -73,9 +73,10 @@ site.modules_at_boot = "/etc/modules-load.d/ark.conf"
 --   registry   until the registry has what was unpacked
 --   image      to fetch or load one image
 --   swarm      until Swarm has all hosts
+--   schemas    until the customer's database has its tables
 --   acceptance until a new site is well
 site.times = { host = "3m", clock = "1s", unpack = "1h", registry = "10s", image = "30m", swarm = "2m",
-  acceptance = "5m" }
+  schemas = "1m", acceptance = "5m" }
 
 -- Installation --------------------------------------------------------------------------------------------------------
 
@@ -153,5 +154,8 @@ site.middleware_parts = {
 
 -- The account with which the sides of a control database replicate. The installation gives it a random password.
 site.replication_account = "ark_replication"
+
+-- The hook of an installation, with the fields of `args`. The end of ark/site.lua says where hooks are.
+--   ark.metadb.initialise  load the SQL files of Aliware 3.0 into the customer's MySQL  {address, port, user, schemas}
 
 return site

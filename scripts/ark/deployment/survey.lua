@@ -61,14 +61,17 @@ local function used_addresses(hosts, asked, subnet)
 end
 
 local ABOUT_DATABASE = "SELECT VERSION() AS version, @@character_set_server AS charset, "
-  .. "@@lower_case_table_names AS lower_case"
+  .. "@@lower_case_table_names AS lower_case, @@read_only AS is_read_only"
 
-local function ask_database(host)
-  local row, failure = ops.try(function() return mysql.connect(host):one(ABOUT_DATABASE) end, { "mysql.*" })
+--- What requirement 13 asks of a server of `mysql`: {version, is_mariadb, charset, lower_case, is_read_only}, or
+--- {problem}.
+function M.ask_database(server)
+  local row, failure = ops.try(function() return server:one(ABOUT_DATABASE) end, { "mysql.*", "ssh.*" })
   if failure then return { problem = failure.message } end
   return {
     version = row.version:match("^[%d.]+"), is_mariadb = row.version:find("MariaDB", 1, true) ~= nil,
     charset = row.charset, lower_case = tonumber(row.lower_case),
+    is_read_only = tonumber(row.is_read_only) == 1 or row.is_read_only == "ON",
   }
 end
 
@@ -83,7 +86,7 @@ function M.read(sorted, about, password)
   for _, role in ipairs { "drds_test", "edas_test" } do
     if sorted[role] then world.others[role] = ask_all(sorted[role], {}) end
   end
-  if sorted.database then world.others.database = ask_database(sorted.database[1]) end
+  if sorted.database then world.others.database = M.ask_database(mysql.connect(sorted.database[1])) end
   world.others.used = used_addresses(sorted.hosts, world.hosts, about.subnet)
   return world
 end

@@ -22,7 +22,8 @@ holds "the site is well" site_is_well
 same "its containers" "$(of_task)" "$(installed)"
 holds "the journal has its changes" test "$(changes_of last | grep -c 'Engine:create')" = "$(containers '{{.Id}}' | wc -l)"
 same "files with a variable of a container, or a password" "" \
-  "$(grep -rlF -e '10.96.14.31:9876;' -e 'IDENTIFIED BY' -e only-by-key plan.txt plan.json state)"
+  "$(grep -rlF -e '10.96.14.31:9876;' -e 'IDENTIFIED BY' -e only-by-key -e "$LAB_BARE_DATABASE_PASSWORD" \
+    plan.txt plan.json state)"
 
 picture >before.txt
 install run

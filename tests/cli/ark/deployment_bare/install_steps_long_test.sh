@@ -38,6 +38,19 @@ What to do: remove the reason in the message, then run or resume it.
 END
 cp "$LAB_BARE_INVENTORY" site.yml
 
+customer_sql 'SET GLOBAL read_only = 1'
+install run
+refused "the customer's database takes no changes" <<'END'
+the customer's database (ark at 10.95.0.1:3306) is not ready: it is read-only. Correct the server or ark.properties, or accept it with --accept 13 [procedure.refused]
+What to do: remove the reason in the message, then run or resume it.
+END
+customer_sql 'SET GLOBAL read_only = 0'
+set_property metadb_password mistyped
+install run
+exits 5 "a wrong password for it"
+holds "the server's answer is told" grep -q "is not ready: .*Access denied for user 'ark'@'10.95.0.11'" "$TMPDIR/stderr"
+set_property metadb_password "$LAB_BARE_DATABASE_PASSWORD"
+
 # --- each in its turn -------------------------------------------------------------------------------------------------
 
 # too_early STEP MISSING SEEN: SEEN is what each host lacks.
@@ -52,7 +65,7 @@ END
 too_early hosts trust "Host key verification failed."
 install run --steps trust
 exits 0 "trust"
-prints "The installation does not check the requirements 4, 10, 11, 12, 13, 14, 15, 17, 18, 19, 20, 21, 22; ark.deployment.check --ask does."
+prints "The installation does not check the requirements 4, 10, 11, 12, 14, 15, 17, 18, 19, 20, 21, 22; ark.deployment.check --ask does."
 
 too_early base hosts "/etc/hosts lacks names of the site"
 install run --steps hosts

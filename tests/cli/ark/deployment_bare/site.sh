@@ -22,6 +22,10 @@ refused() {
   same "changes" "" "$(changes_of last)"
 }
 
+customer_sql() { mariadb --no-defaults -uroot -S "$LAB_BARE_DATABASE_SOCKET" -e "$1"; }
+# set_property KEY VALUE: in ark.properties.
+set_property() { on_machine ark1 sed -i "s/^$1=.*/$1=$2/" "$LAB_BARE_FOLDER/bin/ark.properties"; }
+
 # site_is_well: what ark.facts says of a site with all its containers.
 site_is_well() {
   facts ark1 >facts.txt
