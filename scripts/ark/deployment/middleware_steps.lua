@@ -4,6 +4,7 @@ local container_steps = require "ark.container_steps"
 local customer_database = require "ark.deployment.customer_database"
 local maker = require "ark.deployment.container_maker"
 local metadata_steps = require "ark.deployment.metadata_steps"
+local network_check = require "ark.deployment.network_check"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
 local version = require "ops.version"
@@ -86,6 +87,7 @@ function M.run(ctx, world)
   for _, part in ipairs(M.parts(world.scripts, world.release)) do
     ctx:group(part.name, function() run_part(ctx, world, part) end)
   end
+  ctx:group("gateway", function() network_check.run_for_task(ctx, world) end)
   acceptance.await(ctx, world)
 end
 

@@ -79,4 +79,16 @@ function M.run(ctx, world)
   end
 end
 
+--- Has a container of the task ping its gateway, on each host that has one with an address of its own.
+function M.run_for_task(ctx, world)
+  ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
+    for _, script in ipairs(world.scripts) do
+      if script.host == host.name and script.spec.ip then
+        return network_steps.await_gateway(ctx, { machine = world.of[host.name] }, script)
+      end
+    end
+    return nil
+  end)
+end
+
 return M

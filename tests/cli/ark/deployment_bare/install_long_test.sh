@@ -21,6 +21,8 @@ exits 0 "all steps, with no change that is not in the plan"
 holds "the site is well" site_is_well
 same "its containers" "$(of_task)" "$(installed)"
 holds "the journal has its changes" test "$(changes_of last | grep -c 'Engine:create')" = "$(containers '{{.Id}}' | wc -l)"
+same "hosts whose containers have pinged their gateway" 3 \
+  "$(grep -aho 'task_[^ "]* pings its gateway 10.96.14.1' state/runs/*/journal.jsonl | sort -u | wc -l)"
 same "files with a variable of a container, or a password" "" \
   "$(grep -rlF -e '10.96.14.31:9876;' -e 'IDENTIFIED BY' -e only-by-key -e "$LAB_BARE_DATABASE_PASSWORD" \
     plan.txt plan.json state)"
