@@ -31,10 +31,18 @@ end
 M.CONSTRAINTS = "com.docker.swarm.constraints"
 local CHOICES = { affinity = "com.docker.swarm.affinities", constraint = M.CONSTRAINTS }
 
+-- Swarm's labels are lists in JSON, and all their rules count.
+local function add_label(spec, name, text)
+  local is_list = name == CHOICES.affinity or name == CHOICES.constraint
+  local known = is_list and (spec.labels[name] or ""):match("^%[(.+)%]$")
+  local more = known and (text == "[]" and "" or text:match("^%[(.+)%]$"))
+  spec.labels[name] = more and ("[%s%s%s]"):format(known, more == "" and "" or ",", more) or text
+end
+
 local function add_variable(spec, text)
   local choice, rule = text:match("^(%a+):(.*)$")
   if CHOICES[choice] then
-    spec.labels[CHOICES[choice]] = ('["%s"]'):format((rule:gsub('["\\]', "\\%0")))
+    add_label(spec, CHOICES[choice], ('["%s"]'):format((rule:gsub('["\\]', "\\%0"))))
     return
   end
   local name, value = text:match("^([^=]+)=(.*)$")
@@ -45,7 +53,7 @@ end
 local function set(spec, field, value)
   if field == "labels" then
     local name, text = value:match("^([^=]+)=(.*)$")
-    spec.labels[name or value] = text or ""
+    add_label(spec, name or value, text or "")
   elseif field == "env" then
     add_variable(spec, value)
   elseif field == "volumes" then

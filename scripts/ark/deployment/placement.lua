@@ -6,7 +6,7 @@ local M = {}
 
 local function has_labels(host, wanted)
   for label, value in pairs(wanted or {}) do
-    if host.labels[label] ~= value then return false end
+    if (host.labels or {})[label] ~= value then return false end
   end
   return true
 end
@@ -18,8 +18,9 @@ local function labels_text(labels)
   return table.concat(parts, ", ")
 end
 
--- The host with the fewest containers of the component, then with the fewest at all.
-local function choose_host(hosts, component)
+--- The host with the fewest containers of the component, then with the fewest at all; or nil and the problem. The
+--- arguments are as in M.place.
+function M.choose(hosts, component)
   local best
   for _, host in ipairs(hosts) do
     if has_labels(host, component.labels) then
@@ -28,7 +29,8 @@ local function choose_host(hosts, component)
       if not best or own < best_own or own == best_own and host.count < best.count then best = host end
     end
   end
-  return best
+  if best then return best end
+  return nil, ("%s: no host has the label %s"):format(component.name, labels_text(component.labels))
 end
 
 -- Addresses of the range that are free, in their order.
@@ -89,9 +91,9 @@ function M.place(task)
   local without = 0
   for _, component in ipairs(task.components) do
     for number = 1, component.count do
-      local host = choose_host(hosts, component)
+      local host, problem = M.choose(hosts, component)
       if not host then
-        problems[#problems + 1] = ("%s: no host has the label %s"):format(component.name, labels_text(component.labels))
+        problems[#problems + 1] = problem
         break
       end
       local address = next_address and next_address()

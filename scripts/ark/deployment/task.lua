@@ -128,10 +128,11 @@ local function wanted_labels(script)
   return next(labels) and labels or nil
 end
 
--- A constraint of a script that is no "label==value"; nil: it has none.
+-- A constraint of a script that is no "label==value", or that a later one contradicts; nil: it has none.
 local function other_constraint(script)
   for rule in (script.labels[run_scripts.CONSTRAINTS] or ""):gmatch('"([^"]*)"') do
-    if not rule:find("^[^=]+==") then return rule end
+    local name, value = rule:match("^([^=]+)==(.*)$")
+    if not name or wanted_labels(script)[name] ~= value then return rule end
   end
   return nil
 end
@@ -156,36 +157,36 @@ end
 --- Where the containers go: {name = host}, and a list of problems. `hosts`: a list of {name, labels}. `there`: {name =
 --- host} of the containers that exist; they stay where they are.
 function M.places(scripts, hosts, there)
-  local places, components, names, counted, by_name = {}, {}, {}, {}, {}
+  local places, problems, counted, by_name = {}, {}, {}, {}
   for i, host in ipairs(hosts) do
     counted[i] = { name = host.name, labels = host.labels, count = 0, by_component = {} }
     by_name[host.name] = counted[i]
   end
-  for _, script in ipairs(scripts) do
-    local kind, host = kind_of(script), there[script.name] or script.host
-    if host then
-      local counts = by_name[host]
-      places[script.name] = host
-      counts.count, counts.by_component[kind] = counts.count + 1, (counts.by_component[kind] or 0) + 1
-    elseif names[kind] then
-      table.insert(names[kind], script.name)
-    else
-      names[kind] = { script.name }
-      components[#components + 1] = { name = kind, labels = wanted_labels(script) }
-    end
+  local function put(script, host)
+    local counts, kind = by_name[host], kind_of(script)
+    places[script.name] = host
+    counts.count, counts.by_component[kind] = counts.count + 1, (counts.by_component[kind] or 0) + 1
   end
-  for _, component in ipairs(components) do component.count = #names[component.name] end
-  local placed, problems = placement.place { components = components, hosts = counted, used = {} }
-  for _, script in ipairs(scripts) do
-    local rule = not places[script.name] and other_constraint(script)
+  local function choose(script)
+    local rule = other_constraint(script)
+    local host, problem = placement.choose(counted, { name = kind_of(script), labels = wanted_labels(script) })
     if rule then
-      problems[#problems + 1] = ("%s: its constraint %s is not understood; put its script in a folder with the name of "
-        .. "its host"):format(script.name, rule)
+      problem = ("%s: its constraint %s is not understood; put its script in a folder with the name of its host")
+        :format(script.name, rule)
     end
+    if not problem then return put(script, host.name) end
+    if problems[#problems] ~= problem then problems[#problems + 1] = problem end
+    return nil
   end
-  for _, one in ipairs(placed) do
-    local kind, number = one.container:match("^(.*)_(%d+)$")
-    places[names[kind][tonumber(number)]] = one.host
+  for _, script in ipairs(scripts) do
+    local host = there[script.name] or script.host
+    if host then put(script, host) end
+  end
+  -- Containers with labels have fewer hosts to choose from, so they come first.
+  for _, has_labels in ipairs { true, false } do
+    for _, script in ipairs(scripts) do
+      if not places[script.name] and (wanted_labels(script) ~= nil) == has_labels then choose(script) end
+    end
   end
   return places, problems
 end

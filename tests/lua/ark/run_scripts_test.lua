@@ -81,3 +81,9 @@ test("the options for an engine hide the values of variables, and leave the scri
   t.equal(options.labels, { ["com.docker.swarm.constraints"] = '["nodetype==drds"]' })
   t.equal(spec.env, { url = "db://me:pw@h" })
 end)
+
+test("all constraints of a script count", function()
+  local spec = run_scripts.parse([[docker run -e constraint:a==1 -l 'com.docker.swarm.constraints=["b==2"]' \
+    -e constraint:c==3 -l other=[1] -l other=[2] image]])
+  t.equal(spec.labels, { [run_scripts.CONSTRAINTS] = '["a==1","b==2","c==3"]', other = "[2]" })
+end)

@@ -58,6 +58,17 @@ test("a folder named after a host decides, and so do labels", function()
   t.equal(problems, { "drds-server_p: no host has the label nodetype=drds" })
 end)
 
+test("each container has its own constraints, and all of them count", function()
+  local function wants(number, rules)
+    return script("a", number, { labels = { ["com.docker.swarm.constraints"] = rules } })
+  end
+  local hosts = { { name = "h1", labels = { room = "x" } }, { name = "h2", labels = { room = "y" } },
+    { name = "h3", labels = { room = "x", disk = "ssd" } } }
+  t.equal(task.places({ wants(1, '["room==y"]'), wants(2, '["disk==ssd","room==x"]'), script("a", 3) }, hosts, {}),
+    { a_1 = "h2", a_2 = "h3", a_3 = "h1" })
+  t.equal(#select(2, task.places({ wants(1, '["room==x","room==y"]') }, hosts, {})), 1)
+end)
+
 test("a constraint that is not understood is not ignored", function()
   local labels, hosts = { ["com.docker.swarm.constraints"] = '["nodetype!=drds"]' }, { { name = "h1" } }
   t.equal((select(2, task.places({ script("a", 1, { labels = labels }) }, hosts, {}))), {
