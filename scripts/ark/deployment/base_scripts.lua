@@ -39,6 +39,14 @@ local function script_of(entry, host, words)
   return script
 end
 
+local function entries_for(mode)
+  local entries = {}
+  for _, entry in ipairs(site.base_containers) do
+    if not entry.mode or entry.mode == (mode or "physical") then entries[#entries + 1] = entry end
+  end
+  return entries
+end
+
 --- The run scripts of the base: a list as `ark.deployment.task` has them, in the order of their start; and a list of
 --- problems. Fields of `about`:
 ---   hosts         a list of {name, address}
@@ -46,6 +54,7 @@ end
 ---   managers      the hosts with Swarm managers, as in `hosts`
 ---   images        names of all images in the packages; `registry`: the name under which the hosts know them
 ---   folder        of the image registry
+---   mode          "physical" (default) or "virtual" machines
 ---   is_online     true: the hosts reach the registries of the images, and need none of their own
 function M.read(about)
   local scripts, problems, addresses, servers = {}, {}, {}, {}
@@ -53,7 +62,7 @@ function M.read(about)
   for i, host in ipairs(about.managers) do
     addresses[i], servers[i], about.is_manager[host.name] = host.address, host.address .. ":2181", true
   end
-  for _, entry in ipairs(site.base_containers) do
+  for _, entry in ipairs(entries_for(about.mode)) do
     local image, problem = entry.image, nil
     if not entry.saved then image, problem = M.image(entry.image, about.images, about.registry) end
     if problem then problems[#problems + 1] = ("%s: %s"):format(entry.name, problem) end

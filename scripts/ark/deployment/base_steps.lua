@@ -85,18 +85,21 @@ function M.is_done(world, machine)
     local runs, state = machine:runs(script.name)
     if not runs then return false, ("%s is %s"):format(script.name, state) end
   end
+  if not world.network then return true, "its containers run" end
   return machine.engine:find_network(world.network.name) ~= nil, "there is no network " .. world.network.name
 end
 
---- Runs the containers of the base on all hosts, in their order, and makes the network.
+--- Runs the containers of the base on all hosts, in their order, and makes the network of physical machines.
 function M.run(ctx, world)
   ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
     local machine, scripts = world.of[host.name], of_host(world.base, host.name, is_fetched)
     maker.fetch_images(ctx, machine, scripts)
-    network_steps.load_module(ctx, machine, true)
-    boot_steps.keep_module(ctx, machine)
+    if world.network then
+      network_steps.load_module(ctx, machine, true)
+      boot_steps.keep_module(ctx, machine)
+    end
     for _, script in ipairs(scripts) do maker.run(ctx, machine, script) end
-    make_network(ctx, world, machine)
+    if world.network then make_network(ctx, world, machine) end
   end)
   await_swarm(ctx, world)
 end

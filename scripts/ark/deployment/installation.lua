@@ -17,17 +17,18 @@ local site_access = require "ark.site_access"
 local ssh = require "ssh"
 local survey = require "ark.deployment.survey"
 local task = require "ark.deployment.task"
+local virtual_mode = require "ark.deployment.virtual_mode"
 
 local M = {}
 
 -- An address or a name in ark.properties.
 local function text_of(value) return type(value) == "number" and ipv4.text(value) or value end
 
--- The hosts of the inventory that ark.properties lists, too.
+-- The hosts of the inventory that ark.properties lists, too. For virtual machines it lists none.
 local function check_hosts(ctx, hosts, client, values)
   local problems, known = {}, {}
-  for _, host in ipairs(hosts) do known[host.address] = host.name end
-  for _, number in ipairs(values.hosts) do
+  for _, host in ipairs(values.hosts and hosts or {}) do known[host.address] = host.name end
+  for _, number in ipairs(values.hosts or {}) do
     local address = ipv4.text(number)
     if not known[address] then problems[#problems + 1] = address .. " is not in the inventory" end
     known[address] = nil
@@ -44,25 +45,17 @@ local function check_hosts(ctx, hosts, client, values)
   end
 end
 
--- On virtual machines the containers use the network of their host, so the base is another one.
-local function check_mode(ctx, mode)
-  if mode and (mode:lower():find("virt") or mode:lower() == "vm") then
-    ctx:refuse("ark.properties is for virtual machines, and opshost installs on physical ones only; use the installer "
-      .. "of the package", mode)
-  end
-end
-
 local function read_properties(ctx, client, folder)
   local place = {
     exists = function(path) return client.ssh:exists(path) end,
     read_file = function(path) return client.ssh:read_file(path) end,
   }
   local found = properties_check.read(place, folder, "physical", client.name)
+  local mode = virtual_mode.is_meant(found.values.mode) and "virtual" or "physical"
+  if mode == "virtual" then found = properties_check.read(place, folder, mode, client.name) end
   for _, warning in ipairs(found.warnings) do ctx:log(warning) end
-  -- Before the mistakes: a file for virtual machines rightly lacks some parameters.
-  check_mode(ctx, found.values.mode)
   if #found.problems > 0 then ctx:refuse(properties_check.problem_text(found)) end
-  return found.values
+  return found.values, mode
 end
 
 -- The hosts that get Swarm managers, the client host first.
@@ -130,7 +123,7 @@ local function read_base(ctx, world, client)
   local problems
   world.base, problems = base_scripts.read { hosts = world.hosts, client = client.name, images = images,
     managers = managers(world.hosts, client), registry = world.registry, folder = world.registry_folder,
-    is_online = world.is_online }
+    is_online = world.is_online, mode = world.mode }
   if #problems > 0 then
     ctx:refuse("the base has no images; see base_containers in ark.deployment.site:\n  "
       .. table.concat(problems, "\n  "))
@@ -142,25 +135,27 @@ local function open(ctx, p)
   local sorted, client = survey.sort(all), site_access.host(ctx, all, p.target)
   local world = { hosts = sorted.hosts, sorted = sorted, client_name = client.name }
   connect(world)
-  local values = read_properties(ctx, world.client, p.folder)
+  local values, mode = read_properties(ctx, world.client, p.folder)
   check_hosts(ctx, world.hosts, client, values)
   world.release, world.user, world.ntp = values.version, values.user, text_of(values["NTP server"])
   world.docker_folder, world.registry_folder = values["Docker folder"], values["image registry"]
-  world.network = read_network(values)
+  world.mode, world.network = mode, mode == "physical" and read_network(values) or nil
   world.database = customer_database.open(world.client, values, text_of(values["metadata address"]))
   local name, archive = task.find(ctx, world.client, p.folder, p.task)
   world.scripts_folder = ("%s/%s/%s"):format(p.folder, settings.tasks, name)
   world.scripts = task.read(ctx, world.client, archive, world.hosts)
-  local problems = task.problems(world.scripts, world.network)
+  local problems = world.network and task.problems(world.scripts, world.network)
+    or virtual_mode.bind(world.scripts, world.hosts)
   if #problems > 0 then
     ctx:refuse(("%s does not fit ark.properties; correct one of them in Panama:\n  %s"):format(archive,
       table.concat(problems, "\n  ")))
   end
   read_registries(ctx, world, values["outside access"].yes)
   place(ctx, world)
+  if mode == "virtual" then virtual_mode.give_addresses(ctx, world) end
   read_base(ctx, world, client)
-  return world, { mode = "physical", version = tostring(values.version), ntp = world.ntp, packages = true,
-    gateway = world.network.gateway, subnet = values.subnet }
+  return world, { mode = mode, version = tostring(values.version), ntp = world.ntp, packages = true,
+    gateway = world.network and world.network.gateway, subnet = values.subnet }
 end
 
 -- The platform's tools use this account, and reach its files on all hosts.
@@ -194,7 +189,9 @@ end
 ---   scripts, base       the run scripts of the task and of the base, each with its `host`; kept in `scripts_folder`
 ---   sorted, found       as `ark.deployment.survey` and `ark.deployment.readiness` return them
 ---   accepted            {number = true}: requirements that may fail
----   network             {name, vlan, gateway, subnet, pool} of the containers; `interfaces`: network cards by host
+---   mode                "physical" or "virtual" machines
+---   network             {name, vlan, gateway, subnet, pool} of the containers; nil on virtual machines
+---   interfaces          network cards by host
 ---   database, schemas   as `ark.deployment.customer_database` has them
 ---   names               entries for /etc/hosts
 --- and values of ark.properties: release, user, ntp, docker_folder, registry_folder.

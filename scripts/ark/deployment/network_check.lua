@@ -63,6 +63,9 @@ end
 
 --- Has a container of each host ping its gateway: one that runs, or else one that is made for it and ends with it.
 function M.run(ctx, world)
+  if not world.network then
+    return ctx:log("On virtual machines the containers use the network of their host, so the step network is left out.")
+  end
   local free = free_addresses(world)
   local results = ctx:each(world.hosts, { parallel = #world.hosts, on_error = "collect" }, function(host, index)
     local machine = world.of[host.name]
@@ -77,6 +80,7 @@ function M.run(ctx, world)
     ctx:fail(("the network of the containers does not work on %d of %d hosts:\n  %s"):format(#failures, #world.hosts,
       table.concat(failures, "\n  ")))
   end
+  return nil
 end
 
 --- Has a container of the task ping its gateway, on each host that has one with an address of its own.

@@ -110,6 +110,7 @@ site.engine = {
 -- compare the options with those of your package.
 --   image   text that only the name of this image has in the packages, or a complete name with its registry
 --   on      "client": only on the client host; "managers": on as many hosts as there are Swarm managers
+--   mode    only on "physical" or "virtual" machines
 --   saved   file beside the packages in which `docker save` has put the image: there is no registry yet to fetch it
 --           from
 --   run     options of `docker run`, the image and its arguments. Replaced are IMAGE, HOST, ADDRESS (of the host),
@@ -118,8 +119,8 @@ site.engine = {
 site.base_containers = {
   { name = "registry", image = "registry:2", saved = "registry.tar", on = "client",
     run = "--net=host -e REGISTRY_HTTP_ADDR=:80 -v REGISTRY:/var/lib/registry IMAGE" },
-  { name = "ovs", image = "openvswitch", run = "--net=host IMAGE" },
-  { name = "vlan", image = "networkplugin", run = "--net=host IMAGE" },
+  { name = "ovs", image = "openvswitch", mode = "physical", run = "--net=host IMAGE" },
+  { name = "vlan", image = "networkplugin", mode = "physical", run = "--net=host IMAGE" },
   { name = "swarm-zookeeper", image = "zookeeper", on = "managers",
     run = "--net=host -v /var/docker/volumes/swarm-zookeeper:/alidata/zookeeper -e zookeeper.port=2181 "
       .. "-e zk_ips=MANAGERS -e RequestedIP=ADDRESS IMAGE" },

@@ -137,7 +137,12 @@ local function other_constraint(script)
   return nil
 end
 
-local function kind_of(script) return ("%s_%s"):format(script.component or script.name, script.product or "") end
+--- What containers have in common that belong on different hosts. In the network of a host all control databases have
+--- the same port.
+function M.kind_of(script)
+  if script.class == "database" and script.spec.network == "host" then return "control databases" end
+  return ("%s_%s"):format(script.component or script.name, script.product or "")
+end
 
 --- Gives each script its `host`. `places`: from M.places, in a resume as the first attempt had them. Returns the names
 --- that only one of both has.
@@ -163,13 +168,13 @@ function M.places(scripts, hosts, there)
     by_name[host.name] = counted[i]
   end
   local function put(script, host)
-    local counts, kind = by_name[host], kind_of(script)
+    local counts, kind = by_name[host], M.kind_of(script)
     places[script.name] = host
     counts.count, counts.by_component[kind] = counts.count + 1, (counts.by_component[kind] or 0) + 1
   end
   local function choose(script)
     local rule = other_constraint(script)
-    local host, problem = placement.choose(counted, { name = kind_of(script), labels = wanted_labels(script) })
+    local host, problem = placement.choose(counted, { name = M.kind_of(script), labels = wanted_labels(script) })
     if rule then
       problem = ("%s: its constraint %s is not understood; put its script in a folder with the name of its host")
         :format(script.name, rule)
