@@ -113,9 +113,58 @@ function M.parse(text)
   return nil
 end
 
+local function is_password_name(name)
+  name = name:lower()
+  return name:find("passw") or name:find("pass$") or name:find("pwd$") or name:find("secret$") or name:find("token$")
+end
+
+-- Adds the word behind an option such as --password, and what follows -p behind a client of MySQL.
+local function add_passwords(found, words)
+  local is_mysql = false
+  for index, word in ipairs(words) do
+    local name, value = word:match("^([^=%s]+)=(.+)$")
+    if name and is_password_name(name) then
+      found[value] = true
+    elseif word:find("^%-[%w_.-]+$") and is_password_name(word) and (words[index + 1] or "-"):find("^[^-]") then
+      found[words[index + 1]] = true
+    elseif is_mysql and word:find("^%-p.") then
+      found[word:sub(3)] = true
+    end
+    is_mysql = is_mysql or word:find("mysql%a*$") ~= nil or word:find("mariadb[%a-]*$") ~= nil
+  end
+end
+
+--- The passwords in the arguments and labels of a parsed script, as far as names tell them: a sorted list. A part of
+--- the container's name or image is left out, because no fact could have those any more.
+function M.passwords(spec)
+  local found, texts, list = {}, { unpack(spec.command or {}) }, {}
+  add_passwords(found, { spec.entrypoint and spec.entrypoint[1] or "", unpack(texts) })
+  for _, text in pairs(spec.labels) do texts[#texts + 1] = text end
+  for _, text in ipairs(texts) do
+    local ok, commands = pcall(shell_words.commands, text)
+    if not ok then
+      commands = { {} }
+      for word in text:gmatch("%S+") do table.insert(commands[1], (word:gsub("['\"]", ""))) end
+    end
+    for _, words in ipairs(commands) do add_passwords(found, words) end
+  end
+  for name, value in pairs(spec.env) do
+    if is_password_name(name) and table.concat(texts, "\n"):find(value, 1, true) then found[value] = true end
+  end
+  for value in pairs(found) do
+    if not ((spec.name or "") .. " " .. spec.image):find(value, 1, true) then list[#list + 1] = value end
+  end
+  table.sort(list)
+  return list
+end
+
 --- The options of a parsed script for `Engine:create`, which no plan and no journal shows with the values of its
---- variables.
+--- variables, or with M.passwords.
 function M.options(spec)
+  -- Arguments and labels take no secrets, and only a secret from a source is redacted in other texts.
+  for _, password in ipairs(M.passwords(spec)) do
+    secret.command({ "printenv", "ARK_PASSWORD" }, { env = { ARK_PASSWORD = password } })
+  end
   local options, env = {}, {}
   for name, value in pairs(spec) do options[name] = value end
   for name, value in pairs(spec.env) do env[name] = secret.hide(value) end

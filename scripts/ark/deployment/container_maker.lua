@@ -73,6 +73,8 @@ function M.run(ctx, machine, script)
     end,
     -- Its name is taken once it is there.
     repeatable = true,
+    -- Its arguments and labels may have a password that no name tells.
+    sensitive = true,
     -- The engine may still be making it for a run that was killed: then its name is taken, and it is not there yet.
     retry = { times = 5 },
     timeout = site.times.start,

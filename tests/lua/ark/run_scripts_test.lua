@@ -87,3 +87,10 @@ test("all constraints of a script count", function()
     -e constraint:c==3 -l other=[1] -l other=[2] image]])
   t.equal(spec.labels, { [run_scripts.CONSTRAINTS] = '["a==1","b==2","c==3"]', other = "[2]" })
 end)
+
+test("passwords in arguments and labels are found by their names", function()
+  t.equal(run_scripts.passwords(run_scripts.parse([[docker run --name=dbpaas -e DB_PASSWORD=first-1 -e PWD=unused \
+    -l probe="mysqladmin -uroot -p'second 2' ping" -l other="check --db-pass third-3 | wc" -l ports="run -p8080" \
+    image start first-1 --password fourth-4 --token=fifth-5 --no-password --port 80 --pwd dbpaas]])),
+    { "fifth-5", "first-1", "fourth-4", "second 2", "third-3" })
+end)
