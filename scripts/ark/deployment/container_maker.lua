@@ -1,4 +1,5 @@
 -- Steps that make containers from their run scripts, which are those of `ark.deployment.task`.
+local existing = require "ark.deployment.existing"
 local run_scripts = require "ark.run_scripts"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
@@ -55,16 +56,26 @@ end
 -- States of `ark.machine` in which there is no container; the second one is only seen in a plan.
 local IS_MISSING = { gone = true, ["stopped with Docker"] = true }
 
+-- The state of the container with the name of the script. Refuses one with another image, which a Docker that was
+-- stopped at the beginning did not show.
+local function state_of(ctx, machine, script)
+  local state = machine:container_state(script.name)
+  local problem = not IS_MISSING[state]
+    and existing.image_problem(script, machine.name, machine:container(script.name):inspect().Config.Image)
+  if problem then ctx:refuse(problem) end
+  return state
+end
+
 --- Makes the container of a script and starts it, unless it runs.
 function M.run(ctx, machine, script)
   local state
   ctx:step("run " .. script.name, {
     done = function()
-      state = machine:container_state(script.name)
+      state = state_of(ctx, machine, script)
       return state == "running", state
     end,
     run = function(s)
-      if s.attempt > 1 then state = machine:container_state(script.name) end
+      if s.attempt > 1 then state = state_of(ctx, machine, script) end
       local container = not IS_MISSING[state] and machine:container(script.name)
         or machine.engine:create(run_scripts.options(script.spec))
       -- In a plan there is no other way to get it.

@@ -4,6 +4,7 @@ local base_scripts = require "ark.deployment.base_scripts"
 local customer_database = require "ark.deployment.customer_database"
 local docker = require "docker"
 local earlier_places = require "ark.deployment.earlier_places"
+local existing = require "ark.deployment.existing"
 local host_labels = require "ark.deployment.host_labels"
 local image_packages = require "ark.deployment.image_packages"
 local inventory = require "ops.inventory"
@@ -154,6 +155,7 @@ local function open(ctx, p)
   place(ctx, world)
   if mode == "virtual" then virtual_mode.give_addresses(ctx, world) end
   read_base(ctx, world, client)
+  world.used = existing.check(ctx, world)
   return world, { mode = mode, version = tostring(values.version), ntp = world.ntp, packages = true,
     gateway = world.network and world.network.gateway, subnet = values.subnet }
 end
@@ -191,6 +193,7 @@ end
 ---   accepted            {number = true}: requirements that may fail
 ---   mode                "physical" or "virtual" machines
 ---   network             {name, vlan, gateway, subnet, pool} of the containers; nil on virtual machines
+---   used                {address = true} of the containers that were there
 ---   interfaces          network cards by host
 ---   database, schemas   as `ark.deployment.customer_database` has them
 ---   names               entries for /etc/hosts

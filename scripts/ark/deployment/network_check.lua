@@ -23,12 +23,13 @@ local function find_witness(machine)
   return witness and witness.name or ""
 end
 
--- An address for the test of each host, which no container of the task has.
+-- An address for the test of each host, which no other container has or gets.
 local function free_addresses(world)
   local used, list = {}, {}
   for _, script in ipairs(world.scripts) do used[script.address or ""] = true end
   for number = world.network.pool.last, world.network.pool.first, -1 do
-    if not used[ipv4.text(number)] then list[#list + 1] = ipv4.text(number) end
+    local address = ipv4.text(number)
+    if not used[address] and not world.used[address] then list[#list + 1] = address end
   end
   return list
 end

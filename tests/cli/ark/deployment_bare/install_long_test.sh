@@ -33,6 +33,15 @@ exits 0 "once more"
 same "changes" "" "$(changes_of last)"
 same "the machines" "$(cat before.txt)" "$(picture)"
 
+on_machine ark3 docker create --name other --net=vlan214 --ip=10.96.14.61 registry.ark.lab/ark/service:1.0.0 >/dev/null
+install run
+refused "a container of another task has an address of this one" <<END
+other containers are in the way:
+  $(container txc-server_txc_1): other on ark3 has its address 10.96.14.61; delete that container, or choose another address in Panama [procedure.refused]
+What to do: remove the reason in the message, then run or resume it.
+END
+on_machine ark3 docker rm other >/dev/null
+
 # --- a site as any other ----------------------------------------------------------------------------------------------
 
 sed -i "/^  vars:/a\\    control_host: ark1\\n    run_scripts: $LAB_BARE_FOLDER/tasks/$LAB_ARK_TASK" site.yml
