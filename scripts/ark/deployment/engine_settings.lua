@@ -21,6 +21,12 @@ function M.wanted(about)
   return settings
 end
 
+--- The folder of Docker's data by the text of daemon.json. `text`: nil, there is no such file.
+function M.folder(text)
+  local all = text and text:find("%S") and data.from_json(text) or {}
+  return all[FOLDER] or all[OLD_FOLDER] or USUAL_FOLDER
+end
+
 -- The list with the items that it lacks.
 local function completed(list, items)
   local all, known, is_changed = data.list {}, {}, false

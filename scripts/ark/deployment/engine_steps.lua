@@ -60,14 +60,16 @@ end
 
 -- Docker --------------------------------------------------------------------------------------------------------------
 
+local function may_use_docker(machine, user)
+  local groups = " " .. machine.ssh:read({ "id", "-nG", user }).stdout:gsub("\n", " ")
+  return user == "root" or groups:find(" " .. settings.engine.group .. " ", 1, true) ~= nil, "its groups are" .. groups
+end
+
 -- Without it a login reaches Docker's socket only as root, and this library could not look at the site.
 local function allow_login(ctx, machine, user)
   local group = settings.engine.group
   ctx:step(("%s may use Docker"):format(user), {
-    done = function()
-      local groups = " " .. machine.ssh:read({ "id", "-nG", user }).stdout:gsub("\n", " ")
-      return user == "root" or groups:find(" " .. group .. " ", 1, true) ~= nil, "its groups are" .. groups
-    end,
+    done = function() return may_use_docker(machine, user) end,
     run = function()
       machine.ssh:run({ "groupadd", "-f", group }, AGAIN)
       machine.ssh:run({ "usermod", "-a", "-G", group, user }, AGAIN)
@@ -133,30 +135,56 @@ local function has_settings(world, machine)
   return true, "Docker runs with them"
 end
 
--- The number of containers that a restart for new settings would end.
-local function count_affected(ctx, world, machine, wanted)
-  return ctx:fact("running containers", function()
-    return are_written(machine, wanted) and has_settings(world, machine) and 0 or #machine:shims()
+-- The folder in which Docker has its data now. Old versions have no --format for that.
+local function folder_of(machine)
+  local info = machine:docker_runs() and machine.ssh:read({ "docker", "info" }, ROOT).stdout or ""
+  return info:match("Root Dir: ([^\n]+)") or engine_settings.folder(text_of(machine, settings.engine.settings))
+end
+
+local function count_containers(machine, folder)
+  local path = folder .. "/containers"
+  if not machine.ssh:exists(path, ROOT) then return 0 end
+  return #machine.ssh:read({ "find", path, "-mindepth", "1", "-maxdepth", "1", "-printf", "." }, ROOT).stdout
+end
+
+-- What new settings do to the containers of a host:
+--   ended    the number of those that the restart ends
+--   left     the number of those, running or not, that stay behind in the old `folder`
+--   is_same  true: the login can ask the running engine, and it has the same containers afterwards
+local function read_effect(ctx, world, machine, wanted)
+  return ctx:fact("containers", function()
+    if are_written(machine, wanted) and has_settings(world, machine) then
+      -- A plan lists the restart here, too, if it comes behind other changes.
+      return { ended = 0, left = 0, is_same = true }
+    end
+    local folder = folder_of(machine)
+    local moves = folder ~= world.docker_folder:gsub("/+$", "")
+    return { ended = #machine:shims(), folder = folder, left = moves and count_containers(machine, folder) or 0,
+      is_same = not moves and machine:docker_runs() and (may_use_docker(machine, world.user)) }
   end)
 end
 
 -- Asks before the settings are written: after a no they would still count from the next boot on.
-local function confirm_restart(ctx, world, counts)
-  local affected = {}
+local function confirm_restart(ctx, world)
+  local ended, left = {}, {}
   for _, host in ipairs(world.hosts) do
-    if counts[host.name] > 0 then affected[#affected + 1] = ("%d on %s"):format(counts[host.name], host.name) end
+    local effect = world.restarts[host.name]
+    if effect.ended > 0 then ended[#ended + 1] = ("%d on %s"):format(effect.ended, host.name) end
+    if effect.left > 0 then left[#left + 1] = ("%d in %s on %s"):format(effect.left, effect.folder, host.name) end
   end
-  if #affected == 0 then return end
+  if #ended + #left == 0 then return end
   ctx:confirm("restart Docker", {
-    text = ("Docker has to be restarted for its new settings, which ends running containers: %s. It keeps its data in "
-      .. "%s then, and knows no container of another folder. Restart it?"):format(table.concat(affected, ", "),
-      world.docker_folder),
+    text = ("Docker has to be restarted for its new settings%s.%s Restart it?"):format(
+      #ended == 0 and "" or ", which ends running containers: " .. table.concat(ended, ", "),
+      #left == 0 and "" or (" It keeps its data in %s then, and no longer knows these containers: %s."):format(
+        world.docker_folder, table.concat(left, ", "))),
   })
 end
 
 local function start(ctx, world, machine)
   ctx:step("start Docker", {
-    -- Only a run looks again behind the restart. The rest of a plan does not ask the engine of before.
+    -- Only a run looks again behind the restart. The rest of a plan asks the engine of before only if its containers
+    -- stay.
     done = function()
       machine.awaits_restart = false
       return has_settings(world, machine)
@@ -165,7 +193,7 @@ local function start(ctx, world, machine)
       machine.docker_ran = nil
       machine.ssh:run({ "systemctl", "enable", site.docker.service }, AGAIN)
       service.restart(machine.ssh, site.docker.service, { as_user = site.docker.as_user, timeout = site.times.docker })
-      machine.awaits_restart = true
+      machine.awaits_restart = not world.restarts[machine.name].is_same
     end,
     timeout = site.times.docker,
     repeatable = true,
@@ -175,14 +203,15 @@ end
 --- Writes what Docker needs on all hosts. `world.docker_folder`: for its data; `world.registries`: names of the
 --- registries that it reaches without TLS; `world.user`: the login of all hosts.
 function M.run(ctx, world)
-  local wanted, counts = {}, {}
+  local wanted = {}
+  world.restarts = {}
   ctx:group("before", function()
     ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
       wanted[host.name] = wanted_settings(ctx, world, world.of[host.name])
-      counts[host.name] = count_affected(ctx, world, world.of[host.name], wanted[host.name])
+      world.restarts[host.name] = read_effect(ctx, world, world.of[host.name], wanted[host.name])
     end)
   end)
-  confirm_restart(ctx, world, counts)
+  confirm_restart(ctx, world)
   ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
     local machine = world.of[host.name]
     certify(ctx, world.client, machine)
@@ -191,7 +220,7 @@ function M.run(ctx, world)
   end)
 end
 
---- Starts Docker with these settings.
+--- Starts Docker with these settings, after M.run.
 function M.start(ctx, world)
   ctx:each(world.hosts, { parallel = #world.hosts }, function(host) start(ctx, world, world.of[host.name]) end)
 end

@@ -75,6 +75,7 @@ too_early middleware base "Docker is stopped"
 # Where Docker was installed it often runs, with other settings, and for root alone.
 on_machine ark2 sh -ec 'systemctl start docker
   tar -c -T /dev/null | docker import - empty
+  docker create empty /never-started
   docker run -d --net=host -v /usr:/usr:ro -v /lib:/lib:ro -v /lib64:/lib64:ro empty /usr/bin/sleep infinity' >/dev/null
 install plan
 exits 10 "a plan of the rest"
@@ -84,7 +85,7 @@ exits 10 "a plan of the base"
 install run --steps base
 exits 3 "a restart of Docker would end a container"
 tells <<'END'
-the question "base/settings/restart Docker" needs an answer: Docker has to be restarted for its new settings, which ends running containers: 1 on ark2. It keeps its data in /data/docker then, and knows no container of another folder. Restart it?
+the question "base/settings/restart Docker" needs an answer: Docker has to be restarted for its new settings, which ends running containers: 1 on ark2. It keeps its data in /data/docker then, and no longer knows these containers: 2 in /var/lib/docker on ark2. Restart it?
 There is no terminal; give the answer in the file of --answers ({"base/settings/restart Docker": ...}), or use --yes, and resume [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 The run RUN on ark1 has changed nothing; run it again when the cause is repaired.
@@ -92,6 +93,15 @@ END
 same "changes" "" "$(changes_of last)"
 ark run --yes --as-planned plan.json "${INSTALL[@]}" --steps base
 exits 0 "base"
+
+forgot_registry() { [[ $(on_machine ark2 docker info -f '{{json .RegistryConfig}}') != *registry.ark.lab* ]]; }
+on_machine ark2 sed -i 's/"registry.ark.lab"//' /etc/docker/daemon.json
+on_machine ark2 systemctl kill --kill-who=main --signal=HUP docker
+wait_until forgot_registry
+install plan --steps base
+exits 10 "a plan in which Docker is restarted, and keeps its containers"
+holds "it has the restart" grep -q 'restart.*docker' "$TMPDIR/stdout"
+same "containers that it makes" "" "$(grep 'Engine:create' "$TMPDIR/stdout" || true)"
 
 # --- the network ------------------------------------------------------------------------------------------------------
 
