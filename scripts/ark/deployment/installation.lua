@@ -114,7 +114,9 @@ local function read_registries(ctx, world, is_online)
   local names = image_packages.registries(world.scripts)
   if #names == 0 then ctx:refuse("no image of the task has a registry in its name; download the task again") end
   world.is_online, world.registry, world.registries = is_online, names[1], is_online and {} or names
-  world.packages = is_online and {} or image_packages.find(world.client, world.registry_folder)
+  world.packages = ctx:fact("packages", function()
+    return is_online and {} or image_packages.find(world.client, world.registry_folder)
+  end)
 end
 
 local function read_base(ctx, world, client)
