@@ -346,7 +346,8 @@ method { "log",
   run = function(text) native.internal("procedure/talk").log(text) end }
 method { "found",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
-  doc = "Report a problem that the run found: it continues, ends as done, and its exit code is 2",
+  raises = { "procedure.step_in_step", "procedure.step_in_look" },
+  doc = "Report a problem, outside of steps and facts: the run continues, ends as done, and its exit code is 2",
   run = function(text, seen) native.internal("procedure/talk").found(text, seen) end }
 method { "fail",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
