@@ -66,6 +66,11 @@ lab mend ark "$broken"
 
 broken=
 metadb=$(container ark-metadb_ark_1)
+# Which side wrote is known only if the other one has got a change from it.
+sql ark3 ark-metadb_ark_1 "REPLACE INTO lab.note VALUES (3001, 'written before the loss'); DELETE FROM lab.note WHERE id = 3001"
+written=$(sql ark3 ark-metadb_ark_1 "SELECT @@gtid_binlog_pos")
+has_arrived() { [[ $(sql ark1 ark-metadb_ark_2 "SELECT MASTER_GTID_WAIT('$written', 0)") == 0 ]]; }
+wait_until has_arrived
 engine ark3 rm -f "$metadb" >/dev/null
 recover run --target 10.96.14.105
 exits 0 "a database whose container is gone"
