@@ -125,6 +125,7 @@ int for_each_certificate(const std::string& text, Each each) {
   const auto reader = reader_of(text);
   int count = 0;
   bool ignored = false;
+  // NOLINTNEXTLINE(misc-const-correctness): it is moved, which the check misses where `each` only reads it
   while (X509Pointer certificate{PEM_read_bio_X509(reader.get(), nullptr, no_passphrase, &ignored)}) {
     each(std::move(certificate));
     ++count;

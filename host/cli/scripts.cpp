@@ -79,7 +79,7 @@ void tell_missing_folders(const Names& given) {
 int list(const std::vector<lua::ScriptListing>& listings, const SessionOptions& options, const Modules& modules) {
   tell_missing_folders(options.script_folders);
   auto module_names = lua::stdlib_modules();
-  for (const auto& module : modules) module_names.push_back(module.name);
+  for (const auto& module : modules) module_names.emplace_back(module.name);
   const auto built_in = lua::built_in_scripts();
   ValueList documents;
   Table table({{""}, {""}, {""}});

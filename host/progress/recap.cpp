@@ -114,7 +114,7 @@ std::string table_of(const std::vector<Tally>& tallies, const char* title, bool 
         {tally.name.empty() ? "other steps" : tally.name, tally.is_fine() ? Style::plain : Style::bad}};
     for (const auto& column : columns) {
       const auto count = tally.of(column.state);
-      cells.push_back({std::to_string(count), count == 0 ? Style::faint : column.style});
+      cells.emplace_back(std::to_string(count), count == 0 ? Style::faint : column.style);
     }
     cells.emplace_back(tally.not_begun ? "not begun" : tally.began ? short_time(tally.ended - *tally.began) : "-");
     table.add_row(std::move(cells));
