@@ -218,7 +218,7 @@ std::optional<std::string> LineEditor::read_line(const std::string& prompt, Styl
   if (is_read && text.ends_with('\n')) text.pop_back();
   if (draws_) {
     finish(text);
-  } else if (!is_read) {
+  } else {
     hooks_.show("\n");
   }
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));

@@ -145,4 +145,7 @@ no
 END
 shows "The site is unknown, so changes ask first."
 holds "and so they do" test ! -e unknown
+
+TERM=dumb on_terminal repl <<<'40 + 2'
+holds "a terminal that cannot move its cursor has the value in a line of its own" grep -qx 42 "$TMPDIR/stdout"
 finish
