@@ -37,9 +37,8 @@ bool same_read(const Plan::StaleRead& one, const Plan::StaleRead& other) {
 const Words& Plan::Change::words() const {
   const Words* words = &says;
   // Of nested functions the outermost one says best what its only change is for.
-  for (const auto* function = caller.get(); function != nullptr && function->changes == 1;
-       function = function->outer.get()) {
-    words = &function->words;
+  for (const auto* call = caller.get(); call != nullptr && call->changes == 1; call = call->outer.get()) {
+    words = &call->words;
   }
   return *words;
 }
