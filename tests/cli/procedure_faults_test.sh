@@ -231,11 +231,14 @@ holds "the rest is done" test -e work/after
 
 # The terminal is closed: as after Ctrl-C, though nobody can be told.
 again
-printf -v line 'exec %q run hold.lua --target a' "$OPSHOST"
+printf -v line 'echo $$ >pid; exec %q run hold.lua --target a' "$OPSHOST"
 script -qec "$line" /dev/null >/dev/null 2>&1 </dev/null &
 terminal=$!
 wait_until test -e work/began
 kill -KILL "$terminal"
+wait "$terminal" 2>/dev/null || true
+# The command must not end before opshost has taken the signal.
+wait_until grep -Eq '^ShdPnd:[[:space:]]*0+$' "/proc/$(cat pid)/status"
 touch work/go
 wait_until grep -q '"k":"result","state":"interrupted"' "state/runs/$(id)/journal.jsonl"
 holds "the change in flight ended" test -e work/held

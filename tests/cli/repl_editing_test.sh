@@ -10,21 +10,25 @@ type_and_look() {
   wait_until grep -q er_of_all "$TMPDIR/stdout" >&2
   printf ' + 1\n'
 }
-on_terminal repl < <(type_and_look)
+with_person type_and_look repl
 exits 0 "a name is completed"
 holds "and means what it says" grep -qx 43 "$TMPDIR/stdout"
 
 # complete TEXT REST: types the text and Tab, and goes on when the rest of the name is shown.
 complete() {
-  printf '%s\t' "$1"
-  wait_until grep -qF "$2" "$TMPDIR/stdout" >&2
+  text=$1 rest=$2
+  with_person type_and_enter repl
+}
+type_and_enter() {
+  printf '%s\t' "$text"
+  wait_until grep -qF "$rest" "$TMPDIR/stdout" >&2
   printf '\n'
 }
-on_terminal repl < <(complete 'x = require "doc' 'ker"')
+complete 'x = require "doc' 'ker"'
 exits 0 "the name of a module, with its quote"
-on_terminal repl < <(complete 'x = doc' 'ker')
+complete 'x = doc' 'ker'
 exits 0 "a module that was not required"
-on_terminal repl < <(complete 'help mysql.conn' 'ect')
+complete 'help mysql.conn' 'ect'
 exits 0 "a page of the help"
 holds "it is shown" grep -q '^mysql.connect(' "$TMPDIR/stdout"
 on_terminal repl <<<$'engine = require("docker").connect("tcp://127.0.0.1:1")\nhelp engine\nhelp engine:containers\n'

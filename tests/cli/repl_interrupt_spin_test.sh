@@ -69,7 +69,7 @@ typed 'os.exit(7)\n'
 ends 7 "lines were ended four times, the session by its own word"
 
 begin
-typed 'function busy() local t = os.clock() while os.clock() < t + 1 do end end\n'
+typed 'function busy() local t = os.clock() while os.clock() < t + 30 do end end\n'
 prompt_again
 typed 'require("ops").with({ close = busy }, function() print("with" .. "in") require("ops").sleep("1h") end)\n'
 shows within

@@ -7,20 +7,13 @@ export OPSHOST_STATE=$PWD/state
 
 # shellcheck disable=SC2016 # the backquotes are part of what opshost says
 GREETING='opshost; `help` explains, Tab completes, Ctrl-C stops a line, Ctrl-D ends'
-# Each key by itself: text that arrives at once counts as pasted, and keeps its own indentation.
-line() {
-  types "$1"
-  sees "$1"
-  keys Enter
-}
 
 open_screen 80 24 repl
-sees ">"
-line 'for i = 1, 2 do'
-line 'if i > 1 then'
-line 'print("i is " .. i)'
-line end
-line end
+enters 'for i = 1, 2 do'
+enters 'if i > 1 then'
+enters 'print("i is " .. i)'
+enters end
+enters end
 shows "lines are indented, and a block runs when it is complete" <<END
 $GREETING
 > for i = 1, 2 do
@@ -43,6 +36,7 @@ keys Up Up C-a C-k
 types '    print(i * 1000)'
 keys Enter
 sees 2000
+prompts
 keys C-l
 types 'local.read({"true"}, {o'
 keys Tab
@@ -71,21 +65,22 @@ mkdir -p folder/inner
 echo x >folder/file.txt
 keys C-u C-l
 types 'local.read_file("folder/'
-keys Tab
+completes inner/
 shows "files" <<'END'
 > local.read_file("folder/
 file.txt  inner/
 > local.read_file("folder/
 END
 keys C-u C-l
-types '!cat'
-keys Enter
+enters '!echo it has the terminal | tr a-z A-Z; cat'
+sees 'IT HAS THE TERMINAL'
 types 'to the program'
 keys Enter
-sees "to the program"
+sees $'to the program\nto the program'
 keys C-c
 shows "Ctrl-C ends the program of a shell line alone" <<'END'
-> !cat
+> !echo it has the terminal | tr a-z A-Z; cat
+IT HAS THE TERMINAL
 to the program
 to the program
 ^C
@@ -116,7 +111,7 @@ sees 'there is no variable "x"'
 for i in {1..100}; do echo "line$i = $i"; done >lines.txt
 echo 'line1 + line100' >>lines.txt
 open_screen 40 10 repl
-sees ">"
+prompts
 pastes lines.txt
 shows "a long text that is pasted waits for Enter; its end is in sight" <<'END'
 >> line92 = 92
@@ -132,6 +127,7 @@ shows "a long text that is pasted waits for Enter; its end is in sight" <<'END'
 END
 keys Enter
 sees 101
+prompts
 keys C-l C-r
 types 'line7 ='
 shows "Ctrl-R finds the entry, at the text that was searched for" <<'END'
@@ -153,20 +149,19 @@ END
 
 printf 'all:\n  vars: { opshost_site: north, opshost_production: true }\n  hosts: { web1: {}, web2: {}, db1: {} }\n' >site.yml
 open_screen 80 24 repl --inventory site.yml
-sees "north>"
+prompts
 types 'ssh.hosts{"db1", "we'
 keys Tab Tab
 sees 'web1  web2'
 holds "the name of a site in production is red" grep -qF $'\e[31mnorth> ' <(coloured_screen)
 keys C-u C-l
-line 'for i = 1, 2 do local.write_file("new" .. i, "") end'
+enters 'for i = 1, 2 do local.write_file("new" .. i, "") end'
 shows "a change asks" <<'END'
 north> for i = 1, 2 do local.write_file("new" .. i, "") end
 north is in production. This line begins to change it:
   local.write_file("new1", "")
 Go on with the whole line? [y/N]
 END
-types y
-keys Enter
+enters y
 holds "once for the line" wait_until test -e new2
 finish

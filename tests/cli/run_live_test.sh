@@ -9,7 +9,7 @@ source "$OPSHOST_SOURCE/tests/support/shell_screen.sh"
 export OPSHOST_STATE=$PWD/state
 
 # Times and ids differ; what stands before them does not. JOIN=-J: a line that the terminal has wrapped is one line.
-screen() { in_tmux capture-pane -p ${JOIN:+"$JOIN"} | without_blanks | sed -E "$SAME_EACH_TIME"; }
+screen() { captured ${JOIN:+"$JOIN"} | sed -E "$SAME_EACH_TIME"; }
 
 functions='local function await(file) return function() return machine.exists(file) ~= nil, "等待 " .. file end end
 local function wait(file) machine.run({ "sh", "-c", "until test -e " .. file .. "; do sleep 0.02; done" }, { timeout = "10m" }) end '
@@ -178,8 +178,6 @@ END
 
 # Signals, and terminals that get no picture -------------------------------------------------------------------------------
 
-in_tmux display-message -p '#{pane_tty}' >"tty"
-stty -a <"$(cat tty)" >before
 kill -TERM "$(pgrep -P "$(in_tmux display-message -p '#{pane_pid}')")"
 sees 'opshost: interrupted; changes in flight get 10 s to answer'
 touch end

@@ -7,15 +7,18 @@ source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 source "$OPSHOST_SOURCE/tests/support/screen.sh"
 source "$OPSHOST_SOURCE/tests/support/shell_screen.sh"
 export OPSHOST_STATE=$PWD/state
-screen() { in_tmux capture-pane -p | without_blanks | sed -E "$SAME_EACH_TIME"; }
+screen() { captured | sed -E "$SAME_EACH_TIME"; }
 sent() { wc -l <sent; }
 has_sent() { [[ $(sent) == "$1" ]]; }
 runs() {
   open_shell 100 30
   enters "opshost run $*"
 }
-is_waiting() { [[ $(screen | tail -n 1) == 'repair>' ]]; }
-ends() { holds "it ends" wait_until is_back; }
+is_waiting() { [[ $(cursor_row) == 'repair>' ]]; }
+ends() { holds "it ends" awaits is_back; }
+# A deadline that the run itself does not reach on a busy machine, where the journal's records take their time. A
+# person who is as slow passes it.
+readonly DEADLINE='"3s"'
 
 procedure 'local port = 80
 ctx:step("first", { run = function() machine.mkdir("made") end })
@@ -34,11 +37,11 @@ sees 'It sent:'
 sees 'Values: code, ctx, machine, ops, port'
 sees 'repair>'
 enters 'port + code'
-sees '83'
+sees $'\n83\n'
 enters 'retry()'
 holds "it failed again, and was sent twice because it was asked for" wait_until has_sent 2
 enters '!echo looked with password=hunter2'
-sees 'looked with'
+sees $'\nlooked with'
 enters 'machine.write_file("mended", "")'
 enters 'retry()'
 ends
@@ -73,11 +76,7 @@ procedure 'ctx:each({ "web1", "数据库", "web3" }, { parallel = 1 }, function(
 end)'
 open_shell 80 30
 enters 'opshost run --on-failure repl p.lua'
-for line in 'lock' '!touch free' 'retry()'; do
-  holds "the prompt waits" wait_until is_waiting
-  enters "$line"
-  sees "repair> $line"
-done
+for line in 'lock' '!touch free' 'retry()'; do enters "$line"; done
 ends
 shows_kept repair.80
 mv one_step.lua p.lua
@@ -119,6 +118,7 @@ rm -r state made mended sent value
 runs --on-failure repl p.lua
 sees 'repair>'
 keys C-c
+sees $'repair>\nrepair>'
 enters 'abort()'
 ends
 holds "the failure is reported" has 'Go on with: opshost resume '
@@ -132,7 +132,7 @@ holds "a failure that a try expects" has 'failed, which the procedure expected'
 
 # The prompt and the run ------------------------------------------------------------------------------------------------
 
-procedure 'ops.deadline("300ms", function()
+procedure 'ops.deadline('"$DEADLINE"', function()
   ctx:step("start", { run = function() ctx:fail("broken") end })
 end)'
 runs --on-failure repl p.lua
@@ -140,7 +140,7 @@ enters 'help one-liners'
 sees 'Undo a run by a rollback:'
 enters '!echo from the $((1 + 1))nd shell'
 sees 'from the 2nd shell'
-enters 'ops.sleep("400ms")'
+enters "ops.sleep($DEADLINE)"
 enters 'skip()'
 ends
 holds "a deadline does not count the time of the person" has 'start  skipped by '
@@ -233,16 +233,18 @@ enters 'skip(2)'
 ends
 holds "false is a value, too" test "$(cat value)" = 'false 2'
 
-rm -rf state go
+rm -rf state
 procedure 'ctx:each({ "ask", "one", "two" }, {}, function(name)
   if name == "ask" then return ctx:confirm("sure", { text = "Are you sure?" }) end
-  ops.wait_until(function() return machine.exists("go") ~= nil end, { every = "10ms" })
+  ops.wait_until(function() return machine.exists("go-" .. name) ~= nil end, { every = "10ms" })
   ctx:step("start", { run = function() ctx:fail("broken") end })
 end)'
 have_failed() { [[ $(grep -c '"state":"failed"' state/runs/*/journal.jsonl) == "$1" ]]; }
 runs --on-failure repl p.lua
 sees 'Are you sure?'
-touch go
+touch go-one
+wait_until have_failed 1
+touch go-two
 holds "two steps fail while a question is open" wait_until have_failed 2
 enters 'y'
 holds "one prompt after the other" wait_until is_asked one/start
@@ -252,13 +254,13 @@ enters 'skip()'
 ends
 
 rm -rf state value
-procedure 'ops.deadline("300ms", function()
+procedure 'ops.deadline('"$DEADLINE"', function()
   ctx:each({ "web1", "web2" }, {}, function() ctx:step("start", { run = function() ctx:fail("broken") end }) end)
 end)
 ctx:step("last", { run = function() machine.write_file("value", "") end })'
 runs --on-failure repl p.lua
 asks web1/start
-enters 'ops.sleep("400ms")'
+enters "ops.sleep($DEADLINE)"
 enters 'skip()'
 asks web2/start
 enters 'skip()'
@@ -266,7 +268,7 @@ ends
 holds "a deadline around a fan-out does not count the time of the person" test -e value
 
 rm -rf state value
-procedure 'ops.deadline("300ms", function()
+procedure 'ops.deadline('"$DEADLINE"', function()
   ctx:each({ "web1", "web2" }, {}, function(name)
     ctx:step("start", { run = function() return name == "web1" and ctx:fail("broken") or ops.sleep("1h") end })
   end)
@@ -274,10 +276,10 @@ end)
 ctx:step("last", { run = function() machine.write_file("value", "") end })'
 runs --on-failure repl p.lua
 asks web1/start
-enters 'ops.sleep("400ms")'
+enters "ops.sleep($DEADLINE)"
 enters 'skip()'
 ends
-holds "another host has reached its deadline meanwhile" has 'the deadline of 300ms was reached'
+holds "another host has reached its deadline meanwhile" has 'the deadline of 3s was reached'
 holds "so the run has failed" test ! -e value
 
 run run --on-failure repl p.lua

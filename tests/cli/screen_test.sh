@@ -164,7 +164,7 @@ follow() {
   wait_until grep -q 'interrupted' "$TMPDIR/stdout" >&2
   printf '6 * 7\nexit\n'
 }
-on_terminal repl < <(follow)
+with_person follow repl
 exits 0 "a log is followed"
 holds "and the prompt goes on after Ctrl-C" grep -qx 42 "$TMPDIR/stdout"
 

@@ -6,6 +6,7 @@
 #   says <<'END' ... END              its whole stderr; times of log lines are HH:MM:SS
 #   prints "1"                        its whole stdout, without the last line break
 #   on_terminal run p.lua             the same at a terminal; stdin is what the person types, stdout all that is shown
+#   with_person FUNCTION repl         the same; the function prints the keys, and waits for answers in $TMPDIR/stdout
 #   finish                            at the end of every test
 : "${OPSHOST:?the binary to test}" "${OPSHOST_SOURCE:?the root of the project}"
 exec </dev/null
@@ -26,13 +27,28 @@ run() {
   timeout --kill-after=5 "$LIMIT" "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
 }
 
-on_terminal() {
+# in_terminal BEFORE WORDS...: BEFORE is for the shell in the terminal.
+in_terminal() {
   local line
   # exec: dash stays as the parent otherwise, and dies of a SIGINT that opshost has served.
-  printf -v line '%q ' exec "$OPSHOST" "$@"
+  printf -v line '%q ' exec "$OPSHOST" "${@:2}"
   status=0
-  timeout --kill-after=5 "$LIMIT" script -qec "$line" /dev/null >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
+  timeout --kill-after=5 "$LIMIT" script -qec "$1$line" /dev/null >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
   sed -i 's/\r$//' "$TMPDIR/stdout"
+}
+
+# opshost starts when the terminal has the lines. Later their echo would stand within its output, and the mode of the
+# line editor would turn their line breaks into carriage returns, which end no answer to a question.
+on_terminal() {
+  local before=
+  cat >"$TMPDIR/typed"
+  [[ ! -s $TMPDIR/typed ]] || before='until read -t 0; do sleep 0.01; done; '
+  in_terminal "$before" "$@" <"$TMPDIR/typed"
+}
+
+with_person() {
+  : >"$TMPDIR/stdout"  # before the function looks at it
+  in_terminal '' "${@:2}" < <("$1")
 }
 
 not_ok() {

@@ -9,40 +9,29 @@ export OPSHOST_STATE=$PWD/state DOCKER_HOST=unix://$LAB_DOCKER_SOCKET
 docker run -d --name shop-web "$LAB_DOCKER_IMAGE" sleep 1000 >/dev/null
 docker run -d --name shop-web-2 "$LAB_DOCKER_IMAGE" sleep 1000 >/dev/null
 open_screen 80 24 repl
-sees ">"
-types 'engine = docker.connect()'
-keys Enter
+enters 'engine = docker.connect()'
+prompts
 types 'engine:container("sh'
-sees '"sh'
-keys Tab
-sees 'engine:container("shop-web'
-keys Tab
-sees 'shop-web    shop-web-2'
+completes 'engine:container("shop-web'
+completes 'shop-web    shop-web-2'
 types '-2"):sto'
-sees 'sto'
 keys Tab
 sees 'engine:container("shop-web-2"):stop'
 types '{gr'
-sees '{gr'
 keys Tab
 sees 'engine:container("shop-web-2"):stop{grace'
 keys C-u C-l
+shows "an empty screen" <<<'>'
 
 "$LAB_COMMAND" freeze dockerd
 types 'engine:container("sh'
-sees '"sh'
-began=${EPOCHREALTIME/./}
-keys Tab
+tabs
 types 'ut'
-sees 'engine:container("shut'
-holds "a frozen engine costs less than a second" test $((${EPOCHREALTIME/./} - began)) -lt 1000000
+shows "Tab gives up on a frozen engine" <<<'> engine:container("shut'
 keys Tab C-c
-types '"the prompt is " .. "back"'
-keys Enter
+enters '"the prompt is " .. "back"'
 sees "the prompt is back"
 "$LAB_COMMAND" thaw dockerd
-keys C-l
-types 'engine:container("shop-web"):status().status'
-keys Enter
+enters 'engine:container("shop-web"):status().status'
 sees running
 finish

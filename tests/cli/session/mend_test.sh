@@ -7,21 +7,13 @@ source "$OPSHOST_SOURCE/tests/support/screen.sh"
 export OPSHOST_STATE=$PWD/state DOCKER_HOST=unix://$LAB_DOCKER_SOCKET
 
 # The lab's folder has its name in it. -J: a line that the terminal has wrapped is one line.
-screen() { in_tmux capture-pane -p -J | without_blanks | sed -E 's|unix://[^ ]*|unix://SOCKET|'; }
-is_waiting() { [[ $(screen | tail -n 1) == '北京>' ]]; }
+screen() { captured -J | sed -E 's|unix://[^ ]*|unix://SOCKET|'; }
 # asks LINE [ANSWER]: types the line, answers its question, and waits for the next prompt.
 asks() {
-  types "$1"
-  keys Enter
-  sees "> $1"
-  if (($# > 1)); then
-    wait_until is_asked
-    types "$2"
-    keys Enter
-  fi
-  wait_until is_waiting
+  local line
+  for line; do enters "$line"; done
+  prompts
 }
-is_asked() { [[ $(screen | tail -n 1) == *'[y/N]' ]]; }
 clears() {
   keys C-l
   wait_until is_shown '北京>'
@@ -46,7 +38,6 @@ ln -s "$LAB_MYSQL_PRIMARY_SOCKET" primary
 printf '%s\n' '[shop]' 'db2' '[shop:vars]' 'opshost_site=北京' 'opshost_production=true' >site.ini
 chmod go-w site.ini
 open_screen 80 50 repl --inventory site.ini
-wait_until is_waiting
 asks 'engine = docker.connect()'
 asks 'ops.print(engine:containers(), {columns = {"name", "status", "image"}})'
 asks 'web = engine:container("shop-web")'

@@ -7,21 +7,16 @@ source "$OPSHOST_SOURCE/tests/support/screen.sh"
 export OPSHOST_STATE=$PWD/state
 
 open_screen 100 24 repl
-sees ">"
-types 'z = zk.connect{hosts = os.getenv "LAB_ZK_CONNECT"} z:ensure_path("/shop/orders") z:ensure_path("/shop/order-lock")'
-keys Enter
+enters 'z = zk.connect{hosts = os.getenv "LAB_ZK_CONNECT"} z:ensure_path("/shop/orders") z:ensure_path("/shop/order-lock")'
+prompts
+keys C-l
 types 'z:get("/shop/or'
-sees '"/shop/or'
-keys Tab
-sees 'z:get("/shop/order'
-keys Tab
-sees 'order-lock  orders'
-keys C-u C-l
-types 'db = mysql.connect{host = os.getenv "LAB_MYSQL_HOST", port = tonumber(os.getenv "LAB_MYSQL_PRIMARY_PORT"), '
-types 'user = os.getenv "LAB_MYSQL_USER", password = os.getenv "LAB_MYSQL_PASSWORD"}'
-keys Enter C-l
+completes 'z:get("/shop/order'
+completes 'order-lock  orders'
+keys C-u
+enters 'db = mysql.connect{host = os.getenv "LAB_MYSQL_HOST", port = tonumber(os.getenv "LAB_MYSQL_PRIMARY_PORT"),'
+enters 'user = os.getenv "LAB_MYSQL_USER", password = os.getenv "LAB_MYSQL_PASSWORD"}'
+prompts
 types 'db:query("SELECT * FROM information_schema.CHAR'
-sees 'schema.CHAR'
-keys Tab
-sees 'information_schema.CHARACTER_SETS'
+completes 'information_schema.CHARACTER_SETS'
 finish
