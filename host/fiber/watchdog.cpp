@@ -51,9 +51,16 @@ timespec to_timespec(Duration duration) {
   return {seconds.count(), (duration - seconds).count()};
 }
 
+Duration time_of(clockid_t clock) {
+  timespec time{};
+  clock_gettime(clock, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
 }  // namespace
 
 Watchdog::Watchdog(Scheduler& scheduler) : scheduler_(scheduler), watched_(watched_signals()) {
+  pthread_getcpuclockid(pthread_self(), &loop_clock_);
   pthread_sigmask(SIG_BLOCK, &watched_, &mask_before_);
   thread_ = std::thread([this] { watch(); });
 }
@@ -146,16 +153,18 @@ void Watchdog::look_at_script() {
   auto& heartbeat = scheduler_.heartbeat();
   const auto resumes = heartbeat.resumes.load(std::memory_order_relaxed);
   const auto now = Clock::now();
+  // Not the time of day: on a busy machine every script would be reported.
+  const auto used = time_of(loop_clock_);
   if (resumes != resumes_seen_ || !heartbeat.in_script.load(std::memory_order_acquire)) {
     resumes_seen_ = resumes;
-    running_since_ = now;
+    running_since_ = used;
     reported_ = false;
     return;
   }
   if (signal_.load() != 0) lua::request_interrupt(StopReason::interrupted);
   const auto deadline = heartbeat.deadline_ns.load(std::memory_order_relaxed);
   if (deadline != 0 && now.time_since_epoch().count() >= deadline) lua::request_interrupt(StopReason::deadline);
-  if (!reported_ && now - running_since_ >= kReportAfter && heartbeat.many_fibers.load(std::memory_order_relaxed)) {
+  if (!reported_ && used - running_since_ >= kReportAfter && heartbeat.many_fibers.load(std::memory_order_relaxed)) {
     reported_ = true;
     lua::request_report();
   }

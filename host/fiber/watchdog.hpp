@@ -2,6 +2,7 @@
 // A thread that can stop a script which never waits. It handles all signals, enforces deadlines while Lua spins, and
 // ends the process if the loop does not react to a second Ctrl-C.
 #include <signal.h>
+#include <time.h>
 
 #include <atomic>
 #include <functional>
@@ -59,7 +60,8 @@ class Watchdog {
   std::uint64_t forgotten_ = 0;  ///< value of asked_ at the last forget_interrupt()
   TimePoint kill_at_ = kNoDeadline;
   std::uint64_t resumes_seen_ = 0;
-  TimePoint running_since_{};
+  clockid_t loop_clock_ = CLOCK_MONOTONIC;  ///< CPU time of the loop's thread
+  Duration running_since_{};                ///< by loop_clock_
   bool reported_ = false;
   std::thread thread_;
 };

@@ -128,4 +128,16 @@ run run busy.lua
 exits 0 "a fiber that computes for half a second"
 holds "the warning says where it is" grep -Eq '^[0-9:]{8} warning: busy.lua:5 has run for 100 ms without waiting; no other fiber can run meanwhile$' "$TMPDIR/stderr"
 
+# A busy machine lets the process stand still. That time is not the script's.
+sed 's/0[.]5/0.08/' busy.lua >short.lua
+"$OPSHOST" run short.lua 2>short.err &
+child=$!
+while kill -STOP "$child" 2>/dev/null; do
+  sleep 0.1
+  kill -CONT "$child" 2>/dev/null || true
+  sleep 0.03
+done
+holds "a fiber that computes for 80 ms, with pauses" wait "$child"
+same "its warnings" "" "$(cat short.err)"
+
 finish
