@@ -5,6 +5,7 @@
 #include "host/declare/returned.hpp"
 #include "host/fiber/scheduler.hpp"
 #include "host/fiber/stop.hpp"
+#include "host/gate/shown_call.hpp"
 #include "host/lua/error_object.hpp"
 #include "host/lua/protect.hpp"
 #include "host/lua/unknown.hpp"
@@ -272,15 +273,13 @@ journal::Intent make_intent(lua_State* state, const Callable& callable, bool rep
 
 bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent) {
   if (passes_freely(state, callable)) return false;
-  const auto verdict = context_of(state).gate->admit(callable, current_scope(state), intent.repeatable, [&] {
-    return call_text(intent.function, intent.arguments, intent.subject);
-  });
+  const auto verdict = context_of(state).gate->admit(callable, current_scope(state), intent.repeatable,
+                                                     [&] { return gate::shown_call(intent); });
   return verdict == gate::Verdict::only_plan;
 }
 
 int answer_with_unknown_argument(lua_State* state, const Callable& callable, const journal::Intent& intent) {
-  return push_planned_result(state, callable,
-                             "answer of " + call_text(intent.function, intent.arguments, intent.subject));
+  return push_planned_result(state, callable, "answer of " + gate::shown_call(intent));
 }
 
 }  // namespace opshost::lua

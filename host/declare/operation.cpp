@@ -8,6 +8,7 @@
 #include "host/fiber/scheduler.hpp"
 #include "host/fiber/stop.hpp"
 #include "host/gate/consent.hpp"
+#include "host/gate/shown_call.hpp"
 #include "host/journal/run_journal.hpp"
 #include "host/lua/error_object.hpp"
 #include "host/lua/protect.hpp"
@@ -278,7 +279,11 @@ Awaitable<void> Operation::note_durably(const std::string& key, Value value) {
   if (change_) co_await context_.gate->journal->note_durably(*change_, key, std::move(value));
 }
 
-std::string Operation::what() const { return call_text(info_.qualified(), intent_.arguments, intent_.subject); }
+// A read that passes the gate freely has no function in its intent.
+std::string Operation::what() const {
+  return intent_.sensitive ? gate::shown_call(intent_)
+                           : call_text(info_.qualified(), intent_.arguments, intent_.subject);
+}
 
 Awaitable<void> Operation::run_callback(int reference, ValueList arguments) {
   // The fiber runs one callback at a time, also if the call has several.

@@ -4,6 +4,7 @@
 
 #include "host/base/utf8.hpp"
 #include "host/gate/scope.hpp"
+#include "host/gate/shown_call.hpp"
 #include "host/gate/texts_of_run.hpp"
 
 namespace opshost::gate {
@@ -25,6 +26,10 @@ std::string indented(std::string_view text, const std::string& indent) {
 }
 
 std::string at_end(const std::string& at) { return at.empty() ? "" : "  (" + at + ")"; }
+
+ValueList printed_arguments(const Plan::Change& change) {
+  return change.sensitive ? hidden_arguments(change.arguments, change.path) : change.arguments;
+}
 
 bool same_read(const Plan::StaleRead& one, const Plan::StaleRead& other) {
   return one.change == other.change && one.function == other.function && one.subject == other.subject &&
@@ -100,7 +105,7 @@ std::size_t Plan::add_read(const FunctionInfo& function, const journal::Intent& 
   StaleRead read{.change = change,
                  .function = function.qualified(),
                  .subject = intent.subject,
-                 .arguments = intent.arguments,
+                 .arguments = intent.sensitive ? hidden_arguments(intent.arguments, intent.path) : intent.arguments,
                  .at = intent.at,
                  .step = intent.step,
                  .in_look = in_look};
@@ -150,7 +155,7 @@ class Plan::Text {
   void add(const Change& change) {
     const auto indent = begin(change.step);
     text_ += indent + std::to_string(change.number) + ". " + (change.effect == Effect::destroy ? "destroy " : "") +
-             whole_call_text(change.function, change.arguments, change.subject) +
+             whole_call_text(change.function, printed_arguments(change), change.subject) +
              (change.unless_so ? ", unless already done by then" : "") + at_end(change.at) + "\n" +
              indented(change.diff, indent + "   ");
   }
@@ -240,7 +245,7 @@ Value Plan::document() const {
                                   {"function", change.function},
                                   {"effect", effect_name(change.effect)},
                                   {"subject", change.subject},
-                                  {"arguments", change.arguments},
+                                  {"arguments", printed_arguments(change)},
                                   {"at", change.at}});
     auto& fields = *changes.back().get_if<ValueMap>();
     if (!change.step.empty()) fields.emplace_back("step", change.step);

@@ -13,6 +13,7 @@
 #include "host/base/secret.hpp"
 #include "host/gate/place.hpp"
 #include "host/gate/saved_plan.hpp"
+#include "host/gate/shown_call.hpp"
 #include "host/gate/signed_form.hpp"
 #include "host/journal/history.hpp"
 
@@ -245,7 +246,7 @@ void SignedPlan::check_turn(std::size_t change, const Sent& sent) {
   const auto before = made_.find_open_before(
       change, [&](std::size_t index) { return !open_part(changes_[index].step, sent.step).empty(); });
   if (!before) return;
-  const auto call = call_text(sent.intent.function, sent.arguments, sent.intent.subject);
+  const auto call = shown_call(sent.intent, sent.arguments);
   first_refused_ = call;
   throw Error("gate.not_planned", "the plan " + name_ + " has " + call + " as change " +
                                       std::to_string(changes_[change].number) + ", after the end of \"" +
@@ -262,7 +263,7 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
       .path = signed_path(intent.subject, intent.path),
       .arguments = sent_arguments(intent.arguments, scope == nullptr ? std::vector<std::string>() : scope->filled)};
   begin_attempt(sent.step, scope);
-  const auto call = [&] { return call_text(intent.function, sent.arguments, intent.subject); };
+  const auto call = [&] { return shown_call(intent, sent.arguments); };
   if (!first_refused_.empty() && !puts_back(intent.step)) {
     throw Error("gate.not_planned", "the run has left the plan " + name_ + " at " + first_refused_ + ", so " + call() +
                                         " was not sent either");
@@ -289,7 +290,7 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
 /// Says what the plan has instead.
 std::string SignedPlan::refusal(const Sent& sent) {
   const auto& intent = sent.intent;
-  const auto call = call_text(intent.function, sent.arguments, intent.subject);
+  const auto call = shown_call(intent, sent.arguments);
   const auto own = by_step_.find(sent.step);
   if (own == by_step_.end()) {
     return "the plan " + name_ + " has no change " +
@@ -309,11 +310,12 @@ std::string SignedPlan::refusal(const Sent& sent) {
   }
   const auto& planned = changes_[nearest];
   const auto* subject = planned.subject.get_if<std::string>();
+  const auto arguments = intent.sensitive ? hidden_arguments(sent.arguments, intent.path) : sent.arguments;
   return "the plan " + name_ + " has " +
          call_text(planned.function, shown_arguments(planned.arguments),
                    subject == nullptr ? std::string() : *subject) +
          " as change " + std::to_string(planned.number) + ", and this is " +
-         call_text(intent.function, sent.arguments, sent.subject) + "; it was not sent";
+         call_text(intent.function, arguments, sent.subject) + "; it was not sent";
 }
 
 /// What differs although the call reads the same.

@@ -78,7 +78,10 @@ void about_run(const RawValue& about) {
   context_of(about.state).gate->begin(std::move(known));
 }
 
-void plan_diff(const std::string& text, const Context* context) { context->gate->plan.show_diff(text); }
+void plan_diff(const std::string& text, const Context* context) {
+  auto& plan = context->gate->plan;
+  if (!plan.changes().back().sensitive) plan.show_diff(text);
+}
 
 std::size_t planned_changes(const Context* context) { return context->gate->plan.changes().size(); }
 

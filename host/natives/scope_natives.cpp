@@ -131,10 +131,13 @@ bool has_unrepeatable_change(const Context* context) {
   return scope != nullptr && scope->step && !scope->step->unrepeatable_change.empty();
 }
 
-bool keeps_diff(const Context* context) {
+bool in_sensitive_step(const Context* context) {
   const auto* scope = current_scope(context);
-  const bool is_sensitive = scope != nullptr && scope->step && scope->step->sensitive;
-  return context->gate->journal != nullptr && context->gate->mode != gate::Mode::plan && !is_sensitive;
+  return scope != nullptr && scope->step && scope->step->sensitive;
+}
+
+bool keeps_diff(const Context* context) {
+  return context->gate->journal != nullptr && context->gate->mode != gate::Mode::plan && !in_sensitive_step(context);
 }
 
 std::size_t look(const Context* context) { return context->gate->plan.keep(current_scope(context)->look); }
@@ -189,6 +192,7 @@ void declare_scope_natives(Module& natives) {
   natives.observe("is_read_only", is_read_only, {}, "True in a fact, a guard or a step's `done`");
   natives.observe("has_unrepeatable_change", has_unrepeatable_change, {},
                   "True if the current step has sent or planned a change that must be its last");
+  natives.observe("in_sensitive_step", in_sensitive_step, {}, "True within a step with `sensitive`");
   natives.observe("keeps_diff", keeps_diff, {}, "True if a journal will have the `diff` of the next change");
   natives.observe("look", look, {}, "In a scope with `watched`: the reads so far, for change_behind and has_read");
   natives.observe("has_read", has_read, {{"look"}}, "False if there were no reads");

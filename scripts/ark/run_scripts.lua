@@ -158,8 +158,8 @@ function M.passwords(spec)
   return list
 end
 
---- The options of a parsed script for `Engine:create`, which no plan and no journal shows with the values of its
---- variables, or with M.passwords.
+--- The options of a parsed script for `Engine:create`. Use them in a `sensitive` step: only its variables and
+--- M.passwords are hidden in other texts, too.
 function M.options(spec)
   -- Arguments and labels take no secrets, and only a secret from a source is redacted in other texts.
   for _, password in ipairs(M.passwords(spec)) do

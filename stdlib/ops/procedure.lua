@@ -204,7 +204,8 @@ module.record("StepOptions", "A step", {
   { "repeatable", "boolean", "true: each of its changes can be sent twice and ends in the same"
     .. " state", default = false },
   { "assume", "any", "its value in a plan" },
-  { "sensitive", "boolean", "true: arguments and results of its changes are not recorded", default = false },
+  { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans",
+    default = false },
 })
 module.record("StepResult", "The result of a step", {
   { "changed", "boolean", "true: a change was sent, or may have been, also before a resume", required = true },

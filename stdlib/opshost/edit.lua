@@ -91,7 +91,7 @@ function edit.apply(at, path, change, options)
   end
   if diff and native.is_plan() then
     native.plan_diff(diff)
-  elseif diff then
+  elseif diff and not native.in_sensitive_step() then
     native.log("info", diff)
   end
   return { changed = true, diff = diff }

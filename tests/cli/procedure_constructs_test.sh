@@ -95,6 +95,18 @@ run show last
 exits 0 "shown"
 holds "with what it did" grep -q 'hidden: done' "$TMPDIR/stdout"
 
+procedure 'ctx:step("hidden", { sensitive = true, run = function()
+  machine.edit("seen", function() return "hidden-word\n" end)
+end })'
+run plan p.lua
+exits 10 "its plan has the path, and neither text nor diff"
+prints 'hidden:
+  1. local.write_file("seen", ***)  (p.lua:5)
+1 change; the plan is exact'
+run run --log hidden.log p.lua
+exits 0 "its run"
+holds "logs no diff" bash -c '! grep -q hidden-word hidden.log'
+
 # Clean-ups -------------------------------------------------------------------------------------------------------------
 
 procedure 'ctx:cleanup("slow", function() ops.sleep("1h") end, { timeout = "50ms" })

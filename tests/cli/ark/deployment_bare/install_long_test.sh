@@ -11,7 +11,8 @@ picture_of_files >before.txt
 ark plan --save plan.json "${INSTALL[@]}"
 exits 10 "a plan of all steps"
 cp "$TMPDIR/stdout" plan.txt
-same "containers of the task in it" "$(of_task | wc -l)" "$(grep -c 'Engine:create.*name = "task_' plan.txt)"
+same "containers of the task in it" "$(of_task | wc -l)" \
+  "$(awk '/^[^ ]/ { step = $0 } /Engine:create/ && step ~ /\/run task_/' plan.txt | wc -l)"
 same "the machines after it" "$(cat before.txt)" "$(picture_of_files)"
 
 # --- installed --------------------------------------------------------------------------------------------------------

@@ -25,7 +25,7 @@ END
 install plan --schemas ark_meta
 exits 10 "a plan"
 cp "$TMPDIR/stdout" plan.txt
-holds "it has the label without its password" grep -qF 'mysql -uark -p***' plan.txt
+holds "it has the containers without their settings" grep -qF 'Engine:create(***)' plan.txt
 
 install run --schemas ark_meta
 exits 3 "the customer's database has no tables"
