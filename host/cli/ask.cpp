@@ -1,6 +1,7 @@
 #include "host/cli/ask.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -43,6 +44,23 @@ Awaitable<bool> confirm_in_loop(Call& call, std::string question) {
   if (answer == Prompter::Answer::gone)
     throw Error("answer.needed", "\"" + question + "\": there is no terminal to ask on");
   co_return answer == Prompter::Answer::yes;
+}
+
+bool confirm_at_rest(fiber::Scheduler& scheduler, const std::string& question, const std::function<bool()>& is_over) {
+  auto prompter = Prompter::open();
+  if (!prompter) return false;
+  prompter->ask(question);
+  auto answer = Prompter::Answer::unclear;
+  while (answer == Prompter::Answer::unclear) {
+    wait_for_input(scheduler, prompter->descriptor(), nullptr, is_over);
+    if (scheduler.interrupted() || is_over()) {
+      prompter->show("\n");
+      return false;
+    }
+    pollfd line{.fd = prompter->descriptor(), .events = POLLIN, .revents = 0};
+    if (poll(&line, 1, 0) > 0) answer = prompter->read_answer();  // else the terminal has another size
+  }
+  return answer == Prompter::Answer::yes;
 }
 
 void wait_for_input(fiber::Scheduler& scheduler, int descriptor, const std::function<void()>& came_back,

@@ -13,6 +13,10 @@ namespace opshost::cli {
 /// Error("cancelled") if the call is stopped.
 Awaitable<bool> confirm_in_loop(Call& call, std::string question);
 
+/// The same between two calls, while the loop runs. False also if the run is interrupted, `is_over` returns true, or
+/// there is no terminal.
+bool confirm_at_rest(fiber::Scheduler& scheduler, const std::string& question, const std::function<bool()>& is_over);
+
 /// Runs the loop until `descriptor` is readable or closed, the terminal has another size, the run is interrupted, or
 /// `is_over` returns true. `came_back` is called if the process was stopped (Ctrl-Z) and goes on; the wait ends then,
 /// too.

@@ -126,7 +126,7 @@ bool ReplPrompt::forget_interrupt() { return runtime_.watchdog().forget_interrup
 
 int ReplPrompt::run() {
   greet();
-  if (site_.is_production) say(site_.name + " is in production: each line of Lua asks before it changes something.\n");
+  if (site_.is_production) say(site_.name + " is in production: each line asks before it changes something.\n");
   while (!end_) {
     if (const auto entry = read_entry()) {
       run_entry(*entry);

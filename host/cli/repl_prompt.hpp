@@ -73,6 +73,7 @@ class ReplPrompt {
   bool run_part(const std::string& part);
   bool run_lua(const std::string& text);
   bool run_shell_line(const std::string& line);
+  bool confirm_shell_line(const std::string& line);
   bool run_word(const std::string& text);
   bool show_help(const std::string& words);
   bool show_variable(const std::string& name);

@@ -10,9 +10,12 @@
 
 #include "host/base/descriptor.hpp"
 #include "host/base/names.hpp"
+#include "host/base/secret.hpp"
 #include "host/base/terminal.hpp"
 #include "host/base/text.hpp"
+#include "host/base/utf8.hpp"
 #include "host/base/write_all.hpp"
+#include "host/cli/ask.hpp"
 #include "host/cli/eval.hpp"
 #include "host/cli/print_values.hpp"
 #include "host/cli/repl_lua.hpp"
@@ -151,6 +154,21 @@ void ReplPrompt::tell_failure(const Outcome& outcome, const std::string& text) {
   say(message + "\n");
 }
 
+/// Asks for each line, because nobody can tell what a shell will do.
+bool ReplPrompt::confirm_shell_line(const std::string& line) {
+  const std::string question = site_.name + " is in production. A line for the shell may change it:\n  !" +
+                               printable(redact(line)) + "\nRun it?";
+  standard_output().flush();
+  standard_error().flush();
+  runtime_.watchdog().set_at_prompt(true);
+  const bool agreed = confirm_at_rest(runtime_.scheduler(), question, [this] { return is_interrupted(); });
+  runtime_.watchdog().set_at_prompt(false);
+  if (agreed) return true;
+  if (is_interrupted()) end_unless_forgotten();
+  say("The line was not confirmed; nothing was run.\n");
+  return false;
+}
+
 bool ReplPrompt::run_shell_line(const std::string& line) {
   if (trimmed(line).empty()) {
     say("Write the line behind it: !df -h\n");
@@ -160,6 +178,7 @@ bool ReplPrompt::run_shell_line(const std::string& line) {
     say("A line for the shell may change something, and this was started with --observe-only.\n");
     return false;
   }
+  if (site_.is_production && !confirm_shell_line(line)) return false;
   if (!admit_shell_line(line)) return false;
   standard_output().flush();
   standard_error().flush();

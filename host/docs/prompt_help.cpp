@@ -38,7 +38,7 @@ std::string_view prompt_text() {
 - Ctrl-C ends the line, typed or running; connections and variables stay. Ctrl-D ends opshost.
 - `:save FILE` writes the session as a script that runs.
 
-With `--inventory FILE` the prompt shows the site: the variable `opshost_site` of its hosts, or the name of the file. If `opshost_production` is true for a host, the prompt is red, and each line of Lua asks before it changes something. A line for the shell (`!`) does not ask.
+With `--inventory FILE` the prompt shows the site: the variable `opshost_site` of its hosts, or the name of the file. If `opshost_production` is true for a host, the prompt is red, and each line asks before it changes something. A line for the shell (`!`) always asks.
 
 Lines from a file or a pipe are plain Lua: `!`, `:`, `_` and variables that stay `local` are for terminals.
 )";

@@ -118,7 +118,7 @@ ops.each({1, 2, 3}, {}, function(i) local.write_file("each" .. i, "") end)
 yes
 END
 exits 0 "a site in production"
-shows "north is in production: each line of Lua asks before it changes something."
+shows "north is in production: each line asks before it changes something."
 shows $'\e[31mnorth> \e[0m'
 shows 'north is in production. This line begins to change it:'
 holds "one question for each line" test "$(grep -c 'Go on with the whole line? \[y/N\]' "$TMPDIR/stdout")" = 4
@@ -126,10 +126,22 @@ holds "with what begins at the same time" grep -qF 'local.write_file("each3", ""
 holds "a yes is for the whole line" test -e file1 -a -e file2 -a -e each1 -a -e each2 -a -e each3
 holds "a no is a no" test ! -e refused
 shows 'local.write_file("refused", "") was not confirmed; nothing was sent [gate.not_confirmed]'
-on_terminal repl --inventory north.yml --limit web1 <<<'local.write_file("other", "")'
+on_terminal repl --inventory north.yml <<'END'
+!touch by-shell
+perhaps
+yes
+!touch refused
+no
+END
+exits 0 "lines for the shell"
+same "ask, too" 'north is in production. A line for the shell may change it:
+  !touch refused
+Run it? [y/N] The line was not confirmed; nothing was run.' "$(grep -B 1 -A 1 -x '  !touch refused' "$TMPDIR/stdout")"
+holds "and run after a yes alone" test -e by-shell -a ! -e refused
+on_terminal repl --inventory north.yml --limit web1 <<<$'local.write_file("other", "")\n!touch other-by-shell'
 exits 0 "a selection without production"
 shows "north> "
-holds "asks nothing" test -e other
+holds "asks nothing" test -e other -a -e other-by-shell
 run repl --inventory north.yml <<<'require("local").write_file("piped", "")'
 exits 0 "no terminal"
 holds "asks nothing, as before" test -e piped

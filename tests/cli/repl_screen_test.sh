@@ -164,4 +164,18 @@ Go on with the whole line? [y/N]
 END
 enters y
 holds "once for the line" wait_until test -e new2
+prompts
+keys C-l
+enters '!touch new3'
+sees 'Run it? [y/N]'
+keys C-c
+shows "Ctrl-C at the question of a shell line is a no" <<'END'
+north> !touch new3
+north is in production. A line for the shell may change it:
+  !touch new3
+Run it? [y/N] ^C
+The line was not confirmed; nothing was run.
+north>
+END
+holds "it has not run" test ! -e new3
 finish
