@@ -87,4 +87,15 @@ exits 1 "no such month"
 run runs
 holds "the list is as before" grep -qE '^run +procedure +targets +state +owes +by$' "$TMPDIR/stdout"
 
+# A terminal of 80 columns.
+rm -r state
+cp touch.lua a_procedure_with_a_name_that_is_much_longer_than_most.lua
+run run a_procedure_with_a_name_that_is_much_longer_than_most.lua --target web1.north.example.com
+NO_COLOR=1 on_terminal runs
+exits 0 "on a terminal"
+sed -Ei 's/^[0-9-]{19}/YYYYMMDD-HHMMSS-NNN/; s|  /[^ ]*…onger|  /THE/FOLDER/OF/TESTS…onger|' "$TMPDIR/stdout"
+prints 'run                  state   procedure                                 targets
+YYYYMMDD-HHMMSS-NNN  failed  /THE/FOLDER/OF/TESTS…onger_than_most.lua  web1….com
+(no room for: by; --json has all)'
+
 finish
