@@ -1,5 +1,8 @@
 // opshost describe PROCEDURE: its parameters, `uses`, and the steps and questions found in its source.
 #include "host/cli/describe.hpp"
+#include "host/base/utf8.hpp"
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
@@ -9,9 +12,12 @@
 #include "host/base/exit_codes.hpp"
 #include "host/base/json_text.hpp"
 #include "host/cli/commands.hpp"
+#include "host/docs/text.hpp"
 #include "host/lua/script_files.hpp"
 #include "host/script/source_calls.hpp"
+#include "host/term/display_width.hpp"
 #include "host/term/output.hpp"
+#include "host/term/screen.hpp"
 #include "host/term/table.hpp"
 
 namespace opshost::cli {
@@ -46,11 +52,46 @@ std::string kind_text(const Value& param) {
   return words.empty() ? text_field(param, "kind") : words;
 }
 
+/// A terminal gets lines that fit, with `more` blanks before all but the first; a pipe gets one line.
+std::string fitted_line(const std::string& text, std::size_t indent = 0, std::size_t more = 2) {
+  constexpr std::size_t kNarrowest = 40;
+  const auto screen = screen_of(STDOUT_FILENO);
+  if (!screen || indent + display_width(text) <= screen->width) return std::string(indent, ' ') + text + "\n";
+  std::string lines;
+  for (const auto& line : docs::wrap(text, std::max(screen->width, kNarrowest) - indent - more))
+    lines.append(lines.empty() ? indent : indent + more, ' ').append(line) += '\n';
+  return lines;
+}
+
+/// Each flag with its text below it.
+std::string params_list(const Value& about) {
+  constexpr std::size_t kIndent = 6;
+  std::string text = "flags\n";
+  for (const auto& param : list_of(about, "params")) {
+    const auto rule = default_of(param);
+    const auto flag = text_field(param, "flag") + " " + kind_text(param) + (rule.empty() ? "" : " (" + rule + ")");
+    text += fitted_line(printable(flag), 2) + fitted_line(printable(text_field(param, "doc")), kIndent, 0);
+  }
+  return text;
+}
+
+bool has_line_wider_than(std::string_view text, std::size_t width) {
+  while (!text.empty()) {
+    const auto end = std::min(text.find('\n'), text.size());
+    if (display_width(text.substr(0, end)) > width) return true;
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return false;
+}
+
 std::string params_text(const Value& about) {
   Table table({{"flag"}, {"kind"}, {"", Table::Align::left}, {"what"}});
   for (const auto& param : list_of(about, "params"))
     table.add_row({text_field(param, "flag"), kind_text(param), default_of(param), text_field(param, "doc")});
-  return table.empty() ? "no parameters\n" : table.text(wants_color(1));
+  if (table.empty()) return "no parameters\n";
+  const auto screen = screen_of(STDOUT_FILENO);
+  if (screen && has_line_wider_than(table.text(false), screen->width)) return params_list(about);
+  return table.text(wants_color(STDOUT_FILENO));
 }
 
 std::string uses_text(const Value& about) {
@@ -62,7 +103,7 @@ std::string uses_text(const Value& about) {
     if (const auto* name = effect.get_if<std::string>())
       text += (text.empty() ? "uses " : ", ") + module + " (" + *name + ")";
   }
-  return text.empty() ? "uses nothing\n" : text + "\n";
+  return text.empty() ? "uses nothing\n" : fitted_line(text);
 }
 
 struct CallsOfFile {
@@ -94,8 +135,10 @@ std::string calls_text(const std::vector<CallsOfFile>& files) {
   std::string text;
   for (const auto& [file, calls] : files) {
     if (!calls.empty()) text += file.empty() ? "in its text\n" : "in " + file + "\n";
-    for (const auto& call : calls)
-      text += "  " + call.method + " \"" + call.name + "\"  (line " + std::to_string(call.line) + ")\n";
+    for (const auto& call : calls) {
+      const auto& name = call.pattern.empty() ? call.name : call.pattern;
+      text += fitted_line(call.method + " \"" + name + "\"  (line " + std::to_string(call.line) + ")", 2);
+    }
   }
   return text;
 }
@@ -106,6 +149,7 @@ Value document_of(Value about, const std::vector<CallsOfFile>& files) {
   for (const auto& [file, calls] : files) {
     for (const auto& call : calls) {
       ValueMap entry{{"method", call.method}, {"name", call.name}, {"line", static_cast<std::int64_t>(call.line)}};
+      if (!call.pattern.empty()) entry.emplace_back("pattern", call.pattern);
       if (!file.empty()) entry.emplace_back("file", file);
       list.emplace_back(std::move(entry));
     }
@@ -154,8 +198,8 @@ int show_description(Runtime& runtime, const ProcedureSlot& procedure, const std
     return 0;
   }
   const auto source = text_field(about, "source");
-  standard_output().write(text_field(about, "name") + ": " + text_field(about, "summary") + "\n" +
-                          (source.empty() ? "" : "source: " + source + "\n") +
+  standard_output().write(fitted_line(text_field(about, "name") + ": " + text_field(about, "summary")) +
+                          (source.empty() ? "" : fitted_line("source: " + source)) +
                           "on failure: " + text_field(about, "on_failure") + "\n" + uses_text(about) +
                           params_text(about) + calls_text(calls));
   return 0;

@@ -70,6 +70,33 @@ in /PWD/lib/parts.lua
   step "drain"  (line 2)'
 run describe --json main.lua
 holds "as JSON" grep -q '{"method":"step","name":"drain","line":2,"file":"[^"]*/lib/parts.lua"}' "$TMPDIR/stdout"
+cat >computed.lua <<'LUA'
+return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx, db, list)
+  ctx:step("stop " .. db.name .. " now", {})
+  ctx:step(db.name .. " serves", {})
+  ctx:group(("%s has %d%% of %s"):format(db.name, #list, db.disk), print)
+  ctx:step("wait for " .. table.concat(list, ", "), {})
+  ctx:step(db.name, {})
+  ctx:step(db.is_up and "keep" or "start", {})
+end }
+LUA
+run describe computed.lua
+exits 0 "names that are computed"
+prints 'computed.lua: x
+on failure: stop
+uses nothing
+no parameters
+in its text
+  step "stop <db.name> now"  (line 2)
+  step "<db.name> serves"  (line 3)
+  group "<db.name> has <...>% of <db.disk>"  (line 4)
+  step "wait for <...>"  (line 5)'
+run describe --json computed.lua
+holds "as JSON" grep -qF '{"method":"step","name":"stop ","line":2,"pattern":"stop <db.name> now"}' "$TMPDIR/stdout"
+on_terminal describe ark.deployment.install
+exits 0 "on a terminal"
+same "lines of more than 80 columns" "" "$(grep -E '.{81}' "$TMPDIR/stdout" || true)"
+holds "a flag has its text below it" grep -qx -- '  --target host (required)' "$TMPDIR/stdout"
 run describe ark.maintenance.stop
 exits 0 "one that is built in"
 for line in 'in scripts/ark/database_steps.lua' 'in scripts/ark/drds_steps.lua' '  manual '; do

@@ -40,7 +40,7 @@ flag       kind                     what
 in its text
   cleanup "mark away"  (line 14)
   step "mark"  (line 18)
-  step "file "  (line 20)'
+  step "file <i>"  (line 20)'
 described=$(<"$TMPDIR/stdout")
 for verb in "run" "plan" "preflight"; do
   run "$verb" three_files.lua --target a --help
