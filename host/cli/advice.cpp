@@ -8,9 +8,21 @@ namespace opshost::cli {
 
 namespace {
 
+/// The advice for a failed command, if its message has no stderr to read. Empty: another advice, or it has.
+std::string without_stderr(const std::string& advice, std::string_view message) {
+  constexpr std::string_view kRead = "stderr in the message";
+  const auto has = [message](std::string_view words) { return message.find(words) != std::string_view::npos; };
+  const auto read = advice.find(kRead);
+  if (read == std::string::npos || has("; stderr: ")) return {};
+  const auto rest = advice.substr(read + kRead.size());
+  if (has("; nothing on stderr; stdout: ")) return advice.substr(0, read) + "stdout in the message" + rest;
+  return has("; it wrote nothing") ? "look up the exit code in the program's manual" + rest : "";
+}
+
 /// Drops "the message suggests a similar one" from the advice if the message suggests none. Replaces "then resume" if
 /// the message is that of a plan, which leaves no run to resume.
 std::string fitting(const std::string& advice, std::string_view message) {
+  if (auto other = without_stderr(advice, message); !other.empty()) return other;
   constexpr std::string_view kPlanAgain = ", then plan again";
   if (const auto resume = advice.find(", then resume"); resume != std::string::npos && message.ends_with(kPlanAgain))
     return advice.substr(0, resume) + std::string(kPlanAgain);

@@ -175,6 +175,12 @@ says <<'END'
 opshost: eval:1: local.read: sh -c 'echo no such disk >&2; exit 3' ended with exit code 3; stderr: no such disk [local.exit]
 What to do: read the program's stderr in the message; add the code to `accept` if it is expected.
 END
+run eval 'require("local").read({"sh", "-c", "echo inactive; exit 3"})'
+exits 2 "one that wrote only to stdout"
+says <<'END'
+opshost: eval:1: local.read: sh -c 'echo inactive; exit 3' ended with exit code 3; nothing on stderr; stdout: inactive [local.exit]
+What to do: read the program's stdout in the message; add the code to `accept` if it is expected.
+END
 
 run eval 'require("local").read({"/nonexistent/program"})'
 exits 2 "a program that is not there"

@@ -28,7 +28,7 @@ exits 2 "a step that failed twice"
 hide_ids
 says <<'SAYS'
 opshost: p.lua:5: local.run: sh -c 'exit $(cat code)' ended with exit code 3; it wrote nothing [local.exit]
-What to do: read the program's stderr in the message; add the code to `accept` if it is expected.
+What to do: look up the exit code in the program's manual; add the code to `accept` if it is expected.
 Step: stop it  (p.lua:5)
   local.run({"sh", "-c", "exit $(cat code)"}): it ran and failed: local.exit (in an earlier attempt)
   local.run({"sh", "-c", "exit $(cat code)"}): it ran and failed: local.exit

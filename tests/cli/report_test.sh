@@ -85,7 +85,7 @@ LUA
 run run each.lua
 exits 2 "a run that fails on hosts"
 page last
-shows "What to do: read the program's stderr"
+shows "What to do: look up the exit code in the program's manual"
 
 cat >overlooks.lua <<'LUA'
 local ops, machine = require "ops", require "local"
