@@ -128,6 +128,22 @@ ValueList by_hand(const History& history) {
   return paths;
 }
 
+/// What a person changed at the prompt of a failed step, one line each. No rollback takes that back.
+std::string typed_remains(RunJournal& run) {
+  const auto& history = run.history();
+  std::string text;
+  if (!history.rolled_back()) return text;
+  for (const auto& record : journal::read_records(run.folder())) {
+    if (!is_typed(record)) continue;
+    if (record.kind == "shell") {
+      text += "  !" + printable(record.text("line")) + "\n";
+    } else if (const auto* change = history.change(record.count("id")); change != nullptr && change->sent()) {
+      text += "  " + call_text(*change) + "\n";
+    }
+  }
+  return text.empty() ? text : "What was typed at the repair prompt is not rolled back; undo it by hand:\n" + text;
+}
+
 std::string targets_text(const History& history) {
   const auto* targets = history.start() == nullptr ? nullptr : history.start()->field("targets");
   const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
@@ -185,6 +201,7 @@ std::string run_text(RunJournal& run, const Error& error) {
   if (const auto list = owed(history); !list.empty())
     text += "Owed: the clean-up " + names(list) + "\n" + owed_text(history);
   if (const auto list = by_hand(history); !list.empty()) text += "Done by hand: " + names(list) + "\n";
+  text += typed_remains(run);
   const auto named = "The run " + run.folder().id + targets_text(history);
   if (const auto lost = run.copy_failure(); lost && lost->code() == "journal.copy_taken")
     return text + named + " goes on from its journal on " + run.copy_target() + ".\n";
@@ -261,6 +278,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
     say("opshost: the run " + run.folder().id + " is rolled back, except for manual steps: " + names(hands) +
         ". Undo them by hand\n");
   }
+  if (const auto typed = typed_remains(run); !typed.empty()) say(typed);
   // After a clean-up the run itself may wait for a resume. Pipes get what they always got.
   if (list.empty() && history.unfinished() && is_terminal(STDERR_FILENO))
     say("The run " + run.folder().id + " is not finished. Go on with: " + command(run) + "\n");

@@ -124,6 +124,18 @@ ends
 holds "the failure is reported" has 'Go on with: opshost resume '
 holds "nothing follows" test ! -e value
 
+rm -r state made sent
+runs --on-failure repl p.lua
+enters 'machine.mkdir("by-hand")'
+enters '!touch by-shell'
+enters 'abort()'
+ends
+run resume last --rollback
+exits 0 "a rollback after changes at the prompt"
+same "it says that they remain" 'What was typed at the repair prompt is not rolled back; undo it by hand:
+  local.mkdir("by-hand")
+  !touch by-shell' "$(tail -n 3 "$TMPDIR/stderr")"
+
 procedure 'ctx:try("probe", function() ctx:step("probe", { run = function() ctx:fail("not there") end }) end,
   { "procedure.failed" })'
 runs --on-failure repl p.lua
