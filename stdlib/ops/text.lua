@@ -24,7 +24,7 @@ module.record("ColumnsOptions", "How to read a table", {
     "place: cells stand below their titles (docker, kubectl); fields: cells are separated by blanks, the last one gets"
     .. " the rest (ps, df)", default = "place" },
   { "names", "string[]", "the titles in order, as in the header; default: the header is split at two or more blanks,"
-    .. " with by = \"fields\" at every blank" },
+    .. " with by = \"fields\" at every blank but that in df's \"Mounted on\"" },
 })
 module.record("DiffOptions", "How to show a difference", {
   { "before_name", "string", "name of the old text", default = "before" },
@@ -180,6 +180,19 @@ local function cells_by_place(line, titles)
   return record
 end
 
+-- The last title of df has a blank.
+local function titles_by_field(header)
+  local titles = split_at_blanks(header)
+  if titles[#titles] == "on" and titles[#titles - 1] == "Mounted" then
+    titles[#titles - 1], titles[#titles] = "Mounted on", nil
+    return titles, true
+  end
+  return titles, false
+end
+
+-- Scripts of 0.1.0 read the mount point as `mounted`.
+local ROW_OF_DF = { __index = function(row, name) return name == "mounted" and rawget(row, "mounted_on") or nil end }
+
 local function cells_by_field(line, titles)
   local cells, record = split_at_blanks(line, #titles), {}
   for i, title in ipairs(titles) do record[field_name(title)] = cells[i] or "" end
@@ -202,10 +215,12 @@ print(rows[1].pid, rows[1].cmd)]],
     if not header or not header:find("%S") then header_error(header or "", "is empty") end
     local records = {}
     local by_place = options.by == "place"
-    local titles = by_place and titles_by_place(header, options.names) or options.names or split_at_blanks(header)
+    local titles, is_df = by_place and titles_by_place(header, options.names) or options.names, false
+    if not titles then titles, is_df = titles_by_field(header) end
     for _, line in ipairs(list) do
       if line:find("%S") then
         records[#records + 1] = by_place and cells_by_place(line, titles) or cells_by_field(line, titles)
+        if is_df then setmetatable(records[#records], ROW_OF_DF) end
       end
     end
     return records

@@ -131,6 +131,13 @@ test("columns by fields: numbers to the right, the last keeps the rest", functio
   t.raises("text.columns", 'the header "" is empty', function() text.columns("") end)
 end)
 
+test("columns by fields: df's Mounted on is one column", function()
+  local rows = text.columns("Filesystem  Size Use% Mounted on\n/dev/vda1   252G  50% /mnt/old disk\n",
+    { by = "fields" })
+  t.equal(rows, { { filesystem = "/dev/vda1", size = "252G", use = "50%", mounted_on = "/mnt/old disk" } })
+  t.equal(rows[1].mounted, "/mnt/old disk")
+end)
+
 -- What `diff -u` says, but for the names' time stamps.
 local function as_diff_says(before, after)
   local folder = machine.temp()
