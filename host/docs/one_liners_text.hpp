@@ -35,6 +35,14 @@ Read a file of a host, such as its configuration:
 
     opshost eval 'require("ssh").connect{host = "web1"}:read_file("/etc/app.conf")'
 
+Create a symbolic link (symlink), or point it to another target:
+
+    opshost eval 'require("ssh").connect{host = "web1"}:run{"ln", "-sfn", "/opt/app-2.5", "/opt/app"}'
+
+Read the target of a symbolic link (symlink); with `{follow = true}`, `stat` describes the target itself:
+
+    opshost eval 'require("ssh").connect{host = "web1"}:stat("/opt/app").target'
+
 Restart a service of this machine, or of an ssh host in place of `local`:
 
     opshost eval 'require("ops").service.restart(require("local"), "nginx")'

@@ -133,6 +133,18 @@ constexpr const char* kErrors = R"(A failed call raises an error; it never retur
 `tostring(err)` gives the error as one line. "It does not exist" is a result (nil, false or an empty list); "the server did not answer" is an error.
 
 To continue after an expected error, list its codes in `ops.try`; `"local.*"` means all codes of a module. `pcall` works, too. Neither of them catches a stop: Ctrl-C, an outer deadline, or the cancellation of a group.
+
+# Retryable errors
+
+`ops.retry` repeats a call whose error has `retryable`; with `maybe_applied` only if it is told that the call is repeatable. Each error decides by what was seen. These are retryable:
+
+- No connection: `docker.unreachable`, `http.unreachable`, `k8s.unreachable`, `mysql.unreachable`, `ssh.unreachable`, `zk.unreachable`.
+- A lost connection: `docker.connection_lost`, `http.connection_lost`, `k8s.connection_lost`, `zk.connection_lost`. `mysql.lost` and `ssh.lost` unless a change or a command was under way.
+- A busy server: `mysql.too_many_connections`, `mysql.lock_timeout`, `mysql.deadlock`, `zk.read_only`, `zk.lock_busy`, `docker.incomplete`.
+- The statuses 429 and 503 of a web server (`http.status`), 429, 503 and 504 of Kubernetes, and 503 of Docker.
+- This machine is short of memory, descriptors or threads: `local.system` with such a cause, `host.thread_limit`.
+
+A call that has reached its timeout, a failed command and a refused login are not retryable.
 )";
 
 constexpr const char* kFanOut =

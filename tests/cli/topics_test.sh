@@ -46,6 +46,18 @@ for example in example.*.lua; do
 done
 holds "there are examples" test "$checked" -ge 6
 
+run help errors
+# shellcheck disable=SC2016  # the backquotes are part of what opshost says
+sed -n '/^Retryable errors/,$p' "$TMPDIR/stdout" | grep -oE '`[a-z0-9]+[.][a-z_]+`' | tr -d '`' | grep -vx ops.retry >codes || true
+holds "help errors lists the retryable ones" grep -qx ssh.unreachable codes
+same "those that no module declares" "" \
+  "$(while read -r code; do grep -qxF "### \`$code\`" "$OPSHOST_SOURCE/docs/reference/errors.md" || echo "$code"; done <codes)"
+run help retryable
+holds "their word finds them" grep -qE '^ *errors +topic' "$TMPDIR/stdout"
+run help symlink
+exits 0 "help symlink"
+holds "shows how to make one" grep -qF '{"ln", "-sfn"' "$TMPDIR/stdout"
+
 # Start-up does not grow with what is there.
 run eval 'local before = package.loaded["ops.text"] == nil and package.loaded.docker == nil
   local ops = require "ops"
