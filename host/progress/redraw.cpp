@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/base/utf8.hpp"
 #include "host/term/display_width.hpp"
 
 namespace opshost::progress {
@@ -15,21 +16,33 @@ std::string move(std::size_t count, char direction) {
   return count == 0 ? std::string() : "\x1b[" + std::to_string(count) + direction;
 }
 
-/// Number of lines in the text; 0: more than `most`, or one may be wider than the terminal or moves the cursor. No
-/// character has more columns than bytes, on any terminal.
-std::size_t plain_lines(std::string_view text, std::size_t columns, std::size_t most) {
-  std::size_t lines = 0;
+/// The rows that a line takes on any terminal; 0: terminals may differ, or the line moves the cursor. They differ in
+/// the width of characters beyond ASCII, but give none more than two columns.
+std::size_t certain_rows(std::string_view line, std::size_t columns) {
+  std::size_t widest = 0;
+  bool is_ascii = true;
+  while (!line.empty()) {
+    const auto character = decode_utf8(line);
+    if (!character || !is_printable(character->value)) return 0;
+    is_ascii = is_ascii && character->length == 1;
+    widest += std::min<std::size_t>(character->length, 2);
+    line.remove_prefix(character->length);
+  }
+  if (widest <= columns) return 1;
+  return is_ascii && columns > 0 ? (widest + columns - 1) / columns : 0;
+}
+
+/// The rows that whole lines take; 0: more than `most`, or it is not certain.
+std::size_t plain_rows(std::string_view text, std::size_t columns, std::size_t most) {
+  std::size_t rows = 0;
   while (!text.empty()) {
-    if (lines == most) return 0;
     const auto end = text.find('\n');
-    const auto line = text.substr(0, end);
-    const bool has_control = std::any_of(line.begin(), line.end(),
-                                         [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; });
-    if (end == std::string_view::npos || has_control || line.size() > columns) return 0;
-    ++lines;
+    const auto own = end == std::string_view::npos ? 0 : certain_rows(text.substr(0, end), columns);
+    rows += own;
+    if (own == 0 || rows > most) return 0;
     text.remove_prefix(end + 1);
   }
-  return lines;
+  return rows;
 }
 
 /// Length of the common beginning that needs no new drawing. Terminals differ in the width of some characters beyond
@@ -105,7 +118,7 @@ std::string redraw(const Drawn& before, const Drawn& after, std::string_view tex
   const bool is_there = height < screen.height && !before.disturbed;
   if (text.empty() && is_there) return without_cursor(changes(before.lines, after.lines));
   const auto room = screen.height - std::min(screen.height, height + 1);
-  if (const auto count = is_there ? plain_lines(text, screen.width, room) : 0; count > 0) {
+  if (const auto count = is_there ? plain_rows(text, screen.width, room) : 0; count > 0) {
     // Make room below, then shift the drawn lines down into it: they need not be sent again.
     auto out = std::string(count, '\n') + move(count + height, 'A') + move(count, 'L') + "\r";
     for (const char c : text) out += c == '\n' ? std::string("\r\n") : std::string(1, c);

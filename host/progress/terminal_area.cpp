@@ -22,6 +22,13 @@ constexpr std::size_t kLongLine = std::size_t{4} << 10U;
 /// Enough for a high window.
 constexpr std::size_t kMostAbove = std::size_t{16} << 10U;
 
+/// ssh buffers megabytes, so a slow line cannot be noticed: the picture would just fall minutes behind. So every
+/// terminal gets the pace of about 9600 baud, after a burst.
+constexpr Duration kForByte = std::chrono::milliseconds(1);
+constexpr Duration kBurst = std::chrono::seconds(2);
+/// The picture shows seconds, however large it is.
+constexpr Duration kMostForDrawing = std::chrono::seconds(1);
+
 std::string_view last_lines(std::string_view text, std::size_t count) {
   auto begin = text.size();
   for (; count > 0 && begin > 0; --count) begin = begin == 1 ? 0 : text.rfind('\n', begin - 2) + 1;
@@ -64,21 +71,33 @@ void TerminalArea::show(std::vector<std::string> lines) {
     in_line_ = true;
   }
   if (drawn_.lines.empty() && in_line_) write_now("\n");
+  const auto now = Clock::now();
+  const bool is_drawn = !drawn_.lines.empty() && drawn_.columns == width && drawn_.lines.size() < screen().height;
+  if (is_drawn && arrives_ > now + kBurst) {
+    update();  // text does not wait
+    return;
+  }
   wanted_ = std::move(lines);
-  update();
+  const Duration takes = kForByte * static_cast<Duration::rep>(update());
+  arrives_ = std::max(arrives_, now) + std::min(takes, kMostForDrawing);
 }
 
-/// Draws an empty line, an unfinished line of text, and `wanted_`. Whole lines of text go above.
-void TerminalArea::update() {
+/// Draws an empty line, an unfinished line of text, and `wanted_`. Whole lines of text go above. Returns the number
+/// of bytes that are sent beside the text.
+std::size_t TerminalArea::update() {
   notice_shell();
   if (!in_foreground()) {
     drawn_.lines.clear();
-    return write_now({});
+    write_now({});
+    return 0;
   }
   const auto now = screen();
   const auto whole = text_.rfind('\n') + 1;
   const auto rest = std::string_view(text_).substr(whole);
-  if (rest.size() > kLongLine) return remove_lines();
+  if (rest.size() > kLongLine) {
+    remove_lines();
+    return 0;
+  }
   Drawn next{.lines = {""}, .columns = now.width};
   if (!rest.empty()) next.lines.push_back(shorten(printable(rest), std::max<std::size_t>(next.columns, 3) - 2));
   next.lines.insert(next.lines.end(), wanted_.begin(), wanted_.end());
@@ -88,6 +107,7 @@ void TerminalArea::update() {
   text_.erase(0, whole);
   updated_ = Clock::now();
   if (bytes.empty() || output_.write_at_once(bytes)) drawn_ = std::move(next);
+  return bytes.size() - std::min(bytes.size(), whole);
 }
 
 void TerminalArea::keep_above(std::string_view text) {

@@ -17,7 +17,7 @@ class TerminalArea final : public TextAbove {
   TerminalArea(ErrorOutput& output, int descriptor) : output_(output), descriptor_(descriptor) {}
 
   /// Shows these lines instead of the ones before, and text that waits. Does nothing while a person types, or while the
-  /// process is in the background.
+  /// process is in the background. Lines that change much are shown about once a second.
   void show(std::vector<std::string> lines);
   /// True while a person types.
   [[nodiscard]] bool is_held();
@@ -36,7 +36,7 @@ class TerminalArea final : public TextAbove {
   static constexpr Duration kEvery = std::chrono::milliseconds(100);
 
  private:
-  void update();
+  std::size_t update();
   void write_now(std::string_view text);
   [[nodiscard]] std::string text_above(std::string_view text, const Screen& now);
   void keep_above(std::string_view text);
@@ -59,6 +59,7 @@ class TerminalArea final : public TextAbove {
   std::string question_;  ///< the last line of the question; the person types behind it
   int typed_ = 0;         ///< bytes that nobody has read yet, at the last drawing
   TimePoint updated_{};
+  TimePoint arrives_{};            ///< when a slow line has carried the drawings so far
   std::atomic<bool> left_{false};  ///< the lines belong to the past, see forget()
 };
 

@@ -137,6 +137,17 @@ sees 'is not finished'
 wait_until is_back
 JOIN=-J shows_kept recap.80
 
+# Each of its lines changes ten times a second. A slow line carries one picture in a second.
+procedure 'local hosts = {}
+for i = 1, 140 do hosts[i] = "web" .. i end
+ctx:each(hosts, { parallel = 14 }, function(host) ops.sleep(0.2 + host:sub(-1) / 50) end)'
+began=$SECONDS
+on_terminal run p.lua
+exits 0 "a picture that changes all the time"
+drawings=$(grep -oF $'\e[?25l' "$TMPDIR/stdout" | wc -l)
+bytes=$(wc -c <"$TMPDIR/stdout")
+holds "is sent at the pace of a slow line: $bytes bytes in $drawings drawings" test "$bytes" -lt $((1500 * (SECONDS - began + 6)))
+
 # Questions -----------------------------------------------------------------------------------------------------------
 
 rm -r end first state

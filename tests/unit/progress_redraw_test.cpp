@@ -59,9 +59,21 @@ TEST_CASE("text scrolls above the lines, which are not sent again") {
   CHECK(terminal.show({"first line", "2nd line"}, "more\n") == text + "more\nfirst line\n2nd line");
 }
 
+TEST_CASE("long lines of ASCII and Chinese lines that fit do not erase the lines below") {
+  for (const std::string& text :
+       {std::string(40, 'a') + "\n", std::string(41, 'a') + "\nb\n", std::string("停止容器停止容器\n")}) {
+    Terminal terminal;
+    terminal.show({"one", "two"});
+    CHECK(redraw(terminal.drawn, terminal.drawn, text, kSmall).find("two") == std::string::npos);
+    ScreenOfText alone(kSmall.height, kSmall.width);
+    alone.write(text);
+    CHECK(terminal.show({"one", "two"}, text) == alone.text() + "\none\ntwo");
+  }
+}
+
 TEST_CASE("long text, wide text and text that moves the cursor are followed by all lines") {
   for (const std::string text :
-       {"a line that is longer than the terminal\n", "a\rb\n", "1\n2\n3\n4\n5\n6\n7\n8\n9\n"}) {
+       {"a line 数据库 that is longer than the terminal\n", "a\rb\n", "1\n2\n3\n4\n5\n6\n7\n8\n9\n"}) {
     Terminal terminal;
     terminal.show({"one", "two"});
     ScreenOfText alone(kSmall.height, kSmall.width);
