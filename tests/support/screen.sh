@@ -91,9 +91,10 @@ cursor_row() {
 # Of the shell, of the prompt, of a further line there, and of questions.
 readonly PROMPT_ROW='^(\$|[^ ]*>|[^ ]+ repair>| *>>|.*\[y/N\]|.*/.*\?)$'
 is_prompting() { [[ $(cursor_row) =~ $PROMPT_ROW ]]; }
+# Not the cursor's row, which is empty behind a text that ends in the last column.
 is_typing() {
   local row
-  row=$(cursor_row)
+  row=$(captured | tail -n 1)
   [[ -n $row && ! $row =~ $PROMPT_ROW ]]
 }
 prompts() { awaits is_prompting; }
