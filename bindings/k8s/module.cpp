@@ -5,6 +5,7 @@
 #include "bindings/k8s/object.hpp"
 #include "bindings/k8s/pod.hpp"
 #include "bindings/k8s/program.hpp"
+#include "bindings/k8s/shard.hpp"
 #include "bindings/net/base64.hpp"
 #include "host/base/digest.hpp"
 #include "host/base/json_text.hpp"
@@ -193,7 +194,21 @@ void declare_requests(HandleBuilder<Object> object) {
       .observe("ask", run_program, {{"command"}, {"options"}}, "Run a program that only reads", Hidden{},
                Reach::anything)
       .change("run", run_program, {{"command"}, {"options"}}, "Run a program",
-              Says{"run {command} in the {kind} {self}[ in its container {container}]"}, Hidden{}, Reach::anything);
+              Says{"run {command} in the {kind} {self}[ in its container {container}]"}, Hidden{}, Reach::anything)
+      // Its journal keeps a shard from doing anything twice.
+      .change("serve", serve_shard, {{"shard"}, {"options"}}, "Run a shard of a fleet",
+              Says{"run a shard in the {kind} {self}"}, Hidden{}, Repeatable{}, Reach::anything);
+}
+
+std::shared_ptr<Shard> new_shard(Assignment assignment) { return std::make_shared<Shard>(std::move(assignment)); }
+void tell_shard(const std::shared_ptr<Shard>& shard, const std::string& word) { shard->tell(word); }
+
+void declare_shards(Module& module) {
+  module.hidden_type<Shard>("Shard");
+  handle_class<Shard>().subject = [](const void* object) { return static_cast<const Shard*>(object)->subject(); };
+  const Touches nothing{gate::kTouchesNothing};
+  module.observe("shard", new_shard, {{"assignment"}}, "One process of a shard", Hidden{}, nothing)
+      .observe("tell_shard", tell_shard, {{"shard"}, {"word"}}, "Send it a message", Hidden{}, nothing);
 }
 
 void declare(Module& module) {
@@ -206,6 +221,7 @@ void declare(Module& module) {
   handle_class<Manifest>().content = [](const void* object) {
     return content_of(*static_cast<const Manifest*>(object));
   };
+  declare_shards(module);
   declare_requests(module.type<Object>("Object", "An object of a cluster", &Object::subject));
   declare_handle<Cluster>(module, "Cluster", "A Kubernetes cluster").closes(&Cluster::close);
   declare_handle<Workload>(module, "Workload", "A Deployment, StatefulSet or DaemonSet");

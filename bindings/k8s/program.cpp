@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "bindings/k8s/exec_channels.hpp"
 #include "bindings/net/http_message.hpp"
 #include "bindings/net/named_error.hpp"
 #include "host/base/output.hpp"
@@ -18,15 +19,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The first byte of each message.
-enum class Channel : char { input = 0, output = 1, errors = 2, status = 3 };
-
-/// The newer protocol alone is refused by older servers.
-constexpr const char* kProtocols = "v5.channel.k8s.io, v4.channel.k8s.io";
 constexpr Duration kBetweenSigns = 30s;
 constexpr std::size_t kShownCommand = 200;
-/// The server takes only messages of one frame.
-constexpr std::size_t kPieceOfInput = 32U << 10U;
 
 struct EndCause {
   std::string reason{};
@@ -127,15 +121,12 @@ class Run {
 
   Awaitable<ProgramResult> run() {
     Request request{.target = target_of(*pod_, command_, options_), .changes = true, .lasts = true};
-    const auto socket = co_await pod_->connection()->open_socket(call_, std::move(request), kProtocols);
+    const auto socket = co_await pod_->connection()->open_socket(call_, std::move(request), kExecProtocols);
     const auto began = Clock::now();
     const auto reaction = net::close_on_stop(call_, socket->stream());
     // Input without a byte.
     socket->keep_alive(kBetweenSigns, std::string(1, static_cast<char>(Channel::input)));
-    const std::string input = net::reveal(options_.input);
-    for (std::size_t i = 0; i < input.size(); i += kPieceOfInput) {
-      socket->send(static_cast<char>(Channel::input) + input.substr(i, kPieceOfInput));
-    }
+    send_input(*socket, net::reveal(options_.input));
     auto status = co_await converse(*socket);
     socket->close();
     ProgramResult result;

@@ -320,6 +320,32 @@ std::optional<Plan> LocalFiles::plan_for(const ConnectOptions& options, bool may
   return plan;
 }
 
+void LocalFiles::add_setting_files(const ConnectOptions& options, std::set<std::string>& files, int jumps) {
+  constexpr int kMostJumps = 8;  // connecting tells of a loop
+  ThisMachine machine = this_machine(true, options.connect_timeout.value_or(kConnectTimeout));
+  machine.read = [&files, read = machine.read](const std::string& path, bool guarded) {
+    files.insert(path);
+    return read(path, guarded);
+  };
+  ConnectOptions with_paths = options;
+  if (options.known_hosts) with_paths.known_hosts = with_home(*options.known_hosts, machine);
+  const ClientConfig config = read_client_config(request_of(options), machine);
+  Plan plan;
+  set_place(plan, options, config, machine);
+  add_known_keys(plan, with_paths, config, machine.home);
+  files.insert(plan.known_hosts_files.begin(), plan.known_hosts_files.end());
+  for (const auto& revoked : config.revoked_host_keys) files.insert(revoked.text);
+  for (const JumpHop& hop : jumps < kMostJumps ? plan.jumps : std::vector<JumpHop>()) {
+    const ConnectOptions jump{.host = hop.host,
+                              .port = hop.port,
+                              .user = hop.user,
+                              .known_hosts = options.known_hosts,
+                              .options = hop.options,
+                              .config = hop.config};
+    add_setting_files(jump, files, jumps + 1);
+  }
+}
+
 void LocalFiles::add_known_host(const std::string& file, const std::string& line) {
   const auto failed = [&](const char* what) {
     return Error("ssh.known_hosts", "known hosts " + file + " " + what + ": " + errno_text(errno)).on(file);

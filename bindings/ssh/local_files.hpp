@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,9 @@ class LocalFiles {
   /// Throws Error with the host's name: ssh.config, ssh.known_hosts, ssh.agent, and ssh.key for a key that was named
   /// explicitly. nullopt: ssh_config needs a program or a name server, and `may_wait` is false.
   std::optional<Plan> plan_for(const ConnectOptions& options, bool may_wait);
+  /// Adds the files that decide where a connection goes, as whom, and whom it trusts, also for its jump hosts. Keys are
+  /// not among them; some may be missing. Blocks, and throws like plan_for.
+  void add_setting_files(const ConnectOptions& options, std::set<std::string>& files, int jumps = 0);
   /// Appends a line to a known_hosts file, and creates the file if needed. Throws Error("ssh.known_hosts").
   static void add_known_host(const std::string& file, const std::string& line);
 

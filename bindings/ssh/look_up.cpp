@@ -4,6 +4,8 @@
 #include "bindings/net/resolver.hpp"
 #include "bindings/ssh/connection.hpp"
 #include "bindings/ssh/host.hpp"
+#include "bindings/ssh/local_files.hpp"
+#include "host/fiber/blocking.hpp"
 
 namespace opshost::ssh {
 
@@ -30,6 +32,19 @@ Awaitable<void> look_up_first(Call& call, std::shared_ptr<Connection> connection
 
 Awaitable<void> look_up(Call& call, HostKeysOptions options) {
   return look_up_first(call, Connection::shared(call.executor(), target_of(std::move(options))));
+}
+
+Awaitable<std::vector<std::string>> setting_files(Call& call, std::vector<HostKeysOptions> hosts) {
+  // Routes belong to the loop's thread.
+  for (auto& host : hosts) host.via = {};
+  auto find = [hosts = std::move(hosts)] {
+    LocalFiles local;
+    std::set<std::string> files;
+    for (const auto& host : hosts) local.add_setting_files(target_of(host), files);
+    return std::vector<std::string>(files.begin(), files.end());
+  };
+  auto files = co_await call.blocking().run(call, std::move(find));
+  co_return files;
 }
 
 }  // namespace opshost::ssh

@@ -235,6 +235,8 @@ void declare(Module& module) {
                  Raises{"usage.argument"}, Timeout{kScanTimeout}, Returns{"its keys; nothing is stored"});
   declare_host(module);
   module.observe("look_up", look_up, {{"options", "which host"}}, "Resolve a host's address", Hidden{});
+  module.observe("setting_files", setting_files, {{"hosts", "which hosts"}}, "List ssh_config and known_hosts",
+                 Hidden{});
   module.observe("ask_tracked", ask_tracked, {{"note", "the journal's"}, {"options", "how long"}},
                  "Read the result of a command whose end was missed", Hidden{});
   module.observe("forget_tracked", forget_tracked, {{"note", "the journal's"}}, "Delete a command's state on the host",

@@ -1,13 +1,27 @@
 #include "host/base/account.hpp"
 
 #include <pwd.h>
+#include <unistd.h>
 
 #include <cerrno>
+#include <utility>
 #include <vector>
 
 namespace opshost {
 
+namespace {
+
+std::optional<Account>& acted_account() {
+  static std::optional<Account> account;
+  return account;
+}
+
+}  // namespace
+
+void act_as(Account account) { acted_account() = std::move(account); }
+
 std::optional<Account> find_account_with_id(uid_t uid) {
+  if (acted_account() && uid == ::geteuid()) return acted_account();
   passwd entry{};
   passwd* found = nullptr;
   std::vector<char> buffer(1024);

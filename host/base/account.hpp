@@ -16,4 +16,7 @@ struct Account {
 /// Thread-safe, unlike getpwuid, which returns shared memory.
 std::optional<Account> find_account_with_id(uid_t uid);
 
+/// From now on this is the entry of the process's own user. Call it before any thread starts.
+void act_as(Account account);
+
 }  // namespace opshost

@@ -23,6 +23,7 @@ Command types_command(const Modules& modules);
 Command scripts_command(const Modules& modules);
 Command bundle_command(const Modules& modules);
 Command journal_copy_command(const Modules& modules);
+Command shard_command(const Modules& modules);
 Command new_command(const Modules& modules);
 Command version_command(const Modules& modules, const std::vector<Binding>& bindings);
 /// These two tell of all commands. `commands` must outlive them.

@@ -9,6 +9,7 @@
 #include "host/cli/run_words.hpp"
 #include "host/journal/change_text.hpp"
 #include "host/journal/doubt.hpp"
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/log/log.hpp"
 #include "host/term/output.hpp"
 
@@ -115,7 +116,8 @@ ValueList not_taken_back(const History& history) {
   ValueList paths;
   if (!history.rolled_back()) return paths;
   for (const auto& [path, step] : history.steps()) {
-    const bool is_own = !path.starts_with(journal::kUndoStep) && !path.starts_with(journal::kCleanupStep);
+    const bool is_own = !path.starts_with(journal::kUndoStep) && !path.starts_with(journal::kCleanupStep) &&
+                        !(journal::is_fleet(history) && path.starts_with(journal::kCoordinatorStep));
     const bool undone = history.steps().contains(std::string(journal::kUndoStep) + path);
     if (is_own && !undone && history.changed(step)) paths.emplace_back(path);
   }
@@ -149,6 +151,8 @@ std::string targets_text(const History& history) {
   const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
   std::string text;
   if (list == nullptr) return text;
+  constexpr std::size_t kMostNamed = 20;
+  if (list->size() > kMostNamed) return " on " + std::to_string(list->size()) + " hosts";
   for (const auto& target : *list) text += (text.empty() ? " on " : ", ") + *target.get_if<std::string>();
   return text;
 }

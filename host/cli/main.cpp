@@ -30,6 +30,7 @@ int main(int argc, char** argv) {
     for (const auto& command : binding.commands) commands.push_back(command(modules));
   }
   commands.push_back(cli::journal_copy_command(modules));
+  commands.push_back(cli::shard_command(modules));
   commands.push_back(cli::version_command(modules, bindings));
   commands.push_back(cli::completion_command(modules, commands));
   commands.push_back(cli::man_command(commands));

@@ -7,6 +7,7 @@
 #include "host/base/terminal.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/describe.hpp"
+#include "host/cli/fleet/fleet_options.hpp"
 #include "host/cli/overlooked.hpp"
 #include "host/cli/procedure_run.hpp"
 #include "host/cli/saved_plan.hpp"
@@ -130,6 +131,11 @@ Command plan_command(const Modules& modules) {
   for (auto& option : plan_options(*shown)) command.options.push_back(std::move(option));
   for (auto& option : run_options_showing({"--yes", "--answers"}, options))
     command.options.push_back(std::move(option));
+  // A plan takes the command line of the run.
+  for (auto& option : fleet_options(*options)) {
+    option.doc.clear();
+    command.options.push_back(std::move(option));
+  }
   command.options.push_back(unchecked_option(session));
   command.options.push_back(json_option(session, "the plan as JSON"));
   command.run = [session, options, shown, modules, ours = command.options](const std::vector<std::string>& arguments) {

@@ -14,6 +14,7 @@
 #include "host/cli/run_screen.hpp"
 #include "host/declare/convert.hpp"
 #include "host/declare/procedure.hpp"
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/journal/run_start.hpp"
 #include "host/lua/error_object.hpp"
 #include "host/lua/protect.hpp"
@@ -113,6 +114,9 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, cons
     say("opshost: the end of the run is not in its journal: " + error.message() + "\n");
     if (exit_code == 0) exit_code = static_cast<int>(ExitCode::step_failed);
   }
+  if (session.is_shard) return exit_code;
+  // No record follows, and people are told about hosts, not about pods.
+  if (journal::is_fleet(run->history())) run->history() = journal::history_with_shards(run->folder());
   if (outcome.returned || run->history().rolled_back()) warn_if_copy_is_behind(*run);
   if (outcome.returned) {
     report_end(*run, ending.state, ending.value, session, overlooked ? &overlooked->error : nullptr);
@@ -295,6 +299,9 @@ Value options_value(const RunOptions& options) {
   if (options.reopened) fields.emplace_back("reopened", *options.reopened);
   if (options.on_failure) fields.emplace_back("on_failure", *options.on_failure);
   if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
+  if (options.as_planned) fields.emplace_back("as_planned", true);
+  if (options.edited) fields.emplace_back("edited", true);
+  if (!options.fleet.empty()) fields.emplace_back("fleet", options.fleet);
   return fields;
 }
 

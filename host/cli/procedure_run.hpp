@@ -21,6 +21,7 @@ struct RunOptions {
   std::optional<std::string> as_planned;    ///< --as-planned FILE
   std::optional<std::string> journal_copy;  ///< --journal-copy MACHINE; empty: none
   bool take_over = false;                   ///< --take-over, of resume
+  ValueMap fleet;                           ///< --on and the other options of a fleet, by their names
 };
 
 /// --until, --yes, --answers, --in-doubt.

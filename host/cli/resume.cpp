@@ -5,9 +5,11 @@
 
 #include "host/base/exit_code_of.hpp"
 #include "host/cli/commands.hpp"
+#include "host/cli/fleet/fleet_options.hpp"
 #include "host/cli/machines/journal_copy.hpp"
 #include "host/cli/procedure_run.hpp"
 #include "host/cli/saved_plan.hpp"
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/journal/remove_runs.hpp"
 #include "host/journal/run_journal.hpp"
 #include "host/journal/run_start.hpp"
@@ -168,7 +170,7 @@ int take_on(const std::string& name, const std::string& mode, const SessionOptio
                    {"name", run->history().start()->text("procedure")},
                    {"params", params == nullptr ? Value(ValueMap()) : run->value_of(*params)}};
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
-  settle_journal_copy(*run, options);
+  if (!journal::is_fleet(run->history())) settle_journal_copy(*run, options);
   runtime.gate().journal = run;
   runtime.vm().context().run = run.get();
   return run_procedure(runtime, procedure, std::move(request), options, session);
@@ -213,6 +215,7 @@ Command resume_command(const Modules& modules) {
   command.options.push_back(journal_copy_option(*options));
   command.options.push_back(take_over_option(*options));
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
+  for (auto& option : resumed_fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
   command.run = [=](const std::vector<std::string>& arguments) {
     return take_on_or_report(arguments.front(), *rollback ? "rollback" : "resume", *session, *options, modules);

@@ -2,6 +2,7 @@
 #include "host/base/habits.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/describe.hpp"
+#include "host/cli/fleet/fleet_options.hpp"
 #include "host/cli/machines/journal_copy.hpp"
 #include "host/cli/overlooked.hpp"
 #include "host/cli/procedure_run.hpp"
@@ -16,6 +17,8 @@
 namespace opshost::cli {
 
 namespace {
+
+constexpr const char* kOnlyProcedures = "only the steps of a procedure run as a fleet";
 
 /// Ends a plain script. It cannot be resumed; its journal is only a record.
 int finish_script(const Outcome& outcome, journal::ScriptJournal& journal, const SessionOptions& session,
@@ -49,9 +52,11 @@ void refuse_ignored_options(const std::string& name, const std::string& text, co
   for (const auto& word : words) {
     const auto option = word.substr(0, word.find('='));
     const bool is_copy = option == "--journal-copy";
-    if ((!is_copy && habit_of_option(option) != instead) || may_take_arguments(text)) continue;
+    const bool is_fleet = option == "--on";
+    if ((!is_copy && !is_fleet && habit_of_option(option) != instead) || may_take_arguments(text)) continue;
+    const std::string_view only = is_copy ? "only a procedure has a copy of its journal" : kOnlyProcedures;
     throw Error("usage.option", name + " takes no arguments, so it would ignore " + word + " and make its changes; " +
-                                    std::string(is_copy ? "only a procedure has a copy of its journal" : instead));
+                                    std::string(is_copy || is_fleet ? only : instead));
   }
 }
 
@@ -73,6 +78,10 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
         Error("usage.option", "--journal-copy is for the steps of a procedure, and this change of " + name +
                                   " is in none; nothing was sent"));
   }
+  if (!options.fleet.empty()) {
+    journal->refuse_changes(Error("usage.option", std::string(kOnlyProcedures) + ", and this change of " + name +
+                                                      " is in none; nothing was sent"));
+  }
   runtime->gate().journal = journal;
   hold_to_plan(options, *runtime);
   runtime->gate().begin(about_script(name, arguments));
@@ -86,6 +95,8 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   if (!procedure.is_procedure()) {
     if (outcome.returned && (options.events_file || options.on_failure))
       log(Level::warn, "--events and --on-failure are for procedures, and " + name + " is a plain script");
+    if (outcome.returned && !options.fleet.empty())
+      throw Error("usage.option", name + " is a plain script and has run on this machine; " + kOnlyProcedures);
     return loaded;
   }
   runtime->gate().journal = nullptr;
@@ -117,6 +128,7 @@ Command run_command(const Modules& modules) {
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(as_planned_option(*options));
   command.options.push_back(journal_copy_option(*options));
+  for (auto& option : fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(unchecked_option(session));
   command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
   command.run = [session, options, modules, ours = command.options](const std::vector<std::string>& arguments) {

@@ -20,6 +20,7 @@ struct SessionOptions {
   bool json = false;
   bool observe_only = false;
   bool unchecked = false;  ///< --unchecked
+  bool is_shard = false;   ///< the coordinator of the fleet reports how the run ended
   InventoryChoice inventory;
 };
 

@@ -7,6 +7,7 @@
 #include "host/cli/run_words.hpp"
 #include "host/journal/change_text.hpp"
 #include "host/journal/copy/receiver.hpp"
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/journal/identity.hpp"
 #include "host/journal/run_store.hpp"
 #include "host/term/output.hpp"
@@ -27,7 +28,11 @@ std::string step_text(const History& history, const Step& step, const std::strin
   if (!step.finished() && step.acted) text += ", run returned";
   if (!step.by.empty()) text += ", decided by " + printable(step.by);
   text += "\n";
-  for (const auto id : step.changes) text += indent + "  " + change_text(*history.change(id)) + "\n";
+  // The manifests of a fleet's Jobs would bury the changes of its hosts. --json has them.
+  const bool is_about_pods =
+      journal::is_fleet(history) && step.path.find(journal::kCoordinatorStep) != std::string::npos;
+  for (const auto id : is_about_pods ? std::vector<journal::ChangeId>() : step.changes)
+    text += indent + "  " + change_text(*history.change(id)) + "\n";
   if (step.error) text += indent + "  " + printable(error_text(*step.error)) + "\n";
   return text;
 }
@@ -62,6 +67,7 @@ std::string head_text(const journal::RunFolder& folder, const History& history) 
   } else if (!history.journal_copy().empty()) {
     text += "journal    copied to " + printable(history.journal_copy()) + "\n";
   }
+  if (const auto* fleet = start.field("fleet")) text += "fleet      " + kept_text(folder, *fleet) + "\n";
   text += "began      " + start.time + "\nstate      " + journal::state_text(folder, history) + ", " +
           took(start.time, history.last_time()) + "\n";
   if (const auto* result = history.result(); result != nullptr && result->field("value") != nullptr)
@@ -130,11 +136,12 @@ Value document_of(const journal::Record& record) {
 
 int show(const std::string& name, bool json) {
   const auto folder = journal::find_run(name);
-  const auto read = journal::read_run(folder);
+  auto read = journal::read_run(folder);
+  if (journal::is_fleet(read.history)) read.history = journal::history_with_shards(folder);
   const auto& history = read.history;
   if (json) {
     ValueList records;
-    for (const auto& record : journal::read_records(folder)) records.push_back(document_of(record));
+    for (const auto& record : journal::records_with_shards(folder)) records.push_back(document_of(record));
     standard_output().write(json_text(ValueMap{{"run", folder.id},
                                                {"state", journal::state_text(folder, history)},
                                                {"unfinished", history.unfinished()},

@@ -1,5 +1,5 @@
 #pragma once
-// The topics about a second machine.
+// The topics about other machines.
 
 namespace opshost::docs {
 
@@ -28,6 +28,23 @@ inline constexpr const char* kJournalCopy =
 - If the other machine does not answer, the run stops and sends no further change, not even of a clean-up. Finding that out takes up to 40 s. `opshost resume` goes on when the machine answers.
 - `opshost resume --journal-copy none` goes on without the copy, and `--journal-copy OTHER` with a new one. Both delete the old copy. If its machine does not answer, you are asked whether the run stays untouched there; abandon it there later.
 - Hosts are locked on one machine only: a copy does not keep a new run there from the same hosts.
+)";
+
+inline constexpr const char* kFleets =
+    R"(`opshost run --on k8s:CONTEXT --shards N` divides the hosts of a procedure among N pods. This process is their coordinator: it starts a Job, stays connected to each pod, and keeps the journal.
+
+    opshost run patch.lua --inventory hosts.yml --hosts @web \
+      --on k8s:ops --namespace opshost --shards 8 --image registry.example/opshost:1
+
+The procedure says `shardable = true` and has one `param.hosts`. Each shard runs it with a part of these hosts, and does not wait for the others between two fan-outs. So all its steps and clean-ups stand inside a `ctx:each` over those hosts; it has no `ctx:rolling` and no `ctx:last`, and changes nothing with `local`, which is the pod. These rules also hold without `--on`, so try it there first. `opshost plan` plans it from this machine.
+
+- The image has the static opshost of this version in its PATH: `FROM scratch` and `COPY opshost /usr/bin/` are enough. `--pod-template FILE` names a Pod in YAML with further settings, such as `hostNetwork`, resources and pull secrets; the `command` of its first container is the path of opshost.
+- You need the rights to create, list and delete Jobs, to list pods, and for `pods/exec`. From Kubernetes 1.22 on it is one Indexed Job, before that a Job for each shard.
+- A pod gets the scripts, the inventory's hosts, ssh_config and known_hosts, and the keys, files and secrets that the parameters or the inventory name for its hosts. `--with FILE` and `--with env:NAME` give it more; it has no agent, and no other key, file or variable. All that goes over the connection into the pod's memory. The cluster stores only the names of the folders. Whoever may exec in the namespace can read it meanwhile.
+- No change is sent before this machine has its record on disk. A shard that loses its pod or its connection is resumed in the same or the next pod, once it is certain that the old process has ended. A pod that is deleted first finishes the hosts it has begun, in its time of grace.
+- A host that fails stops all shards: they finish the hosts they have begun. With `on_error = "collect"` they go on, until more than `--max-fail N` hosts have failed in all shards together. `--parallel N` is the number of hosts at the same time in each shard.
+- Nobody can be asked in a pod: give `--yes`, `--answers` and `--in-doubt`, also to a resume. `--as-planned`, `--journal-copy` and `--on-failure repl` are not for fleets.
+- `opshost resume` starts pods for the unfinished shards; `--rollback` and `opshost cleanup` work the same way. `show` and `report` have the records of all shards. The result is a list of the shards' results.
 )";
 
 }  // namespace opshost::docs

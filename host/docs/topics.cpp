@@ -321,6 +321,7 @@ std::span<const Topic> builtin_topics() {
       Topic{"errors", "the fields of an error, and how to continue after one", kErrors},
       Topic{"exit-codes", "the meaning of opshost's exit codes", exit_code_text()},
       Topic{"fan-out", "working on many hosts at the same time", kFanOut},
+      Topic{"fleets", "one procedure on thousands of hosts, from pods of a cluster", kFleets},
       Topic{"globals", "why globals must be declared", kGlobals},
       Topic{"integers", "big numbers and byte strings", kIntegers},
       Topic{"inventory", "the hosts of a site, and how to reach them", kInventory},

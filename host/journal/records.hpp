@@ -14,7 +14,9 @@
 //             params, uses, targets, who, files,
 //             plan: {name, sha256, document}, the
 //             saved plan that the run is held to;
-//             copy: the machine of a second journal
+//             copy: the machine of a second journal;
+//             fleet: its options, if shards do the
+//             work (fleet/shard_journal.hpp)
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
 //             plan, copy
@@ -39,6 +41,7 @@
 //   answer    path, kind, value, by                 the answer of a person
 //   group     path                                  its body returned; its clean-ups run next
 //   log       path, text
+//   host      name, state, error, stops             in a shard: a host is done or failed; `stops`: all shards stop
 //   rollback  state: begun, done                    from `begun` on the run is rolled back
 //   result    state, exit_code, value | error,      when this process leaves the run: done, failed, refused,
 //             owed, unfinished, syncs               interrupted, rolled_back, settled
@@ -72,7 +75,9 @@ namespace opshost::journal {
 /// Version of the format. Increase it with every change that an older opshost would misread in a resume. Each opshost
 /// can resume runs of all earlier formats. In every format the start record has `procedure`, `targets`, `version` and,
 /// from 2 on, `format`: a journal without it is of format 1.
-inline constexpr std::uint64_t kFormat = 3;
+inline constexpr std::uint64_t kFormat = 4;
+/// Format 4 adds only fleets. An older opshost would not see the shards, and would change all hosts again.
+inline constexpr std::uint64_t kFormatOfFleet = 4;
 /// Format 3 adds only the copy of a journal, which an older opshost would let fall behind. So runs without a copy are
 /// still written in format 2.
 inline constexpr std::uint64_t kFormatWithCopy = 3;

@@ -2,6 +2,7 @@
 
 #include <syslog.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -9,6 +10,7 @@
 #include "host/base/build_info.hpp"
 #include "host/base/digest.hpp"
 #include "host/base/secret.hpp"
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/journal/identity.hpp"
 
 namespace opshost::journal {
@@ -40,10 +42,12 @@ void write(RunJournal& run, std::string kind, ValueMap fields) {
   if (auto failure = run.copy_failure()) throw Error(std::move(*failure));
 }
 
-ValueMap with_session(const RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
+ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
   const bool has_copy = !run.copy_target().empty();
   if (has_copy) fields.emplace_back("copy", run.copy_target());
-  fields.emplace_back("format", has_copy ? kFormatWithCopy : kFormatWithoutCopy);
+  const bool has_shards =
+      is_fleet(run.history()) || std::ranges::any_of(fields, [](const auto& field) { return field.first == "fleet"; });
+  fields.emplace_back("format", has_shards ? kFormatOfFleet : has_copy ? kFormatWithCopy : kFormatWithoutCopy);
   fields.emplace_back("version", std::string(build_info().version));
   fields.emplace_back("who", identity());
   fields.emplace_back("files", list_of(files));

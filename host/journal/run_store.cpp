@@ -229,6 +229,14 @@ std::optional<Record> read_last(const RunFolder& folder) {
   return decode(std::string_view(text).substr(before == std::string::npos ? 0 : before + 1));
 }
 
+bool is_value_name(std::string_view name) {
+  return name.starts_with("values/") && name.ends_with(".json") && name.rfind('/') == name.find('/');
+}
+
+std::string read_run_file(const RunFolder& folder, const std::string& name) {
+  return whole_file(folder.path + "/" + name);
+}
+
 Value whole_value(const std::string& folder, const Value& field) {
   if (field.field("$file") == nullptr) return from_journal_form(field);
   const auto path = folder + "/" + text_field(field, "$file");

@@ -50,6 +50,11 @@ std::vector<Record> read_records(const RunFolder& folder);
 std::optional<Record> read_first(const RunFolder& folder);
 std::optional<Record> read_last(const RunFolder& folder);
 
+/// True for the name of a file with a value: "values/3.json".
+bool is_value_name(std::string_view name);
+/// The text of a file in the run's folder. Throws Error("journal.not_readable").
+std::string read_run_file(const RunFolder& folder, const std::string& name);
+
 /// The value of a record's field, from the record or from its file in the run's folder. Throws Error("journal.damaged")
 /// if the file was altered.
 Value whole_value(const std::string& folder, const Value& field);

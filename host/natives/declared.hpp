@@ -19,6 +19,7 @@ struct Convert<const Context*> {
 };
 
 /// The declarations, one function for each file.
+void declare_fleet_natives(Module& natives);
 void declare_gate_natives(Module& natives);
 void declare_history_natives(Module& natives);
 void declare_inventory_natives(Module& natives);

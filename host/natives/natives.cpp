@@ -72,9 +72,9 @@ void add_declared_natives(lua_State* state) {
   static const Module module = [] {
     Module natives("", "");
     for (const auto declare :
-         {declare_gate_natives, declare_history_natives, declare_inventory_natives, declare_journal_natives,
-          declare_progress_natives, declare_question_natives, declare_run_natives, declare_scope_natives,
-          declare_screen_natives, declare_secret_natives, declare_text_natives}) {
+         {declare_fleet_natives, declare_gate_natives, declare_history_natives, declare_inventory_natives,
+          declare_journal_natives, declare_progress_natives, declare_question_natives, declare_run_natives,
+          declare_scope_natives, declare_screen_natives, declare_secret_natives, declare_text_natives}) {
       declare(natives);
     }
     return natives;

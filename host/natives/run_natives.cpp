@@ -73,12 +73,14 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
                const RawValue& hosts, const std::optional<std::string>& copy) {
   auto& context = context_of(about.state);
   auto& vm = Vm::of(about.state);
-  const bool taken_on = context.run != nullptr;
+  // A shard has its journal before it begins.
+  const bool is_new = context.run == nullptr;
+  const bool taken_on = !is_new && context.run->history().start() != nullptr;
   auto fields = *journal::to_journal_form(value_from_lua(about.state, about.index)).get_if<ValueMap>();
   fields.emplace_back("targets", ValueList(targets.begin(), targets.end()));
-  auto run = taken_on ? std::static_pointer_cast<journal::RunJournal>(context.gate->journal)
-                      : journal::RunJournal::create(context.scheduler->io());
-  take_targets(*run, targets, !taken_on, copy);
+  auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
+                    : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);
+  take_targets(*run, targets, is_new, copy);
   if (auto* progress = progress_of(about.state)) progress->follow(*run);
   keep_field(*run, fields, "params", params);
   keep_field(*run, fields, "hosts", hosts);

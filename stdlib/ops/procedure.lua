@@ -92,6 +92,20 @@ for _, entry in ipairs {
   { "journal.damaged", "a journal was altered or damaged", "restore it, or abandon the run" },
   { "journal.newer", "a newer opshost wrote the journal", "resume the run with that version of opshost, or a newer"
     .. " one" },
+  { "fleet.refused", "the user may not run a fleet in that namespace", "use another context or namespace, or ask for"
+    .. " these rights" },
+  { "fleet.supplies", "a file or variable cannot be given to the pods of a fleet", "correct what the message names" },
+  { "fleet.image", "the pods of a fleet cannot run this version of opshost",
+    "resume with another --image; `opshost help fleets` says what it needs" },
+  { "fleet.no_pod", "the cluster does not start a pod for a shard", "repair the cause in the message, then resume" },
+  { "fleet.pod", "opshost cannot work in a pod of a fleet", "correct the pod's settings, then resume with"
+    .. " --pod-template" },
+  { "fleet.lost", "a shard lost its pod or its connection again and again",
+    "check the nodes and the memory limit of the pods, then resume" },
+  { "fleet.in_doubt", "a shard may still run in a pod that does not answer",
+    "make sure that its node is off, delete the pod by force, then resume" },
+  { "fleet.protocol", "a pod of a fleet sent something else than opshost does",
+    "check that the program in the image is opshost itself and prints nothing before it" },
   { "usage.parameter", "a procedure's parameter is missing or wrong", "`opshost describe PROCEDURE` lists the"
     .. " parameters" },
   { "usage.option", "an option of the command line is wrong", "`opshost COMMAND --help` lists the options" },
@@ -147,6 +161,8 @@ module.record("Procedure", "A procedure", {
   { "uses", "any", 'module -> "observe", "change" or "destroy": the most it may do; enforced', required = true },
   { "on_failure", '"stop"|"ask"|"rollback"',
     "after a failure: stop (it can be resumed), ask, or roll back", default = "stop" },
+  { "shardable", "boolean", "true: it treats each host by itself, so it may run as a fleet: `opshost help fleets`",
+    default = false },
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },
 })
 
@@ -168,6 +184,7 @@ local function check_definition(definition)
   end
   native.push_scope { uses = definition.uses }
   native.pop_scope()
+  if definition.shardable then native.internal("procedure/shardable").parameter(definition) end
   return definition
 end
 
@@ -340,7 +357,11 @@ method { "last",
   params = { { "name", "string", "the procedure" }, { "options", "LastOptions?", "which runs count" } },
   returns = "any", returns_doc = "{state, result, facts}, or nil",
   doc = "The state of the latest run that sent a change",
-  run = function(name, options) return native.last_run(name, options.target) end }
+  run = function(name, options)
+    local shardable = native.internal("procedure/run").shardable
+    if shardable then shardable.refuse_method("last", "a pod knows no earlier runs") end
+    return native.last_run(name, options.target)
+  end }
 method { "log",
   params = { { "text", "string", "the message" } },
   doc = "Write a line to the journal and to stdout",

@@ -88,6 +88,8 @@ module.fn { "from",
   },
   doc = "Take a secret from a reference, like those in inventories",
   run = function(reference)
+    local given = native.internal("procedure/run").given_secrets
+    if given and given[reference] then return given[reference] end
     local kind, rest = reference:match("^(%l+):(.+)$")
     if kind == "env" then return exports.env(rest) end
     if kind == "file" then return exports.file(rest) end

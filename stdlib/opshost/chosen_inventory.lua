@@ -7,7 +7,7 @@ local refused_variables = native.internal("refused_variables")
 
 local chosen = {}
 
-local known
+local known, given
 
 local function selected(path, limit)
   local hosts = native.globals.require("ops.inventory").load(path):hosts(limit)
@@ -20,6 +20,7 @@ end
 --- The selected hosts. A resumed run keeps its original hosts, even if the inventory has changed. Raises
 --- inventory.not_chosen.
 function chosen.hosts()
+  if given then return given.hosts end
   local recorded = native.recorded_hosts()
   if recorded then return refused_variables.prepare(recorded) end
   local path, limit = native.chosen_inventory(), native.chosen_limit()
@@ -34,10 +35,14 @@ end
 
 --- The inventory and its hosts for a run's first record; nil: no inventory was given.
 function chosen.record()
+  if given then return given.record, given.hosts end
   local path, limit = native.chosen_inventory(), native.chosen_limit()
   if not path then return nil end
   local hosts = chosen.hosts()
   return { file = native.absolute_path(path), limit = limit, sha256 = with_local_reads(machine.checksum, path) }, hosts
 end
+
+--- A shard of a fleet gets the hosts from its coordinator, and has no file.
+function chosen.give(record, hosts) given = { record = record, hosts = refused_variables.prepare(hosts) } end
 
 return chosen

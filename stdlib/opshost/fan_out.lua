@@ -214,7 +214,8 @@ local function new_state(collect, is_parallel)
 end
 
 -- Stops that end the whole script. No fan-out collects them.
-local ENDS_ALL = { exit = true, ["procedure.aborted"] = true, ["gate.not_planned"] = true }
+local ENDS_ALL = { exit = true, ["procedure.aborted"] = true, ["gate.not_planned"] = true,
+  ["fleet.stopped"] = true }
 
 local function record(state, index, item, ok, value)
   local result = state.results[index]

@@ -14,6 +14,8 @@ local inventory_host = {}
 ---   look         look(host, connection, effect): checks the server for `opshost preflight`, with the host's
 ---                credentials; `effect` is the most that the procedure may do
 ---   behind_ssh   behind_ssh(host): true if it connects through ssh; only then there is a `connection`
+---   setting_files  setting_files(hosts): the files that the binding reads by itself for these hosts or names, which
+---                the pods of a fleet need; no keys
 inventory_host.bindings = {}
 
 --- True if the host has a variable of the binding, which means that it runs such a server.

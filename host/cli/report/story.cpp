@@ -5,6 +5,7 @@
 
 #include "host/base/call_text.hpp"
 #include "host/cli/run_words.hpp"
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/journal/identity.hpp"
 #include "host/journal/run_summary.hpp"
 #include "host/journal/subject_host.hpp"
@@ -55,7 +56,7 @@ std::vector<std::string> path_parts(const std::string& path) {
   return parts;
 }
 
-Story::Story(journal::RunFolder folder) : folder_(std::move(folder)), records_(journal::read_records(folder_)) {
+Story::Story(journal::RunFolder folder) : folder_(std::move(folder)), records_(journal::records_with_shards(folder_)) {
   for (const auto& record : records_) history_.apply(record);
   if (history_.start() == nullptr)
     throw Error("usage.run", "the run " + folder_.id + " was cut off before it began; there is nothing to report");

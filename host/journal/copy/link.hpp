@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "host/base/descriptor.hpp"
 
@@ -18,11 +19,15 @@ class CopyLink {
  public:
   /// `target`: "MACHINE", or "MACHINE:/path/of/opshost".
   CopyLink(std::string target, const std::string& run_id);
+  /// Over pipes that exist already. `target` names their other end.
+  CopyLink(std::string target, Descriptor to, Descriptor from)
+      : target_(std::move(target)), to_(std::move(to)), from_(std::move(from)) {}
   /// Waits for the receiver's end, so that the run is unlocked there when this process has ended.
   ~CopyLink();
   CopyLink(const CopyLink&) = delete;
   CopyLink& operator=(const CopyLink&) = delete;
 
+  [[nodiscard]] const std::string& target() const { return target_; }
   void send(std::string_view text);
   /// The next line of the receiver, without kCopyAnswer.
   std::string answer();

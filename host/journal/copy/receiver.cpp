@@ -116,10 +116,6 @@ void remove_copy(const RunFolder& folder) {
   fs::remove_all(folder.path);
 }
 
-bool is_value_name(std::string_view name) {
-  return name.starts_with("values/") && name.ends_with(".json") && name.rfind('/') == name.find('/');
-}
-
 [[noreturn]] void not_understood(const std::string& line) {
   throw Error("usage.argument", "journal-copy got \"" + one_line(line.substr(0, line.find('\n')), 80) +
                                     "\", which is no request; only `opshost run --journal-copy` starts this command");

@@ -26,6 +26,14 @@ CopySender::CopySender(std::string target, RunFolder folder, Expect expect)
   connect(expect);
 }
 
+CopySender::CopySender(std::unique_ptr<CopyLink> link, RunFolder folder)
+    : target_(link->target()),
+      folder_(std::move(folder)),
+      link_(std::move(link)),
+      may_connect_(false),
+      sent_(own_size(kJournalName)),
+      next_report_(std::chrono::steady_clock::now() + kBetweenReports) {}
+
 std::uint64_t CopySender::own_size(const std::string& name) const {
   std::error_code failed;
   const auto size = std::filesystem::file_size(folder_.path + "/" + name, failed);
@@ -43,6 +51,7 @@ std::string CopySender::read_own(const std::string& name, std::uint64_t from, st
 }
 
 void CopySender::connect(Expect expect) {
+  if (!may_connect_) throw Error("journal.copy_lost", "the copy of the journal on " + target_ + " does not answer");
   auto link = std::make_unique<CopyLink>(target_, folder_.id);
   link->send(expect == Expect::existing ? "open\n" : "create\n");
   const auto answer = link->answer();

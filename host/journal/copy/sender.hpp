@@ -39,6 +39,8 @@ class CopySender {
   /// Connects. Throws Error("journal.copy_lost"), or Error("journal.copy_taken") if the journal there is not a
   /// beginning of this one.
   CopySender(std::string target, RunFolder folder, Expect expect);
+  /// For a shard of a fleet: the other end has the journal as it is now. This link is never made anew.
+  CopySender(std::unique_ptr<CopyLink> link, RunFolder folder);
 
   [[nodiscard]] const std::string& target() const { return target_; }
   /// A new file of the run's folder, "values/3.json". It is sent before the next records.
@@ -63,6 +65,7 @@ class CopySender {
   std::string target_;
   RunFolder folder_;
   std::unique_ptr<CopyLink> link_;
+  bool may_connect_ = true;
   std::uint64_t sent_ = 0;           ///< bytes of the journal that the copy has
   std::vector<std::string> values_;  ///< files that the copy may lack
   std::chrono::steady_clock::time_point next_report_{};

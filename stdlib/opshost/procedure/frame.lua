@@ -143,7 +143,7 @@ function frames.within(segment, body, scope, ...)
   last_id = last_id + 1
   scope = scope or {}
   local frame = { id = last_id, path = path, parent = parent, settled = parent.settled or scope.settled,
-    caught = scope.caught }
+    caught = scope.caught, host = parent.host or scope.host }
   by_id[frame.id] = frame
   scope.frame = frame.id
   native.begin_group(path)

@@ -42,15 +42,17 @@ local function tell_others(ok, ...)
   raw_error((...), 0)
 end
 
-local function in_frame(fn)
+-- `is_of_hosts`: each item is a host of a shardable procedure.
+local function in_frame(fn, is_of_hosts)
   local function body(item, index)
     return tell_others(raw_pcall(fn, item, index))
   end
   return function(item, index)
     local name = fan_out.item_name(item)
-    if run.mode ~= "plan" then return frames.within(name, body, nil, item, index) end
+    local scope = is_of_hosts and { host = name } or nil
+    if run.mode ~= "plan" then return frames.within(name, body, scope, item, index) end
     local path = frames.path(name)
-    local ok, value = raw_pcall(frames.within, name, fn, nil, item, index)
+    local ok, value = raw_pcall(frames.within, name, fn, scope, item, index)
     if ok then return value end
     local stop = planned.passing(value, native.change_behind())
     if stop then stop.path = path end
@@ -86,7 +88,13 @@ function group.each(list, options, fn)
   keep_hosts(list)
   local frame = frames.current()
   announce(frame, list)
-  local results = fan_out.each(list, options, in_frame(fn))
+  local is_of_hosts = run.shardable and run.shardable.is_over_hosts(list, frame)
+  local results
+  if is_of_hosts and run.shard then
+    results = run.shardable.each_host(list, options, fn, function(work) return in_frame(work, true) end)
+  else
+    results = fan_out.each(list, options, in_frame(fn, is_of_hosts))
+  end
   if has_failed(results) then frames.mark_incomplete(frame) end
   unwind_with_items(frame)
   return results
@@ -138,6 +146,9 @@ end
 
 function group.rolling(hosts, options, fn)
   local frame = frames.current()
+  if run.shardable and not frame.host then
+    run.shardable.refuse_method("rolling", "each shard would take a batch of its own at the same time")
+  end
   local all = fan_out.new_results()
   local size = batch_size(options.serial, #hosts)
   if options.max_fail < 0 then refuse_option("max_fail", "at least 0", options.max_fail) end

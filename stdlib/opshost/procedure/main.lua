@@ -87,7 +87,13 @@ local function wants_rollback(definition, failure)
   return answer == "rollback"
 end
 
+-- The coordinator of a fleet runs `fn` in place of the procedure.
+local function coordinate(fn)
+  return frames.root(run.fleet.uses, body, { params = {}, run = fn }, {})
+end
+
 local function roll_back(definition)
+  if run.fleet then return coordinate(run.fleet.roll_back) end
   run.mode = "rollback"
   native.push_scope { uses = definition.uses, step = false }
   local ok, failure = raw_pcall(frames.root, definition.uses, native.internal("procedure/rollback").run)
@@ -174,7 +180,7 @@ local function read_hooks()
   return type(site) == "table" and site.hooks or {}
 end
 
-local function begin(definition, p, request)
+local function begin(definition, p, request, fleet_options)
   run.options = request.options or {}
   run.resuming = request.mode ~= "run"
   if run.options.answers then
@@ -189,7 +195,7 @@ local function begin(definition, p, request)
   local fields, hosts = { mode = request.mode, edited = request.edited }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
-      source = definition.source,
+      source = definition.source, fleet = fleet_options,
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
     if native.chosen_inventory() then fields.inventory, hosts = native.internal("chosen_inventory").record() end
   end
@@ -198,7 +204,27 @@ local function begin(definition, p, request)
   if run.resuming then native.internal("procedure/leftovers").delete() end
 end
 
+local function work_as_fleet(definition, request)
+  if request.mode == "cleanup" then
+    coordinate(run.fleet.clean_up)
+    return { state = "settled" }
+  elseif request.mode == "rollback" or native.rolling_back() then
+    roll_back(definition)
+    return { state = "rolled_back" }
+  end
+  return after(definition, raw_pcall(coordinate, run.fleet.run))
+end
+
+--- Returns the options of the fleet; nil: the run is none.
+local function prepare_fleet(definition, p, request)
+  if not (request.options or {}).fleet and not native.fleet_of_run() then return nil end
+  local coordinator = native.internal("fleet/coordinator")
+  if request.mode ~= "plan" then run.fleet = coordinator end
+  return coordinator.prepare(definition, p, request)
+end
+
 local function work(definition, p, request)
+  if run.fleet then return work_as_fleet(definition, request) end
   if request.mode == "cleanup" then return settle(definition, p, false) end
   if request.mode == "rollback" or native.rolling_back() then return settle(definition, p, true) end
   return after(definition, raw_pcall(frames.root, definition.uses, body, definition, p))
@@ -210,14 +236,15 @@ function main.run(procedure, request)
   local definition = main.definition_of(procedure, request.name)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
   local p = request.params or params.parse(definition, request.arguments or {})
-  if native.chosen_inventory() then native.internal("chosen_inventory").hosts() end
+  if native.chosen_inventory() and not request.shard then native.internal("chosen_inventory").hosts() end
   if not request.params then native.internal("procedure/selection")(definition, p) end
+  if definition.shardable then native.internal("procedure/shardable").begin(definition, p, request) end
   if request.mode == "preflight" then return native.internal("procedure/preflight")(definition, p) end
   run.changes = not only_observes(definition)
   if run.changes and (request.mode == "run" or request.mode == "plan") then
     native.internal("procedure/host_names")(definition, p)
   end
-  begin(definition, p, request)
+  begin(definition, p, request, prepare_fleet(definition, p, request))
   native.about_run(native.internal("procedure/about")(definition, p))
   if request.mode == "plan" then return plan(definition, p) end
   if not run.resuming then return work(definition, p, request) end

@@ -340,6 +340,7 @@ end
 
 local function check_place(path)
   frames.refuse_in_read_only("the step", path)
+  if run.shardable then run.shardable.check_place("the step", path) end
   local inside = native.step_path()
   if not inside then return end
   fail("procedure.step_in_step", 'the step "' .. path .. '" is inside the `run` of the step "' .. inside

@@ -42,6 +42,18 @@ local function host_keys_options(host, given)
     config = value_of(host, "ssh_config") }
 end
 
+function inventory_host.bindings.ssh.setting_files(hosts)
+  local targets = {}
+  for _, host in ipairs(hosts) do
+    if type(host) == "string" then targets[#targets + 1] = { host = host } end
+    while type(host) == "table" and not inventory_host.is_this_machine(host) do
+      targets[#targets + 1] = host_keys_options(host, { via = false })
+      host = host.via
+    end
+  end
+  return native.hidden("ssh").setting_files(targets)
+end
+
 return {
   connect = function(connect) return inventory_host.accepts(connect, "host", ssh_options) end,
   host_keys = function(host_keys) return inventory_host.accepts(host_keys, "host", host_keys_options) end,

@@ -1,0 +1,204 @@
+-- The coordinator of a fleet: a run whose steps start pods and serve the shards in them. Each process of the run makes
+-- a round, and a rollback one more: new pods for the shards that have work left. What is left stands in their journals.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local cleanup = native.internal("procedure/cleanup")
+local shardable = native.internal("procedure/shardable")
+local fan_out = native.internal("fan_out")
+local ending = native.internal("fleet/ending")
+local fleet_options = native.internal("fleet/options")
+
+local raw_pcall, raw_error = native.pcall, error
+
+local OWN = native.fleet_terms().own_steps
+local DELETE = "delete the pods"
+
+local coordinator = { uses = { k8s = "destroy" } }
+
+-- id, options, hosts (of each shard), supplies, pods, shards (of this round); serving: how many have a process now;
+-- is_stopping; failed_hosts
+local fleet = { serving = 0, shards = {} }
+
+local function fact(name)
+  local record = native.recorded("fact", OWN .. name)
+  return record and record.value
+end
+
+local function note(name, value) native.record_value("fact", { path = OWN .. name }, value) end
+
+-- Before the run ------------------------------------------------------------------------------------------------------
+
+local function assignment_maker(definition, p, request)
+  local parameter, given = shardable.parameter(definition), request.options
+  local chosen = native.chosen_inventory() and native.internal("chosen_inventory")
+  return function(number, state, mode)
+    local work, own = native.surroundings(true), {}
+    for name, value in pairs(p) do own[name] = value end
+    own[parameter] = fleet.hosts[number]
+    work.id, work.script = state.id, native.fleet_of_run().script
+    work.edited, work.any_edit = request.edited, given.edited
+    work.inventory = chosen and native.absolute_path(native.chosen_inventory())
+    work.limit = native.chosen_limit()
+    work.request = { mode = mode, name = definition.name, script = work.script, params = own, shard = {
+      parallel = fleet.options.parallel, inventory = chosen and { file = work.inventory, limit = work.limit },
+      hosts = chosen and chosen.hosts(),
+      -- Whether to roll back is decided here, for all shards.
+      options = { yes = given.yes, answers = fleet.answers, in_doubt = given.in_doubt, reopened = given.reopened,
+        on_failure = "stop" } } }
+    local supplies = fleet.supplies[number]
+    return { name = "shard " .. number, journal = state.path, program = fleet.pods.container.command[1],
+      files = supplies.files, variables = supplies.variables, secrets = supplies.secrets, work = work }
+  end
+end
+
+--- Checks all that can be known before the run begins or goes on. Returns the options for its first record.
+function coordinator.prepare(definition, p, request)
+  local known = native.fleet_of_run()
+  local options = fleet_options.of(definition, p, request, known and (fact("options") or known.options))
+  if request.mode == "plan" then
+    return native.plan_remark("the run", ("is made by %d shards in pods of %s, which do not wait for each other; their "
+      .. "Job is not listed"):format(options.shards, options.on))
+  end
+  local folders
+  fleet.options, fleet.answers = options, request.options.answers
+  fleet.hosts = known and fact("hosts of the shards")
+    or fleet_options.divide(p[shardable.parameter(definition)], options.shards)
+  fleet.supplies, folders = native.internal("fleet/supplies").collect(definition, p, fleet.hosts, options.with or {})
+  native.globals.require("k8s")
+  fleet.pods = native.internal("fleet/pods").connect(options, folders)
+  fleet.assignment = assignment_maker(definition, p, request)
+  return options
+end
+
+-- A round -------------------------------------------------------------------------------------------------------------
+
+local function tell_all(word)
+  fleet.is_stopping = true
+  for _, shard in pairs(fleet.shards) do shard:tell(word) end
+end
+
+function fleet.host_failed(host)
+  if not fleet.failed_hosts[host.name] then table.insert(fleet.failed_hosts, host) end
+  fleet.failed_hosts[host.name] = true
+  fleet.is_over_limit = #fleet.failed_hosts > (fleet.options.max_fail or math.huge)
+  if (host.stops or fleet.is_over_limit) and not fleet.is_stopping then tell_all("stop") end
+end
+
+-- Not ctx:step: a resume never takes up a step of an earlier round.
+local function step(name, fn)
+  local path = frames.path(name)
+  native.append("step", { path = path })
+  native.append("attempt", { path = path, number = 1 })
+  native.step_state(path)
+  native.log_step(path .. ": begins")
+  local ok, seen = raw_pcall(frames.scoped, { step = { path = path, repeatable = true } }, fn, path)
+  if not ok and native.is_stop(seen) then raw_error(seen, 0) end
+  native.record("end", { path = path, state = ok and "done" or "failed", seen = ok and seen or nil,
+    error = not ok and native.to_error(seen) or nil }, true)
+  if not ok then raw_error(seen, 0) end
+  native.log_step(path .. ": " .. (seen or "done"))
+end
+
+local function serve(shard, mode_of, stops_others)
+  local ok, failure = raw_pcall(step, shard.name, function(path)
+    shard.step = path
+    shard.outcome, shard.error = shard:serve(mode_of)
+    return shard.outcome
+  end)
+  if not ok then
+    shard.outcome = native.is_stop(failure) and "stopped" or "failed"
+    shard.error = shard.outcome == "failed" and native.to_error(failure) or nil
+  end
+  if shard.error and stops_others and not fleet.is_stopping then tell_all("stop") end
+end
+
+local function serve_all(numbers, mode_of, stops_others)
+  local ended, failure = raw_pcall(fan_out.group, function(group)
+    local left = #numbers
+    for _, number in ipairs(numbers) do
+      group:spawn(function()
+        serve(fleet.shards[number], mode_of, stops_others)
+        left = left - 1
+      end)
+    end
+    -- This fiber is the one that Ctrl-C and --until reach.
+    local ok, stop = raw_pcall(function()
+      while left > 0 do native.sleep(0.05) end
+    end)
+    if ok then return end
+    tell_all("interrupt")
+    raw_error(stop, 0)
+  end, {})
+  if ended then return end
+  if native.is_stop(failure) then failure.message = failure.message:gsub("a group with .*", "the shards") end
+  raw_error(failure, 0)
+end
+
+local function delete_pods_at_end()
+  cleanup.register(DELETE, function() fleet.pods:delete(fleet.id) end, { timeout = 60 })
+end
+
+-- Pods of a coordinator that was killed. While they are there, they can tell at once that their shards have ended.
+local function end_earlier_rounds(last)
+  for _, shard in pairs(fleet.shards) do shard:has_no_process() end
+  for round = 1, last do
+    local state = native.cleanup_state(OWN .. "round " .. round .. "/" .. DELETE)
+    if state and state ~= "ran" then frames.within(OWN .. "round " .. round, delete_pods_at_end) end
+  end
+end
+
+--- `mode_of(state)` is what a shard in that state has to do, or nil.
+local function make_round(mode_of, stops_others)
+  fleet.id, fleet.shards, fleet.failed_hosts, fleet.is_stopping = native.fleet_of_run().id, {}, {}, false
+  native.visit_within("")
+  if not fact("hosts of the shards") then note("hosts of the shards", fleet.hosts) end
+  note("options", fleet.options)
+  local numbers, round = {}, (fact("round") or 0) + 1
+  for number = 1, #fleet.hosts do
+    if mode_of(native.shard_state(number)) then
+      numbers[#numbers + 1], fleet.shards[number] = number, native.internal("fleet/shard").new(fleet, number)
+    end
+  end
+  if not fleet.has_made_round then end_earlier_rounds(round - 1) end
+  fleet.has_made_round = true
+  local ok, failure = true, nil
+  if #numbers > 0 then
+    note("round", round)
+    ok, failure = raw_pcall(frames.within, OWN .. "round " .. round, function()
+      delete_pods_at_end()
+      step("start the pods", function() fleet.pods:start(fleet.id, round, numbers) end)
+      serve_all(numbers, mode_of, stops_others)
+    end)
+  end
+  ending.note_owed(fleet)
+  if not ok then raw_error(failure, 0) end
+  ending.check(fleet)
+end
+
+local function to_clean_up(state) return state.owes and "cleanup" or nil end
+
+--- Makes the shards finish. Returns the list of their results, or nil.
+function coordinator.run()
+  make_round(function(state)
+    if state.state == "done" then return to_clean_up(state) end
+    return state.records == 0 and "run" or "resume"
+  end, true)
+  local results
+  results, run.found = ending.results(fleet)
+  return results
+end
+
+function coordinator.clean_up() make_round(to_clean_up, false) end
+
+function coordinator.roll_back()
+  if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
+  make_round(function(state)
+    if state.state == "rolled_back" or not state.has_acted then return to_clean_up(state) end
+    return "rollback"
+  end, false)
+  native.record("rollback", { state = "done" }, true)
+end
+
+return coordinator

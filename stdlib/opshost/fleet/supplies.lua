@@ -1,0 +1,147 @@
+-- What the pods of a fleet get of this machine. A key or a secret goes only where somebody has named it: in the
+-- inventory for a host of the shard, in a parameter, or with --with.
+local native = ...
+
+local inventory_host = native.internal("inventory_host")
+local with_local_reads = native.internal("with_local_reads")
+
+local require = native.globals.require
+
+local supplies = {}
+
+local function fail(text) error(native.new_error("fleet.supplies", text), 0) end
+
+local function sorted(set)
+  local list = {}
+  for name in pairs(set) do list[#list + 1] = name end
+  table.sort(list)
+  return list
+end
+
+local function is_reference(value)
+  return type(value) == "string" and (value:find("^env:.") or value:find("^file:.") or value:find("^command:.")) ~= nil
+end
+
+local Collector = {}
+Collector.__index = Collector
+
+--- The absolute path of a regular file; nil: there is none.
+function Collector:file_at(path)
+  if self.looked[path] == nil then
+    local absolute = native.absolute_path(path:sub(1, 2) == "~/" and self.home .. path:sub(2) or path)
+    local info = with_local_reads(require("local").exists, absolute)
+    self.looked[path] = info and info.type == "file" and absolute or false
+  end
+  return self.looked[path] or nil
+end
+
+function Collector:add_file(into, path)
+  local file = type(path) == "string" and path ~= "" and self:file_at(path)
+  if file then into.files[file] = true end
+  return file
+end
+
+function Collector:add_secret(into, reference)
+  if not is_reference(reference) then return end
+  self.read[reference] = self.read[reference] or require("ops.secret").from(reference)
+  into.secrets[reference] = self.read[reference]
+end
+
+-- Only variables of the bindings that the procedure uses: the password of a database stays here if it only uses ssh.
+function Collector:add_host(into, host)
+  if self.uses.ssh then
+    self:add_file(into, host.key)
+    self:add_secret(into, rawget(host, "password"))
+  end
+  for name, value in next, host.vars do
+    if self.uses[name:match("^(%w+)_")] then
+      if is_reference(value) then self:add_secret(into, value) else self:add_file(into, value) end
+    end
+  end
+  if host.via then self:add_host(into, host.via) end
+end
+
+function Collector:add_hosts(into, names)
+  local hosts = {}
+  for i, name in ipairs(names) do
+    hosts[i] = self.inventory[name] or name
+    if self.inventory[name] then self:add_host(into, hosts[i]) end
+  end
+  for _, module in ipairs(sorted(self.uses)) do
+    require(module)
+    local setting_files = (inventory_host.bindings[module] or {}).setting_files
+    for _, path in ipairs(setting_files and setting_files(hosts) or {}) do self:add_file(into, path) end
+  end
+end
+
+function Collector:add_named(into, what)
+  local variable = what:match("^env:(.+)$")
+  if variable then
+    if not os.getenv(variable) then fail("--with " .. what .. ": that variable is not set") end
+    into.variables[variable] = true
+  elseif is_reference(what) then
+    self:add_secret(into, what)
+  elseif not self:add_file(into, what) then
+    fail("--with " .. native.describe(what) .. ": that is no file; name each file by itself")
+  end
+end
+
+function Collector:common(definition, p, named)
+  local common = { files = {}, variables = {}, secrets = {} }
+  for _, path in ipairs(native.site_scripts(true)) do common.files[path] = true end
+  for _, what in ipairs(named) do self:add_named(common, what) end
+  for name, value in pairs(p) do
+    if definition.params[name].kind == "host" then self:add_hosts(common, { value }) end
+    self:add_secret(common, value)
+  end
+  return common
+end
+
+-- A volume there would hide the system of the image, or cannot be mounted.
+local function is_system(folder)
+  local top = folder:match("^/([^/]*)")
+  return top == "proc" or top == "sys" or top == "dev" or folder == "/" or folder == "/etc" or folder == "/usr"
+    or folder == "/usr/local" or folder:find("^/s?bin$") or folder:find("^/lib%d*$") or folder:find("^/usr/lib%d*$")
+    or folder:find("^/usr/s?bin$") or folder:find("^/usr/local/s?bin$")
+end
+
+--- The fewest folders that hold all files, and the current one.
+local function folders_of(files, cwd)
+  local all, outermost = { [cwd] = not is_system(cwd) or nil }, {}
+  for _, file in ipairs(sorted(files)) do
+    local folder = file:match("^(.+)/") or "/"
+    if is_system(folder) then
+      fail(("the pods need %s under that path, and cannot replace their %s; move it to a folder of its own")
+        :format(file, folder))
+    end
+    all[folder] = true
+  end
+  for _, folder in ipairs(sorted(all)) do
+    local outer = folder:match("^(.+)/")
+    while outer and not all[outer] do outer = outer:match("^(.+)/") end
+    if not outer then outermost[#outermost + 1] = folder end
+  end
+  return outermost
+end
+
+--- { files, variables, secrets } for each list of hosts in `shards`, and the folders that all of them need.
+function supplies.collect(definition, p, shards, named)
+  local here = native.surroundings(true)
+  local self = setmetatable({ home = here.home, uses = definition.uses, inventory = {}, looked = {}, read = {} },
+    Collector)
+  for _, host in ipairs(native.chosen_inventory() and native.internal("chosen_inventory").hosts() or {}) do
+    self.inventory[host.name] = host
+  end
+  local common, each, all_files = self:common(definition, p, named), {}, {}
+  for number, hosts in ipairs(shards) do
+    local own = { files = {}, secrets = {} }
+    for file in pairs(common.files) do own.files[file] = true end
+    for reference, secret in pairs(common.secrets) do own.secrets[reference] = secret end
+    self:add_hosts(own, hosts)
+    for file in pairs(own.files) do all_files[file] = true end
+    each[number] = { files = sorted(own.files), variables = sorted(common.variables), secrets = own.secrets }
+  end
+  return each, folders_of(all_files, here.cwd)
+end
+
+return supplies

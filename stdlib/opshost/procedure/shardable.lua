@@ -1,0 +1,101 @@
+-- The rules of a procedure with `shardable = true`, and what it does differently as a shard of a fleet. The rules hold
+-- in plans and ordinary runs, too, so that their author meets them before a fleet does.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local fan_out = native.internal("fan_out")
+local params = native.internal("procedure/params")
+
+local raw_pcall, raw_error = native.pcall, error
+
+local shardable = {}
+
+local function refuse(text) frames.fail("procedure.definition", text) end
+
+--- The name of the parameter whose hosts the shards share. Raises if the definition does not suit shards.
+function shardable.parameter(definition)
+  local names = {}
+  for _, name in ipairs(params.names(definition)) do
+    if definition.params[name].kind == "hosts" then names[#names + 1] = name end
+  end
+  if #names ~= 1 then
+    refuse("a shardable procedure has one param.hosts, whose hosts the shards share; this one has " .. #names)
+  end
+  if (definition.uses["local"] or "observe") ~= "observe" then
+    refuse('a shardable procedure changes nothing with `local`, which is a pod in a fleet; use "observe"')
+  end
+  return names[1]
+end
+
+local own_hosts = {}
+
+--- Call it before the procedure runs. In a shard it takes over what the coordinator has sent.
+function shardable.begin(definition, p, request)
+  run.shardable = shardable
+  for _, name in ipairs(p[shardable.parameter(definition)] or {}) do own_hosts[name] = true end
+  run.shard = request.shard
+  if not run.shard then return end
+  request.options, run.given_secrets = run.shard.options, {}
+  for reference, text in pairs(request.secrets) do
+    run.given_secrets[reference] = native.new_secret(text, reference)
+  end
+  if run.shard.inventory then native.internal("chosen_inventory").give(run.shard.inventory, run.shard.hosts) end
+end
+
+--- Raises unless the current fiber works for one host. `what`: "the step".
+function shardable.check_place(what, path)
+  if frames.current().host then return end
+  refuse(('%s "%s" is for no single host, so each shard of a fleet would repeat it; in a shardable procedure put it '
+    .. "inside a ctx:each over the hosts of the parameter"):format(what, path))
+end
+
+--- Raises for a method of ctx that would mean something else in each shard.
+function shardable.refuse_method(name, why)
+  refuse(("a shardable procedure has no ctx:%s, because %s"):format(name, why))
+end
+
+--- True if this fan-out is the one that gives each host its frame.
+function shardable.is_over_hosts(list, frame)
+  if frame.host then return false end
+  for _, item in ipairs(list) do
+    if not own_hosts[fan_out.item_name(item)] then return false end
+  end
+  return true
+end
+
+local function is_in_try(frame) return frame ~= nil and (frame.caught ~= nil or is_in_try(frame.parent)) end
+
+-- The coordinator learns of each host by a record. A failure waits for its disk, so other shards stop in time.
+local function reporting(fn, stops)
+  return function(item, index)
+    local name = fan_out.item_name(item)
+    local ok, value = raw_pcall(fn, item, index)
+    if ok then
+      native.append("host", { name = name, state = "done" }, true)
+      return value
+    end
+    if not native.is_stop(value) then
+      fan_out.failing(value)
+      native.record("host", { name = name, state = "failed", error = native.to_error(value), stops = stops }, true)
+    end
+    raw_error(value, 0)
+  end
+end
+
+--- ctx:each over the hosts, in a shard. in_frame(fn) is the function for an item.
+function shardable.each_host(list, options, fn, in_frame)
+  local frame, left_out = frames.current(), 0
+  if frames.replaying_for_cleanup() then return fan_out.each(list, options, in_frame(fn)) end
+  local work = in_frame(reporting(fn, options.on_error == "stop" and not is_in_try(frame)))
+  local results = fan_out.each(list, { parallel = run.shard.parallel or options.parallel, on_error = options.on_error },
+    function(item, index)
+      if not native.shard_must_stop() then return work(item, index) end
+      left_out = left_out + 1
+      raw_error(native.new_stop("cancelled", "the shard was told to stop"), 0)
+    end)
+  if left_out == 0 then return results end
+  raw_error(native.new_stop("fleet.stopped", "the shard was stopped before " .. left_out .. " of its hosts"), 0)
+end
+
+return shardable

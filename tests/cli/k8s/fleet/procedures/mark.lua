@@ -1,0 +1,36 @@
+-- Appends each host's name to the file `log` in --world. Files there steer it: with `fail.HOST` the host fails before
+-- that, with `hold.HOST` its command waits after it, and with `stuck` its clean-up fails.
+local procedure = require "ops.procedure"
+local ssh = require "ssh"
+local param = procedure.param
+
+local MARK = 'cd "$1" && echo "$2" >>log && while [ -e "hold.$2" ]; do sleep 0.1; done'
+
+return procedure.define {
+  summary = "Mark each host once",
+  api = 1,
+  shardable = true,
+  params = {
+    hosts = param.hosts { doc = "the hosts" },
+    world = param.string { doc = "the folder of the log" },
+    on_error = param.choice { choices = { "stop", "collect" }, default = "stop", doc = "that of the fan-out" },
+    tidy = param.boolean { default = false, doc = "each host has a clean-up" },
+  },
+  uses = { ssh = "change" },
+  run = function(ctx, p)
+    local results = ctx:each(p.hosts, { on_error = p.on_error }, function(name)
+      local host = ssh.connect { host = name }
+      if p.tidy then
+        ctx:cleanup("tidy", function() host:run({ "test", "!", "-e", p.world .. "/stuck" }, { repeatable = true }) end)
+      end
+      ctx:step("mark", {
+        run = function()
+          if host:exists(p.world .. "/fail." .. name) then ctx:fail("it is out of order") end
+          host:run({ "sh", "-c", MARK, "sh", p.world, name }, { timeout = "5m" })
+        end,
+        undo = function() host:run { "sh", "-c", 'echo "$2" >>"$1/undone"', "sh", p.world, name } end,
+      })
+    end)
+    return #results
+  end,
+}
