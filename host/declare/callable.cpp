@@ -262,6 +262,7 @@ journal::Intent make_intent(lua_State* state, const Callable& callable, bool rep
     intent.step = scope->step->path;
     intent.sensitive = scope->step->sensitive;
   }
+  if (scope != nullptr && scope->sensitive) intent.sensitive = true;
   const auto& checks = *context_of(state).gate;
   const bool is_compared = checks.mode == gate::Mode::plan || checks.signed_plan != nullptr;
   if (is_compared && callable.effect != Effect::observe)

@@ -66,6 +66,7 @@ void read_scope(lua_State* state, gate::Scope& scope) {
   if (field_flag(state, 1, "read_only")) scope.read_only = true;
   if (field_flag(state, 1, "watched")) scope.look = std::make_shared<gate::Look>(gate::Look{.outer = scope.look});
   if (field_flag(state, 1, "edits")) scope.edits = true;
+  if (field_flag(state, 1, "sensitive")) scope.sensitive = true;
   if (field("diff") == LUA_TSTRING) scope.diff = field_text(state, 1, "diff");
   Mismatch ignored;
   if (std::vector<std::string> codes; field("caught") == LUA_TTABLE && read(state, 2, codes, ignored)) {
@@ -95,7 +96,8 @@ const gate::Scope* current_scope(const Context* context) {
 }
 
 /// `change` may have: frame, uses, step ({path =, repeatable =, ...}, or false), guard (a function), unguarded,
-/// read_only, edits, diff, watched, caught ({code, ...}), caller (its words), caller_says_all, filled ({option, ...}).
+/// read_only, edits, sensitive, diff, watched, caught ({code, ...}), caller (its words), caller_says_all, filled
+/// ({option, ...}).
 void push_scope(const RawValue& change) {
   auto& fiber = *context_of(change.state).scheduler->current();
   auto scope = fiber.scope ? std::make_shared<gate::Scope>(*fiber.scope) : std::make_shared<gate::Scope>();

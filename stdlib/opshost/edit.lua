@@ -65,7 +65,7 @@ end
 
 -- Records the write as unrepeatable: otherwise a resume would edit the edited text again. `diff` is for the journal.
 local function write(at, path, text, options, diff)
-  native.push_scope { edits = not options.repeatable, diff = diff }
+  native.push_scope { edits = not options.repeatable, diff = diff, sensitive = options.sensitive }
   local ok, failure = native.pcall(place.call, at, "write_file", path, text, access(options))
   native.pop_scope()
   if not ok then error(failure, 0) end
@@ -82,7 +82,11 @@ function edit.apply(at, path, change, options)
   local diff, kept = diffs(at, path, options, before, after)
   if options.backup then
     local info = place.call(at, "stat", path, access(options))
-    place.call(at, "write_file", path .. options.backup, before, as_private_as(info, options))
+    native.push_scope { sensitive = options.sensitive }
+    local ok, failure = native.pcall(place.call, at, "write_file", path .. options.backup, before,
+      as_private_as(info, options))
+    native.pop_scope()
+    if not ok then error(failure, 0) end
   end
   write(at, path, after, options, kept)
   if native.is_plan() and not options.repeatable then
