@@ -1,9 +1,6 @@
 #include "bindings/k8s/shard.hpp"
 
-#include <cerrno>
 #include <cstdlib>
-#include <fstream>
-#include <sstream>
 
 #include "bindings/k8s/exec_channels.hpp"
 #include "bindings/net/http_message.hpp"
@@ -29,19 +26,6 @@ constexpr std::size_t kMostOfComplaints = 4096;
 
 Message pair_message(const char* word, const std::string& name, const std::string& value) {
   return {.word = word, .text = name + '\0' + value};
-}
-
-/// Blocks.
-std::vector<Message> read_supplies(const std::vector<std::string>& files, journal::ShardJournal& journal) {
-  auto messages = journal.open();
-  for (const auto& path : files) {
-    const std::ifstream file(path, std::ios::binary);
-    if (!file) throw Error("fleet.supplies", "cannot read " + path + " for the pods: " + errno_text(errno));
-    std::ostringstream text;
-    text << file.rdbuf();
-    messages.push_back(pair_message("file", path, std::move(text).str()));
-  }
-  return messages;
 }
 
 class Serving {
@@ -95,16 +79,17 @@ class Serving {
 
   Awaitable<void> assign() {
     const auto& assignment = shard_.assignment();
-    auto read = [files = assignment.files, journal = journal_] { return read_supplies(files, *journal); };
+    auto read = [journal = journal_] { return journal->open(); };
     // On the one thread for files, so that all records of an earlier connection are written by now.
-    const auto supplies = co_await call_.blocking().run_file_work(call_, std::move(read));
-    for (const auto& message : supplies) send(message);
+    const auto kept = co_await call_.blocking().run_file_work(call_, std::move(read));
+    for (const auto& message : kept) send(message);
+    for (const auto& [path, content] : assignment.files) send(pair_message("file", path, content));
     for (const auto& name : assignment.variables) {
       if (const char* value = std::getenv(name.c_str())) send(pair_message("variable", name, value));
     }
     for (const auto& [reference, secret] : assignment.secrets) send(pair_message("secret", reference, secret.reveal()));
     co_await options_.on_event(call_, "begun", "");
-    send({.word = "begin", .text = json_text(journal::to_journal_form(assignment.work))});
+    send({.word = "begin", .text = json_text(journal::to_exact_form(assignment.work))});
     shard_.has_begun(socket_);
   }
 

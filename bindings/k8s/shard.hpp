@@ -16,14 +16,14 @@ struct Assignment {
   std::string name{};
   std::string journal{};
   std::string program{};
-  std::vector<std::string> files{};
+  std::map<std::string, std::string> files{};
   std::vector<std::string> variables{};
   std::map<std::string, Secret> secrets{};
   Any work{};
 };
 OPSHOST_RECORD(Assignment, "What a shard gets", (name, "\"shard 3\"", required),
                (journal, "the folder of its journal", required), (program, "opshost in the pod", required),
-               (files, "paths of files"), (variables, "names of environment variables"),
+               (files, "their contents, by their paths"), (variables, "names of environment variables"),
                (secrets, "by their references"), (work, "the content of the message `begin`"))
 
 /// One process of a shard. A handle, so that no journal has the assignment among the arguments of a change.

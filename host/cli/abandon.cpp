@@ -1,6 +1,7 @@
 // opshost abandon RUN --reason TEXT: gives up a run and frees its targets.
 #include "host/cli/commands.hpp"
 #include "host/cli/machines/journal_copy.hpp"
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/journal/identity.hpp"
 #include "host/journal/run_journal.hpp"
 #include "host/journal/run_summary.hpp"
@@ -46,7 +47,8 @@ int abandon(const std::string& name, const std::string& reason) {
                                  "; there is nothing to abandon" + journal::open_run_hint());
   if (run->history().abandoned() != nullptr) throw Error("usage.run", "the run " + folder.id + " is abandoned already");
   std::string owed;
-  for (const auto* cleanup : run->history().owed()) owed += (owed.empty() ? "\"" : ", \"") + cleanup->path + "\"";
+  const auto whole = journal::is_fleet(run->history()) ? journal::history_with_shards(folder) : run->history();
+  for (const auto* cleanup : whole.owed()) owed += (owed.empty() ? "\"" : ", \"") + cleanup->path + "\"";
   run->append("abandon", {{"reason", reason}, {"who", journal::identity()}}, journal::Room::reserved,
               [](const std::optional<Error>&) {});
   if (const auto failure = run->flush()) throw Error(*failure);

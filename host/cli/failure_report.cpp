@@ -117,7 +117,7 @@ ValueList not_taken_back(const History& history) {
   if (!history.rolled_back()) return paths;
   for (const auto& [path, step] : history.steps()) {
     const bool is_own = !path.starts_with(journal::kUndoStep) && !path.starts_with(journal::kCleanupStep) &&
-                        !(journal::is_fleet(history) && path.starts_with(journal::kCoordinatorStep));
+                        !(journal::is_fleet(history) && journal::is_coordinator_step(path));
     const bool undone = history.steps().contains(std::string(journal::kUndoStep) + path);
     if (is_own && !undone && history.changed(step)) paths.emplace_back(path);
   }

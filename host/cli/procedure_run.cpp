@@ -1,5 +1,6 @@
 #include "host/cli/procedure_run.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -105,7 +106,9 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, cons
   const auto ending = ending_of(outcome, returned, run->history(), state_before);
   int exit_code = outcome.returned ? 0 : outcome.exit_code;
   if (exit_code == 0 && !run->history().owed().empty()) exit_code = static_cast<int>(ExitCode::cleanup_owed);
-  const auto overlooked = exit_code == 0 ? overlooked_failures(runtime) : std::nullopt;
+  // The coordinator of a fleet has no other way to learn of them.
+  const bool tells_overlooked = exit_code == 0 || (session.is_shard && outcome.returned);
+  const auto overlooked = tells_overlooked ? overlooked_failures(runtime) : std::nullopt;
   if (overlooked) exit_code = overlooked->exit_code;
   const auto* failure = overlooked ? &overlooked->error : outcome.returned ? nullptr : &outcome.error;
   try {
@@ -193,15 +196,19 @@ std::vector<Option> watching_options(RunOptions& options) {
 
 namespace {
 
-/// Sets the `known` options and takes them out of the words.
-void take_options(std::vector<std::string>& words, const std::vector<Option>& known) {
+/// Sets the `known` options and takes them out of the words. `with_value`: flags of the procedure that take one.
+void take_options(std::vector<std::string>& words, const std::vector<Option>& known,
+                  const std::vector<std::string>& with_value) {
   std::vector<std::string> left;
   for (std::size_t i = 0; i < words.size(); ++i) {
     const auto equals = words[i].find('=');
     const auto option = std::find_if(known.begin(), known.end(), [&](const Option& candidate) {
       return candidate.name == words[i].substr(0, equals);
     });
-    if (option == known.end()) {
+    // Younger options do not take away a value either.
+    const bool is_value = option != known.end() && option->behind == Behind::unless_flag && i > 0 &&
+                          std::ranges::find(with_value, words[i - 1]) != with_value.end();
+    if (option == known.end() || is_value) {
       left.push_back(words[i]);
     } else if (option->value_name.empty()) {
       option->set({});
@@ -216,20 +223,23 @@ void take_options(std::vector<std::string>& words, const std::vector<Option>& kn
   words = std::move(left);
 }
 
-/// Drops the options whose names are flags of the procedure.
-void leave_its_flags(std::vector<Option>& options, Runtime& runtime, const ProcedureSlot& procedure,
-                     const std::string& name) {
+/// Drops the options whose names are flags of the procedure. Returns those of its flags that take a value.
+std::vector<std::string> leave_its_flags(std::vector<Option>& options, Runtime& runtime, const ProcedureSlot& procedure,
+                                         const std::string& name) {
   // The first name that a procedure gets stays, also in the journal.
   const auto about = about_procedure(runtime, procedure, lasting_script_name(name));
   const auto* params = about.field("params");
   const auto* list = params == nullptr ? nullptr : params->get_if<ValueList>();
+  std::vector<std::string> with_value;
   for (const auto& param : list == nullptr ? ValueList() : *list) {
     const auto flag = text_field(param, "flag");
+    if (text_field(param, "kind") != "boolean") with_value.push_back(flag);
     std::erase_if(options, [&flag](const Option& option) {
       const bool is_its = option.name == flag || option.name == "--no-" + flag.substr(2);  // a boolean has both
       return is_its && option.behind == Behind::unless_flag;
     });
   }
+  return with_value;
 }
 
 }  // namespace
@@ -242,8 +252,8 @@ void take_options_behind(std::vector<std::string>& words, std::vector<Option> ou
            std::any_of(words.begin(), words.end(),
                        [&option](const std::string& word) { return word.substr(0, word.find('=')) == option.name; });
   });
-  if (has_younger) leave_its_flags(ours, runtime, procedure, name);
-  take_options(words, ours);
+  const auto with_value = has_younger ? leave_its_flags(ours, runtime, procedure, name) : std::vector<std::string>();
+  take_options(words, ours, with_value);
   choose_inventory(session.inventory);
 }
 

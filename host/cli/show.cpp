@@ -29,8 +29,7 @@ std::string step_text(const History& history, const Step& step, const std::strin
   if (!step.by.empty()) text += ", decided by " + printable(step.by);
   text += "\n";
   // The manifests of a fleet's Jobs would bury the changes of its hosts. --json has them.
-  const bool is_about_pods =
-      journal::is_fleet(history) && step.path.find(journal::kCoordinatorStep) != std::string::npos;
+  const bool is_about_pods = journal::is_fleet(history) && journal::is_coordinator_step(step.path);
   for (const auto id : is_about_pods ? std::vector<journal::ChangeId>() : step.changes)
     text += indent + "  " + change_text(*history.change(id)) + "\n";
   if (step.error) text += indent + "  " + printable(error_text(*step.error)) + "\n";

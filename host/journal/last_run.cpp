@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/journal/fleet/shard_journal.hpp"
 #include "host/journal/run_summary.hpp"
 
 namespace opshost::journal {
@@ -12,6 +13,21 @@ bool has_target(const Record& start, const std::string& target) {
   const auto* targets = start.field("targets");
   const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
   return list != nullptr && std::find(list->begin(), list->end(), Value(target)) != list->end();
+}
+
+/// With the shards of a fleet.
+History whole_history(const RunFolder& folder) {
+  auto history = read_run(folder).history;
+  if (is_fleet(history)) return history_with_shards(folder);
+  return history;
+}
+
+/// The pods of a fleet do not count.
+bool has_changed_hosts(const History& history) {
+  if (!is_fleet(history)) return history.has_acted();
+  return !history.done_by_hand().empty() || std::ranges::any_of(history.changes(), [](const auto& entry) {
+    return entry.second.sent() && !is_coordinator_step(entry.second.step);
+  });
 }
 
 Value document_of(const RunFolder& folder, const History& history) {
@@ -38,8 +54,8 @@ std::optional<Value> last_run_of(const std::string& procedure, const std::string
     if (!start) read_run(folder);  // throws, unless the run was killed before its first record was written
     if (!start || start->text("procedure") != procedure) continue;
     if (!target.empty() && !has_target(*start, target)) continue;
-    const auto read = read_run(folder);
-    if (read.history.has_acted()) return document_of(folder, read.history);
+    const auto history = whole_history(folder);
+    if (has_changed_hosts(history)) return document_of(folder, history);
   }
   return std::nullopt;
 }
@@ -51,8 +67,8 @@ bool LastRuns::has(const RunFolder& folder, const Record& start) {
   const auto procedure = start.text("procedure");
   std::erase_if(targets, [&](const std::string& target) { return known_.contains({procedure, target}); });
   if (targets.empty()) return false;
-  const auto history = read_run(folder).history;
-  if (!history.has_acted()) return false;
+  const auto history = whole_history(folder);
+  if (!has_changed_hosts(history)) return false;
   if (history.unfinished()) return true;  // its resume asks for the one before it
   for (const auto& target : targets) known_.emplace(procedure, target);
   return true;

@@ -178,6 +178,20 @@ Value to_journal_form(const Value& value) {
   return value;
 }
 
+Value to_exact_form(const Value& value) {
+  if (const auto* text = value.get_if<std::string>()) return is_utf8(*text) ? value : ValueMap{{"$hex", to_hex(*text)}};
+  if (const auto* list = value.get_if<ValueList>()) {
+    ValueList form;
+    for (const auto& element : *list) form.push_back(to_exact_form(element));
+    return form;
+  }
+  const auto* map = value.get_if<ValueMap>();
+  if (map == nullptr) return to_journal_form(value);
+  ValueMap form;
+  for (const auto& [name, element] : *map) form.emplace_back(name, to_exact_form(element));
+  return reads_as_mark(form) ? ValueMap{{"$map", std::move(form)}} : form;
+}
+
 std::optional<std::string> blanked_place(const Value& value) {
   const auto within = [](const std::string& here, const Value& element) -> std::optional<std::string> {
     auto place = blanked_place(element);

@@ -115,6 +115,8 @@ std::optional<Record> decode(std::string_view line);
 /// The value in journal form. Secrets are blanked, also by the names of fields. Bytes that are not UTF-8 become
 /// {"$hex": ...}, NaN and infinity {"$number": ...}. A map that looks like one of these becomes {"$map": ...}.
 Value to_journal_form(const Value& value);
+/// The same form with nothing blanked, for what a shard of a fleet works with. Never for a record.
+Value to_exact_form(const Value& value);
 /// The place of a value that the journal form blanks: ".password", "[2].url", "" for the value itself. nullopt: nothing
 /// is blanked, so the value can be restored.
 std::optional<std::string> blanked_place(const Value& value);

@@ -235,7 +235,7 @@ module.record("GroupOptions", "How a group runs", {
   { "on_error", '"stop"|"collect"', "reaction to the first error of a fiber", default = "stop" },
 })
 module.record("EachOptions", "How a fan-out runs", {
-  { "parallel", "integer", "number of items at the same time", default = 32 },
+  { "parallel", "integer", "number of items at the same time", default = group.DEFAULT_PARALLEL },
   { "on_error", '"stop"|"collect"',
     "stop: the first error ends the fan-out and is raised; collect: continue, see .failed", default = "stop" },
 })

@@ -89,7 +89,7 @@ module.fn { "from",
   doc = "Take a secret from a reference, like those in inventories",
   run = function(reference)
     local given = native.internal("procedure/run").given_secrets
-    if given and given[reference] then return given[reference] end
+    if given and given[reference] then return native.new_secret(given[reference], reference) end
     local kind, rest = reference:match("^(%l+):(.+)$")
     if kind == "env" then return exports.env(rest) end
     if kind == "file" then return exports.file(rest) end

@@ -36,6 +36,13 @@ run plan p.lua --hosts a,b "${fleet[@]}"
 holds "its plan tells of the shards" grep -qF \
   "is made by 2 shards in pods of k8s:ops, which do not wait for each other; their Job is not listed" "$TMPDIR/stdout"
 
+procedure "$shardable" "ctx:each(p.hosts, {}, function(host, index) print(host, index, #p.hosts) end)"
+run plan p.lua --hosts a,b,c "${fleet[@]}"
+same "it plans each shard with its own hosts" $'a\t1\t2\nb\t2\t2\nc\t1\t1' "$(grep $'\t' "$TMPDIR/stdout")"
+procedure "$shardable" "print(p.hosts[1])"
+run run p.lua --hosts --parallel
+prints "--parallel"
+
 procedure "$shardable" "step(ctx)"
 for command in run plan; do
   refused 1 $command p.lua --hosts a <<<'opshost: p.lua:2: the step "work" is for no single host, so each shard of a fleet would repeat it; in a shardable procedure put it inside a ctx:each over the hosts of the parameter [procedure.definition]'
@@ -48,6 +55,19 @@ procedure "$shardable" "ctx:cleanup('tidy', function() end)"
 refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: the clean-up "tidy" is for no single host, so each shard of a fleet would repeat it; in a shardable procedure put it inside a ctx:each over the hosts of the parameter [procedure.definition]'
 procedure "$shardable" "ctx:rolling(p.hosts, {}, function() step(ctx) end)"
 refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure has no ctx:rolling, because each shard would take a batch of its own at the same time [procedure.definition]'
+procedure "$shardable" "ctx:each(p.hosts, { parallel = 1 }, function() step(ctx) end)"
+refused 1 run p.lua --hosts a <<'END'
+opshost: p.lua:4: a shardable procedure has no ctx:each over its hosts with `parallel = 1`, because each shard would work on one at the same time [procedure.definition]
+END
+procedure 'uses = { ssh = "observe" }, shardable = true' 'require("ssh").connect({ host = "a" }):get("/backup", "backup")'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure has no Host:get, because in a fleet the file would be lost with its pod [procedure.definition]'
+cat >drain.lua <<'END'
+local procedure = require "ops.procedure"
+return procedure.define { summary = "s", api = 1, params = { host = procedure.param.host {} }, uses = { http = "change" },
+  run = function() end }
+END
+procedure 'uses = { http = "change" }, shardable = true' 'ctx:call("drain", { host = "balancer" })'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: the host "balancer" is in no parameter, so a fleet could not lock it; in a shardable procedure name it with a param.host [procedure.definition]'
 procedure "$shardable" "print(ctx:last('other'))"
 refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure has no ctx:last, because a pod knows no earlier runs [procedure.definition]'
 procedure 'uses = { ["local"] = "change" }, shardable = true' "$each"
@@ -78,7 +98,7 @@ refused 1 run p.lua --hosts a,b "${fleet[@]}" --journal-copy standby <<<'opshost
 on_terminal run p.lua --hosts a,b "${fleet[@]}" --on-failure repl
 exits 1 "a prompt at a failed step"
 holds "is not for a fleet" grep -qF -- '--on-failure repl is not for a fleet, because a pod has no terminal' "$TMPDIR/stdout"
-refused 2 run p.lua --hosts a,b "${fleet[@]}" --with keys <<<'opshost: --with "keys": that is no file; name each file by itself [fleet.supplies]'
+refused 2 run p.lua --hosts a,b "${fleet[@]}" --with keys <<<'opshost: --with keys: that is no file; name each file by itself [fleet.supplies]'
 refused 2 run p.lua --hosts a,b "${fleet[@]}" --with env:NOT_SET <<<'opshost: --with env:NOT_SET: that variable is not set [fleet.supplies]'
 refused 2 run p.lua --hosts a,b "${fleet[@]}" --with /etc/passwd <<<'opshost: the pods need /etc/passwd under that path, and cannot replace their /etc; move it to a folder of its own [fleet.supplies]'
 holds "none of these has begun a run" test ! -e state/runs

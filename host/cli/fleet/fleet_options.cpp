@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 
 namespace opshost::cli {
 
@@ -15,11 +16,19 @@ Value& fleet_field(ValueMap& fleet, const std::string& option) {
   return known != fleet.end() ? known->second : fleet.emplace_back(std::move(name), Value()).second;
 }
 
+/// A resume goes to the folder in which the run began, and a path is meant from where it was typed.
+std::string as_typed_here(const std::string& path) {
+  for (const char* no_path : {"env:", "file:", "command:", "~/"}) {
+    if (path.starts_with(no_path)) return path;
+  }
+  return path.empty() ? path : std::filesystem::absolute(path).string();
+}
+
 Option text_option(ValueMap& fleet, const std::string& name, const std::string& value_name, const char* doc) {
   return {
       .name = name, .value_name = value_name, .doc = doc, .set = [&fleet, name, value_name](const std::string& text) {
         if (text.empty()) throw Error("usage.option", name + " needs a value: " + name + " " + value_name);
-        fleet_field(fleet, name) = text;
+        fleet_field(fleet, name) = value_name == "FILE" ? as_typed_here(text) : text;
       }};
 }
 
@@ -50,7 +59,7 @@ std::vector<Option> resumed_fleet_options(RunOptions& options) {
                         [&fleet](const std::string& what) {
                           auto& all = fleet_field(fleet, "--with");
                           if (all.is_null()) all = ValueList();
-                          all.get_if<ValueList>()->emplace_back(what);
+                          all.get_if<ValueList>()->emplace_back(as_typed_here(what));
                         }},
                    count_option(fleet, "--parallel", 1, "fleet: hosts at the same time in each shard"),
                    count_option(fleet, "--max-fail", 0, "fleet: stop all shards if more hosts have failed")});

@@ -55,6 +55,11 @@ void mark_as_of_shard(Record& record, std::uint64_t number) {
 
 }  // namespace
 
+bool is_coordinator_step(std::string_view path) {
+  if (path.starts_with(kCleanupStep)) path.remove_prefix(kCleanupStep.size());
+  return path.starts_with(kCoordinatorStep);
+}
+
 bool is_fleet(const History& history) {
   return history.start() != nullptr && history.start()->field("fleet") != nullptr;
 }

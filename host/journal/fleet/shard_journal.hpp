@@ -14,6 +14,9 @@ namespace opshost::journal {
 /// Begins the paths of the coordinator's own steps, which look after pods and not after hosts.
 inline constexpr std::string_view kCoordinatorStep = "fleet: ";
 
+/// True for such a step, or its clean-up, in the history of a fleet.
+bool is_coordinator_step(std::string_view path);
+
 /// True for the run of a coordinator.
 bool is_fleet(const History& history);
 

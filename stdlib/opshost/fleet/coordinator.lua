@@ -8,6 +8,7 @@ local cleanup = native.internal("procedure/cleanup")
 local shardable = native.internal("procedure/shardable")
 local fan_out = native.internal("fan_out")
 local ending = native.internal("fleet/ending")
+local supplies = native.internal("fleet/supplies")
 local fleet_options = native.internal("fleet/options")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -30,13 +31,31 @@ local function note(name, value) native.record_value("fact", { path = OWN .. nam
 
 -- Before the run ------------------------------------------------------------------------------------------------------
 
+local function parameters_of(definition, p, number)
+  local own = {}
+  for name, value in pairs(p) do own[name] = value end
+  own[shardable.parameter(definition)] = fleet.hosts[number]
+  return own
+end
+
+--- Plans each shard with its own hosts, as its pod runs it. plan_one(p) plans the procedure.
+function coordinator.plan(definition, p, plan_one)
+  native.plan_remark("the run", ("is made by %d shards in pods of %s, which do not wait for each other; their Job is "
+    .. "not listed"):format(#fleet.hosts, fleet.options.on))
+  local numbers = {}
+  for number = 1, #fleet.hosts do numbers[number] = { name = "shard " .. number } end
+  native.internal("procedure/group").each(numbers, { parallel = #numbers, on_error = "stop" }, function(_, number)
+    shardable.work_for(fleet.hosts[number])
+    plan_one(parameters_of(definition, p, number))
+  end)
+end
+
 local function assignment_maker(definition, p, request)
-  local parameter, given = shardable.parameter(definition), request.options
+  local given = request.options
   local chosen = native.chosen_inventory() and native.internal("chosen_inventory")
-  return function(number, state, mode)
-    local work, own = native.surroundings(true), {}
-    for name, value in pairs(p) do own[name] = value end
-    own[parameter] = fleet.hosts[number]
+  -- `is_first`: an answer about steps in doubt is for those that the person has seen, not for those of a later crash.
+  return function(number, state, mode, is_first)
+    local work, own = native.surroundings(true), parameters_of(definition, p, number)
     work.id, work.script = state.id, native.fleet_of_run().script
     work.edited, work.any_edit = request.edited, given.edited
     work.inventory = chosen and native.absolute_path(native.chosen_inventory())
@@ -45,11 +64,11 @@ local function assignment_maker(definition, p, request)
       parallel = fleet.options.parallel, inventory = chosen and { file = work.inventory, limit = work.limit },
       hosts = chosen and chosen.hosts(),
       -- Whether to roll back is decided here, for all shards.
-      options = { yes = given.yes, answers = fleet.answers, in_doubt = given.in_doubt, reopened = given.reopened,
-        on_failure = "stop" } } }
-    local supplies = fleet.supplies[number]
+      options = { yes = given.yes, answers = fleet.answers, on_failure = "stop",
+        in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil } } }
+    local its = fleet.supplies[number]
     return { name = "shard " .. number, journal = state.path, program = fleet.pods.container.command[1],
-      files = supplies.files, variables = supplies.variables, secrets = supplies.secrets, work = work }
+      files = its.files, variables = its.variables, secrets = supplies.secrets(its.secrets), work = work }
   end
 end
 
@@ -57,15 +76,12 @@ end
 function coordinator.prepare(definition, p, request)
   local known = native.fleet_of_run()
   local options = fleet_options.of(definition, p, request, known and (fact("options") or known.options))
-  if request.mode == "plan" then
-    return native.plan_remark("the run", ("is made by %d shards in pods of %s, which do not wait for each other; their "
-      .. "Job is not listed"):format(options.shards, options.on))
-  end
   local folders
   fleet.options, fleet.answers = options, request.options.answers
   fleet.hosts = known and fact("hosts of the shards")
     or fleet_options.divide(p[shardable.parameter(definition)], options.shards)
-  fleet.supplies, folders = native.internal("fleet/supplies").collect(definition, p, fleet.hosts, options.with or {})
+  if request.mode == "plan" then return options end
+  fleet.supplies, folders = supplies.collect(definition, p, fleet.hosts, options.with or {})
   native.globals.require("k8s")
   fleet.pods = native.internal("fleet/pods").connect(options, folders)
   fleet.assignment = assignment_maker(definition, p, request)
@@ -152,15 +168,17 @@ end
 --- `mode_of(state)` is what a shard in that state has to do, or nil.
 local function make_round(mode_of, stops_others)
   fleet.id, fleet.shards, fleet.failed_hosts, fleet.is_stopping = native.fleet_of_run().id, {}, {}, false
+  fleet.is_over_limit = false
   native.visit_within("")
   if not fact("hosts of the shards") then note("hosts of the shards", fleet.hosts) end
-  note("options", fleet.options)
+  if not fleet.has_made_round then note("options", fleet.options) end
   local numbers, round = {}, (fact("round") or 0) + 1
   for number = 1, #fleet.hosts do
     if mode_of(native.shard_state(number)) then
       numbers[#numbers + 1], fleet.shards[number] = number, native.internal("fleet/shard").new(fleet, number)
     end
   end
+  for _, number in ipairs(numbers) do supplies.secrets(fleet.supplies[number].secrets) end
   if not fleet.has_made_round then end_earlier_rounds(round - 1) end
   fleet.has_made_round = true
   local ok, failure = true, nil

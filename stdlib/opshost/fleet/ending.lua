@@ -69,7 +69,7 @@ local LACKS_SUPPLIES = { ["ssh.auth"] = true, ["ssh.key"] = true, ["secret.not_f
 --- Raises unless each shard of the round has finished.
 function ending.check(fleet)
   local failures, stopped, has_failed = failures_of(fleet)
-  if not has_failed and stopped == 0 then return end
+  if not has_failed and stopped == 0 and not fleet.is_over_limit then return end
   local hosts, cause = #fleet.failed_hosts, common_cause(failures)
   local text = hosts == 0 and "the fleet has not finished" or count_of(hosts, "host") .. " failed"
     .. (fleet.is_over_limit and ", and --max-fail is " .. fleet.options.max_fail or "")
@@ -86,7 +86,7 @@ end
 function ending.results(fleet)
   local results, found = {}, {}
   for number = 1, #fleet.hosts do
-    local state = native.shard_state(number)
+    local state = native.shard_result(number)
     results[#results + 1] = state.value
     if state.error then table.insert(found, { name = "shard " .. number, error = state.error }) end
   end

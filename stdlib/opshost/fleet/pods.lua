@@ -55,6 +55,7 @@ end
 --- Starts a pod for each of the shards with these numbers.
 function Pods:start(run_id, round, numbers)
   local name = ("opshost-%s-%d"):format(run_id, round)
+  self.name, self.has_had_pod = name, false
   if self.is_indexed then self.cluster:create(job.manifest(name, run_id, self.template, #numbers)) end
   for i, number in ipairs(numbers) do
     self.places[number] = self.is_indexed and { job = name, index = tostring(i - 1) } or { job = name .. "-" .. number }
@@ -103,13 +104,19 @@ function Pods:check_can_run(document)
 end
 
 -- A quota or a policy that refuses the pods shows only in the events of the Job.
-function Pods:check_is_created(place)
+function Pods:refusal_of(place)
   local events = waiting.try(function()
     return self.cluster:objects("events", { fields = "reason=FailedCreate,involvedObject.name=" .. place.job })
   end, { "k8s.forbidden" })
-  if events and events[1] then
-    fail("fleet.no_pod", ("the Job %s cannot create its pod: %s"):format(place.job, events[1].message or "no reason"))
-  end
+  return events and events[1] and ("the Job %s cannot create its pod: %s"):format(place.job, events[1].message or "?")
+end
+
+function Pods:why_none(place)
+  place.asked_at = place.asked_at or native.now()
+  if native.now() - place.asked_at > 2 then place.asked_at, place.refusal = native.now(), self:refusal_of(place) end
+  -- Else the quota may have room when another shard has ended.
+  if place.refusal and not self.has_had_pod then fail("fleet.no_pod", place.refusal) end
+  return place.refusal or "the Job " .. place.job .. " has no pod for it"
 end
 
 --- The pod that can serve the shard now: { name, uid }. Else nil, and what is seen.
@@ -118,19 +125,16 @@ function Pods:find(run_id, number)
   for _, document in ipairs(self:list(run_id)) do
     local metadata = document.metadata
     local index = (metadata.annotations or {})["batch.kubernetes.io/job-completion-index"]
+    self.has_had_pod = self.has_had_pod or metadata.labels["job-name"]:sub(1, #self.name) == self.name
     if metadata.labels["job-name"] == place.job and index == place.index then
-      self:check_can_run(document)
+      -- Once the image has worked, a pod that fails has other reasons, such as the reboot of its node.
+      if not self.has_served then self:check_can_run(document) end
       local is_running = self:state_of(document).running and not metadata.deletionTimestamp
       if is_running then return { name = metadata.name, uid = metadata.uid } end
       seen = ("the pod %s is %s"):format(metadata.name, pod_status.of(document).problem or "over")
     end
   end
-  place.lonely_since = not seen and (place.lonely_since or native.now()) or nil
-  if not seen and native.now() - place.lonely_since > 2 then
-    place.lonely_since = nil
-    self:check_is_created(place)
-  end
-  return nil, seen or "the Job " .. place.job .. " has no pod for it"
+  return nil, seen or self:why_none(place)
 end
 
 --- True if no shard can still run in that pod; else false, and what is seen. `last_word`: when it last heard from us.

@@ -94,6 +94,7 @@ function Shard:run_process(pod, assignment)
   native.shield()
   local ok, how = raw_pcall(self.fleet.pods.serve, self.fleet.pods, pod, self.process, function(what, text)
     if what == "begun" then
+      self.fleet.pods.has_served = true
       self:note_pod(pod)
       self:see("runs in the pod " .. pod.name)
     elseif what == "host" then
@@ -123,7 +124,7 @@ end
 --- Serves the shard until `mode_of(state)` has nothing more for it. Returns "finished" or "stopped", or "failed" and
 --- { code, message, detail }.
 function Shard:serve(mode_of)
-  local fleet, lost = self.fleet, 0
+  local fleet, lost, first_records = self.fleet, 0, nil
   while true do
     local is_free = self:await("fleet.in_doubt", function() return self:has_no_process() end)
     local before = native.shard_state(self.number)
@@ -131,12 +132,14 @@ function Shard:serve(mode_of)
     if not mode then return "finished" end
     local pod = is_free and self:await("fleet.no_pod", function() return fleet.pods:find(fleet.id, self.number) end)
     if not pod or fleet.is_stopping then return "stopped" end
-    local ok, how, complaint = self:run_process(pod, fleet.assignment(self.number, before, mode))
+    first_records = first_records or before.records
+    local ok, how, complaint = self:run_process(pod,
+      fleet.assignment(self.number, before, mode, before.records == first_records))
     if not ok and not pods.may_pass(how) then raw_error(how, 0) end
     local after = native.shard_state(self.number)
     local has_result = (after.result_at or 0) > before.records
     local code = has_result and after.error and after.error.code
-    if has_result and (not code or after.state == "done" and mode ~= "rollback") then return "finished" end
+    if has_result and not code then return "finished" end
     if fleet.is_stopping and (code == "fleet.stopped" or code == "interrupted") then return "stopped" end
     if has_result and code ~= "fleet.stopped" then return "failed", after.error end
     if not has_result and ok and tonumber(how) then return "failed", error_before_journal(how, complaint) end

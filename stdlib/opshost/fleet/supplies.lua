@@ -1,5 +1,5 @@
 -- What the pods of a fleet get of this machine. A key or a secret goes only where somebody has named it: in the
--- inventory for a host of the shard, in a parameter, or with --with.
+-- inventory for a host of the shard, in a parameter with the name of a secret, or with --with.
 local native = ...
 
 local inventory_host = native.internal("inventory_host")
@@ -41,21 +41,19 @@ function Collector:add_file(into, path)
   return file
 end
 
-function Collector:add_secret(into, reference)
-  if not is_reference(reference) then return end
-  self.read[reference] = self.read[reference] or require("ops.secret").from(reference)
-  into.secrets[reference] = self.read[reference]
+local function add_secret(into, reference)
+  if is_reference(reference) then into.secrets[reference] = true end
 end
 
 -- Only variables of the bindings that the procedure uses: the password of a database stays here if it only uses ssh.
 function Collector:add_host(into, host)
   if self.uses.ssh then
     self:add_file(into, host.key)
-    self:add_secret(into, rawget(host, "password"))
+    add_secret(into, rawget(host, "password"))
   end
   for name, value in next, host.vars do
     if self.uses[name:match("^(%w+)_")] then
-      if is_reference(value) then self:add_secret(into, value) else self:add_file(into, value) end
+      if is_reference(value) then add_secret(into, value) else self:add_file(into, value) end
     end
   end
   if host.via then self:add_host(into, host.via) end
@@ -80,9 +78,9 @@ function Collector:add_named(into, what)
     if not os.getenv(variable) then fail("--with " .. what .. ": that variable is not set") end
     into.variables[variable] = true
   elseif is_reference(what) then
-    self:add_secret(into, what)
+    add_secret(into, what)
   elseif not self:add_file(into, what) then
-    fail("--with " .. native.describe(what) .. ": that is no file; name each file by itself")
+    fail("--with " .. what .. ": that is no file; name each file by itself")
   end
 end
 
@@ -92,7 +90,7 @@ function Collector:common(definition, p, named)
   for _, what in ipairs(named) do self:add_named(common, what) end
   for name, value in pairs(p) do
     if definition.params[name].kind == "host" then self:add_hosts(common, { value }) end
-    self:add_secret(common, value)
+    if native.is_secret_name(name) then add_secret(common, value) end
   end
   return common
 end
@@ -124,11 +122,11 @@ local function folders_of(files, cwd)
   return outermost
 end
 
---- { files, variables, secrets } for each list of hosts in `shards`, and the folders that all of them need.
+--- { files, variables, secrets } for each list of hosts in `shards`, and the folders that all of them need. Files are
+--- read once, here, so a shard that starts late gets the same. `secrets` are references, for supplies.secrets.
 function supplies.collect(definition, p, shards, named)
   local here = native.surroundings(true)
-  local self = setmetatable({ home = here.home, uses = definition.uses, inventory = {}, looked = {}, read = {} },
-    Collector)
+  local self = setmetatable({ home = here.home, uses = definition.uses, inventory = {}, looked = {} }, Collector)
   for _, host in ipairs(native.chosen_inventory() and native.internal("chosen_inventory").hosts() or {}) do
     self.inventory[host.name] = host
   end
@@ -136,12 +134,28 @@ function supplies.collect(definition, p, shards, named)
   for number, hosts in ipairs(shards) do
     local own = { files = {}, secrets = {} }
     for file in pairs(common.files) do own.files[file] = true end
-    for reference, secret in pairs(common.secrets) do own.secrets[reference] = secret end
+    for reference in pairs(common.secrets) do own.secrets[reference] = true end
     self:add_hosts(own, hosts)
-    for file in pairs(own.files) do all_files[file] = true end
-    each[number] = { files = sorted(own.files), variables = sorted(common.variables), secrets = own.secrets }
+    for file in pairs(own.files) do
+      all_files[file] = all_files[file] or with_local_reads(require("local").read_file, file)
+      own.files[file] = all_files[file]
+    end
+    each[number] = { files = own.files, variables = sorted(common.variables), secrets = sorted(own.secrets) }
   end
   return each, folders_of(all_files, here.cwd)
+end
+
+local read = {}
+
+--- The secrets of these references. Call it when the run's first records are written: from now on the journal blanks
+--- their text wherever it stands, also in a parameter.
+function supplies.secrets(references)
+  local secrets = {}
+  for _, reference in ipairs(references) do
+    read[reference] = read[reference] or require("ops.secret").from(reference)
+    secrets[reference] = read[reference]
+  end
+  return secrets
 end
 
 return supplies

@@ -13,7 +13,8 @@ function cleanup.register(name, fn, options)
   local frame = frames.current()
   local path = frames.path(name)
   frames.refuse_in_read_only("the clean-up", path)
-  if run.shardable and not run.fleet then run.shardable.check_place("the clean-up", path) end
+  local is_of_coordinator = run.fleet and run.mode ~= "plan"
+  if run.shardable and not is_of_coordinator then run.shardable.check_place("the clean-up", path) end
   frames.claim("cleanup", path)
   local state = run.mode ~= "plan" and native.cleanup_state(path) or nil
   -- It ran already. If its group had ended, it is done. Otherwise the group continues now, and the clean-up is owed

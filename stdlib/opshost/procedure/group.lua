@@ -9,7 +9,7 @@ local is_host = native.internal("inventory_host").is_host
 
 local raw_pcall, raw_error = native.pcall, error
 
-local group = {}
+local group = { DEFAULT_PARALLEL = 32 }
 
 -- In settle mode, an unfinished fiber also ends the fiber around it.
 local function unwind_with_items(frame)
@@ -60,11 +60,16 @@ local function in_frame(fn, is_of_hosts)
   end
 end
 
+local function lock(name)
+  if run.shardable then run.shardable.check_target(name) end
+  if run.mode ~= "plan" then native.lock_target(name) end
+end
+
 -- Locks hosts of an inventory for this run, like those of its parameters.
 local function keep_hosts(list)
-  if run.mode == "plan" or not run.changes then return end
+  if not run.changes then return end
   for _, host in ipairs(list) do
-    if is_host(host) then native.lock_target(host.name) end
+    if is_host(host) then lock(host.name) end
   end
 end
 
@@ -88,7 +93,7 @@ function group.each(list, options, fn)
   keep_hosts(list)
   local frame = frames.current()
   announce(frame, list)
-  local is_of_hosts = run.shardable and run.shardable.is_over_hosts(list, frame)
+  local is_of_hosts = run.shardable and run.shardable.is_over_hosts(list, options, frame)
   local results
   if is_of_hosts and run.shard then
     results = run.shardable.each_host(list, options, fn, function(work) return in_frame(work, true) end)
@@ -181,9 +186,7 @@ function group.call(name, params)
   native.check_callee_uses(definition.uses)
   local p = native.internal("procedure/params").from_table(definition, params)
   if run.changes and not run.resuming then native.internal("procedure/host_names")(definition, p) end
-  for _, target in ipairs(main.targets(definition, p)) do
-    if run.mode ~= "plan" then native.lock_target(target) end
-  end
+  for _, target in ipairs(main.targets(definition, p)) do lock(target) end
   return frames.within(name, definition.run, { uses = definition.uses }, main.context,
     native.internal("procedure/params").strict(definition, p))
 end

@@ -166,7 +166,11 @@ end
 
 local function plan(definition, p)
   run.mode = "plan"
-  local ok, value = raw_pcall(frames.root, definition.uses, body, definition, p)
+  local function plan_all()
+    if not run.fleet then return body(definition, p) end
+    run.fleet.plan(definition, p, function(own) body(definition, own) end)
+  end
+  local ok, value = raw_pcall(frames.root, definition.uses, plan_all)
   if not ok then raw_error(planned.passing(value, native.change_behind()) or value, 0) end
   return { state = "planned" }
 end
@@ -218,9 +222,8 @@ end
 --- Returns the options of the fleet; nil: the run is none.
 local function prepare_fleet(definition, p, request)
   if not (request.options or {}).fleet and not native.fleet_of_run() then return nil end
-  local coordinator = native.internal("fleet/coordinator")
-  if request.mode ~= "plan" then run.fleet = coordinator end
-  return coordinator.prepare(definition, p, request)
+  run.fleet = native.internal("fleet/coordinator")
+  return run.fleet.prepare(definition, p, request)
 end
 
 local function work(definition, p, request)

@@ -28,18 +28,33 @@ function shardable.parameter(definition)
   return names[1]
 end
 
-local own_hosts = {}
+local own_hosts, named_hosts = {}, {}
+
+--- Sets the hosts for which steps may be made.
+function shardable.work_for(hosts)
+  own_hosts = {}
+  for _, name in ipairs(hosts) do own_hosts[name] = true end
+end
+
+-- It only reads on the host, so `uses` does not tell that it writes a file here.
+local function refuse_downloads()
+  native.globals.require("ssh")
+  native.methods("ssh", "Host").get = function()
+    refuse("a shardable procedure has no Host:get, because in a fleet the file would be lost with its pod")
+  end
+end
 
 --- Call it before the procedure runs. In a shard it takes over what the coordinator has sent.
 function shardable.begin(definition, p, request)
   run.shardable = shardable
-  for _, name in ipairs(p[shardable.parameter(definition)] or {}) do own_hosts[name] = true end
+  shardable.work_for(p[shardable.parameter(definition)] or {})
+  for name, param in pairs(definition.params) do
+    if param.kind == "host" and p[name] then named_hosts[p[name]] = true end
+  end
+  if definition.uses.ssh then refuse_downloads() end
   run.shard = request.shard
   if not run.shard then return end
-  request.options, run.given_secrets = run.shard.options, {}
-  for reference, text in pairs(request.secrets) do
-    run.given_secrets[reference] = native.new_secret(text, reference)
-  end
+  request.options, run.given_secrets = run.shard.options, request.secrets
   if run.shard.inventory then native.internal("chosen_inventory").give(run.shard.inventory, run.shard.hosts) end
 end
 
@@ -50,16 +65,27 @@ function shardable.check_place(what, path)
     .. "inside a ctx:each over the hosts of the parameter"):format(what, path))
 end
 
+--- Raises for a host that the run would lock now: a lock in a pod keeps nobody out.
+function shardable.check_target(name)
+  if own_hosts[name] or named_hosts[name] then return end
+  refuse(("the host %s is in no parameter, so a fleet could not lock it; in a shardable procedure name it with a "
+    .. "param.host"):format(native.describe(name)))
+end
+
 --- Raises for a method of ctx that would mean something else in each shard.
 function shardable.refuse_method(name, why)
   refuse(("a shardable procedure has no ctx:%s, because %s"):format(name, why))
 end
 
 --- True if this fan-out is the one that gives each host its frame.
-function shardable.is_over_hosts(list, frame)
+function shardable.is_over_hosts(list, options, frame)
   if frame.host then return false end
   for _, item in ipairs(list) do
     if not own_hosts[fan_out.item_name(item)] then return false end
+  end
+  if options.parallel == 1 then
+    refuse("a shardable procedure has no ctx:each over its hosts with `parallel = 1`, because each shard would work on "
+      .. "one at the same time")
   end
   return true
 end
@@ -67,7 +93,7 @@ end
 local function is_in_try(frame) return frame ~= nil and (frame.caught ~= nil or is_in_try(frame.parent)) end
 
 -- The coordinator learns of each host by a record. A failure waits for its disk, so other shards stop in time.
-local function reporting(fn, stops)
+local function reporting(fn, stops, on_failure)
   return function(item, index)
     local name = fan_out.item_name(item)
     local ok, value = raw_pcall(fn, item, index)
@@ -76,6 +102,7 @@ local function reporting(fn, stops)
       return value
     end
     if not native.is_stop(value) then
+      on_failure()
       fan_out.failing(value)
       native.record("host", { name = name, state = "failed", error = native.to_error(value), stops = stops }, true)
     end
@@ -83,19 +110,28 @@ local function reporting(fn, stops)
   end
 end
 
+-- --parallel may replace the default. A limit that the author has set may have a reason.
+local function parallel_of(options)
+  local given = run.shard.parallel or options.parallel
+  local is_default = options.parallel == native.internal("procedure/group").DEFAULT_PARALLEL
+  return is_default and given or math.min(given, options.parallel)
+end
+
 --- ctx:each over the hosts, in a shard. in_frame(fn) is the function for an item.
 function shardable.each_host(list, options, fn, in_frame)
-  local frame, left_out = frames.current(), 0
+  local frame, left_out, has_failed = frames.current(), false, false
   if frames.replaying_for_cleanup() then return fan_out.each(list, options, in_frame(fn)) end
-  local work = in_frame(reporting(fn, options.on_error == "stop" and not is_in_try(frame)))
-  local results = fan_out.each(list, { parallel = run.shard.parallel or options.parallel, on_error = options.on_error },
+  local work = in_frame(reporting(fn, options.on_error == "stop" and not is_in_try(frame),
+    function() has_failed = true end))
+  local results = fan_out.each(list, { parallel = parallel_of(options), on_error = options.on_error },
     function(item, index)
       if not native.shard_must_stop() then return work(item, index) end
-      left_out = left_out + 1
+      left_out = true
       raw_error(native.new_stop("cancelled", "the shard was told to stop"), 0)
     end)
-  if left_out == 0 then return results end
-  raw_error(native.new_stop("fleet.stopped", "the shard was stopped before " .. left_out .. " of its hosts"), 0)
+  -- With failed hosts it stays unfinished, so that the resume of the fleet runs them again.
+  if not left_out and not (has_failed and native.shard_must_stop()) then return results end
+  raw_error(native.new_stop("fleet.stopped", "the shard was told to stop"), 0)
 end
 
 return shardable

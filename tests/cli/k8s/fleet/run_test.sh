@@ -13,9 +13,10 @@ touch "$world"/{hold.h1,hold.h4,fail.h2}
 begin run "${mark[@]}" "${on[@]}" --shards 2 --parallel 1
 meanwhile has_marked h1
 meanwhile has_marked h4
-same "the log of a pod" "" "$(kubectl logs "$(pod_of 2)")"
+kubectl logs "$(pod_of 2)" >pod.log
+holds "the log of a pod is empty" test ! -s pod.log
 kubectl get jobs,pods -o yaml >stored.yml
-holds "the cluster has no host, script or key" test -z "$(grep -E 'h4|127\.9\.|mark\.lua|PRIVATE' stored.yml)"
+holds "the cluster has no host, script or key" test -z "$(grep -E '\bh4\b|127\.9\.|mark\.lua|PRIVATE' stored.yml)"
 rm "$world/hold.h1"
 meanwhile is_told_to_stop 2
 rm "$world/hold.h4"

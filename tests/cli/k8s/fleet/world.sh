@@ -64,7 +64,7 @@ fresh() {
 marked() { sort -V "$world/${1:-log}" | paste -sd ' '; }
 has_marked() { grep -qx "$1" "$world/log"; }
 are_marked() { same "the hosts in ${2:-log}" "$1" "$(marked "${2:-log}")"; }
-has_no_job() { [[ -z $(kubectl get jobs -o name) ]]; }
+has_no_job() { kubectl get jobs -o name >jobs.txt && [[ ! -s jobs.txt ]]; }
 hide() {
   sed -Ei "s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g; s/opshost-RUN-[0-9a-z-]+/POD/g; s/$namespace/NS/g; s#$world#WORLD#g; s#$PWD/##g" \
     "$TMPDIR/stdout" "$TMPDIR/stderr"
