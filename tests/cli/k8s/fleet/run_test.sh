@@ -17,6 +17,9 @@ kubectl logs "$(pod_of 2)" >pod.log
 holds "the log of a pod is empty" test ! -s pod.log
 kubectl get jobs,pods -o yaml >stored.yml
 holds "the cluster has no host, script or key" test -z "$(grep -E '\bh4\b|127\.9\.|mark\.lua|PRIVATE' stored.yml)"
+[[ $LAB_K8S_VERSION == v1.20.* ]] && jobs="1 1" || jobs="2Indexed"
+same "one Indexed Job, or one for each shard" "$jobs" \
+  "$(kubectl get jobs -o 'jsonpath={range .items[*]}{.spec.completions}{.spec.completionMode} {end}' | xargs)"
 rm "$world/hold.h1"
 meanwhile is_told_to_stop 2
 rm "$world/hold.h4"
