@@ -2,15 +2,52 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <cstring>
 
 #include "host/lua/interrupt.hpp"
+#include "host/lua/small_blocks.hpp"
 
 namespace opshost::lua {
+
+namespace {
+
+/// With AddressSanitizer every block comes from malloc, so that each is checked.
+#if defined(__SANITIZE_ADDRESS__)
+constexpr std::size_t kLargestSmall = 0;
+#elif defined(__has_feature)
+constexpr std::size_t kLargestSmall = __has_feature(address_sanitizer) ? 0 : SmallBlocks::kLargest;
+#else
+constexpr std::size_t kLargestSmall = SmallBlocks::kLargest;
+#endif
+
+}  // namespace
+
+Allocator::Allocator(Vm& vm, Size limit)
+    : vm_(vm), small_(std::make_unique<SmallBlocks>()), limit_(limit.bytes), collect_at_(limit_ / 2) {}
+
+Allocator::~Allocator() = default;
+
+void* Allocator::take(std::size_t size) { return size <= kLargestSmall ? small_->take(size) : std::malloc(size); }
+
+void Allocator::give_back(void* block, std::size_t size) {
+  if (size > kLargestSmall || block == nullptr) return std::free(block);
+  if (!leaves_small_blocks_) small_->give_back(block);
+}
+
+void* Allocator::resize(void* block, std::size_t old_size, std::size_t new_size) {
+  if (block == nullptr) return take(new_size);
+  if (old_size > kLargestSmall && new_size > kLargestSmall) return std::realloc(block, new_size);
+  void* const moved = take(new_size);
+  if (moved == nullptr) return nullptr;
+  std::memcpy(moved, block, std::min(old_size, new_size));
+  give_back(block, old_size);
+  return moved;
+}
 
 void* Allocator::allocate(void* self, void* block, std::size_t old_size, std::size_t new_size) {
   auto& allocator = *static_cast<Allocator*>(self);
   if (new_size == 0) {
-    std::free(block);
+    allocator.give_back(block, old_size);
     allocator.used_ -= old_size;
     return nullptr;
   }
@@ -26,7 +63,7 @@ void* Allocator::allocate(void* self, void* block, std::size_t old_size, std::si
     if (used > allocator.collect_at_) allocator.ask_for_collection();
     if (used + kReserve < allocator.limit_) allocator.limit_hit_ = false;
   }
-  void* result = std::realloc(block, new_size);
+  void* const result = allocator.resize(block, old_size, new_size);
   if (result == nullptr) return nullptr;
   allocator.used_ = used;
   allocator.peak_ = std::max(allocator.peak_, used);

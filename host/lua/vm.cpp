@@ -1,7 +1,5 @@
 #include "host/lua/vm.hpp"
 
-#include <malloc.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -29,15 +27,10 @@ int panic(lua_State* state) {
   std::abort();
 }
 
-/// Disables glibc's fast bins for small blocks. It merges them at each large request, and a Lua heap has many small
-/// blocks and frequent large requests: reading JSON took 15 % longer.
-void suit_malloc_to_lua() { mallopt(M_MXFAST, 0); }
-
 }  // namespace
 
 Vm::Vm(VmOptions options, std::vector<std::string> bindings)
     : options_(std::move(options)), bindings_(std::move(bindings)), allocator_(*this, options_.memory) {
-  suit_malloc_to_lua();
   state_ = lua_newstate(&Allocator::allocate, &allocator_);
   // LuaJIT seeds its random numbers before it asks for memory.
   if (state_ == nullptr && allocator_.peak() == 0 && !allocator_.wants_collection()) {
@@ -60,6 +53,7 @@ Vm::~Vm() { close(); }
 void Vm::close() {
   if (state_ == nullptr) return;
   alive_.reset();
+  allocator_.leave_small_blocks();
   lua_close(std::exchange(state_, nullptr));
 }
 
