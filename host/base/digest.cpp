@@ -19,14 +19,23 @@ namespace {
 
 constexpr std::string_view kDigits = "0123456789abcdef";
 
-constexpr std::array<std::uint32_t, 256> crc_table() {
-  std::array<std::uint32_t, 256> table{};
-  for (std::uint32_t i = 0; i < table.size(); ++i) {
+constexpr std::size_t kCrcStride = 8;
+using CrcTables = std::array<std::array<std::uint32_t, 256>, kCrcStride>;
+
+/// For "slicing by 8": table n has the CRC of a byte that n zero bytes follow.
+constexpr CrcTables crc_tables() {
+  CrcTables tables{};
+  for (std::uint32_t i = 0; i < tables[0].size(); ++i) {
     std::uint32_t crc = i;
     for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1U) ^ ((crc & 1U) != 0 ? 0x82F63B78U : 0U);
-    table[i] = crc;
+    tables[0][i] = crc;
   }
-  return table;
+  for (std::size_t n = 1; n < tables.size(); ++n) {
+    for (std::size_t i = 0; i < tables[n].size(); ++i) {
+      tables[n][i] = (tables[n - 1][i] >> 8U) ^ tables[0][tables[n - 1][i] & 0xFFU];
+    }
+  }
+  return tables;
 }
 
 int digit_value(char digit) {
@@ -75,9 +84,15 @@ std::optional<std::string> sha256_of_file(const std::string& path) {
 }
 
 std::uint32_t crc32c(std::string_view bytes) {
-  static constexpr auto kTable = crc_table();
+  static constexpr auto kTables = crc_tables();
   std::uint32_t crc = 0xFFFFFFFFU;
-  for (const char byte : bytes) crc = kTable[(crc ^ static_cast<unsigned char>(byte)) & 0xFFU] ^ (crc >> 8U);
+  for (; bytes.size() >= kCrcStride; bytes.remove_prefix(kCrcStride)) {
+    const auto term = [bytes, before = std::uint64_t{crc}](std::size_t i) {
+      return kTables[kCrcStride - 1 - i][(static_cast<unsigned char>(bytes[i]) ^ (before >> (8 * i))) & 0xFFU];
+    };
+    crc = term(0) ^ term(1) ^ term(2) ^ term(3) ^ term(4) ^ term(5) ^ term(6) ^ term(7);
+  }
+  for (const char byte : bytes) crc = kTables[0][(crc ^ static_cast<unsigned char>(byte)) & 0xFFU] ^ (crc >> 8U);
   return ~crc;
 }
 

@@ -1,6 +1,6 @@
 #include "host/base/json_string.hpp"
 
-#include <algorithm>
+#include <array>
 
 #include "host/base/utf8.hpp"
 
@@ -22,10 +22,18 @@ void append_control(std::string& json, unsigned char c) {
   }
 }
 
+/// The characters that need no escape.
+constexpr std::array<bool, 256> kPlain = [] {
+  std::array<bool, 256> plain{};
+  for (std::size_t c = 0x20; c < 0x80; ++c) plain[c] = c != '"' && c != '\\';
+  return plain;
+}();
+
 /// Length of the prefix that needs no escape; usually the whole text.
 std::size_t plain_length(std::string_view text) {
-  const auto is_plain = [](unsigned char c) { return c >= 0x20 && c < 0x80 && c != '"' && c != '\\'; };
-  return static_cast<std::size_t>(std::find_if_not(text.begin(), text.end(), is_plain) - text.begin());
+  std::size_t length = 0;
+  while (length < text.size() && kPlain[static_cast<unsigned char>(text[length])]) ++length;
+  return length;
 }
 
 }  // namespace

@@ -100,14 +100,22 @@ bool whole_word_at(std::string_view text, std::size_t at, std::string_view word)
   return word_at(text, at, word) && (at + word.size() >= text.size() || !is_name(text[at + word.size()]));
 }
 
+/// The characters at which Finder::look_at can find something; it is not called for others.
+constexpr std::array<bool, 256> kMarks = [] {
+  std::array<bool, 256> marks{};
+  for (const unsigned char mark : {'=', ':', 'i', 'I', 's', 'S', '('}) marks[mark] = true;
+  return marks;
+}();
+
 class Finder {
  public:
   Finder(std::string_view text, TextKind kind) : text_(text), kind_(kind) {}
 
   std::vector<TextRange> run() {
     for (std::size_t i = 0; i < text_.size(); ++i) {
-      const std::size_t known = found_.size();
       if (kind_ == TextKind::lua) follow_string(i);
+      if (!kMarks[static_cast<unsigned char>(text_[i])]) continue;
+      const std::size_t known = found_.size();
       look_at(i);
       // Skip the blanked range.
       if (found_.size() > known) i = std::max(i, found_.back().end - 1);
@@ -131,6 +139,7 @@ class Finder {
     }
   }
 
+  /// Each character that is tested here must be in kMarks.
   void look_at(std::size_t i) {
     const char c = text_[i];
     if (c == '=') {

@@ -1,5 +1,6 @@
 #include "host/declare/callable.hpp"
 
+#include <algorithm>
 #include <new>
 
 #include "host/declare/returned.hpp"
@@ -64,7 +65,10 @@ int enter(lua_State* state) {
 
 ValueList arguments_from(lua_State* state, const FunctionInfo& info) {
   ValueList arguments;
-  for (int i = info.owner.empty() ? 1 : 2; i <= lua_gettop(state); ++i) arguments.push_back(value_from_lua(state, i));
+  const int first = info.owner.empty() ? 1 : 2;
+  const int last = lua_gettop(state);
+  arguments.reserve(static_cast<std::size_t>(std::max(last - first + 1, 0)));
+  for (int i = first; i <= last; ++i) arguments.push_back(value_from_lua(state, i));
   return arguments;
 }
 

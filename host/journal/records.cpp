@@ -5,7 +5,6 @@
 #include <charconv>
 #include <chrono>
 #include <cmath>
-#include <cstdio>
 
 #include "host/base/digest.hpp"
 #include "host/base/json_parse.hpp"
@@ -25,9 +24,9 @@ constexpr std::size_t kCrcLength = 8;
 constexpr std::string_view kAfterCrc = "\"}";
 
 std::string crc_text(std::uint32_t crc) {
-  std::array<char, kCrcLength + 1> digits{};
-  std::snprintf(digits.data(), digits.size(), "%08x", crc);
-  return digits.data();
+  std::string digits(kCrcLength, '0');
+  for (std::size_t i = kCrcLength; i-- > 0; crc >>= 4U) digits[i] = "0123456789abcdef"[crc & 0xFU];
+  return digits;
 }
 
 bool is_utf8(std::string_view text) {

@@ -63,7 +63,7 @@ class Recorded {
 
 }  // namespace
 
-Value shrunk(const Value& value, std::size_t limit) {
+Value shrunk(Value value, std::size_t limit) {
   if (json_size_bound(value) <= limit || json_text(value).size() <= limit) return value;
   if (limit == 0) return value.is_null() ? value : long_text(json_text(value));
   if (const auto* text = value.get_if<std::string>()) return text->size() > kLongText ? long_text(*text) : value;
@@ -192,7 +192,7 @@ Value shown_arguments(const Intent& intent) {
       shown.push_back(to_journal_form(argument));
     }
   }
-  return shrunk(shown, kMostOfRecord);
+  return shrunk(std::move(shown), kMostOfRecord);
 }
 
 /// The first whole lines of a long diff.
@@ -210,13 +210,15 @@ Value shown_diff(const std::string& diff) {
 }  // namespace
 
 ValueMap intent_fields(ChangeId change, const Intent& intent) {
-  ValueMap fields{{"id", change},
-                  {"step", to_journal_form(intent.step)},
-                  {"function", intent.function},
-                  {"subject", redact(intent.subject)},
-                  {"arguments", shown_arguments(intent)},
-                  {"repeatable", intent.repeatable},
-                  {"at", intent.at}};
+  ValueMap fields;  // an initializer list would copy each value
+  fields.reserve(8);
+  fields.emplace_back("id", change);
+  fields.emplace_back("step", to_journal_form(intent.step));
+  fields.emplace_back("function", intent.function);
+  fields.emplace_back("subject", redact(intent.subject));
+  fields.emplace_back("arguments", shown_arguments(intent));
+  fields.emplace_back("repeatable", intent.repeatable);
+  fields.emplace_back("at", intent.at);
   if (!intent.diff.empty() && !intent.sensitive) fields.emplace_back("diff", shown_diff(intent.diff));
   if (intent.planned != 0) fields.emplace_back("planned", static_cast<std::uint64_t>(intent.planned));
   return fields;

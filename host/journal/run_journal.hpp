@@ -78,7 +78,7 @@ class RunJournal final : public Journal {
 };
 
 /// Replaces a value longer than `limit` bytes by its size and SHA-256. For arguments and results of changes.
-Value shrunk(const Value& value, std::size_t limit);
+Value shrunk(Value value, std::size_t limit);
 
 /// An error in the form of records.
 Value error_fields(const Error& error);

@@ -190,7 +190,9 @@ std::optional<Error> Writer::write_line(const Queued& line) {
   end_ += text.size();
   if (line.room == Room::outcome) ++outcomes_awaited_;
   if (line.room == Room::reserved && outcomes_awaited_ > 0) --outcomes_awaited_;
-  if (!line.done && gathered_.size() < kLargestRecord) return std::nullopt;
+  // The batch's last write is soon enough for a line that need not be durable: nobody is told before.
+  const bool may_wait = !line.done || line.until == Until::written;
+  if (may_wait && gathered_.size() < kLargestRecord) return std::nullopt;
   return write_gathered();
 }
 

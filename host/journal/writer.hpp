@@ -109,7 +109,7 @@ class Writer {
 
   // Only the writer's thread uses these.
   Descriptor file_;
-  std::string gathered_;  ///< buffered lines, written with the next one that has `done`, or at the end of the batch
+  std::string gathered_;  ///< buffered lines, written with the next one to be durable, or at the end of the batch
   std::uint64_t end_;     ///< end of the file, including gathered_
   std::uint64_t last_number_;
   std::uint64_t reserved_until_;

@@ -134,3 +134,15 @@ TEST_CASE("who waits for a line to be written does not wait for the disk") {
   CHECK(written() == "1 written\n");
   CHECK(writer.syncs() == 0);
 }
+
+TEST_CASE("lines that share a write are all told of its failure") {
+  Fixture fixture;
+  Writer writer(fixture.io, Descriptor(::open("run/journal.jsonl", O_RDONLY)), 0, 0, "run");
+  std::vector<std::string> codes;
+  const auto note = [&](const std::optional<Error>& failure) { codes.emplace_back(failure ? failure->code() : ""); };
+  for (int i = 0; i < 3; ++i) {
+    writer.append({.record = line("lost"), .room = Room::reserved, .done = note, .until = Until::written});
+  }
+  fixture.turn_until([&] { return codes.size() == 3; });
+  CHECK(codes == std::vector<std::string>(3, "journal.broken"));
+}
