@@ -4,9 +4,14 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cctype>
 #include <cerrno>
+#include <span>
+#include <system_error>
+#include <thread>
 
+#include "host/base/signals_held.hpp"
 #include "host/base/write_all.hpp"
 #include "host/journal/file_lock.hpp"
 
@@ -51,13 +56,38 @@ std::string holder_of(const Descriptor& file) {
   return id.substr(0, id.find('\n'));
 }
 
+[[noreturn]] void throw_not_written(int number) {
+  throw Error("journal.not_writable", "the lock of a target cannot be written (" + errno_text(number) +
+                                          "); make room on the disk of the journal");
+}
+
 void set_holder(const Descriptor& file, const std::string& id) {
   const auto text = id.empty() ? id : id + "\n";
-  if (::ftruncate(file.get(), 0) != 0 || ::lseek(file.get(), 0, SEEK_SET) < 0 || write_all(file.get(), text) != 0 ||
-      ::fsync(file.get()) != 0) {
-    throw Error("journal.not_writable", "the lock of a target cannot be written (" + errno_text(errno) +
-                                            "); make room on the disk of the journal");
+  if (::ftruncate(file.get(), 0) != 0 || ::lseek(file.get(), 0, SEEK_SET) < 0 || write_all(file.get(), text) != 0) {
+    throw_not_written(errno);
   }
+}
+
+/// Returns 0, or the errno of a failed fsync. Several threads sync at once, so that they share the waits for the disk.
+int sync_files(std::span<const Descriptor> files) {
+  constexpr std::size_t kMostThreads = 32;
+  std::atomic<std::size_t> next{0};
+  std::atomic<int> failure{0};
+  const auto work = [&] {
+    for (std::size_t i = next++; i < files.size(); i = next++) {
+      if (::fsync(files[i].get()) != 0) failure = errno;
+    }
+  };
+  std::vector<std::jthread> threads;
+  try {
+    const SignalsHeld held;
+    while (threads.size() + 1 < std::min(files.size(), kMostThreads)) threads.emplace_back(work);
+  } catch (const std::system_error&) {
+    // Fewer threads only take longer.
+  }
+  work();
+  threads.clear();
+  return failure;
 }
 
 std::string name_of(const History& history) {
@@ -96,8 +126,8 @@ void check_holder(const std::string& target, const std::string& holder) {
 
 }  // namespace
 
-void TargetLocks::take(const std::string& target, const std::string& id) {
-  if (std::find(targets_.begin(), targets_.end(), target) != targets_.end()) return;
+bool TargetLocks::take(const std::string& target, const std::string& id) {
+  if (targets_.contains(target)) return false;
   auto file = open_target(target);
   if (!take_lock(file, path_of(target))) {
     const auto holder = holder_of(file);
@@ -108,14 +138,22 @@ void TargetLocks::take(const std::string& target, const std::string& id) {
   const auto holder = holder_of(file);
   if (!holder.empty() && holder != id) check_holder(target, holder);
   if (holder != id) set_holder(file, id);
-  targets_.push_back(target);
+  targets_.insert(target);
   files_.push_back(std::move(file));
+  return true;
 }
 
+void TargetLocks::sync() {
+  if (const int failure = sync_files(std::span(files_).subspan(synced_))) throw_not_written(failure);
+  synced_ = files_.size();
+}
+
+// A release needs no sync: if a power cut undoes it, the lock names a run that has ended, which does not count.
 void TargetLocks::give_back() {
   for (const auto& file : files_) set_holder(file, {});
   files_.clear();
   targets_.clear();
+  synced_ = 0;
 }
 
 void release_targets(const std::vector<std::string>& targets, const std::string& id) {

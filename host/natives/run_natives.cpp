@@ -40,6 +40,7 @@ void take_targets(journal::RunJournal& run, const std::vector<std::string>& targ
                   const std::optional<std::string>& copy) {
   try {
     for (const auto& target : targets) run.locks().take(target, run.folder().id);
+    run.locks().sync();
     if (is_new && copy) begin_copy(run, *copy);
   } catch (const Error&) {
     std::error_code ignored;
@@ -93,12 +94,13 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   });
 }
 
-void lock_target(const std::string& name, const Context* context) {
+void lock_targets(const std::vector<std::string>& names, const Context* context) {
+  if (names.empty()) return;
   auto& run = *context->run;
-  const auto& known = run.locks().targets();
-  if (std::find(known.begin(), known.end(), name) != known.end()) return;
-  run.locks().take(name, run.folder().id);
-  run.append("target", {{"name", journal::to_journal_form(name)}});
+  for (const auto& name : names) {
+    if (run.locks().take(name, run.folder().id)) run.append("target", {{"name", journal::to_journal_form(name)}});
+  }
+  run.locks().sync();
 }
 
 /// Gives the table the metatable by which is_procedure knows it.
@@ -197,7 +199,7 @@ std::vector<journal::FileHash> files_of(const Vm& vm) {
 void declare_run_natives(Module& natives) {
   natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}},
                   "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
-  natives.observe("lock_target", lock_target, {{"name"}}, "Lock a further target");
+  natives.observe("lock_targets", lock_targets, {{"names"}}, "Lock further targets");
   natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");
   natives.observe("is_procedure", is_marked_procedure, {{"value"}}, "True for such a table");
   natives.observe("last_run", last_run, {{"procedure"}, {"target"}},

@@ -186,6 +186,29 @@ held
 exits 0 "the first operator ends in peace"
 run run steps.lua --target a
 exits 0 "and then it is the next one's turn"
+id >state/targets/a
+run run steps.lua --target a
+exits 0 "a lock whose release a power cut has undone does not count"
+
+# Many targets are locked at once, by the parameters and by a call of another procedure.
+cat >many.lua <<'LUA'
+local procedure = require "ops.procedure"
+local machine = require "local"
+return procedure.define {
+  summary = "Many hosts", api = 1,
+  params = { hosts = procedure.param.hosts { doc = "the hosts" } },
+  uses = { ["local"] = "change" },
+  run = function(ctx)
+    ctx:call("steps", { target = "late" })
+    ctx:step("look", { run = function() machine.run { "sh", "-c", "cat state/targets/* >work/holders" } end })
+  end,
+}
+LUA
+again
+run run many.lua --hosts "$(seq -s , -f 'h%g' 100)"
+exits 0 "a run on many targets"
+holds "each lock named the run" test "$(grep -cx "$(id)" work/holders)" = 101
+holds "each lock is released" test -z "$(cat state/targets/*)"
 
 # Ctrl-C: the change in flight answers, the clean-up runs, the run can be resumed.
 again

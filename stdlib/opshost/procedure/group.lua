@@ -60,17 +60,19 @@ local function in_frame(fn, is_of_hosts)
   end
 end
 
-local function lock(name)
-  if run.shardable then run.shardable.check_target(name) end
-  if run.mode ~= "plan" then native.lock_target(name) end
+local function lock(names)
+  for _, name in ipairs(run.shardable and names or {}) do run.shardable.check_target(name) end
+  if run.mode ~= "plan" then native.lock_targets(names) end
 end
 
 -- Locks hosts of an inventory for this run, like those of its parameters.
 local function keep_hosts(list)
   if not run.changes then return end
+  local names = {}
   for _, host in ipairs(list) do
-    if is_host(host) then lock(host.name) end
+    if is_host(host) then names[#names + 1] = host.name end
   end
+  lock(names)
 end
 
 -- Tells a person who watches the run what is to come.
@@ -186,7 +188,7 @@ function group.call(name, params)
   native.check_callee_uses(definition.uses)
   local p = native.internal("procedure/params").from_table(definition, params)
   if run.changes and not run.resuming then native.internal("procedure/host_names")(definition, p) end
-  for _, target in ipairs(main.targets(definition, p)) do lock(target) end
+  lock(main.targets(definition, p))
   return frames.within(name, definition.run, { uses = definition.uses }, main.context,
     native.internal("procedure/params").strict(definition, p))
 end
