@@ -25,7 +25,8 @@ end
 
 -- `before` is the number of rows in earlier parts.
 local function with_tables(rows, options, before)
-  local names = options and options.json_columns or {}
+  local names = options and options.json_columns
+  if not names then return rows end
   for _, name in ipairs(names) do
     if before == 0 then check_column(rows, name) end
     local from_json = native.globals.require("data").from_json
@@ -43,6 +44,14 @@ local function next_part(part, options, before)
   return with_tables(fetch_more(part.more, limit), options, before)
 end
 
+-- Puts off the next garbage collection while `count` rows are most of the heap: it would walk them all and free little.
+local function put_off_collection(count, columns)
+  local least_kib = count * (72 + 24 * columns) / 1024  -- a table, its place in the list, a slot for each column
+  if collectgarbage("count") < 2 * least_kib and collectgarbage("isrunning") then
+    collectgarbage("restart", -1)  -- LuaJIT: as if a collection had just ended
+  end
+end
+
 -- Reads a large answer in parts, so that other fibers can run in between.
 local function whole(query)
   return function(self, sql, values, options)
@@ -53,6 +62,7 @@ local function whole(query)
       last = next_part(last, options, count)
       for i = 1, #last do rows[count + i] = last[i] end
       count = count + #last
+      put_off_collection(count, #last.columns)
     end
     getmetatable(rows).__index.more = nil
     return rows

@@ -110,6 +110,7 @@ void Link::connect_to(const std::string& address) {
     set_session_defaults();
   }
   wait_without_end();
+  allow_queries_on_loop();
 }
 
 // Servers before MySQL 5.5.7, and proxies that greet like one, have no authentication plugins, so ours was not called.
@@ -193,13 +194,12 @@ void Link::run(const std::string& statement) { send(statement, false); }
 void Link::run_change(const std::string& statement) { send(statement, true); }
 
 void Link::check_size(const std::string& statement, const ValueList& values) {
-  constexpr std::size_t kSmall = std::size_t{32} << 10;
   std::size_t size = statement.size();
   for (const Value& value : values) {
     const auto* text = value.get_if<std::string>();
     size += text == nullptr ? sizeof(std::int64_t) : text->size();
   }
-  if (size <= kSmall || settings_.plain) return;
+  if (size <= kSmallStatement || settings_.plain) return;
   if (!max_packet_) {
     try {
       const std::unique_ptr<sql::ResultSet> answer(statement_->executeQuery("SELECT @@max_allowed_packet"));
@@ -238,14 +238,18 @@ void Link::begin_query(const std::string& statement, const ValueList& values) {
   check_size(statement, values);
   if (!values.empty()) prepare_variables(statement, values);
   result_of_ = statement;
+  begin_result([&] { values.empty() ? send_text(statement) : execute_with_variables(statement, values); });
+}
+
+void Link::begin_result(const std::function<void()>& send) {
   try {
-    values.empty() ? send_text(statement) : execute_with_variables(statement, values);
+    send();
     result_ = open_result(*native_);
     columns_ = read_columns(*result_);
   } catch (const sql::SQLException& failure) {
     if (is_lost(failure)) spoilt_ = true;
     end_result();
-    fail(failure, statement, false);
+    fail(failure, result_of_, false);
   } catch (const Error&) {
     spoilt_ = true;  // unread rows are left
     throw;
@@ -368,7 +372,7 @@ void Link::cut() {
 
 // Unusable if there is something to read: the server closed the connection or sent an error.
 bool Link::is_usable() const {
-  if (spoilt_ || result_) return false;
+  if (!is_clean()) return false;
   pollfd look{.fd = socket_, .events = POLLIN, .revents = 0};
   return ::poll(&look, 1, 0) == 0;
 }

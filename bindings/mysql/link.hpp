@@ -3,6 +3,7 @@
 // "Loop" or "Any thread" mark functions for other threads.
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "bindings/mysql/syntax/lexer.hpp"
 #include "host/base/error.hpp"
 #include "host/base/value.hpp"
+#include "host/fiber/asio.hpp"
 
 struct st_mysql;
 namespace sql {
@@ -84,6 +86,13 @@ class Link {
   /// Reads rows up to about `max_bytes`. False: no more rows, the connection is free.
   bool fetch(std::size_t max_bytes, RowBatch& batch);
 
+  /// Loop: true if query_on_loop can run this statement. A change of threads costs more than a short query.
+  [[nodiscard]] bool may_query_on_loop(const std::string& statement) const;
+  /// Loop: the same as begin_query without values, and one fetch. Leaves all rows to fetch() if their values may be
+  /// long.
+  Awaitable<bool> query_on_loop(const asio::any_io_executor& executor, const std::string& statement,
+                                std::size_t max_bytes, RowBatch& batch);
+
   ExecuteOutcome execute(const std::string& statement, const ValueList& values, std::size_t max_result_bytes);
   /// Runs a statement of this binding, without values and results. Throws the server's error.
   void run(const std::string& statement);
@@ -112,8 +121,9 @@ class Link {
   /// Loop: true while a call is in progress on another thread.
   [[nodiscard]] bool in_call() const { return in_call_; }
   void set_in_call(bool in_call) { in_call_ = in_call; }
-  /// Loop, while no call is in progress: true if the connection can be reused. Detects a connection that the server
-  /// closed.
+  /// Loop, while no call is in progress: true if the connection has no unread rows and is not spoilt.
+  [[nodiscard]] bool is_clean() const { return !spoilt_ && !result_; }
+  /// The same, but false also if the server has closed the connection. Costs a system call.
   [[nodiscard]] bool is_usable() const;
 
   [[nodiscard]] std::uint64_t id() const { return id_; }
@@ -134,6 +144,13 @@ class Link {
   void set_session_defaults();
   /// Removes the timeouts that apply while the connection opens: a statement may take any time.
   void wait_without_end();
+  void allow_queries_on_loop();
+  /// Waits for the library's `events` (MYSQL_WAIT_...), and returns the one that happened.
+  Awaitable<int> until_ready(const asio::any_io_executor& executor, int events);
+  /// Opens the result of a query. `send` throws sql::SQLException if the answer is an error.
+  void begin_result(const std::function<void()>& send);
+  /// Ends a result that gives no further row. Throws if an error has ended the rows.
+  void finish_rows();
   void look_at_transaction(const std::string& statement, const std::optional<Error>& cause);
   /// Throws mysql.too_large. Without this check the server would close the connection, sometimes without an error.
   void check_size(const std::string& statement, const ValueList& values);
@@ -153,6 +170,9 @@ class Link {
   void send(const std::string& statement, bool changes);
   [[noreturn]] void fail(const sql::SQLException& failure, const std::string& statement, bool changes);
 
+  /// A statement of up to this many bytes is sent without asking for the server's limit.
+  static constexpr std::size_t kSmallStatement = std::size_t{32} << 10;
+
   Settings settings_;
   ServerAddress address_;
   PlainConnection plain_;  ///< instead of `connection_` and `statement_`
@@ -161,6 +181,7 @@ class Link {
   OpenResult result_;
   std::string result_of_;
   bool has_prepared_ = false;
+  bool queries_on_loop_ = false;
   std::vector<Column> columns_;
   /// "SET @opshost_1 = ?, ..., @opshost_statement = ?". Key: the types of the values.
   std::map<std::string, std::unique_ptr<sql::PreparedStatement>> setters_;

@@ -44,18 +44,31 @@ void push_about(lua_State* state, const Fetched& fetched) {
   lua_setfield(state, -2, "column_info");
 }
 
-void push_metatable(lua_State* state, const Fetched& fetched, bool of_list) {
+/// Replaces the table of push_about, on top of the stack, by a metatable that provides its fields.
+void wrap_in_metatable(lua_State* state, bool of_list) {
   lua_createtable(state, 0, 2);
   lua_pushboolean(state, of_list ? 1 : 0);  // a result without rows is a list too
   lua_setfield(state, -2, "is_list");
+  lua_insert(state, -2);
+  lua_setfield(state, -2, "__index");
+}
+
+/// Pushes the metatable of the rows, then that of their list. They share their fields, unless the list has a cursor.
+void push_metatables(lua_State* state, const Fetched& fetched) {
   push_about(state, fetched);
-  if (of_list && fetched.more) {
+  if (fetched.more) {
+    push_about(state, fetched);
     lua::push(state, fetched.more);
     lua_setfield(state, -2, "more");
     lua::push(state, fetched.more->lease()->settings().timeout);
     lua_setfield(state, -2, "timeout");
+  } else {
+    lua_pushvalue(state, -1);
   }
-  lua_setfield(state, -2, "__index");
+  wrap_in_metatable(state, true);
+  lua_insert(state, -2);
+  wrap_in_metatable(state, false);
+  lua_insert(state, -2);
 }
 
 }  // namespace
@@ -67,9 +80,8 @@ void push_rows(lua_State* state, const Fetched& fetched) {
   const auto rows = fetched.rows.rows();
   lua_createtable(state, static_cast<int>(rows), 0);
   const int list = lua_gettop(state);
-  push_metatable(state, fetched, true);
+  push_metatables(state, fetched);
   lua_setmetatable(state, list);
-  push_metatable(state, fetched, false);
   for (const Column& column : columns) push_text(state, column.name);
 
   const char* bytes = fetched.rows.bytes().data();

@@ -69,7 +69,7 @@ Awaitable<PauseCondition> Pool::acquire(Call& call, Access access) {
 }
 
 void Pool::give_back(std::shared_ptr<Link> link) {
-  if (closed_ || free_.size() >= kMostFree || !link->is_usable()) return;
+  if (closed_ || free_.size() >= kMostFree || !link->is_clean()) return;
   free_.push_back(std::move(link));
 }
 
@@ -128,14 +128,19 @@ struct Interruption::State : std::enable_shared_from_this<State> {
   bool sent = false;  ///< the server has accepted KILL QUERY
 };
 
-Interruption::Interruption(Call& call, std::shared_ptr<Link> link)
-    : state_(std::make_shared<State>(call, std::move(link))),
-      reaction_(call.stop().on_stop([state = state_] { state->begin(); })) {
-  state_->link->set_in_call(true);
+Interruption::Interruption(Call& call, std::shared_ptr<Link> link) : link_(std::move(link)) {
+  if (call.stop().stopped()) throw Error("cancelled", "stopped before the statement was sent");
+  refuse_if_in_call(*link_);
+  reaction_ = call.stop().on_stop([this, &call] {
+    state_ = std::make_shared<State>(call, link_);
+    state_->begin();
+  });
+  link_->set_in_call(true);
 }
 
 Interruption::~Interruption() {
-  state_->link->set_in_call(false);
+  link_->set_in_call(false);
+  if (!state_) return;
   state_->ended = true;
   state_->timer.cancel();
 }

@@ -80,6 +80,7 @@ class DetachedCall final : public Call {
 /// closing the socket.
 class Interruption {
  public:
+  /// Throws if the call is stopped already, or the connection is in use.
   Interruption(Call& call, std::shared_ptr<Link> link);
   ~Interruption();
   Interruption(const Interruption&) = delete;
@@ -87,7 +88,8 @@ class Interruption {
 
  private:
   struct State;
-  std::shared_ptr<State> state_;
+  std::shared_ptr<Link> link_;
+  std::shared_ptr<State> state_;  ///< nullptr until the call is stopped
   StopToken::Reaction reaction_;
 };
 
@@ -102,10 +104,8 @@ void throw_if_stopped(Call& call, Link& link);
 template <class Work>
 Awaitable<std::invoke_result_t<Work, Link&>> on_link(Call& call, PauseCondition lease, Work work) {
   using Result = std::invoke_result_t<Work, Link&>;
-  if (call.stop().stopped()) throw Error("cancelled", "stopped before the statement was sent");
-  detail::refuse_if_in_call(*lease);
-  detail::DetachedCall inner(call.executor(), call.blocking());
   const detail::Interruption interruption(call, lease.link());
+  detail::DetachedCall inner(call.executor(), call.blocking());
   auto job = [link = lease.link(), work = std::move(work)]() mutable { return work(*link); };
   if constexpr (std::is_void_v<Result>) {
     co_await call.blocking().run(inner, std::move(job));

@@ -156,18 +156,21 @@ std::vector<Column> read_columns(st_mysql_res& result) {
   return columns;
 }
 
+void add_row(st_mysql_res& result, char** row, RowBatch& batch) {
+  const unsigned long* sizes = mysql_fetch_lengths(&result);
+  for (std::size_t i = 0; i < batch.columns(); ++i) {
+    row[i] == nullptr ? batch.add_null() : batch.add({row[i], sizes[i]});
+  }
+}
+
 bool read_rows(st_mysql& connection, st_mysql_res& result, std::size_t max_bytes, RowBatch& batch) {
-  const std::size_t columns = batch.columns();
   while (batch.size() < max_bytes) {
     const MYSQL_ROW row = mysql_fetch_row(&result);
     if (row == nullptr) {
       if (mysql_errno(&connection) != 0) throw_last_error(connection);
       return false;
     }
-    const unsigned long* sizes = mysql_fetch_lengths(&result);
-    for (std::size_t i = 0; i < columns; ++i) {
-      row[i] == nullptr ? batch.add_null() : batch.add({row[i], sizes[i]});
-    }
+    add_row(result, row, batch);
   }
   return true;
 }

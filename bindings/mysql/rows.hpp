@@ -74,6 +74,8 @@ OpenResult open_result(st_mysql& connection);
 /// The columns of an open result. Throws Error("mysql.duplicate_column") if two have the same name.
 std::vector<Column> read_columns(st_mysql_res& result);
 
+/// Appends the row that the client library has just read.
+void add_row(st_mysql_res& result, char** row, RowBatch& batch);
 /// Blocking. Appends rows up to about `max_bytes`. False: no more rows. Throws sql::SQLException.
 bool read_rows(st_mysql& connection, st_mysql_res& result, std::size_t max_bytes, RowBatch& batch);
 

@@ -1,5 +1,7 @@
 #include "bindings/mysql/statements.hpp"
 
+#include <unordered_set>
+
 #include "bindings/mysql/bind.hpp"
 #include "bindings/mysql/errors.hpp"
 #include "bindings/mysql/syntax/statement.hpp"
@@ -10,6 +12,25 @@ namespace {
 
 /// Size of one batch of rows: it keeps the loop busy for some milliseconds while they become Lua tables.
 constexpr std::size_t kBatchBytes = std::size_t{64} * 1024;
+
+/// Statements that were found to only read. Polls and loops send the same ones again and again.
+class KnownQueries {
+ public:
+  [[nodiscard]] bool contains(const std::string& statement) const {
+    return statement.size() <= kLongest && statements_.contains(statement);
+  }
+  void add(const std::string& statement) {
+    // What a statement with a backslash does depends on the mode of its session.
+    if (statement.size() > kLongest || statement.find('\\') != std::string::npos) return;
+    if (statements_.size() == kMost) statements_.clear();
+    statements_.insert(statement);
+  }
+
+ private:
+  static constexpr std::size_t kMost = 256;
+  static constexpr std::size_t kLongest = 1024;
+  std::unordered_set<std::string> statements_;
+};
 
 struct FirstRows {
   std::vector<Column> columns;
@@ -23,6 +44,12 @@ Fetched fetched_from(FirstRows first, PauseCondition lease) {
   fetched.rows = std::move(first.rows);
   if (first.more) fetched.more = std::make_shared<Cursor>(std::move(lease));
   return fetched;
+}
+
+FirstRows next_rows(Link& link) {
+  FirstRows next{.columns = link.columns(), .rows = {}, .more = false};
+  next.more = link.fetch(kBatchBytes, next.rows);
+  return next;
 }
 
 }  // namespace
@@ -40,9 +67,11 @@ void check_statement(const std::string& statement) {
 }
 
 void require_query(const std::string& statement, syntax::Backslash backslash) {
+  thread_local KnownQueries known;
+  if (known.contains(statement)) return;
   check_statement(statement);
   const auto about = syntax::classify(statement, backslash);
-  if (about.only_reads) return;
+  if (about.only_reads) return known.add(statement);
   throw Error("mysql.not_a_query", "this is not one statement that only reads: " + about.why +
                                        "; use execute() for what changes something. Statement: " + shorten(statement));
 }
@@ -50,23 +79,26 @@ void require_query(const std::string& statement, syntax::Backslash backslash) {
 Awaitable<Fetched> open_query(Call& call, PauseCondition lease, std::string statement, ValueList values) {
   // Only the session tells where strings with a backslash end.
   if (statement.find('\\') != std::string::npos) require_query(statement, lease->backslash());
-  auto work = [statement = std::move(statement), values = std::move(values)](Link& link) {
-    link.begin_query(statement, values);
-    FirstRows first{.columns = link.columns(), .rows = {}, .more = false};
-    first.more = link.fetch(kBatchBytes, first.rows);
-    return first;
-  };
-  FirstRows first = co_await on_link(call, lease, std::move(work));
+  FirstRows first;
+  if (values.empty() && lease->may_query_on_loop(statement)) {
+    const detail::Interruption interruption(call, lease.link());
+    first.more = co_await lease->query_on_loop(call.executor(), statement, kBatchBytes, first.rows);
+    detail::throw_if_stopped(call, *lease);
+    first.columns = lease->columns();
+  } else {
+    auto work = [statement = std::move(statement), values = std::move(values)](Link& link) {
+      link.begin_query(statement, values);
+      return next_rows(link);
+    };
+    first = co_await on_link(call, lease, std::move(work));
+  }
+  // Rows with long values are left to a blocking thread.
+  if (first.more && first.rows.rows() == 0) first = co_await on_link(call, lease, next_rows);
   co_return fetched_from(std::move(first), std::move(lease));
 }
 
 Awaitable<Fetched> fetch_more(Call& call, std::shared_ptr<Cursor> cursor, QueryOptions) {
-  auto work = [](Link& link) {
-    FirstRows next{.columns = link.columns(), .rows = {}, .more = false};
-    next.more = link.fetch(kBatchBytes, next.rows);
-    return next;
-  };
-  FirstRows next = co_await on_link(call, cursor->lease(), std::move(work));
+  FirstRows next = co_await on_link(call, cursor->lease(), next_rows);
   // From here on only the next cursor holds the lease, so that closing that cursor frees the connection.
   PauseCondition lease = cursor->lease();
   cursor->close();
