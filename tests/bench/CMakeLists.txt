@@ -8,6 +8,11 @@ target_link_libraries(bench_support PUBLIC bench_report opshost_bindings opshost
 add_library(bench_raw_ssh STATIC raw_ssh.cpp)
 target_link_libraries(bench_raw_ssh PUBLIC bench_report opshost::ssh2)
 
+add_library(bench_fleet STATIC fleet.cpp)
+target_link_libraries(bench_fleet PUBLIC bench_report)
+target_compile_definitions(bench_fleet PRIVATE OPSHOST_BENCH_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}/scripts"
+  OPSHOST_IN_LAB="${CMAKE_SOURCE_DIR}/tests/support/in_lab")
+
 file(GLOB benches CONFIGURE_DEPENDS *_bench.cpp)
 foreach(file IN LISTS benches)
   get_filename_component(name "${file}" NAME_WE)
@@ -20,12 +25,17 @@ foreach(file IN LISTS benches)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc)
   elseif(name MATCHES "^(ark|docker)_bench$")
     target_link_libraries(${name} PRIVATE bench_report)
+  elseif(name MATCHES "^(scale|slow_disk)_bench$")
+    target_link_libraries(${name} PRIVATE bench_fleet)
   elseif(name STREQUAL "ssh_bench")
     target_link_libraries(${name} PRIVATE bench_raw_ssh)
   else()
     target_link_libraries(${name} PRIVATE bench_support)
   endif()
 endforeach()
+
+target_compile_definitions(slow_disk_bench PRIVATE
+  OPSHOST_SLOW_DISK="${CMAKE_CURRENT_SOURCE_DIR}/slow_disk/file_system.py")
 
 # What zk_bench compares with: the same requests from a plain program around the library.
 add_executable(zk_raw zk/raw.cpp)

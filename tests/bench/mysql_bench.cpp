@@ -45,7 +45,7 @@ constexpr int kRounds = 3;
 
 void report_select(const Clients& clients, Report& report) {
   constexpr int kCount = 10'000;
-  constexpr double kAboveRaw = 15;
+  constexpr double kTimesRaw = 2;
   constexpr double kToMicroseconds = 1e3 / kCount;
   Least own;
   Least plain;
@@ -56,7 +56,7 @@ void report_select(const Clients& clients, Report& report) {
     other.take(python(clients, "select", kCount), python(clients, "select", 0));
   }
   const double of_plain = plain.cpu_ms * kToMicroseconds;
-  report.add({"a SELECT 1", own.cpu_ms * kToMicroseconds, of_plain + kAboveRaw, "us CPU",
+  report.add({"a SELECT 1", own.cpu_ms * kToMicroseconds, of_plain * kTimesRaw, "us CPU",
               Alternative{"plain program", of_plain}});
   report.remark("mysqlclient: " + number_text(other.cpu_ms * kToMicroseconds) + " us");
 }
@@ -64,7 +64,7 @@ void report_select(const Clients& clients, Report& report) {
 void report_rows(const Clients& clients, Report& report) {
   constexpr int kCount = 1'000'000;
   constexpr int kFew = 10'000;
-  constexpr double kWhole = 600;
+  constexpr double kTimesOther = 0.9;
   constexpr double kAboveRaw = 400;
   constexpr double kFlatMib = 4;
   Least whole;
@@ -80,7 +80,8 @@ void report_rows(const Clients& clients, Report& report) {
     plain.take(raw(clients, "rows", kCount), raw(clients, "rows", 0));
     other.take(python(clients, "rows", kCount), python(clients, "rows", 0));
   }
-  report.add({"query: 1,000,000 rows x 3", whole.cpu_ms, kWhole, "ms CPU", Alternative{"mysqlclient", other.cpu_ms}});
+  report.add({"query: 1,000,000 rows x 3", whole.cpu_ms, other.cpu_ms * kTimesOther, "ms CPU",
+              Alternative{"mysqlclient", other.cpu_ms}});
   report.add({"rows: the same, one after the other", streamed.cpu_ms, plain.cpu_ms + kAboveRaw, "ms CPU",
               Alternative{"plain program", plain.cpu_ms}});
   report.add({"its memory above that of 10,000 rows", streamed.resident_mib - few.resident_mib, kFlatMib, "MiB"});

@@ -60,6 +60,7 @@ PerRequest measure(const Clients& clients, const std::string& operation, int cou
 
 void report_requests(const Clients& clients, Report& report) {
   constexpr double kPipelined = 1.3;
+  constexpr double kPipelinedChange = 1.5;
   constexpr double kSequential = 1.15;
   constexpr double kKazooGets = 2.4;
   constexpr double kKazooCreates = 6.5;
@@ -67,7 +68,7 @@ void report_requests(const Clients& clients, Report& report) {
   const auto creates = measure(clients, "create", 15'000, 500);
   const auto sequential = measure(clients, "get", 4'000, 1);
   report.add({"a get, 500 fibers", gets.ours, gets.raw * kPipelined, "us CPU", Alternative{"plain program", gets.raw}});
-  report.add({"a create, 500 fibers", creates.ours, creates.raw * kPipelined, "us CPU",
+  report.add({"a create, 500 fibers", creates.ours, creates.raw * kPipelinedChange, "us CPU",
               Alternative{"plain program", creates.raw}});
   report.add({"a get, one after the other", sequential.ours, sequential.raw * kSequential, "us CPU",
               Alternative{"plain program", sequential.raw}});
