@@ -7,6 +7,7 @@
 #include "bindings/place/accounts.hpp"
 #include "bindings/ssh/owner_names.hpp"
 #include "bindings/ssh/remote_file.hpp"
+#include "bindings/ssh/remote_stream.hpp"
 
 namespace opshost::ssh {
 
@@ -56,37 +57,18 @@ Error missing(const SftpClient& client, const std::string& path) {
       .on(client.name());
 }
 
-/// Reads a file in pieces, with several requests in flight.
 Awaitable<std::string> read_all(Call& call, std::shared_ptr<SftpClient> client, std::string path, std::uint64_t limit) {
-  co_await attributes_of_file(call, client, path);
+  const auto there = co_await attributes_of_file(call, client, path);
   const RemoteHandle handle = co_await open_file(call, client, path, kOpenRead, 0);
-  std::deque<SftpClient::Ticket> asked;
+  const std::uint64_t expected = there ? there->size.value_or(0) : 0;
+  RemoteReader reader(client, handle.text(), path, expected, kPiece);
   std::string content;
-  std::uint64_t next = 0;
-  constexpr std::size_t kAhead = 8;
-  for (;;) {
-    while (asked.size() < kAhead) {
-      asked.push_back(
-          client->send(Request::read, WireWriter().string(handle.text()).uint64(next).uint32(kPiece).take()));
-      next += kPiece;
-    }
-    SftpClient::Ticket first = std::move(asked.front());
-    asked.pop_front();
-    const Reply reply = co_await first.answer(call);
-    if (reply.answer == Answer::status && reply.status() == Status::eof) co_return content;
-    throw_unless_ok(*client, "read", path, reply);
-    WireReader reader(reply.body);
-    const std::string_view piece = reader.string();
-    content.append(piece);
-    if (content.size() > limit) {
-      throw too_large(*client, path, "has more than " + format_size(Size{limit}) + " (max_size)");
-    }
-    if (piece.size() < kPiece) {
-      // A short answer leaves a gap before the pieces already requested, so request them again.
-      asked.clear();
-      next = content.size();
-    }
+  while (expected <= limit && content.size() <= limit) {
+    const Piece piece = co_await reader.next(call);
+    if (piece.size == 0) co_return content;
+    content.append(piece.view());
   }
+  throw too_large(*client, path, "has more than " + format_size(Size{limit}) + " (max_size)");
 }
 
 constexpr std::uint64_t kMostAccounts = 64U << 20U;
@@ -257,19 +239,20 @@ Awaitable<void> write_file(Call& call, std::shared_ptr<Connection> connection, s
   const auto owner = co_await find_owner(call, client, options.owner, options.group);
   if (options.parents) co_await make_parents(call, client, path);
   const auto replacement = co_await Replacement::begin(call, client, path, mode, owner);
-  std::deque<SftpClient::Ticket> asked;
-  for (std::size_t at = 0; at < content.size() || !asked.empty();) {
-    if (at < content.size() && asked.size() < kMostInFlight) {
-      const std::string_view piece = std::string_view(content).substr(at, kPiece);
-      asked.push_back(
-          client->send(Request::write, WireWriter().string(replacement->handle()).uint64(at).string(piece).take()));
-      at += piece.size();
-      continue;
+  RemoteWriter writer(client, path, replacement->temporary());
+  const WriteTarget target{replacement->handle(), kPiece};
+  std::size_t at = 0;
+  const auto copy = [&content, &at](std::span<char> room) {
+    const std::size_t size = content.copy(room.data(), room.size(), at);
+    at += size;
+    return size;
+  };
+  while (at < content.size() || !writer.is_done()) {
+    if (at < content.size() && !writer.is_full()) {
+      writer.send(WriteRequests(target, at, kPiece, copy));
+    } else {
+      co_await writer.answer(call);
     }
-    SftpClient::Ticket first = std::move(asked.front());
-    asked.pop_front();
-    Reply reply = co_await first.answer(call);
-    co_await throw_unless_written(call, client, path, replacement->temporary(), std::move(reply));
   }
   co_await replacement->complete(call);
   co_await replacement->put_in_place(call);

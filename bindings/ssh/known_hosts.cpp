@@ -81,18 +81,38 @@ KnownHosts KnownHosts::parse(std::string text, const std::string& file) {
       hosts.notes_.push_back({std::string(names), place + "a certificate authority vouches for it, and " +
                                                       library_name() + " cannot check certificates of hosts"});
     } else {
-      hosts.entries_.push_back({std::string(names), {std::string(type), std::move(key), revoked, file, number}});
+      hosts.add({std::string(names), {std::string(type), std::move(key), revoked, file, number}});
     }
   }
   return hosts;
 }
 
+void KnownHosts::add(Entry entry) {
+  const std::size_t index = entries_.size();
+  const std::string names = lower_case(entry.names);
+  entries_.push_back(std::move(entry));
+  if (names.starts_with("|1|") || names.find_first_of("*?!") != std::string::npos) {
+    others_.push_back(index);
+    return;
+  }
+  for (std::string_view rest = names; !rest.empty();) {
+    const std::string_view name = rest.substr(0, rest.find(','));
+    rest.remove_prefix(std::min(name.size() + 1, rest.size()));
+    std::vector<std::size_t>& same = named_[std::string(name)];
+    if (same.empty() || same.back() != index) same.push_back(index);
+  }
+}
+
 std::vector<KnownKey> KnownHosts::keys_of(const std::string& name) const {
   const std::string wanted = lower_case(name);
-  std::vector<KnownKey> keys;
-  for (const Entry& entry : entries_) {
-    if (names_host(entry.names, wanted)) keys.push_back(entry.key);
+  std::vector<std::size_t> found;
+  if (const auto named = named_.find(wanted); named != named_.end()) found = named->second;
+  for (const std::size_t index : others_) {
+    if (names_host(entries_[index].names, wanted)) found.push_back(index);
   }
+  std::sort(found.begin(), found.end());
+  std::vector<KnownKey> keys;
+  for (const std::size_t index : found) keys.push_back(entries_[index].key);
   return keys;
 }
 

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 namespace opshost::ssh {
@@ -38,7 +39,13 @@ class KnownHosts {
     std::string names;
     std::string text;
   };
+  void add(Entry entry);
+
   std::vector<Entry> entries_;
+  /// Indexes of the entries with plain names, by name in lower case: a file may have thousands of lines, and a script
+  /// hundreds of hosts.
+  std::unordered_map<std::string, std::vector<std::size_t>> named_;
+  std::vector<std::size_t> others_;  ///< indexes of the entries with patterns or hashed names
   std::vector<Note> notes_;
 };
 

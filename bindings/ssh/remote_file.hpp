@@ -14,12 +14,6 @@ using place::file_type;
 using place::mode_text;
 using place::parse_mode;
 
-/// Size of each read and write; every server supports it.
-inline constexpr std::size_t kPiece = 32U * 1024U;
-/// Maximum number of requests in flight: 2 MiB in all, enough for a fast connection over a long distance, and the size
-/// of a server's window.
-inline constexpr std::size_t kMostInFlight = 64;
-
 /// An open file or directory on the host. The destructor closes it without waiting.
 class RemoteHandle {
  public:

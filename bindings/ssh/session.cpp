@@ -214,6 +214,14 @@ long Session::note(long answer) {
   return answer;
 }
 
+long Session::write(LIBSSH2_CHANNEL* channel, std::string_view bytes) {
+  constexpr std::size_t kMostWritten = 32768;  // in one packet
+  reads_nothing_ = libssh2_channel_window_write(channel) >= kMostWritten;
+  const long answer = libssh2_channel_write(channel, bytes.data(), bytes.size());
+  reads_nothing_ = false;
+  return note(answer);
+}
+
 Awaitable<void> Session::wait_for_input(std::uint64_t seen, StopToken* stop) {
   if (seen != input_ || lost_) co_return;
   transport_->watch();

@@ -101,11 +101,20 @@ class Session : public std::enable_shared_from_this<Session> {
         stop);
   }
 
+  /// Like libssh2_channel_write, and `note`. libssh2 looks for input before each packet that it sends; this does so
+  /// only if the server has to make room first.
+  long write(LIBSSH2_CHANNEL* channel, std::string_view bytes);
+
   /// For callers that try several functions in turn: read `input()` before, and wait if none of them had an answer.
   [[nodiscard]] std::uint64_t input() const { return input_; }
   /// Call after a libssh2 function outside of `repeat`. Wakes other calls whose data it may have read, and detects a
   /// lost connection. Returns `answer`.
   long note(long answer);
+  /// Lets the calls that wait for input look again.
+  void wake() {
+    ++input_;
+    spread_input();
+  }
   /// Waits until something was received after `seen` was read, the unsent bytes are out, or the session is lost.
   Awaitable<void> wait_for_input(std::uint64_t seen, StopToken* stop = nullptr);
 

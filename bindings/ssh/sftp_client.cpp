@@ -1,5 +1,6 @@
 #include "bindings/ssh/sftp_client.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -15,9 +16,10 @@ namespace {
 using namespace sftp;
 
 constexpr std::uint32_t kVersion = 3;
-constexpr std::uint32_t kMostPacket = 512U * 1024U;
 /// How long to wait for the answers to stopped calls, before a new SFTP channel is opened instead.
 constexpr Duration kCatchUpTime = std::chrono::seconds(2);
+
+constexpr std::size_t kMostJoined = 16U * 1024U;
 
 constexpr std::uint32_t kHasSize = 1;
 constexpr std::uint32_t kHasOwner = 2;
@@ -215,7 +217,7 @@ Awaitable<bool> SftpClient::has_caught_up(Call& call) {
 }
 
 Awaitable<void> SftpClient::start(Call& call) {
-  output_ = WireWriter().uint32(5).byte(static_cast<std::uint8_t>(Request::init)).uint32(kVersion).take();
+  output_.push_back(WireWriter().uint32(5).byte(static_cast<std::uint8_t>(Request::init)).uint32(kVersion).take());
   const auto self = shared_from_this();
   while (!versioned_) {
     const std::uint64_t seen = channel_.session().input();
@@ -226,13 +228,52 @@ Awaitable<void> SftpClient::start(Call& call) {
   }
 }
 
+void SftpClient::append(Request request, std::uint32_t id, std::string_view body) {
+  // Small requests that wait for each other are sent as one packet.
+  if (output_.empty() || output_.back().size() + body.size() > kMostJoined) output_.emplace_back();
+  const auto size = static_cast<std::uint32_t>(body.size() + 5);
+  output_.back() += WireWriter().uint32(size).byte(static_cast<std::uint8_t>(request)).uint32(id).take();
+  output_.back().append(body);
+}
+
 SftpClient::Ticket SftpClient::send(Request request, std::string_view body, bool changes) {
   const std::uint32_t id = next_id_++;
-  const auto size = static_cast<std::uint32_t>(body.size() + 5);
-  output_ += WireWriter().uint32(size).byte(static_cast<std::uint8_t>(request)).uint32(id).take();
-  output_.append(body);
+  append(request, id, body);
   flush();
   return {shared_from_this(), id, changes};
+}
+
+SftpClient::Ticket SftpClient::read(std::string_view handle, std::uint64_t at, std::uint32_t size,
+                                    SftpInput::Buffer buffer) {
+  const std::uint32_t id = next_id_++;
+  input_.expect(id, std::move(buffer), size);
+  append(Request::read, id, WireWriter().string(handle).uint64(at).uint32(size).bytes());
+  return {shared_from_this(), id, false};
+}
+
+std::vector<SftpClient::Ticket> SftpClient::write(WriteRequests requests) {
+  std::vector<Ticket> tickets;
+  const std::uint32_t first = next_id_;
+  next_id_ += static_cast<std::uint32_t>(requests.sizes().size());
+  for (std::uint32_t id = first; id != next_id_; ++id) tickets.emplace_back(shared_from_this(), id, false);
+  output_.push_back(requests.take(first));
+  flush();
+  return tickets;
+}
+
+Awaitable<std::size_t> SftpClient::most_content(Call& call, std::size_t usual) {
+  if (!most_content_ && !has("limits@openssh.com")) most_content_ = usual;
+  if (most_content_) co_return *most_content_;
+  std::string body = WireWriter().string("limits@openssh.com").take();
+  const Reply reply = co_await ask(call, Request::extended, std::move(body));
+  WireReader reader(reply.body);
+  reader.uint64();  // the largest packet
+  // Zero means that the server does not tell.
+  constexpr std::uint64_t kMost = 255U * 1024U;
+  const std::uint64_t most = std::min({reader.uint64(), reader.uint64(), kMost});
+  const bool told = reply.answer == Answer::extended && reader.good() && most > 0;
+  most_content_ = told ? static_cast<std::size_t>(most) : usual;
+  co_return *most_content_;
 }
 
 Awaitable<Reply> SftpClient::ask(Call& call, Request request, std::string body) {
@@ -252,7 +293,8 @@ Awaitable<Reply> SftpClient::Ticket::answer(Call& call) {
   Session& session = client->channel_.session();
   for (;;) {
     const std::uint64_t seen = session.input();
-    client->pump(changes_);
+    // What was read together is answered together: looking for more after each answer would cost system calls.
+    if (!client->answers_.contains(id_)) client->pump(changes_);
     if (const auto found = client->answers_.find(id_); found != client->answers_.end()) {
       Reply reply = std::move(found->second);
       client->answers_.erase(found);
@@ -268,6 +310,16 @@ Awaitable<Reply> SftpClient::Ticket::answer(Call& call) {
           .maybe_applied(changes_);
     }
     co_await session.wait_for_input(seen, &call.stop());
+  }
+}
+
+Awaitable<void> SftpClient::exchange_until(Call& call, std::function<bool()> enough) {
+  const auto self = shared_from_this();
+  Session& session = channel_.session();
+  while (!enough() && !call.stop().stopped()) {
+    const std::uint64_t seen = session.input();
+    pump(false);
+    if (!enough()) co_await session.wait_for_input(seen, &call.stop());
   }
 }
 
@@ -292,65 +344,58 @@ Error SftpClient::lost(const std::string& why, bool changes) const {
 void SftpClient::flush() {
   Session& session = channel_.session();
   while (!output_.empty() && session.may_write() && !session.is_lost()) {
-    const long answer = session.note(libssh2_channel_write(channel_.raw(), output_.data(), output_.size()));
+    const long answer = session.write(channel_.raw(), std::string_view(output_.front()).substr(written_));
     if (answer == LIBSSH2_ERROR_EAGAIN || answer == 0) return;
     if (answer < 0) {
       ended_ = true;
       return;
     }
-    output_.erase(0, static_cast<std::size_t>(answer));
+    written_ += static_cast<std::size_t>(answer);
+    if (written_ < output_.front().size()) continue;
+    output_.pop_front();
+    written_ = 0;
   }
 }
 
 void SftpClient::read_packets() {
-  static thread_local std::array<char, 64U * 1024U> buffer;
   Session& session = channel_.session();
-  for (;;) {
-    const long answer = session.note(libssh2_channel_read(channel_.raw(), buffer.data(), buffer.size()));
+  while (!ended_) {
+    const std::span<char> room = input_.room();
+    const long answer = session.note(libssh2_channel_read(channel_.raw(), room.data(), room.size()));
     if (answer <= 0) {
-      ended_ = ended_ || (answer != LIBSSH2_ERROR_EAGAIN && answer < 0) || libssh2_channel_eof(channel_.raw()) != 0;
+      ended_ = (answer != LIBSSH2_ERROR_EAGAIN && answer < 0) || libssh2_channel_eof(channel_.raw()) != 0;
       break;
     }
-    input_.append(buffer.data(), static_cast<std::size_t>(answer));
+    input_.filled(static_cast<std::size_t>(answer));
+    while (const auto packet = input_.next()) take_packet(*packet);
+    ended_ = ended_ || input_.is_invalid();
   }
-  std::string_view rest(input_);
-  while (rest.size() >= 4) {
-    const std::uint32_t size = WireReader(rest).uint32();
-    if (size > kMostPacket) {
-      ended_ = true;
-      break;
-    }
-    if (rest.size() - 4 < size) break;
-    take_packet(rest.substr(4, size));
-    rest.remove_prefix(4 + std::size_t{size});
-  }
-  input_.erase(0, input_.size() - rest.size());
 }
 
-void SftpClient::take_packet(std::string_view packet) {
-  WireReader reader(packet);
-  const auto answer = static_cast<Answer>(reader.byte());
-  const std::uint32_t id = reader.uint32();
+void SftpClient::take_packet(const SftpInput::Packet& packet) {
+  const auto answer = static_cast<Answer>(packet.type);
   if (answer == Answer::version) {
     versioned_ = true;
+    WireReader reader(packet.body);
     while (!reader.rest().empty() && reader.good()) {
       extensions_.insert(std::string(reader.string()));
       reader.string();
     }
     return;
   }
-  given_up_.erase(id);
-  if (forgotten_.erase(id) != 0) {
+  given_up_.erase(packet.id);
+  if (forgotten_.erase(packet.id) != 0) {
     // The call was stopped, so nobody knows this handle: close it on the server.
     if (answer == Answer::handle) {
-      const Ticket closing = send(Request::close, reader.rest());
+      const Ticket closing = send(Request::close, packet.body);
     }
     return;
   }
-  answers_[id] = {answer, std::string(reader.rest())};
+  answers_[packet.id] = {answer, std::string(packet.body), packet.buffered};
 }
 
 void SftpClient::forget(std::uint32_t id) {
+  input_.forget(id);
   if (answers_.erase(id) == 0) forgotten_.insert(id);
 }
 

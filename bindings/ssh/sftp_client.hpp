@@ -2,6 +2,8 @@
 // SFTP version 3 (draft-ietf-secsh-filexfer-02) over one channel, with many requests in flight. Not libssh2's client,
 // because that allows only one request at a time and hides the server's error messages.
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,7 +14,9 @@
 
 #include "bindings/ssh/access.hpp"
 #include "bindings/ssh/connection.hpp"
+#include "bindings/ssh/sftp_input.hpp"
 #include "bindings/ssh/wire.hpp"
+#include "bindings/ssh/write_requests.hpp"
 
 namespace opshost::ssh {
 
@@ -78,7 +82,8 @@ struct Attributes {
 
 struct Reply {
   Answer answer = Answer::status;
-  std::string body;  ///< the bytes after the id
+  std::string body;          ///< the bytes after the id
+  std::size_t buffered = 0;  ///< for SftpClient::read, instead of `body`: number of bytes in the buffer
 
   /// Only for a status answer.
   [[nodiscard]] Status status() const;
@@ -113,6 +118,7 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
     ~Ticket() {
       if (client_) client_->forget(id_);
     }
+    [[nodiscard]] bool is_answered() const { return client_->answers_.contains(id_); }
     /// Waits for the answer. Throws Error("ssh.lost") or "cancelled"; for a change with maybe_applied.
     Awaitable<sftp::Reply> answer(Call& call);
 
@@ -124,8 +130,19 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
 
   /// `body`: the bytes after the id. `changes`: a change that matters to the script, unlike one to a temporary file.
   Ticket send(sftp::Request request, std::string_view body, bool changes = false);
+  /// Requests `size` bytes of an open file. The answer's content goes to `buffer`. Sent as soon as somebody waits for
+  /// an answer.
+  Ticket read(std::string_view handle, std::uint64_t at, std::uint32_t size, SftpInput::Buffer buffer);
+  std::vector<Ticket> write(WriteRequests requests);
   Awaitable<sftp::Reply> ask(Call& call, sftp::Request request, std::string body);
   Awaitable<sftp::Reply> change(Call& call, sftp::Request request, std::string body);
+
+  /// Sends and receives until `enough` returns true, or the call is stopped. `wake` lets it look again.
+  Awaitable<void> exchange_until(Call& call, std::function<bool()> enough);
+  void wake() { channel_.session().wake(); }
+
+  /// Largest content of a read or write request: what the server tells, else `usual`.
+  Awaitable<std::size_t> most_content(Call& call, std::size_t usual);
 
   [[nodiscard]] bool is_lost() const { return channel_.session().is_lost() || ended_; }
   /// True if the server supports an extension: "posix-rename@openssh.com".
@@ -142,9 +159,10 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
   Awaitable<void> start(Call& call);
   void pump(bool changes);
   [[nodiscard]] Error lost(const std::string& why, bool changes) const;
+  void append(sftp::Request request, std::uint32_t id, std::string_view body);
   void read_packets();
   void flush();
-  void take_packet(std::string_view packet);
+  void take_packet(const SftpInput::Packet& packet);
   void forget(std::uint32_t id);
   /// True if the server has answered all requests of stopped calls; waits a while for that.
   Awaitable<bool> has_caught_up(Call& call);
@@ -154,14 +172,16 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
   Channel channel_;
   std::string name_;
   std::optional<std::string> user_;
-  std::string input_;
-  std::string output_;
+  SftpInput input_;
+  std::deque<std::string> output_;
+  std::size_t written_ = 0;  ///< number of bytes of the first one that libssh2 has
   std::uint32_t next_id_ = 1;
   std::map<std::uint32_t, sftp::Reply> answers_;
   std::set<std::uint32_t> forgotten_;
   std::set<std::uint32_t> given_up_;  ///< requests of stopped calls that have no answer yet
   TimePoint gave_up_{};               ///< when the first of them was given up
   std::set<std::string> extensions_;
+  std::optional<std::size_t> most_content_;
   bool versioned_ = false;
   bool ended_ = false;
 };

@@ -6,6 +6,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "bindings/ssh/transport.hpp"
 
@@ -35,7 +36,7 @@ class SocketTransport final : public Transport, public std::enable_shared_from_t
   std::ptrdiff_t send(std::span<const char> bytes) override {
     if (!socket_.is_open()) return -ENOTCONN;
     std::size_t sent = 0;
-    if (unsent_.empty()) {
+    if (unsent() == 0) {
       const auto size = ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
       if (size < 0 && errno != EAGAIN && errno != EINTR) return -errno;
       sent = size < 0 ? 0 : static_cast<std::size_t>(size);
@@ -54,6 +55,7 @@ class SocketTransport final : public Transport, public std::enable_shared_from_t
       const auto self = weak.lock();
       if (!self || error) return;
       self->watching_ = false;
+      self->is_empty_ = false;
       self->tell();
     };
     if (ahead_size_ > ahead_used_) {
@@ -63,7 +65,7 @@ class SocketTransport final : public Transport, public std::enable_shared_from_t
     }
   }
 
-  [[nodiscard]] std::size_t unsent() const override { return unsent_.size(); }
+  [[nodiscard]] std::size_t unsent() const override { return unsent_.size() - gone_; }
 
   [[nodiscard]] bool at_end() override {
     if (!socket_.is_open()) return true;
@@ -75,18 +77,23 @@ class SocketTransport final : public Transport, public std::enable_shared_from_t
   void close() override {
     boost::system::error_code ignored;
     socket_.close(ignored);
-    unsent_.clear();
+    forget_unsent();
   }
 
  private:
   std::ptrdiff_t receive_into(std::span<char> buffer) {
+    // The last read took everything: the loop reports when there is more.
+    if (is_empty_) return -EAGAIN;
     // TCP_QUICKACK: without it the server's answer would wait up to 40 ms for our delayed acknowledgement. The kernel
-    // resets it after each answer.
+    // resets it after each answer. In the middle of many bytes it changes nothing.
     const int yes = 1;
-    setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &yes, sizeof yes);
+    if (!has_more_) setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &yes, sizeof yes);
     const auto size = recv(socket_.native_handle(), buffer.data(), buffer.size(), 0);
+    const int failed = size < 0 ? errno : 0;
+    has_more_ = size == static_cast<std::ptrdiff_t>(buffer.size());
+    is_empty_ = (size > 0 && !has_more_) || failed == EAGAIN;
     if (size >= 0) return size;
-    return errno == EINTR ? -EAGAIN : -errno;
+    return failed == EINTR ? -EAGAIN : -failed;
   }
 
   std::ptrdiff_t take_ahead(std::span<char> buffer) {
@@ -109,21 +116,30 @@ class SocketTransport final : public Transport, public std::enable_shared_from_t
   }
 
   void send_rest() {
-    const auto size = ::send(socket_.native_handle(), unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
+    const auto size = ::send(socket_.native_handle(), unsent_.data() + gone_, unsent(), MSG_NOSIGNAL);
     if (size < 0 && errno != EAGAIN && errno != EINTR) {
-      unsent_.clear();  // the next receive returns the error
+      forget_unsent();  // the next receive returns the error
     } else if (size > 0) {
-      unsent_.erase(0, static_cast<std::size_t>(size));
+      gone_ += static_cast<std::size_t>(size);
+      if (gone_ >= unsent()) unsent_.erase(0, std::exchange(gone_, 0));
     }
-    if (!unsent_.empty()) watch_writable();
+    if (unsent() > 0) watch_writable();
     tell();
+  }
+
+  void forget_unsent() {
+    unsent_.clear();
+    gone_ = 0;
   }
 
   asio::posix::stream_descriptor socket_;
   std::string unsent_;
+  std::size_t gone_ = 0;  ///< number of bytes at the start of unsent_ that are sent
   std::array<char, 256> ahead_{};
   std::size_t ahead_used_ = 0;
   std::size_t ahead_size_ = 0;
+  bool is_empty_ = false;  ///< nothing is left to receive, as far as known
+  bool has_more_ = false;  ///< the last read filled its buffer
   bool watching_ = false;
   bool watching_writable_ = false;
 };
