@@ -105,7 +105,8 @@ class Session {
         step_ = Step::exec;
         return 0;
       case Step::exec:
-        return then(libssh2_channel_exec(channel_, "true"), Step::read);
+        // The program, as opshost starts it: "true" alone would be a part of the shell, and start none.
+        return then(libssh2_channel_exec(channel_, "exec true"), Step::read);
       case Step::read: {
         std::array<char, 4096> buffer{};
         const auto size = libssh2_channel_read(channel_, buffer.data(), buffer.size());

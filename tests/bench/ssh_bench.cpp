@@ -7,12 +7,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <vector>
 
 #include "tests/bench/raw_ssh.hpp"
 #include "tests/bench/report.hpp"
@@ -65,8 +65,27 @@ std::string lab(const char* name) {
   std::exit(2);
 }
 
+/// Processes of sshd: a listening one each, and some for every session.
+int server_processes() {
+  int count = 0;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+    std::string name;
+    std::getline(std::ifstream(entry.path() / "comm"), name);
+    if (name.starts_with("sshd")) ++count;
+  }
+  return count;
+}
+
+/// Ending hundreds of sessions takes the servers a second, which the next measured program would pay for.
+void until_sessions_ended() {
+  static const int idle = server_processes();
+  const double began = wall();
+  while (server_processes() > idle && wall() - began < 30) usleep(5000);
+}
+
 /// What a child process takes.
 Usage usage_of(const std::function<void()>& child, bool watched = false) {
+  until_sessions_ended();
   const double began = wall();
   const pid_t pid = fork();
   if (pid == 0) {
@@ -90,6 +109,25 @@ Usage usage_of(const std::function<void()>& child, bool watched = false) {
   };
   return {seconds(usage.ru_utime) + seconds(usage.ru_stime), wall() - began,
           static_cast<double>(usage.ru_maxrss) / 1024, watch.longest()};
+}
+
+/// Runs all of them in turn, and returns the middle of what each took: a single run is at the mercy of whatever else
+/// the machine does just then.
+std::vector<Usage> middle_of(int rounds, const std::vector<std::function<Usage()>>& measured) {
+  std::vector<std::vector<Usage>> all(measured.size());
+  for (int round = 0; round < rounds; ++round) {
+    for (std::size_t i = 0; i < measured.size(); ++i) all[i].push_back(measured[i]());
+  }
+  std::vector<Usage> middle;
+  for (const std::vector<Usage>& usages : all) {
+    const auto of = [&usages](double Usage::* field) {
+      std::vector<double> values;
+      for (const Usage& usage : usages) values.push_back(usage.*field);
+      return median(std::move(values));
+    };
+    middle.push_back({of(&Usage::cpu), of(&Usage::wall), of(&Usage::resident_mib), of(&Usage::blocked)});
+  }
+  return middle;
 }
 
 class Bench {
@@ -135,7 +173,7 @@ class Bench {
     return usage_of(
         [&] {
           setenv("OPSHOST_BENCH_PASSPHRASE", lab("LAB_SSH_PASSPHRASE").c_str(), 1);
-          execl(opshost_.c_str(), opshost_.c_str(), "run", OPSHOST_BENCH_SCRIPTS "/ssh_stall.lua",
+          execl(opshost_.c_str(), opshost_.c_str(), "run", "--unsafe-lua", OPSHOST_BENCH_SCRIPTS "/ssh_stall.lua",
                 lab("LAB_SSH_ADDRESS_PREFIX").c_str(), std::to_string(kHosts).c_str(), lab("LAB_SSH_PORT").c_str(),
                 lab("LAB_SSH_KEY_USER").c_str(), key.c_str(), lab("LAB_SSH_KNOWN_HOSTS").c_str(), file.c_str(),
                 nullptr);
@@ -169,26 +207,33 @@ constexpr int kMegabytes = 1000;
 /// MiB: flat, whatever is copied.
 constexpr double kCopyMemory = 40;
 
-/// A copy there or back beside sftp, which compares nothing: with a checksum both sides read it once more. Leaves the
-/// last of the copies.
+/// A copy there or back beside sftp, which compares nothing: with a checksum both sides compute one. Leaves the last of
+/// the copies.
 void measure_copy(const Bench& bench, Report& report, const std::string& verb, const std::string& from,
                   const std::string& to) {
-  const Usage sftp = Bench::sftp(verb, from, to);
-  std::filesystem::remove(to);
-  const Usage copy = bench.copy(verb, from, to, false);
-  std::filesystem::remove(to);
-  const Usage compared = bench.copy(verb, from, to, true);
+  const auto again = [&](const std::function<Usage()>& copy) {
+    return [copy, to] {
+      std::filesystem::remove(to);
+      return copy();
+    };
+  };
+  const auto usages = middle_of(
+      3, {again([&] { return Bench::sftp(verb, from, to); }), again([&] { return bench.copy(verb, from, to, false); }),
+          again([&] { return bench.copy(verb, from, to, true); })});
+  const Usage& sftp = usages[0];
+  const Usage& copy = usages[1];
+  const Usage& compared = usages[2];
   const double sums =
       usage_of([&] { execlp("sh", "sh", "-c", "exec sha256sum \"$0\" >/dev/null", from.c_str(), nullptr); }).wall;
   const std::string name = verb + " of " + std::to_string(kMegabytes) + " MB";
   report.add({.name = name + " without a checksum, wall",
               .value = copy.wall,
-              .target = 1.5 * sftp.wall,
+              .target = sftp.wall,
               .unit = "s",
               .beside = Alternative{"sftp", sftp.wall}});
   report.add({.name = name + ", wall",
               .value = compared.wall,
-              .target = 1.5 * sftp.wall + 2 * sums,
+              .target = sftp.wall + sums,
               .unit = "s",
               .beside = Alternative{"sftp", sftp.wall}});
   report.remark("one sha256sum of it " + number_text(sums) + " s");
@@ -244,47 +289,42 @@ void measure_stall(const Bench& bench, Report& report) {
     std::ifstream(file) >> seconds;
     const std::string with = encrypted ? ", with an encrypted key" : "";
     report.add(
-        {.name = "longest stall of the loop meanwhile" + with, .value = seconds * 1e3, .target = 20, .unit = "ms"});
+        {.name = "longest stall of the loop meanwhile" + with, .value = seconds * 1e3, .target = 10, .unit = "ms"});
     report.add({.name = "longest wait of the loop elsewhere than in its poll" + with,
                 .value = usage.blocked * 1e3,
-                .target = 20,
+                .target = 10,
                 .unit = "ms"});
   }
   std::filesystem::remove(file);
 }
 
-/// The middle one of some runs: a lone connection is at the mercy of whatever else the machine does just then.
-double middle_wall(const std::function<Usage()>& once) {
-  constexpr std::size_t kRuns = 11;
-  std::array<double, kRuns> walls{};
-  for (double& wall : walls) wall = once().wall;
-  std::sort(walls.begin(), walls.end());
-  return walls[kRuns / 2];
-}
-
-/// Before the servers have hundreds of sessions to end.
 void measure_one(const Bench& bench, Report& report) {
-  report.add(
-      {.name = "one host cold, process start included",
-       .value = middle_wall([&] { return bench.ours(1, 0); }) * 1e3,
-       .target = 45,
-       .unit = "ms",
-       .beside = Alternative{"raw libssh2, no process started", middle_wall([&] { return bench.raw(1, 0); }) * 1e3}});
+  const auto usages = middle_of(11, {[&] { return bench.raw(1, 0); }, [&] { return bench.ours(1, 0); }});
+  report.add({.name = "one host cold, process start included",
+              .value = usages[1].wall * 1e3,
+              .target = 1.1 * usages[0].wall * 1e3,
+              .unit = "ms",
+              .beside = Alternative{"raw libssh2, no process started", usages[0].wall * 1e3}});
 }
 
 int measure(const std::string& opshost) {
   const Bench bench(opshost);
   Report report("ssh: " + std::to_string(kHosts) + " hosts, beside raw libssh2 in the same run");
   measure_one(bench, report);
-  const Usage raw_cold = bench.raw(kHosts, 0);
-  const Usage cold = bench.ours(kHosts, 0);
+  const auto usages = middle_of(3, {[&] { return bench.raw(kHosts, 0); }, [&] { return bench.ours(kHosts, 0); }});
+  const Usage& raw_cold = usages[0];
+  const Usage& cold = usages[1];
+  report.add({.name = "cold connect + true, wall",
+              .value = cold.wall,
+              .target = 1.1 * raw_cold.wall,
+              .unit = "s",
+              .beside = Alternative{"raw libssh2", raw_cold.wall}});
   report.add({.name = "cold connect + true, client CPU",
               .value = cold.cpu,
-              .target = 1.2 * raw_cold.cpu,
+              .target = 1.15 * raw_cold.cpu,
               .unit = "s",
               .beside = Alternative{"raw libssh2", raw_cold.cpu}});
-  report.remark("wall " + number_text(cold.wall) + " s, raw " + number_text(raw_cold.wall) + " s; memory " +
-                number_text(cold.resident_mib) + " MiB");
+  report.remark("memory " + number_text(cold.resident_mib) + " MiB");
 
   measure_encrypted(bench, raw_cold, report);
   measure_stall(bench, report);

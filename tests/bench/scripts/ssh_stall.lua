@@ -1,11 +1,19 @@
--- ssh_stall.lua PREFIX HOSTS PORT USER KEY KNOWN_HOSTS FILE: how long the loop was held up at most while it connects to
--- all hosts, in seconds, into FILE. In processor time, which other programs on the machine do not take from us; what it
--- waits for without computing is seen from outside (ssh_bench.cpp). OPSHOST_BENCH_PASSPHRASE opens the key where it is
--- set.
+-- ssh_stall.lua PREFIX HOSTS PORT USER KEY KNOWN_HOSTS FILE, with --unsafe-lua: how long the loop computed at most without
+-- looking after its timers, while it connects to all hosts; in seconds, into FILE. In the processor time of its own
+-- thread: neither other programs on the machine nor the threads that read files and keys count. What the loop waits for
+-- without computing is seen from outside (ssh_bench.cpp). OPSHOST_BENCH_PASSPHRASE opens the key where it is set.
+local ffi = require "ffi"
 local machine = require "local"
 local ops = require "ops"
 local ssh = require "ssh"
 local prefix, count, port, user, key, known, file = unpack(ops.args)
+
+ffi.cdef "typedef struct { long seconds, nanoseconds; } bench_time; int clock_gettime(int clock, bench_time *now);"
+local clock = ffi.new "bench_time"
+local function thread_time()
+  ffi.C.clock_gettime(3, clock)  -- CLOCK_THREAD_CPUTIME_ID
+  return tonumber(clock.seconds) + tonumber(clock.nanoseconds) / 1e9
+end
 
 local passphrase
 if os.getenv "OPSHOST_BENCH_PASSPHRASE" then passphrase = require("ops.secret").env("OPSHOST_BENCH_PASSPHRASE") end
@@ -16,10 +24,10 @@ for i = 1, tonumber(count) do addresses[i] = prefix .. i end
 local over, longest = false, 0
 ops.group(function(group)
   group:spawn(function()
-    local before = os.clock()
+    local before = thread_time()
     while not over do
       ops.sleep("1ms")
-      local now = os.clock()
+      local now = thread_time()
       longest = math.max(longest, now - before)
       before = now
     end
