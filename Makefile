@@ -9,6 +9,7 @@
 #   make bench      opshost beside what it replaces           make static    one file that runs anywhere
 #   make package    as root: the release in build/packages: a static file as .tar.gz, .deb and .rpm
 #   make demo       as root: a site of real servers on this machine, one host of it stopped and brought back
+# JOB=ssh lets `make bench` run that job alone; docs/performance.md has the others.
 # JOBS=n limits what runs at once (default: one a core). PACKAGES=no installs nothing.
 JOBS ?= $(shell nproc)
 export JOBS
@@ -53,8 +54,8 @@ generate: release
 	tools/generate build/release/opshost
 
 bench: packages-bench
-	tools/build release all
-	tests/bench/run build/release/opshost
+	targets=$$(tests/bench/run --targets $(JOB)) && tools/build release $$targets
+	tests/bench/run build/release/opshost $(JOB)
 
 static: packages-build
 	tools/static
