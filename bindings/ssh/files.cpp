@@ -60,10 +60,11 @@ Error missing(const SftpClient& client, const std::string& path) {
 Awaitable<std::string> read_all(Call& call, std::shared_ptr<SftpClient> client, std::string path, std::uint64_t limit) {
   const auto there = co_await attributes_of_file(call, client, path);
   const RemoteHandle handle = co_await open_file(call, client, path, kOpenRead, 0);
-  const std::uint64_t expected = there ? there->size.value_or(0) : 0;
+  // The size is no reason to refuse: files in /sys claim more than they have.
+  const std::uint64_t expected = std::min(there ? there->size.value_or(0) : 0, limit);
   RemoteReader reader(client, handle.text(), path, expected, kPiece);
   std::string content;
-  while (expected <= limit && content.size() <= limit) {
+  while (content.size() <= limit) {
     const Piece piece = co_await reader.next(call);
     if (piece.size == 0) co_return content;
     content.append(piece.view());

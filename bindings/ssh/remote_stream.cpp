@@ -24,7 +24,7 @@ RemoteReader::Asked RemoteReader::ask(std::uint64_t at, std::size_t size) {
 void RemoteReader::ask_ahead() {
   const std::size_t most = std::min(kMostRequests, kMostInFlight / piece_);
   // Behind the expected end a single request is enough: it finds out whether the file ends there.
-  while (asked_.empty() || (asked_.size() < most && next_ <= expected_)) {
+  while (asked_.empty() || (asked_.size() < most && (next_ <= expected_ || is_longer_))) {
     const std::uint64_t known = next_ < expected_ ? expected_ - next_ : piece_;
     const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(piece_, known));
     asked_.push_back(ask(next_, size));
@@ -43,11 +43,15 @@ Awaitable<Piece> RemoteReader::next(Call& call) {
     asked_.clear();
     co_return Piece();
   }
+  const bool is_expected = first.at < expected_;
   if (reply.buffered < first.size) {
-    // A short answer leaves a gap before the pieces already requested. The server may have a limit of its own.
-    constexpr std::size_t kLeastPiece = 512;
-    piece_ = std::min(piece_, std::max(reply.buffered, kLeastPiece));
+    // Before the end of the file, a short answer means that the server has a limit of its own.
+    constexpr std::size_t kLeastPiece = 4096;
+    if (is_expected) piece_ = std::min(piece_, std::max(reply.buffered, kLeastPiece));
+    // It leaves a gap before the pieces already requested.
     asked_.push_front(ask(first.at + reply.buffered, first.size - reply.buffered));
+  } else if (!is_expected) {
+    is_longer_ = true;
   }
   co_return Piece{std::move(first.buffer), reply.buffered};
 }
@@ -62,7 +66,7 @@ void RemoteWriter::send(WriteRequests requests) {
 }
 
 bool RemoteWriter::is_full() const {
-  return asked_.size() >= kMostRequests / 2 || in_flight_ > kMostInFlight - kMostInFlight / 4;
+  return asked_.size() >= kMostRequests || in_flight_ > kMostInFlight - kMostInFlight / 4;
 }
 
 Awaitable<void> RemoteWriter::answer(Call& call) {

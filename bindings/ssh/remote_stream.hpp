@@ -12,8 +12,8 @@
 
 namespace opshost::ssh {
 
-/// The limits of sftp, with which every server works: the number of requests in flight, and the size of a request where
-/// the server does not tell a larger one.
+/// As sftp has them: the number of requests in flight, and the size of a request where the server does not tell a
+/// larger one.
 inline constexpr std::size_t kMostRequests = 64;
 inline constexpr std::size_t kPiece = 32U * 1024U;
 /// Content in flight. More is no use: it is twice the window of a server, and of libssh2.
@@ -62,6 +62,7 @@ class RemoteReader {
   std::uint64_t expected_;
   std::size_t piece_;
   std::uint64_t next_ = 0;  ///< where the next request begins
+  bool is_longer_ = false;  ///< the file has grown, or the server did not tell its size
   std::deque<Asked> asked_;
 };
 

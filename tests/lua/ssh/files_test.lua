@@ -140,6 +140,20 @@ test("a file server that hangs: the call ends in time, the next one gets another
   ops.wait_until(function() return #other:list(place) == 0 end, { timeout = "20s", every = "50ms" })
 end)
 
+test("a file is read to its end, whatever size it claims", function()
+  local online = "/sys/devices/system/cpu/online"
+  t.equal(host:stat(online).size > 100, true)
+  t.equal(host:read_file(online, { max_size = 100 }), host:read({ "cat", online }).stdout)
+  -- The environment of a process has the size 0, and here several requests' worth of content.
+  local filler = ("x"):rep(100000)
+  local pid = host:run(ops.shell [[x=$(head -c 100000 /dev/zero | tr '\0' x)
+    env -i A=$x B=$x sleep 600 >/dev/null 2>&1 & echo $!]]).stdout:match "%d+"
+  ops.wait_until(function() return host:read_file("/proc/" .. pid .. "/cmdline"):find "^sleep" ~= nil end,
+    { timeout = "20s", every = "20ms" })
+  t.equal(host:read_file("/proc/" .. pid .. "/environ") == "A=" .. filler .. "\0B=" .. filler .. "\0", true)
+  host:run { "kill", pid }
+end)
+
 test("a copy while its server is killed, or stands still", function()
   local here = machine.temp()
   machine.run({ "sh", "-c", "head -c 3000000 /dev/zero >" .. here .. "/big" })
