@@ -109,9 +109,7 @@ class Login {
       if (owner.empty()) owner = identity.public_key;
       Sign sign;
       if (identity.key) {
-        sign = [key = identity.key](std::string data, std::string algorithm) -> Awaitable<std::string> {
-          co_return key->sign(data, algorithm);
-        };
+        sign = signed_by_key(identity.key);
       } else if (co_await agent_has(owner)) {
         sign = signed_by_agent(owner);
       } else {
@@ -171,6 +169,18 @@ class Login {
     const auto& identities = progress_.plan.identities;
     return std::any_of(identities.begin(), identities.end(),
                        [&public_key](const Identity& identity) { return identity.public_key == public_key; });
+  }
+
+  Sign signed_by_key(const std::shared_ptr<const PrivateKey>& key) {
+    return [this, key](std::string data, std::string algorithm) -> Awaitable<std::string> {
+      // An ed25519 signature takes no longer than the way to a thread; an RSA signature takes milliseconds.
+      if (algorithm == "ssh-ed25519") co_return key->sign(data, algorithm);
+      auto work = [key, data = std::move(data), algorithm = std::move(algorithm)] {
+        return key->sign(data, algorithm);
+      };
+      auto signature = co_await call_.blocking().run(call_, std::move(work));
+      co_return signature;
+    };
   }
 
   Sign signed_by_agent(const std::string& public_key) {
