@@ -71,7 +71,8 @@ Session::Session(const asio::any_io_executor& executor, std::shared_ptr<Transpor
       stand_in_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       waiting_(executor),
       channel_closed_(executor),
-      patience_(executor) {
+      patience_(executor),
+      turns_(SessionTurns::of(executor)) {
   initialize_library();
   raw_ = libssh2_session_init_ex(&Session::allocate, &Session::release, &Session::reallocate, this);
   if (raw_ == nullptr) throw std::bad_alloc();
@@ -85,7 +86,7 @@ Session::~Session() { free_raw(); }
 
 void Session::start() {
   transport_->listen([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->ready();
+    if (const auto self = weak.lock()) self->ask_for_turn();
   });
 }
 
@@ -174,7 +175,7 @@ std::ptrdiff_t Session::receive(std::span<char> buffer) {
         const auto self = weak.lock();
         if (!self) return;
         self->turn_posted_ = false;
-        self->ready();
+        self->ask_for_turn();
       });
     }
     return -EAGAIN;
@@ -195,6 +196,12 @@ std::ptrdiff_t Session::receive(std::span<char> buffer) {
     cut(size == 0 ? "the other side closed the connection" : errno_text(static_cast<int>(-size)));
   }
   return size;
+}
+
+void Session::ask_for_turn() {
+  turns_.ask(executor_, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->ready();
+  });
 }
 
 void Session::ready() {

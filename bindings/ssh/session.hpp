@@ -10,6 +10,7 @@
 #include <string>
 #include <variant>
 
+#include "bindings/ssh/session_turns.hpp"
 #include "bindings/ssh/transport.hpp"
 #include "bindings/ssh/wait_list.hpp"
 
@@ -169,6 +170,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void front_holds_up();
   void wake_openings();
   void abandon_openings();
+  void ask_for_turn();
   void ready();
   void cut(std::string why);
   void spread_input();
@@ -223,6 +225,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool opening_ = false;
   bool held_up_ = false;  ///< the first opening blocks the others
   asio::steady_timer patience_;
+  SessionTurns& turns_;
   std::size_t open_channels_ = 0;
   std::size_t open_sessions_ = 0;
   std::uint32_t opened_number_ = 0;  ///< our number of the channel opened last
