@@ -169,14 +169,14 @@ class Bench {
       execl("/bin/sh", "sh", "-c", line.c_str(), nullptr);
     });
   }
-  Usage stall(const std::string& file, const std::string& key) const {
+  Usage stall(const std::string& file, const std::string& key, const std::string& port,
+              const std::string& known_hosts) const {
     return usage_of(
         [&] {
           setenv("OPSHOST_BENCH_PASSPHRASE", lab("LAB_SSH_PASSPHRASE").c_str(), 1);
           execl(opshost_.c_str(), opshost_.c_str(), "run", "--unsafe-lua", OPSHOST_BENCH_SCRIPTS "/ssh_stall.lua",
-                lab("LAB_SSH_ADDRESS_PREFIX").c_str(), std::to_string(kHosts).c_str(), lab("LAB_SSH_PORT").c_str(),
-                lab("LAB_SSH_KEY_USER").c_str(), key.c_str(), lab("LAB_SSH_KNOWN_HOSTS").c_str(), file.c_str(),
-                nullptr);
+                lab("LAB_SSH_ADDRESS_PREFIX").c_str(), std::to_string(kHosts).c_str(), port.c_str(),
+                lab("LAB_SSH_KEY_USER").c_str(), key.c_str(), known_hosts.c_str(), file.c_str(), nullptr);
         },
         true);
   }
@@ -231,6 +231,7 @@ void measure_copy(const Bench& bench, Report& report, const std::string& verb, c
               .target = sftp.wall,
               .unit = "s",
               .beside = Alternative{"sftp", sftp.wall}});
+  report.remark("client CPU " + number_text(copy.cpu) + " s, sftp " + number_text(sftp.cpu) + " s");
   report.add({.name = name + ", wall",
               .value = compared.wall,
               .target = sftp.wall + sums,
@@ -282,20 +283,31 @@ void measure_stall(const Bench& bench, Report& report) {
   const int descriptor = mkstemp(file.data());
   if (descriptor < 0) std::exit(2);
   close(descriptor);
-  for (const bool encrypted : {false, true}) {
-    const std::string key = encrypted ? lab("LAB_SSH_KEYS") + "/user_ed25519_passphrase" : lab("LAB_SSH_KEY");
-    const Usage usage = bench.stall(file, key);
+  const std::string known_hosts = file + ".known";
+  std::filesystem::copy_file(lab("LAB_SSH_KNOWN_HOSTS"), known_hosts);
+  struct Login {
+    std::string with;
+    std::string key;
+    const char* port;
+  };
+  // libssh2 1.10 signs with an RSA key in a way that only the legacy server accepts.
+  for (const auto& [with, key, port] : {Login{"", "user_ed25519", "LAB_SSH_PORT"},
+                                        Login{", with an encrypted key", "user_ed25519_passphrase", "LAB_SSH_PORT"},
+                                        Login{", with an RSA key", "user_rsa", "LAB_SSH_LEGACY_PORT"}}) {
+    const Usage usage = bench.stall(file, lab("LAB_SSH_KEYS") + "/" + key, lab(port), known_hosts);
     double seconds = 0;
     std::ifstream(file) >> seconds;
-    const std::string with = encrypted ? ", with an encrypted key" : "";
-    report.add(
-        {.name = "longest stall of the loop meanwhile" + with, .value = seconds * 1e3, .target = 10, .unit = "ms"});
+    report.add({.name = "all hosts at once: longest stall of the loop" + with,
+                .value = seconds * 1e3,
+                .target = 10,
+                .unit = "ms"});
     report.add({.name = "longest wait of the loop elsewhere than in its poll" + with,
                 .value = usage.blocked * 1e3,
                 .target = 10,
                 .unit = "ms"});
   }
   std::filesystem::remove(file);
+  std::filesystem::remove(known_hosts);
 }
 
 void measure_one(const Bench& bench, Report& report) {

@@ -32,9 +32,9 @@ ops.group(function(group)
       before = now
     end
   end)
-  ops.each(addresses, { parallel = 50 }, function(address)
+  ops.each(addresses, { parallel = #addresses }, function(address)
     ssh.connect({ host = address, port = tonumber(port), user = user, key = key, known_hosts = known,
-      passphrase = passphrase }):read({ "true" })
+      host_key = "accept-new", passphrase = passphrase }):read({ "true" })
   end)
   over = true
 end)
