@@ -68,6 +68,15 @@ TEST_CASE("known_hosts: names, patterns, ports, hashes, revoked keys, and lines 
   CHECK(hosts.keys_of("db6").empty());
 }
 
+TEST_CASE("known_hosts: the keys of a host come in the order of their lines, each once") {
+  const std::string key = "\tssh-ed25519  AAAAC3NzaC1lZDI1NTE5AAAAIJ2kBv5kRlVwGcfZAhC9Yf1aEfL0b1rP8vQ0Xq6hV3Zb\r\n";
+  const auto hosts =
+      KnownHosts::parse("db?" + key + " db1,DB1" + key + "db1,!db1" + key + "db10" + key + "*" + key, "/k");
+  std::vector<int> lines;
+  for (const KnownKey& known : hosts.keys_of("Db1")) lines.push_back(known.line);
+  CHECK(lines == std::vector{1, 2, 5});
+}
+
 TEST_CASE("patterns with many stars take no time") {
   CHECK(matches_host_list("*.Example.*", "db.EXAMPLE.com"));
   CHECK(!matches_pattern("db?", "db"));
