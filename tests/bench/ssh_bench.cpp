@@ -130,6 +130,13 @@ std::vector<Usage> middle_of(int rounds, const std::vector<std::function<Usage()
   return middle;
 }
 
+struct Login {
+  std::string with;  ///< for the report
+  std::string key;
+  const char* port;  ///< name of the lab's variable
+  int parallel;
+};
+
 class Bench {
  public:
   explicit Bench(std::string opshost) : opshost_(std::move(opshost)) {}
@@ -169,14 +176,15 @@ class Bench {
       execl("/bin/sh", "sh", "-c", line.c_str(), nullptr);
     });
   }
-  Usage stall(const std::string& file, const std::string& key, const std::string& port,
-              const std::string& known_hosts) const {
+  Usage stall(const std::string& file, const Login& login, const std::string& known_hosts) const {
+    const std::string key = lab("LAB_SSH_KEYS") + "/" + login.key;
     return usage_of(
         [&] {
           setenv("OPSHOST_BENCH_PASSPHRASE", lab("LAB_SSH_PASSPHRASE").c_str(), 1);
           execl(opshost_.c_str(), opshost_.c_str(), "run", "--unsafe-lua", OPSHOST_BENCH_SCRIPTS "/ssh_stall.lua",
-                lab("LAB_SSH_ADDRESS_PREFIX").c_str(), std::to_string(kHosts).c_str(), port.c_str(),
-                lab("LAB_SSH_KEY_USER").c_str(), key.c_str(), known_hosts.c_str(), file.c_str(), nullptr);
+                lab("LAB_SSH_ADDRESS_PREFIX").c_str(), std::to_string(kHosts).c_str(), lab(login.port).c_str(),
+                lab("LAB_SSH_KEY_USER").c_str(), key.c_str(), known_hosts.c_str(), file.c_str(),
+                std::to_string(login.parallel).c_str(), nullptr);
         },
         true);
   }
@@ -285,23 +293,18 @@ void measure_stall(const Bench& bench, Report& report) {
   close(descriptor);
   const std::string known_hosts = file + ".known";
   std::filesystem::copy_file(lab("LAB_SSH_KNOWN_HOSTS"), known_hosts);
-  struct Login {
-    std::string with;
-    std::string key;
-    const char* port;
-  };
-  // libssh2 1.10 signs with an RSA key in a way that only the legacy server accepts.
-  for (const auto& [with, key, port] : {Login{"", "user_ed25519", "LAB_SSH_PORT"},
-                                        Login{", with an encrypted key", "user_ed25519_passphrase", "LAB_SSH_PORT"},
-                                        Login{", with an RSA key", "user_rsa", "LAB_SSH_LEGACY_PORT"}}) {
-    const Usage usage = bench.stall(file, lab("LAB_SSH_KEYS") + "/" + key, lab(port), known_hosts);
+  // libssh2 1.10 signs with an RSA key in a way that only the legacy server accepts; that one takes ten logins at once.
+  for (const Login& login : {Login{"", "user_ed25519", "LAB_SSH_PORT", kHosts},
+                             Login{", with an encrypted key", "user_ed25519_passphrase", "LAB_SSH_PORT", kHosts},
+                             Login{", with an RSA key", "user_rsa", "LAB_SSH_LEGACY_PORT", 8}}) {
+    const Usage usage = bench.stall(file, login, known_hosts);
     double seconds = 0;
     std::ifstream(file) >> seconds;
-    report.add({.name = "all hosts at once: longest stall of the loop" + with,
+    report.add({.name = "longest stall of the loop meanwhile" + login.with,
                 .value = seconds * 1e3,
                 .target = 10,
                 .unit = "ms"});
-    report.add({.name = "longest wait of the loop elsewhere than in its poll" + with,
+    report.add({.name = "longest wait of the loop elsewhere than in its poll" + login.with,
                 .value = usage.blocked * 1e3,
                 .target = 10,
                 .unit = "ms"});
