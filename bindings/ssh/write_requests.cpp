@@ -13,13 +13,13 @@ constexpr std::uint8_t kWrite = 6;
 constexpr std::size_t kIdAt = 5;  // after length and type
 
 std::string head_of(const WriteTarget& target, std::uint64_t at, std::size_t size) {
-  std::string body = WireWriter()
-                         .byte(kWrite)
-                         .uint32(0)  // the id
-                         .string(target.handle)
-                         .uint64(at)
-                         .uint32(static_cast<std::uint32_t>(size))
-                         .take();
+  const std::string body = WireWriter()
+                               .byte(kWrite)
+                               .uint32(0)  // the id
+                               .string(target.handle)
+                               .uint64(at)
+                               .uint32(static_cast<std::uint32_t>(size))
+                               .take();
   return WireWriter().uint32(static_cast<std::uint32_t>(body.size() + size)).take() + body;
 }
 
