@@ -94,7 +94,8 @@ test("the checksum of a large put takes no channel that the copy or its callback
     with_sshd({ host_key "ed25519", "MaxSessions " .. most }, function(connect)
       local host = connect { user = "keyonly", key = lab.env "LAB_SSH_KEY" }
       local there = lab.folder(host)
-      local put = host:put(here, there .. "/file", { timeout = "40s", on_progress = function() host:read { "true" } end })
+      local function ask() host:read { "true" } end
+      local put = host:put(here, there .. "/file", { timeout = "40s", on_progress = ask })
       t.equal(put.sha256, machine.checksum(here))
       host:delete(there, { recursive = true })
     end)
