@@ -46,6 +46,7 @@ const Step* step_at_fault(const History& history, const Error& error) {
   const Step* under_way = nullptr;
   for (const auto& [path, step] : history.steps()) {
     if (step.finished() || path.starts_with(journal::kCleanupStep)) continue;
+    if (journal::is_fleet(history) && journal::is_coordinator_step(path)) continue;
     if (failed_with(history, step, error) && later(step, failed)) failed = &step;
     if ((in_many || step.state != "failed") && later(step, under_way)) under_way = &step;
   }

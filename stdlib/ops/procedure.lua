@@ -96,7 +96,7 @@ for _, entry in ipairs {
     .. " these rights" },
   { "fleet.supplies", "a file or variable cannot be given to the pods of a fleet", "correct what the message names" },
   { "fleet.image", "the pods of a fleet cannot run this version of opshost",
-    "resume with another --image; `opshost help fleets` says what it needs" },
+    "resume with another --image or --pod-template; `opshost help fleets` says what it needs" },
   { "fleet.no_pod", "the cluster does not start a pod for a shard", "repair the cause in the message, then resume" },
   { "fleet.pod", "opshost cannot work in a pod of a fleet", "correct the pod's settings, then resume with"
     .. " --pod-template" },

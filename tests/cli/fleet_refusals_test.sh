@@ -101,6 +101,10 @@ holds "is not for a fleet" grep -qF -- '--on-failure repl is not for a fleet, be
 refused 2 run p.lua --hosts a,b "${fleet[@]}" --with keys <<<'opshost: --with keys: that is no file; name each file by itself [fleet.supplies]'
 refused 2 run p.lua --hosts a,b "${fleet[@]}" --with env:NOT_SET <<<'opshost: --with env:NOT_SET: that variable is not set [fleet.supplies]'
 refused 2 run p.lua --hosts a,b "${fleet[@]}" --with /etc/passwd <<<'opshost: the pods need /etc/passwd under that path, and cannot replace their /etc; move it to a folder of its own [fleet.supplies]'
+echo '{kind: Job, spec: {}}' >job.yml
+refused 1 plan p.lua --hosts a,b "${fleet[@]}" --pod-template job.yml <<'END'
+opshost: --pod-template takes one document with `kind: Pod` and a `spec`, which job.yml is not [usage.option]
+END
 holds "none of these has begun a run" test ! -e state/runs
 
 echo 'require("local").write_file("made", "")' >plain.lua

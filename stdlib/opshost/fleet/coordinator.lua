@@ -80,9 +80,13 @@ function coordinator.prepare(definition, p, request)
   fleet.options, fleet.answers = options, request.options.answers
   fleet.hosts = known and fact("hosts of the shards")
     or fleet_options.divide(p[shardable.parameter(definition)], options.shards)
-  if request.mode == "plan" then return options end
   fleet.supplies, folders = supplies.collect(definition, p, fleet.hosts, options.with or {})
   native.globals.require("k8s")
+  -- A plan asks no cluster about the pods, but it finds the mistakes in the files.
+  if request.mode == "plan" then
+    native.internal("fleet/job").pod(options, folders)
+    return options
+  end
   fleet.pods = native.internal("fleet/pods").connect(options, folders)
   fleet.assignment = assignment_maker(definition, p, request)
   return options
@@ -121,9 +125,11 @@ local function serve(shard, mode_of, stops_others)
   local ok, failure = raw_pcall(step, shard.name, function(path)
     shard.step = path
     shard.outcome, shard.error = shard:serve(mode_of)
-    return shard.outcome
+    local failed = shard.error
+    if failed then raw_error(native.new_error(failed.code or "group.failed", failed.message or "it failed"), 0) end
+    return shard.outcome == "stopped" and "stopped early" or nil
   end)
-  if not ok then
+  if not ok and not shard.error then
     shard.outcome = native.is_stop(failure) and "stopped" or "failed"
     shard.error = shard.outcome == "failed" and native.to_error(failure) or nil
   end
@@ -153,7 +159,12 @@ local function serve_all(numbers, mode_of, stops_others)
 end
 
 local function delete_pods_at_end()
-  cleanup.register(DELETE, function() fleet.pods:delete(fleet.id) end, { timeout = 60 })
+  local round = frames.current().path
+  cleanup.register(DELETE, function()
+    -- The round is over whatever its end, so this clean-up reopens none of its steps.
+    native.record("group", { path = round }, true)
+    fleet.pods:delete(fleet.id)
+  end, { timeout = 60 })
 end
 
 -- Pods of a coordinator that was killed. While they are there, they can tell at once that their shards have ended.

@@ -2,7 +2,6 @@
 local native = ...
 
 local documents = native.internal("k8s/documents")
-local manifests = native.internal("k8s/manifests")
 local with_local_reads = native.internal("with_local_reads")
 
 local job = {}
@@ -16,10 +15,11 @@ local REPLACEMENTS = 20
 
 local function read_template(path)
   if not path then return { spec = {} } end
-  local list = manifests.read(with_local_reads(native.globals.require("local").read_file, path))
-  if #list ~= 1 or list[1].kind ~= "Pod" or type(list[1].spec) ~= "table" then
-    error(native.new_error("usage.option", "--pod-template takes one Pod with a `spec`, and " .. path .. " has "
-      .. (#list == 1 and "a " .. list[1].kind or #list .. " objects")), 0)
+  local list = native.globals.require("data").from_yaml_all(
+    with_local_reads(native.globals.require("local").read_file, path))
+  if #list ~= 1 or type(list[1]) ~= "table" or list[1].kind ~= "Pod" or type(list[1].spec) ~= "table" then
+    error(native.new_error("usage.option", "--pod-template takes one document with `kind: Pod` and a `spec`, which "
+      .. path .. " is not"), 0)
   end
   return documents.copy(list[1])
 end

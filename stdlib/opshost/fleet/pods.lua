@@ -108,7 +108,7 @@ function Pods:refusal_of(place)
   local events = waiting.try(function()
     return self.cluster:objects("events", { fields = "reason=FailedCreate,involvedObject.name=" .. place.job })
   end, { "k8s.forbidden" })
-  return events and events[1] and ("the Job %s cannot create its pod: %s"):format(place.job, events[1].message or "?")
+  return events and events[1] and ("no pod can be created: %s (Job %s)"):format(events[1].message or "?", place.job)
 end
 
 function Pods:why_none(place)
@@ -116,7 +116,7 @@ function Pods:why_none(place)
   if native.now() - place.asked_at > 2 then place.asked_at, place.refusal = native.now(), self:refusal_of(place) end
   -- Else the quota may have room when another shard has ended.
   if place.refusal and not self.has_had_pod then fail("fleet.no_pod", place.refusal) end
-  return place.refusal or "the Job " .. place.job .. " has no pod for it"
+  return place.refusal or "no pod yet (Job " .. place.job .. ")"
 end
 
 --- The pod that can serve the shard now: { name, uid }. Else nil, and what is seen.
@@ -131,7 +131,7 @@ function Pods:find(run_id, number)
       if not self.has_served then self:check_can_run(document) end
       local is_running = self:state_of(document).running and not metadata.deletionTimestamp
       if is_running then return { name = metadata.name, uid = metadata.uid } end
-      seen = ("the pod %s is %s"):format(metadata.name, pod_status.of(document).problem or "over")
+      seen = ("%s (pod %s)"):format(pod_status.of(document).problem or "its pod has ended", metadata.name)
     end
   end
   return nil, seen or self:why_none(place)

@@ -10,7 +10,9 @@ local pods = native.internal("fleet/pods")
 local raw_pcall, raw_error = native.pcall, error
 local hidden = native.hidden("k8s")
 
-local PATIENCE = 300
+-- A Job tries again to create a pod after six minutes at most.
+local PATIENCE = 7 * 60
+local TELL_AFTER = 60
 local BETWEEN_LOOKS = 0.25
 -- Processes in a row that were lost without a new record.
 local MOST_LOST = 5
@@ -36,13 +38,17 @@ end
 -- Polls until look() returns a value. Other shards may have the room of the cluster, so their time does not count. nil:
 -- the fleet stops.
 function Shard:await(code, look)
-  local fleet, since = self.fleet, native.now()
+  local fleet, since, tell_at = self.fleet, native.now(), native.now() + TELL_AFTER
   while not fleet.is_stopping do
     local ok, found, seen = raw_pcall(look)
     if ok and found then return found end
     if not ok and not pods.may_pass(found) then raw_error(found, 0) end
     seen = ok and seen or found.message
     self:see(seen)
+    if native.now() > tell_at then
+      tell_at = math.huge
+      native.warn(("%s has waited for %s: %s"):format(self.name, native.duration_text(TELL_AFTER), seen))
+    end
     if fleet.serving > 0 then since = native.now() end
     if native.now() > since + PATIENCE then
       raw_error(native.new_error(code, "after " .. native.duration_text(PATIENCE) .. " " .. seen), 0)
@@ -73,10 +79,12 @@ local function lines_to(take)
   end
 end
 
+function Shard:see_hosts() self:see(("%d of %d hosts done"):format(self.done_count, #self.fleet.hosts[self.number])) end
+
 function Shard:take_host(host)
   if host.state == "failed" then return self.fleet.host_failed(host) end
   if not self.done[host.name] then self.done[host.name], self.done_count = true, self.done_count + 1 end
-  self:see(("%d of %d hosts done"):format(self.done_count, #self.fleet.hosts[self.number]))
+  self:see_hosts()
 end
 
 -- Returns the result of pcall, and what the shard has said of an error that is not in its journal.
@@ -96,7 +104,7 @@ function Shard:run_process(pod, assignment)
     if what == "begun" then
       self.fleet.pods.has_served = true
       self:note_pod(pod)
-      self:see("runs in the pod " .. pod.name)
+      self:see_hosts()
     elseif what == "host" then
       self:take_host(native.parse_json(text))
     else

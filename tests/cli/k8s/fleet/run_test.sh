@@ -37,6 +37,9 @@ The run RUN on h1, h2, h3, h4, h5, h6 is not finished. Go on with: opshost resum
 END
 are_marked "h1 h4"
 holds "the Jobs are gone" has_no_job
+run show last
+same "the shards in show" $'shard 1: failed\nshard 2: done, seen "stopped early"' \
+  "$(grep '^    shard' "$TMPDIR/stdout" | sed -E 's/^ +//; s/, [0-9.ms]+//')"
 run run mark.lua --inventory hosts.yml --hosts h6 --world "$world"
 exits 5 "the hosts of all shards stay locked"
 
@@ -112,9 +115,7 @@ says <<'END'
 opshost: the fleet has not finished:
   shard 1: the pod POD does not run `/program/opshost shard wait`: shard: ImagePullBackOff: Back-off pulling image "lab/bad:1" [group.failed]
   because: the pod POD does not run `/program/opshost shard wait`: shard: ImagePullBackOff: Back-off pulling image "lab/bad:1" [fleet.image]
-What to do: resume with another --image; `opshost help fleets` says what it needs.
-Step: fleet: round 1/shard 1
-  it sent no change
+What to do: resume with another --image or --pod-template; `opshost help fleets` says what it needs.
 The run RUN on h1, h2 is not finished. Go on with: opshost resume RUN
 END
 holds "the Jobs are gone" has_no_job

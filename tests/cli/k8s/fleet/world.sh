@@ -23,7 +23,6 @@ cp "$OPSHOST_SOURCE/tests/cli/k8s/fleet/procedures/mark.lua" .
 cat >pod.yml <<END
 apiVersion: v1
 kind: Pod
-metadata: {name: shard}
 spec:
   hostNetwork: true
   containers:
