@@ -293,7 +293,7 @@ Awaitable<void> Connection::until_channel_closed(Call& call, std::shared_ptr<Ses
 }
 
 bool Connection::only_copies(const Session& session) const {
-  return !sftp.empty() && session.open_sessions() == sftp.size() + running_checksums &&
+  return !sftp.empty() && session.open_sessions() == sftp.size() &&
          std::all_of(sftp.begin(), sftp.end(), [](const auto& client) { return client.second.use_count() > 1; });
 }
 

@@ -81,8 +81,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::map<std::optional<std::string>, std::shared_ptr<SftpClient>> sftp;
   /// Calls that wait while an SFTP client is being opened.
   std::map<std::optional<std::string>, std::shared_ptr<WaitList>> sftp_opening;
-  /// Number of channels that stay open for a RunningChecksum until its copy ends.
-  std::size_t running_checksums = 0;
   /// A warning about a silent jump host was logged already.
   bool told_of_way = false;
   /// Why the host cannot track commands; nullopt: it can, or was not tried.
@@ -104,7 +102,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   [[nodiscard]] bool is_at_limit(const Session& session);
   /// Closes the SFTP channels that nobody uses. False: there was none.
   bool drop_idle_sftp();
-  /// True if copies have all open channels. Then the call that copies a file may itself be waiting for another channel.
+  /// True if SFTP has all open channels. Then the call that copies a file may itself be waiting for another channel.
   [[nodiscard]] bool only_copies(const Session& session) const;
   static Awaitable<void> open(std::shared_ptr<Connection> self, std::shared_ptr<Opening> opening);
   static Awaitable<std::shared_ptr<Session>> open_session(Connection& self, Opening& opening);

@@ -20,7 +20,7 @@ namespace opshost::ssh {
 namespace {
 
 /// Content that is read at a time.
-constexpr std::size_t kReadAtOnce = 1024U * 1024U;
+constexpr std::size_t kBlock = 1024U * 1024U;
 
 Error local_error(const std::string& path, const char* doing, const std::string& why) {
   return Error("ssh.local_file", std::string("cannot ") + doing + " " + describe(Value(path), 300) + " here: " + why)
@@ -97,7 +97,7 @@ std::shared_ptr<CopiedFile> CopiedFile::to_write(const std::string& path, std::u
 }
 
 WriteRequests CopiedFile::read(const WriteTarget& target) {
-  const std::size_t size = std::max<std::size_t>(kReadAtOnce / target.piece, 1) * target.piece;
+  const std::size_t size = std::max<std::size_t>(kBlock / target.piece, 1) * target.piece;
   WriteRequests requests(target, at_, size, [this](std::span<char> room) {
     const std::ptrdiff_t filled = read_all(descriptor_.get(), room);
     if (filled < 0) throw local_error(path_, "read", static_cast<int>(-filled));

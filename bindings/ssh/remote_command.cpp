@@ -208,20 +208,9 @@ bool RemoteCommand::write() {
     // The command does not read its stdin to the end, which is allowed.
     written_ = input_.size();
   }
-  if (more_input_) return false;
   session.note(libssh2_channel_send_eof(channel_.raw()));
   input_ended_ = true;
   return true;
-}
-
-void RemoteCommand::add_input(std::string_view more) {
-  input_.append(more);
-  if (channel_) channel_.session().wake();
-}
-
-void RemoteCommand::end_input() {
-  more_input_ = false;
-  if (channel_) channel_.session().wake();
 }
 
 Awaitable<void> RemoteCommand::hand_out_lines() {

@@ -20,10 +20,6 @@ class RemoteCommand {
   /// Opens a channel and sends the command. `waits`: wait for a free channel. If it throws Error without maybe_applied,
   /// nothing was started.
   Awaitable<void> begin(std::string line, bool waits = true);
-  /// Call before `begin`: stdin stays open after the options' input, for `add_input`.
-  void keep_input_open() { more_input_ = true; }
-  void add_input(std::string_view more);
-  void end_input();
   /// True if the host may have started the command.
   [[nodiscard]] bool was_sent() const { return sent_; }
   /// Returns when the command has ended or the call was stopped. Throws Error("ssh.lost") with maybe_applied, and
@@ -72,7 +68,6 @@ class RemoteCommand {
   std::optional<SudoDialog> sudo_;  ///< until the command starts as another user
   std::string input_;
   std::size_t written_ = 0;
-  bool more_input_ = false;
   bool input_ended_ = false;
   bool complete_ = false;
   bool output_open_ = false;

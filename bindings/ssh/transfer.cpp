@@ -7,7 +7,6 @@
 #include "bindings/ssh/file_commands.hpp"
 #include "bindings/ssh/remote_file.hpp"
 #include "bindings/ssh/remote_stream.hpp"
-#include "bindings/ssh/running_checksum.hpp"
 #include "host/fiber/transfer.hpp"
 
 namespace opshost::ssh {
@@ -17,14 +16,12 @@ namespace {
 using namespace sftp;
 
 /// Content that is written here at a time.
-constexpr std::size_t kWrittenAtOnce = 1024U * 1024U;
+constexpr std::size_t kBlock = 1024U * 1024U;
 /// Only copies larger than this search for leftovers: smaller ones are hardly ever interrupted.
 constexpr std::uint64_t kMayLeave = 1024U * 1024U;
 constexpr std::uint32_t kMostLooked = 10'000;
 constexpr double kLeftAfter = 3600;  // in seconds
 constexpr Duration kProgressEvery = std::chrono::seconds(1);
-/// From this size on the host computes the checksum of a `put` on the way. A smaller file is read too fast for that.
-constexpr std::uint64_t kFollowedFrom = 16U * 1024U * 1024U;
 
 class CopyProgress {
  public:
@@ -98,8 +95,7 @@ Awaitable<void> compare(Call& call, std::shared_ptr<Connection> connection, std:
 
 /// Sends the file's content. Reads the next block while one is on its way.
 Awaitable<void> send_content(Call& call, std::shared_ptr<SftpClient> client, std::shared_ptr<CopiedFile> file,
-                             WriteTarget target, RemoteWriter& writer, CopyProgress& progress,
-                             std::optional<RunningChecksum>& running) {
+                             WriteTarget target, RemoteWriter& writer, CopyProgress& progress) {
   const auto read_on = [&] {
     return BegunWork<WriteRequests>(call, [file, target] { return file->read(target); }, [client] { client->wake(); });
   };
@@ -115,7 +111,6 @@ Awaitable<void> send_content(Call& call, std::shared_ptr<SftpClient> client, std
       if (more) writer.send(std::move(block));
     } else if (writer.is_answered() || (stopped && !writer.is_done())) {
       co_await writer.answer(call);
-      if (running) running->written(writer.written());
       co_await progress.at(call, writer.written());
     } else if (stopped) {
       Session::throw_stopped();
@@ -133,7 +128,7 @@ Awaitable<std::uint64_t> receive_content(Call& call, std::shared_ptr<CopiedFile>
   std::uint64_t received = 0;
   for (bool more = true; more;) {
     std::vector<Piece> block;
-    for (std::size_t size = 0; more && size < kWrittenAtOnce;) {
+    for (std::size_t size = 0; more && size < kBlock;) {
       Piece piece = co_await reader.next(call);
       more = piece.size > 0;
       size += piece.size;
@@ -173,18 +168,10 @@ Awaitable<TransferResult> put_file(Call& call, std::shared_ptr<Connection> conne
   RemoteWriter writer(client, path, replacement->temporary());
   const std::size_t piece = co_await piece_for(call, client, file->size());
   WriteTarget target{replacement->handle(), piece};
-  std::optional<RunningChecksum> running;
-  if (options.checksum && file->size() >= kFollowedFrom)
-    running.emplace(call, connection, replacement->temporary(), options);
-  co_await send_content(call, client, file, std::move(target), writer, progress, running);
-  if (running) running->end();
+  co_await send_content(call, client, file, std::move(target), writer, progress);
   co_await replacement->complete(call);
   TransferResult result{.size = writer.written(), .sha256 = file->sha256(), .duration = {}};
-  std::optional<std::string> there;
-  if (running) there = co_await running->result(call);
-  if (result.sha256 && there != result.sha256) {
-    co_await compare(call, connection, path, replacement->temporary(), *result.sha256, options);
-  }
+  if (result.sha256) co_await compare(call, connection, path, replacement->temporary(), *result.sha256, options);
   co_await replacement->put_in_place(call);
   result.duration = Clock::now() - began;
   co_return result;
@@ -211,7 +198,6 @@ Awaitable<TransferResult> get_file(Call& call, std::shared_ptr<Connection> conne
   TransferResult result;
   result.size = co_await receive_content(call, file, reader, progress);
   result.sha256 = file->sha256();
-  // After the copy, not on the way: two readers at the same time could agree on a half-changed content.
   if (result.sha256) co_await compare(call, connection, path, path, *result.sha256, options);
   auto finish = [file] { file->put_in_place(); };
   co_await call.blocking().run_file_work(call, std::move(finish));

@@ -87,21 +87,6 @@ test("many copies at once over a new connection, where the server lets few chann
   end
 end)
 
-test("the checksum of a large put takes no channel that the copy or its callback needs", function()
-  local here = machine.temp() .. "/file"
-  machine.write_file(here, ("0123456789"):rep(2000000))
-  for most = 1, 2 do
-    with_sshd({ host_key "ed25519", "MaxSessions " .. most }, function(connect)
-      local host = connect { user = "keyonly", key = lab.env "LAB_SSH_KEY" }
-      local there = lab.folder(host)
-      local function ask() host:read { "true" } end
-      local put = host:put(here, there .. "/file", { timeout = "40s", on_progress = ask })
-      t.equal(put.sha256, machine.checksum(here))
-      host:delete(there, { recursive = true })
-    end)
-  end
-end)
-
 test("a shell that is bash by the name of sh: signals are told all the same", function()
   with_sshd({ host_key "ed25519" }, function(connect)
     local host = connect { user = "keyonly", key = lab.env "LAB_SSH_KEY" }
