@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <sstream>
@@ -16,6 +17,12 @@
 namespace opshost::mysql {
 
 namespace {
+
+/// 0: the descriptor is closed.
+std::uint64_t inode_of(int descriptor) {
+  struct stat status{};
+  return ::fstat(descriptor, &status) == 0 ? status.st_ino : 0;
+}
 
 void add_tls(sql::ConnectOptionsMap& options, const Settings& settings) {
   if (!settings.tls) return;
@@ -101,6 +108,7 @@ void Link::connect_to(const std::string& address) {
   if (handshake.native == nullptr) refuse_old_login();
   native_ = handshake.native;
   socket_ = handshake.socket;
+  socket_inode_ = inode_of(socket_);
   cipher_ = handshake.cipher;
   id_ = mysql_thread_id(native_);
   version_ = mysql_get_server_info(native_);
@@ -364,7 +372,8 @@ std::vector<Warning> Link::read_warnings() {
 // leaves it no TCP window, and it learns of the end only a minute later, when the kernel drops the connection.
 void Link::cut() {
   spoilt_ = true;
-  if (socket_ < 0) return;
+  // The library closes the socket after an error, and another connection may have its number by now.
+  if (socket_ < 0 || inode_of(socket_) != socket_inode_) return;
   constexpr linger kReset{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(socket_, SOL_SOCKET, SO_LINGER, &kReset, sizeof(kReset));
   ::shutdown(socket_, SHUT_RDWR);

@@ -191,6 +191,7 @@ class Link {
   std::unique_ptr<sql::PreparedStatement> repeated_;
   st_mysql* native_ = nullptr;
   int socket_ = -1;
+  std::uint64_t socket_inode_ = 0;
   std::uint64_t id_ = 0;
   std::string cipher_;
   std::string version_;

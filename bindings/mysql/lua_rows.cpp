@@ -53,17 +53,15 @@ void wrap_in_metatable(lua_State* state, bool of_list) {
   lua_setfield(state, -2, "__index");
 }
 
-/// Pushes the metatable of the rows, then that of their list. They share their fields, unless the list has a cursor.
+/// Pushes the metatable of the rows, then that of their list. Each has fields of its own: a script may sort them.
 void push_metatables(lua_State* state, const Fetched& fetched) {
   push_about(state, fetched);
+  push_about(state, fetched);
   if (fetched.more) {
-    push_about(state, fetched);
     lua::push(state, fetched.more);
     lua_setfield(state, -2, "more");
     lua::push(state, fetched.more->lease()->settings().timeout);
     lua_setfield(state, -2, "timeout");
-  } else {
-    lua_pushvalue(state, -1);
   }
   wrap_in_metatable(state, true);
   lua_insert(state, -2);

@@ -39,9 +39,14 @@ Awaitable<Piece> RemoteReader::next(Call& call) {
   const Reply reply = co_await first.ticket.answer(call);
   const bool ended = reply.answer == Answer::status && reply.status() == Status::eof;
   if (!ended) throw_unless_ok(*client_, "read", path_, reply);
-  if (reply.buffered == 0) {
+  if (ended) {
     asked_.clear();
     co_return Piece();
+  }
+  if (reply.buffered == 0) {
+    throw Error("ssh.protocol", client_->name() + ": cannot read " + describe(Value(path_), 300) +
+                                    ": the server sent neither content nor the end of the file")
+        .on(client_->name());
   }
   const bool is_expected = first.at < expected_;
   if (reply.buffered < first.size) {

@@ -135,14 +135,16 @@ Awaitable<std::uint64_t> receive_content(Call& call, std::shared_ptr<CopiedFile>
       if (more) block.push_back(std::move(piece));
     }
     if (writing) co_await writing->result(call);
+    // A block is reported when it is written, and the empty one behind the last is not.
+    if (received > 0 && !block.empty()) co_await progress.at(call, received);
     for (const Piece& piece : block) received += piece.size;
     writing.emplace(call, [file, block = std::move(block)] {
       file->write(block);
       return true;
     });
     if (!more) co_await writing->result(call);
-    co_await progress.at(call, received);
   }
+  if (received > 0) co_await progress.at(call, received);
   co_return received;
 }
 

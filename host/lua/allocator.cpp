@@ -20,6 +20,9 @@ constexpr std::size_t kLargestSmall = __has_feature(address_sanitizer) ? 0 : Sma
 constexpr std::size_t kLargestSmall = SmallBlocks::kLargest;
 #endif
 
+/// Above twice the limit: for pages that have just begun, and as much again for the path of the error.
+constexpr std::size_t kSpareMapped = std::size_t{8} << 20U;
+
 }  // namespace
 
 Allocator::Allocator(Vm& vm, Size limit)
@@ -55,13 +58,17 @@ void* Allocator::allocate(void* self, void* block, std::size_t old_size, std::si
   if (new_size > old_size) {
     // After the limit was hit, small blocks may use the reserve for the error path, but not the big block that hit it.
     const auto limit = allocator.limit_ + (allocator.limit_hit_ && new_size - old_size < kReserve / 8 ? kReserve : 0);
-    if (used > limit) {
+    // A few blocks that stay can hold many pages, which blocks of other sizes cannot use.
+    const auto mapped = allocator.small_->mapped();
+    const auto most_mapped = 2 * allocator.limit_ + kSpareMapped;
+    const bool is_scattered = new_size <= kLargestSmall && mapped > most_mapped;
+    if (used > limit || (is_scattered && (!allocator.limit_hit_ || mapped > most_mapped + kSpareMapped))) {
       allocator.limit_hit_ = true;
       allocator.ask_for_collection();
       return nullptr;
     }
     if (used > allocator.collect_at_) allocator.ask_for_collection();
-    if (used + kReserve < allocator.limit_) allocator.limit_hit_ = false;
+    if (used + kReserve < allocator.limit_ && mapped <= most_mapped) allocator.limit_hit_ = false;
   }
   void* const result = allocator.resize(block, old_size, new_size);
   if (result == nullptr) return nullptr;

@@ -97,8 +97,13 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
 void lock_targets(const std::vector<std::string>& names, const Context* context) {
   if (names.empty()) return;
   auto& run = *context->run;
-  for (const auto& name : names) {
-    if (run.locks().take(name, run.folder().id)) run.append("target", {{"name", journal::to_journal_form(name)}});
+  try {
+    for (const auto& name : names) {
+      if (run.locks().take(name, run.folder().id)) run.append("target", {{"name", journal::to_journal_form(name)}});
+    }
+  } catch (const Error&) {
+    run.locks().sync();  // the script may catch the error, and change the hosts that it has got
+    throw;
   }
   run.locks().sync();
 }

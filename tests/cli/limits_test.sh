@@ -16,6 +16,10 @@ out_of_memory "one allocation of 1 GB" 'local text = string.rep("x", 1e9)'
 out_of_memory "a text that doubles" 'local text = "x" while true do text = text .. text end'
 out_of_memory "many small tables" 'local t = {} for i = 1, 1e9 do t[i] = {i} end'
 out_of_memory "many small strings" 'local t = {} for i = 1, 1e9 do t[i] = "text " .. i end'
+# With AddressSanitizer the heap has no pages of its own.
+grep -q __asan_init "$OPSHOST" || out_of_memory "a few small strings in each of many pages" \
+  'local kept = {} for size = 40, 480, 16 do local t, text = {}, ("x"):rep(size) for i = 1, 2e7 / (size + 40) do t[i] = text .. i end
+  for i = 1, #t, 60 do kept[#kept + 1] = t[i] end t = nil collectgarbage() end'
 out_of_memory "many fibers" 'local ops = require "ops" local list = {} for i = 1, 1e5 do list[i] = i end ops.each(list, {parallel = 100000}, function() local t = {} for i = 1, 1e5 do t[i] = i end ops.sleep(100) end)'
 
 run eval --memory 64MiB 'local ok, problem = pcall(string.rep, "x", 1e9) print(ok, problem) local t = {} for i = 1, 1000 do t[i] = {i} end print(#t)'

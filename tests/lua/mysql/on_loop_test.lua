@@ -54,7 +54,7 @@ end)
 
 local function with_lock_held(fn)
   support.administrator():session(function(holder)
-    holder:execute("DO GET_LOCK('on_loop', 0)")
+    t.equal(holder:one("SELECT GET_LOCK('on_loop', 20) AS locked").locked, 1)
     fn(function()
       ops.wait_until(function()
         return #holder:query("SELECT 1 FROM information_schema.processlist WHERE state = 'User lock'") > 0
@@ -111,6 +111,7 @@ end)
 
 test("a timeout between rows ends the statement on the server", function()
   local db = support.connect()
+  db:one("SELECT 1")  -- so that the time is not spent on connecting
   with_lock_held(function(_, holder)
     t.raises("mysql.timeout", nil, function() db:query(STALLS, nil, { timeout = "500ms" }) end)
     support.wait_nothing_left(holder, "%IF(i = 700%")
@@ -123,6 +124,7 @@ test("a result and its rows tell the same columns, and no other result shares th
   local first = db:query("SELECT 1 AS a, NULL AS b")
   t.equal({ first.columns, first[1].columns, first[1].column_info[2].name }, { { "a", "b" }, { "a", "b" }, "b" })
   table.remove(first.columns)
+  t.equal(first[1].columns, { "a", "b" })
   t.equal(db:query("SELECT 1 AS a, NULL AS b").columns, { "a", "b" })
   local long = db:query(NUMBERS .. "REPEAT('x', 500) AS text, NULL AS more, NULL AS timeout FROM n")
   t.equal({ #long, long[1].more == nil, long[1].timeout == nil, long[900].columns[2] }, { 900, true, true, "text" })
