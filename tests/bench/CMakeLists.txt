@@ -8,9 +8,9 @@ target_link_libraries(bench_support PUBLIC bench_report opshost_bindings opshost
 add_library(bench_raw_ssh STATIC raw_ssh.cpp)
 target_link_libraries(bench_raw_ssh PUBLIC bench_report opshost::ssh2)
 
-add_library(bench_fleet STATIC fleet.cpp)
-target_link_libraries(bench_fleet PUBLIC bench_report)
-target_compile_definitions(bench_fleet PRIVATE OPSHOST_BENCH_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}/scripts"
+add_library(bench_many_hosts STATIC many_hosts.cpp)
+target_link_libraries(bench_many_hosts PUBLIC bench_report)
+target_compile_definitions(bench_many_hosts PRIVATE OPSHOST_BENCH_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}/scripts"
   OPSHOST_IN_LAB="${CMAKE_SOURCE_DIR}/tests/support/in_lab")
 
 file(GLOB benches CONFIGURE_DEPENDS *_bench.cpp)
@@ -26,7 +26,7 @@ foreach(file IN LISTS benches)
   elseif(name MATCHES "^(ark|docker|k8s)_bench$")
     target_link_libraries(${name} PRIVATE bench_report)
   elseif(name MATCHES "^(scale|slow_disk)_bench$")
-    target_link_libraries(${name} PRIVATE bench_fleet)
+    target_link_libraries(${name} PRIVATE bench_many_hosts)
   elseif(name STREQUAL "ssh_bench")
     target_link_libraries(${name} PRIVATE bench_raw_ssh)
   else()

@@ -2,7 +2,7 @@
 // lab up for itself.
 #include <functional>
 
-#include "tests/bench/fleet.hpp"
+#include "tests/bench/many_hosts.hpp"
 #include "tests/bench/report.hpp"
 
 namespace opshost::bench {
@@ -43,12 +43,12 @@ void compare(Report& report, const std::string& unit, const RunOf& run_of, int f
 }
 
 int measure(const std::string& opshost) {
-  Fleet fleet(opshost);
+  ManyHosts many_hosts(opshost);
   Report report("scale");
   const auto steps = [&](int count) {
-    return fleet.run_procedure(fleet.folder(), "steps.lua", {"--count", std::to_string(count)});
+    return many_hosts.run_procedure(many_hosts.folder(), "steps.lua", {"--count", std::to_string(count)});
   };
-  const auto hosts = [&](int count) { return fleet.change_hosts(fleet.folder(), count); };
+  const auto hosts = [&](int count) { return many_hosts.change_hosts(many_hosts.folder(), count); };
   compare(report, "a step", steps, 1'000, 100'000);
   compare(report, "a host", hosts, 100, 5'000);
   return report.exit_code();

@@ -9,7 +9,7 @@
 #include <fstream>
 #include <thread>
 
-#include "tests/bench/fleet.hpp"
+#include "tests/bench/many_hosts.hpp"
 #include "tests/bench/report.hpp"
 
 namespace opshost::bench {
@@ -53,9 +53,9 @@ int measure(const std::string& opshost) {
   constexpr int kSyncMs = 5;
   constexpr int kRounds = 5;
   constexpr double kAllowed = 1.2;
-  Fleet fleet(opshost);
-  const SlowDisk slow(fleet.folder(), kSyncMs);
-  const SlowDisk fast(fleet.folder(), 0);
+  ManyHosts many_hosts(opshost);
+  const SlowDisk slow(many_hosts.folder(), kSyncMs);
+  const SlowDisk fast(many_hosts.folder(), 0);
   if (!slow.is_mounted() || !fast.is_mounted()) {
     std::puts(
         "\nslow disk: skipped, because no FUSE file system can be mounted; it needs /dev/fuse and python3-fusepy");
@@ -65,9 +65,9 @@ int measure(const std::string& opshost) {
   std::vector<double> on_fast;
   std::vector<double> in_memory;
   for (int round = 0; round < kRounds; ++round) {
-    on_slow.push_back(fleet.change_hosts(slow.path(), kHosts).wall_ms);
-    in_memory.push_back(fleet.change_hosts(fleet.folder(), kHosts).wall_ms);
-    on_fast.push_back(fleet.change_hosts(fast.path(), kHosts).wall_ms);
+    on_slow.push_back(many_hosts.change_hosts(slow.path(), kHosts).wall_ms);
+    in_memory.push_back(many_hosts.change_hosts(many_hosts.folder(), kHosts).wall_ms);
+    on_fast.push_back(many_hosts.change_hosts(fast.path(), kHosts).wall_ms);
   }
   Report report("slow disk");
   report.add({"200 hosts, one change each, 5 ms a sync", median(on_slow), median(in_memory) * kAllowed, "ms wall",

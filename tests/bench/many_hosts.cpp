@@ -1,4 +1,4 @@
-#include "tests/bench/fleet.hpp"
+#include "tests/bench/many_hosts.hpp"
 
 #include <unistd.h>
 
@@ -24,19 +24,19 @@ void enter_ssh_lab(char** argv) {
   give_up("cannot start " OPSHOST_IN_LAB);
 }
 
-Fleet::Fleet(std::string opshost)
+ManyHosts::ManyHosts(std::string opshost)
     : opshost_(std::move(opshost)), folder_("/dev/shm/opshost_bench." + std::to_string(::getpid())) {
   std::filesystem::create_directory(folder_);
   std::ofstream(folder_ / "known_hosts") << "[127.9.*]:" << of_lab("LAB_SSH_PORT") << ' '
                                          << std::ifstream(of_lab("LAB_SSH_KEYS") + "/host_ed25519.pub").rdbuf();
 }
 
-Fleet::~Fleet() {
+ManyHosts::~ManyHosts() {
   std::error_code ignored;
   std::filesystem::remove_all(folder_, ignored);
 }
 
-Usage Fleet::run_procedure(const std::filesystem::path& disk, const std::string& script, const Words& flags) {
+Usage ManyHosts::run_procedure(const std::filesystem::path& disk, const std::string& script, const Words& flags) {
   const auto state = disk / ("state" + std::to_string(++runs_));
   ::setenv("OPSHOST_STATE", state.c_str(), 1);
   Words command{opshost_, "run", OPSHOST_BENCH_SCRIPTS "/" + script};
@@ -44,14 +44,14 @@ Usage Fleet::run_procedure(const std::filesystem::path& disk, const std::string&
   return run(command);
 }
 
-Usage Fleet::change_hosts(const std::filesystem::path& disk, int count) {
+Usage ManyHosts::change_hosts(const std::filesystem::path& disk, int count) {
   constexpr int kOfNetwork = 250;
   std::string hosts;
   for (int i = 0; i < count; ++i) {
     hosts +=
         (i == 0 ? "127.9." : ",127.9.") + std::to_string(i / kOfNetwork) + "." + std::to_string(1 + i % kOfNetwork);
   }
-  return run_procedure(disk, "fleet.lua", {"--hosts", hosts, "--known-hosts", folder_ / "known_hosts"});
+  return run_procedure(disk, "many_hosts.lua", {"--hosts", hosts, "--known-hosts", folder_ / "known_hosts"});
 }
 
 }  // namespace opshost::bench

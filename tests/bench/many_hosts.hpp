@@ -10,12 +10,12 @@ namespace opshost::bench {
 /// Returns inside of a lab with sshd; elsewhere the program starts again in one.
 void enter_ssh_lab(char** argv);
 
-class Fleet {
+class ManyHosts {
  public:
-  explicit Fleet(std::string opshost);
-  ~Fleet();
-  Fleet(const Fleet&) = delete;
-  Fleet& operator=(const Fleet&) = delete;
+  explicit ManyHosts(std::string opshost);
+  ~ManyHosts();
+  ManyHosts(const ManyHosts&) = delete;
+  ManyHosts& operator=(const ManyHosts&) = delete;
 
   /// A folder in memory, where a sync costs nothing.
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }
