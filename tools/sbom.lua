@@ -1,7 +1,7 @@
--- opshost run tools/sbom.lua BUILD_FOLDER: writes BUILD_FOLDER/opshost.cdx.json, the parts list (SBOM) of a static
--- build, as CycloneDX. Run it in the Debian root of the build. All of it is read there: which files are in opshost from
--- the linker's map and from ninja's list of headers, whose they are and which version from dpkg, licences from the
--- packages' copyright files.
+-- opshost run tools/sbom.lua BUILD_FOLDER PROGRAM: writes BUILD_FOLDER/opshost.cdx.json, the parts list (SBOM) of a
+-- static build, as CycloneDX. Run it in the Debian root of the build. All of it is read there: which files are in
+-- opshost from the linker's map and from ninja's list of headers, whose they are and which version from dpkg, licences
+-- from the packages' copyright files. PROGRAM is an opshost of the same commit that runs on this machine.
 local data, machine, ops = require "data", require "local", require "ops"
 
 local folder = ops.args[1]
@@ -97,7 +97,7 @@ for i, name in ipairs(sorted_names(parts)) do
   refs[i] = components[i].purl
 end
 
-local version, commit = output({ opshost, "version" }):match "^opshost (%S+) ?%(?([^)\n]*)"
+local version, commit = output({ ops.args[2], "version" }):match "^opshost (%S+) ?%(?([^)\n]*)"
 local date = output {
   "git", "-c", "safe.directory=*", "log", "-1", "--format=%cd", "--date=format-local:%Y-%m-%dT%H:%M:%SZ",
 }
