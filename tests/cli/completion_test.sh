@@ -82,7 +82,7 @@ offers "run --inventory site.yml stop.lua --target w" web1 web2
 offers "run stop.lua --inventory site.yml --target d" db1
 offers "plan --inventory site.yml --limit web1,@" web1,@all web1,@web web1,@db
 offers "run stop.lua --in-doubt " retry skip stop
-offers "run stop.lua --on" --on-failure
+offers "run stop.lua --on" --on-failure --on
 offers "run stop.lua --on-failure r" rollback repl
 offers "run stop.lua --on-failure=a" --on-failure=ask
 offers "resume last --reopened s" skip stop
@@ -91,7 +91,7 @@ offers "run stop.lua --as-planned " :files
 offers "plan stop.lua --s" --save
 offers "run nosuch.lua --"
 offers "run ./touches.lua --" :files
-offers "run ./secrets.lua --s" --size
+offers "run ./secrets.lua --s" --size --shards
 offers "run stop.lua --js" --json
 holds "a file that is only looked at does nothing" test ! -e touched
 offers "help exit-" exit-codes
