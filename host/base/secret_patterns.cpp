@@ -103,7 +103,7 @@ bool whole_word_at(std::string_view text, std::size_t at, std::string_view word)
 /// The characters at which Finder::look_at can find something; it is not called for others.
 constexpr std::array<bool, 256> kMarks = [] {
   std::array<bool, 256> marks{};
-  for (const unsigned char mark : {'=', ':', 'i', 'I', 's', 'S', '('}) marks[mark] = true;
+  for (const char mark : {'=', ':', 'i', 'I', 's', 'S', '('}) marks.at(static_cast<unsigned char>(mark)) = true;
   return marks;
 }();
 
