@@ -77,7 +77,7 @@ class SmallBlocks {
   static Page& page_of(void* block) {
     // Pages are aligned to their size.
     const std::size_t offset = reinterpret_cast<std::uintptr_t>(block) % kPageSize;
-    return *static_cast<Page*>(static_cast<void*>(static_cast<char*>(block) - offset));
+    return *reinterpret_cast<Page*>(static_cast<char*>(block) - offset);
   }
 
   /// Replaces the current page of this size, which is full. False: there is no memory.

@@ -115,7 +115,7 @@ TEST_CASE("in a narrower window a new page begins, and no text is lost") {
 }
 
 TEST_CASE("in a wider window, and in a narrower one with room for all lines, the lines are changed where they are") {
-  for (const std::size_t width : {15, 40}) {
+  for (const std::size_t width : {15U, 40U}) {
     Terminal terminal;
     terminal.show({"one", "2nd line"}, "said\n");
     terminal.size.width = width;
