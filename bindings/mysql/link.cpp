@@ -1,10 +1,11 @@
 #include "bindings/mysql/link.hpp"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <sstream>
 
 #include "bindings/mysql/bind.hpp"
@@ -17,12 +18,6 @@
 namespace opshost::mysql {
 
 namespace {
-
-/// 0: the descriptor is closed.
-std::uint64_t inode_of(int descriptor) {
-  struct stat status{};
-  return ::fstat(descriptor, &status) == 0 ? status.st_ino : 0;
-}
 
 void add_tls(sql::ConnectOptionsMap& options, const Settings& settings) {
   if (!settings.tls) return;
@@ -107,8 +102,12 @@ void Link::connect_to(const std::string& address) {
   }
   if (handshake.native == nullptr) refuse_old_login();
   native_ = handshake.native;
-  socket_ = handshake.socket;
-  socket_inode_ = inode_of(socket_);
+  socket_ = Descriptor(::fcntl(handshake.socket, F_DUPFD_CLOEXEC, 0));
+  if (!socket_) {
+    throw Error("mysql.unreachable", "cannot keep the connection open: " + errno_text(errno) +
+                                         "; use fewer connections at the same time, or raise `ulimit -n`")
+        .on(settings_.target());
+  }
   cipher_ = handshake.cipher;
   id_ = mysql_thread_id(native_);
   version_ = mysql_get_server_info(native_);
@@ -146,7 +145,8 @@ void Link::set_session_defaults() {
 }
 
 void Link::fail(const sql::SQLException& failure, const std::string& statement, bool changes) {
-  if (is_lost(failure)) spoilt_ = true;
+  // Our duplicate of the socket would keep the session, with its locks, on a server that is still there.
+  if (is_lost(failure)) cut();
   const Error error = statement_error(failure, settings_.target(), statement, changes);
   look_at_transaction(statement, error);
   throw error;
@@ -372,17 +372,16 @@ std::vector<Warning> Link::read_warnings() {
 // leaves it no TCP window, and it learns of the end only a minute later, when the kernel drops the connection.
 void Link::cut() {
   spoilt_ = true;
-  // The library closes the socket after an error, and another connection may have its number by now.
-  if (socket_ < 0 || inode_of(socket_) != socket_inode_) return;
+  if (!socket_) return;
   constexpr linger kReset{.l_onoff = 1, .l_linger = 0};
-  ::setsockopt(socket_, SOL_SOCKET, SO_LINGER, &kReset, sizeof(kReset));
-  ::shutdown(socket_, SHUT_RDWR);
+  ::setsockopt(socket_.get(), SOL_SOCKET, SO_LINGER, &kReset, sizeof(kReset));
+  ::shutdown(socket_.get(), SHUT_RDWR);
 }
 
 // Unusable if there is something to read: the server closed the connection or sent an error.
 bool Link::is_usable() const {
   if (!is_clean()) return false;
-  pollfd look{.fd = socket_, .events = POLLIN, .revents = 0};
+  pollfd look{.fd = socket_.get(), .events = POLLIN, .revents = 0};
   return ::poll(&look, 1, 0) == 0;
 }
 

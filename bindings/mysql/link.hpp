@@ -14,6 +14,7 @@
 #include "bindings/mysql/server_address.hpp"
 #include "bindings/mysql/settings.hpp"
 #include "bindings/mysql/syntax/lexer.hpp"
+#include "host/base/descriptor.hpp"
 #include "host/base/error.hpp"
 #include "host/base/value.hpp"
 #include "host/fiber/asio.hpp"
@@ -190,8 +191,9 @@ class Link {
   std::string repeated_types_;
   std::unique_ptr<sql::PreparedStatement> repeated_;
   st_mysql* native_ = nullptr;
-  int socket_ = -1;
-  std::uint64_t socket_inode_ = 0;
+  /// A duplicate of the library's descriptor. The library closes its own after an error, on any thread, and another
+  /// connection may get that number.
+  Descriptor socket_;
   std::uint64_t id_ = 0;
   std::string cipher_;
   std::string version_;

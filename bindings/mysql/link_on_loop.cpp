@@ -13,8 +13,7 @@ namespace opshost::mysql {
 
 namespace {
 
-/// Registers a socket with the loop for one wait. A longer registration could outlive the socket: the library closes it
-/// after an error, and the next file gets the same number.
+/// Registers a socket with the loop for one wait. Between two waits a blocking thread may use or destroy the link.
 class BorrowedSocket {
  public:
   BorrowedSocket(const asio::any_io_executor& executor, int socket) : stream_(executor) {
@@ -58,7 +57,7 @@ bool Link::may_query_on_loop(const std::string& statement) const {
 Awaitable<int> Link::until_ready(const asio::any_io_executor& executor, int events) {
   const bool to_write = (events & MYSQL_WAIT_WRITE) != 0;
   boost::system::error_code failure;
-  BorrowedSocket socket(executor, socket_);
+  BorrowedSocket socket(executor, socket_.get());
   co_await socket.wait(to_write, failure);
   if (failure) cut();  // the library then reports a lost connection
   co_return to_write ? MYSQL_WAIT_WRITE : MYSQL_WAIT_READ;
