@@ -140,12 +140,7 @@ std::optional<std::string> look_up(const std::string& name) {
 }  // namespace
 
 ThisMachine this_machine(bool may_wait, Duration patience) {
-  auto account = find_account_with_id(geteuid()).value_or(Account{});
-  if (const char* home = std::getenv("HOME"); home != nullptr && *home != '\0') account.home = home;
-  if (account.name.empty()) {
-    const char* user = std::getenv("USER");
-    account.name = user == nullptr ? "root" : user;
-  }
+  const auto account = own_account();
   std::array<char, HOST_NAME_MAX + 1> name{};
   gethostname(name.data(), name.size() - 1);
   ThisMachine machine{.home = account.home, .user = account.name, .uid = geteuid(), .name = name.data()};

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,13 @@ std::optional<Account> find_account_with_id(uid_t uid) {
   }
   if (found == nullptr) return std::nullopt;
   return Account{found->pw_name, found->pw_dir};
+}
+
+Account own_account() {
+  auto account = find_account_with_id(::geteuid()).value_or(Account{});
+  if (const char* home = std::getenv("HOME"); home != nullptr && *home != '\0') account.home = home;
+  if (const char* user = std::getenv("USER"); account.name.empty()) account.name = user == nullptr ? "root" : user;
+  return account;
 }
 
 }  // namespace opshost

@@ -16,6 +16,9 @@ struct Account {
 /// Thread-safe, unlike getpwuid, which returns shared memory.
 std::optional<Account> find_account_with_id(uid_t uid);
 
+/// The user of this process: HOME wins over the user database, and USER, else "root", stands in for a missing entry.
+Account own_account();
+
 /// From now on this is the entry of the process's own user. Call it before any thread starts.
 void act_as(Account account);
 

@@ -2,7 +2,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <set>
 
@@ -73,9 +72,7 @@ Fields surroundings(const RawValue& any) {
   const auto& options = Vm::of(any.state).options();
   ValueList folders;
   for (const auto& folder : options.script_path) folders.emplace_back(from_root(folder));
-  auto account = find_account_with_id(::geteuid()).value_or(Account{});
-  if (const char* home = std::getenv("HOME"); home != nullptr && *home != '\0') account.home = home;
-  if (const char* user = std::getenv("USER"); account.name.empty()) account.name = user == nullptr ? "root" : user;
+  const auto account = own_account();
   return {{"cwd", std::filesystem::current_path().string()},
           {"user", account.name},
           {"home", account.home},
