@@ -50,7 +50,7 @@ struct ServeOptions {
   Duration timeout = std::chrono::hours(24 * 365);
 };
 OPSHOST_RECORD(ServeOptions, "How to serve a shard", (container, "its container", required),
-               (on_event, "called with \"begun\", \"out\", \"err\" or the state of a host, and a text", required),
+               (on_event, "called with \"begun\", \"out\", \"err\" or \"host\", and a text", required),
                (timeout, "timeout"))
 
 /// Runs the shard in the pod and keeps its journal. Returns its exit code, or "signal N". After any error it may still

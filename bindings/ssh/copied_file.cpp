@@ -61,7 +61,8 @@ CopiedFile::~CopiedFile() {
 }
 
 std::shared_ptr<CopiedFile> CopiedFile::to_read(const std::string& path, bool checksum) {
-  std::shared_ptr<CopiedFile> file(new CopiedFile(checksum));  // NOLINT(cppcoreguidelines-owning-memory): private
+  // NOLINTNEXTLINE(cppcoreguidelines-owning-memory): make_shared cannot call the private constructor
+  std::shared_ptr<CopiedFile> file(new CopiedFile(checksum));
   file->path_ = path;
   const int opened = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
   const int failed = opened < 0 ? errno : 0;
@@ -78,7 +79,8 @@ std::shared_ptr<CopiedFile> CopiedFile::to_read(const std::string& path, bool ch
 }
 
 std::shared_ptr<CopiedFile> CopiedFile::to_write(const std::string& path, std::uint32_t mode, bool checksum) {
-  std::shared_ptr<CopiedFile> file(new CopiedFile(checksum));  // NOLINT(cppcoreguidelines-owning-memory): private
+  // NOLINTNEXTLINE(cppcoreguidelines-owning-memory): make_shared cannot call the private constructor
+  std::shared_ptr<CopiedFile> file(new CopiedFile(checksum));
   auto target = follow_links(path);
   if (!target) throw local_error(path, "write", errno);
   struct stat info{};

@@ -1,6 +1,5 @@
 // opshost describe PROCEDURE: its parameters, `uses`, and the steps and questions found in its source.
 #include "host/cli/describe.hpp"
-#include "host/base/utf8.hpp"
 
 #include <unistd.h>
 
@@ -11,6 +10,7 @@
 #include "host/base/digest.hpp"
 #include "host/base/exit_codes.hpp"
 #include "host/base/json_text.hpp"
+#include "host/base/utf8.hpp"
 #include "host/cli/commands.hpp"
 #include "host/docs/text.hpp"
 #include "host/lua/script_files.hpp"

@@ -1,8 +1,8 @@
 // opshost shard wait|serve|idle: the programs in a pod of a fleet. Its coordinator starts them.
 //
-//   wait    the pod's main program. It does no work, so a pod that nobody serves, or a second one of a shard, is
-//   harmless serve   runs a shard in a child process, and speaks for it on stdin and stdout
-//   (journal/fleet/messages.hpp) idle    ends when no shard runs in this pod
+// - wait is the pod's main program. It does no work, so a pod that nobody serves, or a second one, is harmless.
+// - serve runs a shard in a child process, and speaks for it on stdin and stdout (journal/fleet/messages.hpp).
+// - idle ends when no shard runs in this pod.
 //
 // The shard does not run as the main program, whose output the node would keep as the pod's log.
 #include <fcntl.h>

@@ -58,7 +58,7 @@ void check_edits_are_agreed(const std::vector<std::string>& edited, const Value&
   for (const auto& file : edited) {
     if (is_set(assignment, "any_edit") || std::ranges::find(agreed, file) != agreed.end()) continue;
     throw Error("procedure.edited",
-                file + " was edited since the run began; check the differences, then resume with " + "--edited");
+                file + " was edited since the run began; check the differences, then resume with --edited");
   }
 }
 
