@@ -36,15 +36,23 @@ inline constexpr const char* kFleets =
     opshost run patch.lua --inventory hosts.yml --hosts @web \
       --on k8s:ops --namespace opshost --shards 8 --image registry.example/opshost:1
 
-The procedure says `shardable = true` and has one `param.hosts`. Each shard runs it with a part of these hosts, and does not wait for the others between two fan-outs. So all its steps and clean-ups stand inside a `ctx:each` over those hosts, without `parallel = 1`. It has no `ctx:rolling`, `ctx:last` and `Host:get`, changes nothing with `local`, which is the pod, and names other hosts that it locks with `param.host`. These rules also hold without `--on`. The number of its hosts, their positions and `parallel` are those of the shard: `opshost plan` with the same options plans each shard, from this machine.
+Each shard runs the whole procedure with a part of the hosts, and does not wait for the other shards. It sees only its own hosts: their number, their positions and `parallel` are those of the shard. `opshost plan` with the same options plans each shard, from this machine.
+
+A procedure that says `shardable = true` keeps these rules, also without `--on`:
+
+- It has one `param.hosts`. Another host that it locks is a `param.host`.
+- All its steps and clean-ups stand inside a `ctx:each` over those hosts, without `parallel = 1`.
+- It does not use `ctx:rolling`, `ctx:last` or `Host:get`, and changes nothing with `local`, which would be the pod.
+
+How a fleet runs:
 
 - The image has the static opshost of this version in its PATH: `FROM scratch` and `COPY opshost /usr/bin/` are enough. `--pod-template FILE` names a Pod in YAML with further settings, such as `{kind: Pod, spec: {hostNetwork: true}}`, resources and pull secrets; the `command` of its first container is the path of opshost.
-- You need the rights to create, list and delete Jobs, to list pods, and for `pods/exec`. From Kubernetes 1.22 on it is one Indexed Job, before that a Job for each shard.
-- A pod gets the scripts, the inventory's hosts, ssh_config and known_hosts, and the keys, files and secrets that the inventory names for its hosts, and the secrets of parameters such as `--password env:NAME`. A key that only ssh_config names is not among them. `--with FILE` and `--with env:NAME` give it more; it has no agent, and no other key, file or variable. All that goes over the connection into the pod's memory. The cluster stores only the names of the folders. Whoever may exec in the namespace can read it meanwhile.
+- You need these rights in the namespace: create, get, list and delete for `jobs`; get and list for `pods`; create and get for `pods/exec`. From Kubernetes 1.22 on it is one Indexed Job, before that a Job for each shard.
+- A pod gets the scripts, the inventory's hosts, ssh_config and known_hosts, and the keys, files and secrets that the inventory names for its hosts, and the secrets of parameters such as `--password env:NAME`. A key that only ssh_config names is not among them. `--with FILE` and `--with env:NAME` give it more; it has no agent, and no other key, file or variable. All that goes over the connection into the pod's memory. The cluster stores only the names of the folders. While a pod runs, whoever may exec in the namespace can read these keys and secrets.
 - No change is sent before this machine has its record on disk. A shard that loses its pod or its connection is resumed in the same or the next pod, once it is certain that the old process has ended. A pod that is deleted first finishes the hosts it has begun, in its time of grace.
 - A host that fails stops its shard as it would stop a run, and the other shards finish the hosts they have begun. With `on_error = "collect"` they go on, until more than `--max-fail N` hosts have failed in all shards together. `--parallel N` is the number of hosts at the same time in each shard; it does not raise a limit of the procedure.
 - Nobody can be asked in a pod: give `--yes`, `--answers` and `--in-doubt`, also to a resume. `--in-doubt` does not hold for a shard that is cut off later. `--as-planned`, `--journal-copy` and `--on-failure repl` are not for fleets.
-- `opshost resume` starts pods for the unfinished shards; `--rollback` and `opshost cleanup` work the same way. `show` and `report` have the records of all shards. The result is a list of the shards' results.
+- `opshost resume` starts pods for the unfinished shards; `--rollback` and `opshost cleanup` work the same way. `show` and `report` have the records of all shards. The result lists what the shards return; a shard that returns nothing is left out.
 )";
 
 }  // namespace opshost::docs

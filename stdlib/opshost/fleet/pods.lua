@@ -21,8 +21,9 @@ local pods = {}
 
 local function fail(code, text) raw_error(native.new_error(code, text), 0) end
 
-local RIGHTS = { { "create", "jobs" }, { "list", "jobs" }, { "delete", "jobs" }, { "list", "pods" },
-  { "create", "pods/exec" } }
+-- An exec over WebSocket is a GET, so the server asks for `get`, where the older protocol of kubectl needs `create`.
+local RIGHTS = { { "create", "jobs" }, { "get", "jobs" }, { "list", "jobs" }, { "delete", "jobs" }, { "get", "pods" },
+  { "list", "pods" }, { "create", "pods/exec" }, { "get", "pods/exec" } }
 
 --- Connects, and raises for all that can be known before a pod starts. Sets `options.namespace`.
 function pods.connect(options, folders)

@@ -98,7 +98,7 @@ run run "${mark[@]}" "${on[@]}" --shards 2 --on k8s:viewer
 exits 5 "a user without the rights"
 hide
 says <<'END'
-opshost: the user of viewer may not create jobs, delete jobs, create pods/exec in the namespace NS [fleet.refused]
+opshost: the user of viewer may not create jobs, delete jobs, create pods/exec, get pods/exec in the namespace NS [fleet.refused]
 What to do: use another context or namespace, or ask for these rights.
 END
 run run "${mark[@]}" --shards 2 --on k8s:admin --image opshost
