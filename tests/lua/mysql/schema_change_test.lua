@@ -107,6 +107,9 @@ local function fresh_table()
   db:execute("CREATE TABLE t (id INT PRIMARY KEY, a INT, b VARCHAR(20) DEFAULT 'x', c INT NOT NULL, KEY i (a))")
 end
 
+-- MariaDB 11.8 reserves the word.
+local VECTOR = support.is_mariadb and support.major >= 11 and "`vector`" or "vector"
+
 -- Each begins with "ALTER TABLE t " or is a whole statement. "mariadb: " and "mysql: " go to that server alone.
 local STATEMENTS = {
   "ADD d INT",
@@ -127,7 +130,7 @@ local STATEMENTS = {
   "ADD d FLOAT(24), ADD e FLOAT(25), ADD f FLOAT(7,3), ADD g BLOB(70000), ADD h YEAR(4), ADD j JSON",
   "ADD d DATETIME, ADD e TIME(6), ADD f DATE DEFAULT '2026-12-21', ADD g BINARY(3), ADD h VARBINARY(9)",
   "ADD d TINYTEXT, ADD e TEXT NOT NULL, ADD f LONGBLOB, ADD g CHARACTER VARYING(5) CHARSET latin1",
-  "ADD type INT, ADD COLUMN period INT, ADD COLUMN vector INT, ADD comment TEXT COMMENT 'x'",
+  "ADD type INT, ADD COLUMN period INT, ADD COLUMN " .. VECTOR .. " INT, ADD comment TEXT COMMENT 'x'",
   "ADD d POINT NOT NULL, ADD SPATIAL INDEX (d)",
   "ADD INDEX (a), ADD KEY j USING BTREE (b(10), c DESC) COMMENT 'x', ADD INDEX type (c)",
   "ADD FULLTEXT j (b)",

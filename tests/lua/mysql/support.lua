@@ -33,6 +33,7 @@ end
 --- What the lab's servers are, for the tests where the products differ.
 local version = support.administrator():one("SELECT VERSION() AS version").version
 support.is_mariadb = version:find("MariaDB", 1, true) ~= nil
+support.major = tonumber(version:match("^%d+"))
 
 --- A table's primary key, as errors name it.
 function support.key(name) return support.is_mariadb and "'PRIMARY'" or ("'%s.PRIMARY'"):format(name) end
