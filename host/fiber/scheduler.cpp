@@ -223,8 +223,7 @@ void Scheduler::resume(Fiber& fiber) {
   fiber.state = Fiber::State::running;
   current_ = &fiber;
   publish_deadline();
-  heartbeat_.beat();
-  heartbeat_.in_script.store(true, std::memory_order_release);
+  heartbeat_.enter_script();
   const int status = lua_resume(fiber.thread, arguments);
   heartbeat_.in_script.store(false, std::memory_order_release);
   lua::interrupt_served(fiber.thread);

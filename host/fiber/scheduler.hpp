@@ -21,9 +21,19 @@ struct Heartbeat {
   std::atomic<bool> in_script{false};        ///< Lua is running
   std::atomic<std::int64_t> deadline_ns{0};  ///< of the running fiber, steady clock; 0: none
   std::atomic<bool> many_fibers{false};      ///< other fibers wait while this one runs
+  std::atomic<bool> watchdog_sleeps{false};  ///< the watchdog does not check until `wake_watchdog` is called
+  std::function<void()> wake_watchdog;
 
   /// Only the loop's thread writes, so no atomic addition is needed.
   void beat() { resumes.store(resumes.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed); }
+
+  /// The loop writes `in_script` and then reads `watchdog_sleeps`; the watchdog does it the other way round. With
+  /// sequential consistency one of them sees the other's write, so no script runs unwatched.
+  void enter_script() {
+    beat();
+    in_script.store(true);
+    if (watchdog_sleeps.load() && watchdog_sleeps.exchange(false)) wake_watchdog();
+  }
 };
 
 class Scheduler final : public lua::ScriptRunner {
@@ -41,6 +51,10 @@ class Scheduler final : public lua::ScriptRunner {
   [[nodiscard]] Heartbeat& heartbeat() { return heartbeat_; }
   /// The fiber whose Lua code runs now; nullptr: none.
   [[nodiscard]] Fiber* current() { return current_; }
+  /// The scope of the current fiber; nullptr: none, or no fiber.
+  [[nodiscard]] const gate::Scope* current_scope() const {
+    return current_ == nullptr ? nullptr : current_->scope.get();
+  }
 
   [[nodiscard]] Running running() const override;
   [[nodiscard]] Verdict judge(StopReason requested) const override;

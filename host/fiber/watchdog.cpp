@@ -62,21 +62,41 @@ Duration time_of(clockid_t clock) {
 Watchdog::Watchdog(Scheduler& scheduler) : scheduler_(scheduler), watched_(watched_signals()) {
   pthread_getcpuclockid(pthread_self(), &loop_clock_);
   pthread_sigmask(SIG_BLOCK, &watched_, &mask_before_);
+  scheduler_.heartbeat().wake_watchdog = [this] { wake(); };
   thread_ = std::thread([this] { watch(); });
 }
 
 Watchdog::~Watchdog() {
   ending_.store(true);
-  pthread_kill(thread_.native_handle(), SIGUSR1);
+  wake();
   thread_.join();
+  scheduler_.heartbeat().wake_watchdog = nullptr;
   if (signal_.load() != 0) drop_pending_signals(watched_);
   pthread_sigmask(SIG_SETMASK, &mask_before_, nullptr);
 }
 
-void Watchdog::watch() {
+void Watchdog::wake() { pthread_kill(thread_.native_handle(), SIGUSR1); }
+
+// Returns a signal's number, or -1 if the next check is due. While no Lua runs there is nothing to check, and ticks
+// would be all the CPU time of a run that waits for hours. The watchdog sleeps only after a whole tick without Lua, so
+// a busy loop does not pay for a wake-up at each resume.
+int Watchdog::wait_for_signal() {
+  auto& heartbeat = scheduler_.heartbeat();
+  const auto before = heartbeat.resumes.load(std::memory_order_relaxed);
   const auto tick = to_timespec(kTick);
+  int number = sigtimedwait(&watched_, nullptr, &tick);
+  if (number > 0 || kill_at_ != kNoDeadline || heartbeat.resumes.load(std::memory_order_relaxed) != before) {
+    return number;
+  }
+  heartbeat.watchdog_sleeps.store(true);
+  if (!heartbeat.in_script.load()) number = sigwaitinfo(&watched_, nullptr);
+  heartbeat.watchdog_sleeps.store(false);
+  return number;
+}
+
+void Watchdog::watch() {
   while (!ending_.load()) {
-    const int number = sigtimedwait(&watched_, nullptr, &tick);
+    const int number = wait_for_signal();
     {
       const std::lock_guard lock(asking_);
       if (number == SIGINT || number == SIGTERM || number == SIGHUP) on_signal(number);

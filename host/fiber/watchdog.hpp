@@ -40,6 +40,8 @@ class Watchdog {
   static constexpr Duration kInterruptGrace = std::chrono::seconds(10);
 
  private:
+  void wake();
+  int wait_for_signal();
   void watch();
   void on_signal(int number);
   bool is_reacted_to(int number);

@@ -58,6 +58,26 @@ for name in loop pcall_loop xpcall_loop coroutine_loop pattern repeat_loop sort 
   holds "$name: ended soon ($took ms)" test "$took" -lt 2000
 done
 
+# The watchdog sleeps while the script waits, and has to wake for what spins afterwards.
+cat >late.lua <<'END'
+local ops, machine = require "ops", require "local"
+local function wake_ups()
+  local sum, threads = 0, machine.read(ops.shell "cat /proc/$PPID/task/*/status").stdout
+  for count in threads:gmatch("\nvoluntary_ctxt_switches:%s*(%d+)") do sum = sum + tonumber(count) end
+  return sum
+end
+local before = wake_ups()
+ops.sleep("3s")
+print(wake_ups() - before)
+ops.sleep("200ms")
+ops.deadline("50ms", function() while true do end end)
+END
+run run late.lua
+exits 124 "a deadline ends what spins after a wait"
+holds "by itself, before the test's limit" grep -q 'deadline.exceeded' "$TMPDIR/stderr"
+wake_ups=$(cat "$TMPDIR/stdout")
+holds "a wait of 3 s has not 120 ticks ($wake_ups wake-ups)" test "$wake_ups" -gt 0 -a "$wake_ups" -lt 60
+
 for signal in INT:130 TERM:143 HUP:129; do
   start loop.lua
   stop "${signal%:*}"
