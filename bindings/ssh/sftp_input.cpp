@@ -70,7 +70,8 @@ bool SftpInput::begin_content(std::string_view packets) {
   if (places_.empty() || packets.size() < kContentHead) return false;
   WireReader reader(packets);
   const std::uint32_t size = reader.uint32();
-  if (reader.byte() != kData) return false;
+  // The head of a shorter packet would end in the bytes of the next one.
+  if (size < kContentHead - kLength || reader.byte() != kData) return false;
   const std::uint32_t id = reader.uint32();
   const std::uint32_t length = reader.uint32();
   const auto place = places_.find(id);
