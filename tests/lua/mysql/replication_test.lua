@@ -130,10 +130,20 @@ test("a replica that lags is told, and waited for as long as it takes", function
     session:execute("LOCK TABLES replication_test.lag WRITE")
     primary:execute("INSERT INTO replication_test.lag VALUES (1)")
     wait_for("a lag", function(now) return now.lag ~= nil and now.lag > 0 end)
-    local failure = t.raises("wait.timeout", nil, function()
-      replica:wait_caught_up(primary, { timeout = "200ms", every = "50ms" })
-    end)
-    t.truthy(failure.message:find("io running, applier running, lag", 1, true), failure.message)
+    -- The timeout also covers the first looks at both servers. One that is too short for them has seen nothing and says
+    -- so; how short that is depends on the machine.
+    local timeout = 0.001
+    local failure
+    repeat
+      failure = t.raises("wait.timeout", nil, function()
+        replica:wait_caught_up(primary, { timeout = timeout, every = "50ms" })
+      end)
+      local awaited = failure.message:match("^waited [^f]+ for (.*)$") or ""
+      t.truthy(awaited == "the positions of the primary and the replica" or awaited:find("^the replica to apply "),
+        failure.message)
+      timeout = timeout * 2
+    until failure.detail.seen or timeout > 20
+    t.truthy(failure.message:find("; last seen: io running, applier running, lag", 1, true), failure.message)
     local seen = mysql.topology({ primary = primary, replica = replica }, { max_lag = 0 })
     t.truthy(#seen.problems == 1 and seen.problems[1]:find("^replica: %d+ s behind$"), tostring(seen.problems[1]))
     session:execute("UNLOCK TABLES")
@@ -183,7 +193,8 @@ test("a topology says who is writable, who replicates from whom, and that nothin
     { "replica", "primary", false })
   replica:set_read_only(false)
   seen = mysql.topology({ primary = primary, replica = replica })
-  replica:set_read_only(true)
+  -- As the lab has it: set_read_only would also shut out the administrator, who writes there in the tests above.
+  replica:set_global("read_only", 1)
   t.equal(seen.problems, { "2 servers are writable: primary, replica" })
 end)
 
