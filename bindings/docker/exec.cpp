@@ -23,7 +23,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kShownCommand = 200;
 constexpr std::size_t kBeginning = 1000;
 /// Limit for the wait between the last byte of output and the exit code.
 constexpr Duration kExitCodeTakes = 10s;
@@ -32,8 +31,6 @@ constexpr Duration kLongestPause = 100ms;
 /// Ctrl-D, which a terminal takes for the end of input. The first one ends an unfinished line, the second one the
 /// input.
 constexpr std::string_view kEndOfInput = "\x04\x04";
-
-std::string shown(const Command& command) { return one_line(command.text(), kShownCommand); }
 
 bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
 

@@ -20,7 +20,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kBetweenSigns = 30s;
-constexpr std::size_t kShownCommand = 200;
 
 struct EndCause {
   std::string reason{};
@@ -59,8 +58,6 @@ bool never_began(std::string_view words) {
   return std::any_of(kSigns.begin(), kSigns.end(),
                      [words](std::string_view sign) { return words.find(sign) != std::string_view::npos; });
 }
-
-std::string shown(const Command& command) { return one_line(command.text(), kShownCommand); }
 
 /// Servers before 1.30 cannot end the stdin of a program, so `head` does. A second `head` reads what the program has
 /// left: containerd does not tell of the end while input is unread.

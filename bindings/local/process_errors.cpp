@@ -21,7 +21,6 @@ namespace opshost::local {
 
 namespace {
 
-constexpr std::size_t kShownCommand = 200;
 constexpr std::size_t kShownSearchPath = 300;
 
 std::string_view likely_reason(std::string_view signal) {
@@ -139,8 +138,6 @@ Error bad_cwd(const SpawnRequest& request, int error) {
 }
 
 }  // namespace
-
-std::string shown(const Command& command) { return one_line(command.text(), kShownCommand); }
 
 std::string shown(const ProcessEntry& process) {
   const std::string pid = "pid " + std::to_string(process.pid);

@@ -10,9 +10,6 @@
 
 namespace opshost::local {
 
-/// The command on one line, shortened, for messages.
-std::string shown(const Command& command);
-
 Error exit_error(const Command& command, const AcceptedCodes& accepted, const CommandResult& result);
 Error signal_error(const Command& command, const CommandResult& result);
 /// `timeout`: the timeout that expired; nullopt: the call was stopped for another reason.

@@ -13,14 +13,11 @@ namespace opshost::ssh {
 
 namespace {
 
-constexpr std::size_t kShownCommand = 200;
 /// Time to find the processes and report them, in addition to the grace. It is shorter than what the host gives a
 /// stopped call (Context::unwind_within, 5 s), because the result has to be reported before that.
 constexpr Duration kKillTime = std::chrono::seconds(4);
 /// Time for the channel to end after the command's processes are gone.
 constexpr Duration kEndTime = std::chrono::seconds(1);
-
-std::string shown(const Command& command) { return one_line(command.text(), kShownCommand); }
 
 Error exit_error(const Connection& connection, const Command& command, const AcceptedCodes& accepted,
                  const CommandResult& result) {

@@ -4,9 +4,13 @@
 #include <array>
 #include <string_view>
 
+#include "host/base/output_text.hpp"
+
 namespace opshost {
 
 namespace {
+
+constexpr std::size_t kShownCommand = 200;
 
 /// Reserved words of a shell, which need quotes as the name of a program.
 constexpr std::array<std::string_view, 15> kReservedWords{"if",   "then",  "elif",     "else",   "fi",
@@ -56,6 +60,11 @@ std::string Command::text() const {
     }
   }
   return text;
+}
+
+std::string shown(const Command& command) {
+  const bool is_hidden = command.sensitive && command.argv.size() > 1;
+  return one_line(is_hidden ? program_text(command.argv.front()) + " ***" : command.text(), kShownCommand);
 }
 
 }  // namespace opshost

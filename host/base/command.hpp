@@ -10,10 +10,15 @@ namespace opshost {
 struct Command {
   std::vector<std::string> argv;  ///< never empty; passed to the program unchanged, without a shell
   std::string shell_line;         ///< set for ops.shell; argv is then {"/bin/sh", "-c", line}
+  bool sensitive = false;         ///< given in a `sensitive` step
 
   /// The command line as typed in a shell, with quotes where needed.
   [[nodiscard]] std::string text() const;
 };
+
+/// The command for a message: on one line and shortened. Of a sensitive one only the program, because messages are
+/// printed, logged and journaled.
+std::string shown(const Command& command);
 
 /// Quotes one word for a POSIX shell, if it needs quotes.
 std::string shell_word(std::string_view word);

@@ -221,10 +221,7 @@ void admit_at_once(lua_State* state, const Callable& callable) {
 
 namespace {
 
-const gate::Scope* current_scope(lua_State* state) {
-  const auto* fiber = context_of(state).scheduler->current();
-  return fiber == nullptr ? nullptr : fiber->scope.get();
-}
+const gate::Scope* current_scope(lua_State* state) { return context_of(state).scheduler->current_scope(); }
 
 bool passes_freely(lua_State* state, const Callable& callable) {
   return context_of(state).gate->passes_freely(callable, current_scope(state));
@@ -262,11 +259,8 @@ journal::Intent make_intent(lua_State* state, const Callable& callable, bool rep
   intent.function = callable.qualified();
   intent.at = script_position(state);
   const auto* scope = current_scope(state);
-  if (scope != nullptr && scope->step) {
-    intent.step = scope->step->path;
-    intent.sensitive = scope->step->sensitive;
-  }
-  if (scope != nullptr && scope->sensitive) intent.sensitive = true;
+  if (scope != nullptr && scope->step) intent.step = scope->step->path;
+  intent.sensitive = scope != nullptr && scope->sensitive;
   const auto& checks = *context_of(state).gate;
   const bool is_compared = checks.mode == gate::Mode::plan || checks.signed_plan != nullptr;
   if (is_compared && callable.effect != Effect::observe)

@@ -8,6 +8,9 @@
 #include "host/base/secret_patterns.hpp"
 #include "host/base/utf8.hpp"
 #include "host/declare/handle.hpp"
+#include "host/fiber/scheduler.hpp"
+#include "host/gate/scope.hpp"
+#include "host/lua/context.hpp"
 #include "host/lua/markers.hpp"
 #include "host/lua/shell_line.hpp"
 #include "host/lua/unknown.hpp"
@@ -218,6 +221,9 @@ void push_secret(lua_State* state, const Secret& value) {
 }
 
 bool read_command(lua_State* state, int index, Command& out, Mismatch& mismatch) {
+  const auto* scheduler = context_of(state).scheduler;
+  const auto* scope = scheduler == nullptr ? nullptr : scheduler->current_scope();
+  out.sensitive = scope != nullptr && scope->sensitive;
   if (const auto* box = to_handle(state, index, handle_class<ShellLine>())) {
     out.shell_line = std::static_pointer_cast<ShellLine>(box->object)->line;
     out.argv = {"/bin/sh", "-c", out.shell_line};

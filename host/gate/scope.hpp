@@ -37,7 +37,7 @@ struct Scope {
   std::shared_ptr<Step> step;                  ///< nullptr: outside of a step
   bool read_only = false;                      ///< read-only: in a fact, a guard or a step's `done`
   bool edits = false;                          ///< in an `edit`, whose new text depends on the old one
-  bool sensitive = false;                      ///< in an `edit` with `sensitive`: as in such a step
+  bool sensitive = false;                      ///< in a step or an `edit` with `sensitive`
   std::string diff{};                          ///< of the text that the next change writes, for the journal
   std::uint64_t frame = 0;                     ///< id of the current group, item or call of the procedure; 0: none
   std::vector<std::shared_ptr<Guard>> guards;  ///< checked before each change, outermost first

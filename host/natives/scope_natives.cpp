@@ -61,7 +61,11 @@ void read_scope(lua_State* state, gate::Scope& scope) {
   };
   if (field("frame") == LUA_TNUMBER) scope.frame = static_cast<std::uint64_t>(lua_tonumber(state, 2));
   if (field("uses") == LUA_TTABLE) scope.uses = read_uses(state, 2);
-  if (const int type = field("step"); type != LUA_TNIL) scope.step = type == LUA_TTABLE ? read_step(state, 2) : nullptr;
+  if (const int type = field("step"); type != LUA_TNIL) {
+    scope.step = type == LUA_TTABLE ? read_step(state, 2) : nullptr;
+    // A fact in a step has no step of its own, and stays as sensitive as that one.
+    if (scope.step) scope.sensitive = scope.step->sensitive;
+  }
   if (field_flag(state, 1, "unguarded")) scope.guards.clear();
   if (field_flag(state, 1, "read_only")) scope.read_only = true;
   if (field_flag(state, 1, "watched")) scope.look = std::make_shared<gate::Look>(gate::Look{.outer = scope.look});
@@ -89,11 +93,7 @@ void read_scope(lua_State* state, gate::Scope& scope) {
   }
 }
 
-/// The scope of the current fiber; nullptr: none, or no fiber.
-const gate::Scope* current_scope(const Context* context) {
-  const auto* fiber = context->scheduler->current();
-  return fiber == nullptr ? nullptr : fiber->scope.get();
-}
+const gate::Scope* current_scope(const Context* context) { return context->scheduler->current_scope(); }
 
 /// `change` may have: frame, uses, step ({path =, repeatable =, ...}, or false), guard (a function), unguarded,
 /// read_only, edits, sensitive, diff, watched, caught ({code, ...}), caller (its words), caller_says_all, filled
@@ -135,7 +135,7 @@ bool has_unrepeatable_change(const Context* context) {
 
 bool in_sensitive_step(const Context* context) {
   const auto* scope = current_scope(context);
-  return scope != nullptr && scope->step && scope->step->sensitive;
+  return scope != nullptr && scope->sensitive;
 }
 
 bool keeps_diff(const Context* context) {

@@ -221,7 +221,8 @@ module.record("StepOptions", "A step", {
   { "repeatable", "boolean", "true: each of its changes can be sent twice and ends in the same"
     .. " state", default = false },
   { "assume", "any", "its value in a plan" },
-  { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans",
+  { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."
+    .. " An error names only the program of a command, but quotes what a program or server answered",
     default = false },
 })
 module.record("StepResult", "The result of a step", {

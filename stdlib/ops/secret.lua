@@ -23,6 +23,12 @@ module.record("CommandOptions", "How to run the command", {
 -- Maximum size of the output.
 local LONGEST = "1MiB"
 
+-- In a sensitive step the arguments stay out of messages.
+local function shown(command)
+  if not native.in_sensitive_step() then return native.describe(command) end
+  return (type(command) == "table" and tostring(command[1]) or "/bin/sh") .. " ***"
+end
+
 -- Replaces the original error, which contains the output and so possibly the secret.
 local function command_error(command, failure)
   local detail = failure.detail or {}
@@ -35,8 +41,8 @@ local function command_error(command, failure)
   elseif failure.code == "local.signal" then
     problem = "it was killed by a signal"
   end
-  return native.new_error("secret.command", native.describe(command) .. ": " .. problem,
-    { retryable = failure.retryable, target = native.describe(command) })
+  return native.new_error("secret.command", shown(command) .. ": " .. problem,
+    { retryable = failure.retryable, target = shown(command) })
 end
 
 module.fn { "command",
@@ -62,10 +68,10 @@ print(password)]],
       error(command_error(command, result), 0)
     end
     if result.stdout_dropped > 0 then
-      error(native.new_error("secret.too_large", native.describe(command) .. ": it printed more than " .. LONGEST
-        .. ", which no secret is", { target = native.describe(command) }), 0)
+      error(native.new_error("secret.too_large", shown(command) .. ": it printed more than " .. LONGEST
+        .. ", which no secret is", { target = shown(command) }), 0)
     end
-    return native.new_secret(result.stdout, "command " .. native.describe(command))
+    return native.new_secret(result.stdout, "command " .. shown(command))
   end,
 }
 

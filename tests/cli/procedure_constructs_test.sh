@@ -95,6 +95,21 @@ run show last
 exits 0 "shown"
 holds "with what it did" grep -q 'hidden: done' "$TMPDIR/stdout"
 
+for failing in 'run = function() machine.run(words) end' \
+  'run = function() machine.run(ops.shell "false hidden-word") end' \
+  'run = function() ops.secret.command(words) end' \
+  'run = function() ctx:fact("seen", function() return machine.read(words).stdout end) end' \
+  'run = function() end, done = function() return machine.read(words).stdout == "" end'; do
+  procedure 'local words = { "false", "hidden-word" }
+ctx:step("hidden", { sensitive = true, '"$failing"' })'
+  rm -rf state failed.log
+  run run --log failed.log p.lua
+  exits 2 "a command fails in such a step: $failing"
+  holds "the error names its program" grep -Eq '(false|/bin/sh) \*\*\*(: it)? ended with exit code 1' "$TMPDIR/stderr"
+  holds "nothing has its arguments" bash -c '! grep -r hidden-word state failed.log "$1"' bash "$TMPDIR/stderr"
+done
+rm -rf state
+
 procedure 'ctx:step("hidden", { sensitive = true, run = function()
   machine.edit("seen", function() return "hidden-word\n" end)
 end })'

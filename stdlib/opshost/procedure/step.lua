@@ -38,7 +38,8 @@ steps.new_result = new_result
 -- Asking ------------------------------------------------------------------------------------------------------------
 
 local function ask(step, what)
-  local reached, seen, value = frames.reading(step.options[what], step.s)
+  local reached, seen, value = frames.scoped({ step = false, read_only = true, sensitive = step.options.sensitive },
+    step.options[what], step.s)
   if type(reached) ~= "boolean" then
     fail("procedure.not_boolean", "`" .. what .. '` of the step "' .. step.path .. '" returned ' .. type(reached)
       .. ", not a boolean (a missing return?)")
