@@ -131,6 +131,13 @@ function(opshost_lab_fixture lab which kind)
   if(kind STREQUAL ";site")
     set_tests_properties(${lab}.up PROPERTIES RESOURCE_LOCK site.up COST ${OPSHOST_COST_OF_SITE})
   endif()
+  # ctest starts all labs before their tests, and a Kubernetes computes even while nobody uses it. So one ends before the
+  # next one starts.
+  if(lab MATCHES k8s)
+    get_property(earlier GLOBAL PROPERTY opshost_ends_of_clusters)
+    set_property(TEST ${lab}.up APPEND PROPERTY DEPENDS ${earlier})
+    set_property(GLOBAL APPEND PROPERTY opshost_ends_of_clusters ${lab}.down)
+  endif()
 endfunction()
 
 # Adds a test in a lab with these groups. `kind`: further labels of both.
