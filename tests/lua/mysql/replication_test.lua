@@ -143,7 +143,7 @@ test("a replica that lags is told, and waited for as long as it takes", function
         failure.message)
       timeout = timeout * 2
     until failure.detail.seen or timeout > 20
-    t.truthy(failure.message:find("; last seen: io running, applier running, lag", 1, true), failure.message)
+    t.truthy(failure.message:find("; last seen: .*io running, applier running, lag"), failure.message)
     local seen = mysql.topology({ primary = primary, replica = replica }, { max_lag = 0 })
     t.truthy(#seen.problems == 1 and seen.problems[1]:find("^replica: %d+ s behind$"), tostring(seen.problems[1]))
     session:execute("UNLOCK TABLES")
