@@ -44,6 +44,8 @@ wait_until answers hotdb4
 "$LAB_COMMAND" break hotdb start-fails hotdb2 >/dev/null
 hotdb resume --yes last
 exits 2 "resumed when it runs; then a node of the center does not start"
+# Both start at the same time, and the run does not wait for one after the other has failed.
+wait_until answers hotdb1
 same "the other one" 2.5.4 "$(node hotdb1 | cut -d ' ' -f 3)"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 hotdb resume last --rollback
