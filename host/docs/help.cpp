@@ -185,8 +185,9 @@ Help help(const Catalog& catalog, std::span<const std::string> asked, const Text
   if (show_named(catalog, name, words, page)) return {.found = true, .text = page.text()};
   std::vector<std::string> candidates = catalog.names();
   for (std::string& code : catalog.error_codes()) candidates.push_back(std::move(code));
-  if (did_you_mean(name, candidates).empty()) {
-    auto lines = recipes(catalog, words);
+  auto lines = recipes(catalog, words);
+  // Several words that name a task are no misspelt name, however near one they are.
+  if ((words.size() > 1 && !lines.empty()) || did_you_mean(name, candidates).empty()) {
     auto mentions = search(catalog, words);
     if (!lines.empty() || !mentions.empty()) return mentions_help(std::move(lines), std::move(mentions), name, style);
   }

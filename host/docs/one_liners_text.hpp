@@ -11,7 +11,7 @@ Which hosts are up, and which are down or not reachable:
 
     opshost eval 'require("ssh").hosts{"web1", "web2"}:read{"uptime"}'
 
-Free disk space of many hosts, to find a full disk; equal answers are shown once:
+Disk usage and free disk space of many hosts, to find a full disk; equal answers are shown once:
 
     opshost eval 'require("ssh").hosts{"web1", "web2"}:read{"df", "-h", "/"}'
 
@@ -55,11 +55,11 @@ Why a container has stopped, died or crashed: its exit code, and whether memory 
 
     opshost eval 'require("docker").connect():container("web"):status()'
 
-Restart a container:
+Restart a container, and wait until it runs:
 
-    opshost eval 'require("docker").connect():container("web"):restart()'
+    opshost eval 'local web = require("docker").connect():container("web") web:restart() return web:wait_running()'
 
-Run an SQL query that reads; `execute` runs a statement that changes something:
+Run an SQL query that reads; its rows come as a table on a terminal, and as JSON with `eval --json`. `execute` runs a statement that changes something:
 
     opshost eval 'require("mysql").connect{host = "db1"}:query("SHOW PROCESSLIST")'
 
@@ -103,7 +103,7 @@ Wait until a port is open:
 
     opshost eval 'require("ops").wait_until(function() return require("local").port_answers("web1", 8080) end)'
 
-Who has a port: the program that listens on port 80:
+Who has a port: the program that listens on port 80. Only root sees the programs of other users; on an ssh host add `{as_user = "root"}`:
 
     opshost eval 'require("local").read{"ss", "-Hltnp", "sport = :80"}.stdout'
 

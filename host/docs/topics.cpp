@@ -94,6 +94,8 @@ constexpr const char* kInventory =
     [jump]
     gw
 
+`port`, `key` and `known_hosts` say more about the login; `opshost help ops.inventory` has all variables.
+
 Give the file with `--inventory FILE`, and select hosts with `--limit 'db*,!db3,@web'`: names, patterns, ranges and groups (`@`). `!` excludes hosts, `&` keeps only hosts that match both. The journal of a procedure records the hosts, so a resume uses the same ones:
 
     local hosts = ops.inventory.hosts()

@@ -124,7 +124,8 @@ module.record("ParamOptions", "One parameter", {
 })
 
 local KINDS = {
-  { "host", "the name of a host; only one run at a time may use it" },
+  { "host", "the name of a host, for `ssh.connect{host = NAME}`, which finds it in the inventory or in ssh_config; "
+    .. "only one run at a time may use it" },
   { "hosts", "names of hosts, separated by commas or repeated" },
   { "string", "text" },
   { "strings", "several texts, separated by commas or repeated" },
