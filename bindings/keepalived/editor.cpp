@@ -40,14 +40,14 @@ std::string lines_text(const Tree& tree, const std::vector<std::size_t>& stateme
   return text;
 }
 
-bool begins_with(const Statement& statement, const std::vector<Word>& words) {
-  return statement.words.size() >= words.size() &&
-         std::equal(words.begin(), words.end(), statement.words.begin(),
+bool begins_with(const std::vector<Word>& all, const std::vector<Word>& words) {
+  return all.size() >= words.size() &&
+         std::equal(words.begin(), words.end(), all.begin(),
                     [](const Word& one, const Word& other) { return one.text == other.text; });
 }
 
 bool has_same_words(const Statement& statement, const std::vector<Word>& words) {
-  return statement.words.size() == words.size() && begins_with(statement, words);
+  return statement.words.size() == words.size() && begins_with(statement.words, words);
 }
 
 bool is_same(const Statement& one, const Statement& other) {
@@ -81,7 +81,7 @@ struct Wanted {
 bool is_wanted(const Statement& statement, const Wanted& wanted) {
   const std::vector<Word> kept(wanted.words.begin(), wanted.words.begin() + static_cast<std::ptrdiff_t>(wanted.kept));
   return statement.kind == StatementKind::statement && statement.has_block() == wanted.has_block &&
-         (wanted.is_exact ? has_same_words(statement, wanted.words) : begins_with(statement, kept));
+         (wanted.is_exact ? has_same_words(statement, wanted.words) : begins_with(statement.words, kept));
 }
 
 std::string number_text(double number) {
@@ -184,7 +184,7 @@ Editor::Found Editor::find(const Path& path) const {
     tree.each(found.statement, [&](std::size_t i, const Statement& statement) {
       if (statement.kind == StatementKind::include && !tree.is_whole) include = i;
       if (statement.kind != StatementKind::statement) return;
-      if (begins_with(statement, words)) same.push_back(i);
+      if (begins_with(statement.words, words)) same.push_back(i);
       if (is_address_of(statement, words)) addresses.push_back(i);
     });
     if (same.empty()) same = std::move(addresses);
@@ -233,7 +233,7 @@ void Editor::check_is_written(const Path& path, std::size_t position) const {
 void Editor::check_is_for_all(const Path& path, const Found& found) const {
   const auto words = statement_words(path[found.steps]).words;
   reading_->tree.each(found.statement, [&](std::size_t, const Statement& statement) {
-    if (statement.kind != StatementKind::for_others || !begins_with(statement, words)) return;
+    if (statement.kind != StatementKind::for_others || !begins_with(statement.words, words)) return;
     refuse("line " + std::to_string(statement.line) + " has " + shown(path, found.steps + 1) +
            " for other hosts only (" + statement.condition + "); edit it by hand" +
            (options_.config_id ? "" : ", or pass `config_id`"));
@@ -303,8 +303,11 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
     around = block_begun_by(around, keyword);
   }
   const std::string text = value.empty() ? path.back() : path.back() + ' ' + value;
-  const Wanted wanted{
-      .words = statement_words(text).words, .kept = statement_words(path.back()).words.size(), .is_exact = is_exact};
+  const auto name = statement_words(path.back()).words;
+  const Wanted wanted{.words = statement_words(text).words, .kept = name.size(), .is_exact = is_exact};
+  if (!begins_with(wanted.words, name)) {
+    refuse(shown(path) + " ends in a backslash or an open quote, which joins it with the value; correct the path");
+  }
   const std::size_t position = tree.statements[found.statement].next;
   const std::size_t added = blocks.size() + 1;
   accept(read_again(with_statement(reading_->text, tree, found.statement, blocks, text)), [&](const Tree& now) {
