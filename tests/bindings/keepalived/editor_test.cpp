@@ -172,9 +172,8 @@ TEST_CASE("what a person has to decide is refused, with its lines") {
   CHECK(edit_refusal("vrrp_instance V\npriority 1\n", priority, 3.0) ==
         "keepalived.edit: \"vrrp_instance V\" in line 1 has no block { }; add the block by hand");
   CHECK(edit_refusal("", {"notify \\"}, 3.0) ==
-        "keepalived.edit: \"notify \\\\\" ends in a backslash or an open quote, which joins it with the value; correct "
-        "the "
-        "path");
+        "keepalived.edit: \"notify \\\" ends in a backslash or an open quote, which joins it with the value; "
+        "correct the path");
 }
 
 TEST_CASE("a definition can be the new value") {
