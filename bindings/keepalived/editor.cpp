@@ -173,11 +173,14 @@ Editor::Found Editor::find(const Path& path) const {
   const Tree& tree = reading_->tree;
   if (path.empty())
     throw Error("usage.argument", "argument 1 \"path\": it is empty; name a statement by its first words");
+  // All steps, because the search ends at the first one that is missing, and `set` adds the others.
+  for (const auto& step : path) {
+    if (statement_words(step).words.empty())
+      throw Error("usage.argument", "argument 1 \"path\": a step is empty; name a statement by its first words");
+  }
   Found found;
   for (const auto& step : path) {
     const auto words = statement_words(step).words;
-    if (words.empty())
-      throw Error("usage.argument", "argument 1 \"path\": a step is empty; name a statement by its first words");
     std::vector<std::size_t> same;
     std::vector<std::size_t> addresses;
     std::size_t include = 0;

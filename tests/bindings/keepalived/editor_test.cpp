@@ -171,6 +171,8 @@ TEST_CASE("what a person has to decide is refused, with its lines") {
         "keepalived.edit: \"vrrp_instance V\" is a block; name a statement in it");
   CHECK(edit_refusal("vrrp_instance V\npriority 1\n", priority, 3.0) ==
         "keepalived.edit: \"vrrp_instance V\" in line 1 has no block { }; add the block by hand");
+  CHECK(edit_refusal("", {"global_defs", ""}, 3.0) ==
+        "usage.argument: argument 1 \"path\": a step is empty; name a statement by its first words");
   CHECK(edit_refusal("", {"notify \\"}, 3.0) ==
         "keepalived.edit: \"notify \\\" ends in a backslash or an open quote, which joins it with the value; "
         "correct the path");
