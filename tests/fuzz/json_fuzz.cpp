@@ -32,15 +32,6 @@ std::optional<T> read(const std::string& text) {
   }
 }
 
-/// A negative zero is written as -0, which reads back as the integer 0: the same number.
-std::string with_plain_zeros(std::string json) {
-  for (auto at = json.find("-0"); at != std::string::npos; at = json.find("-0", at + 1)) {
-    if (at + 2 == json.size() || std::string_view(",]}").find(json[at + 2]) != std::string_view::npos)
-      json.erase(at, 1);
-  }
-  return json;
-}
-
 }  // namespace opshost::fuzz
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
@@ -51,7 +42,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
   if (!value) return 0;
   const std::string json = json_text(*value);
   const auto again = fuzz::read<Value>(json);
-  holds(again.has_value() && fuzz::with_plain_zeros(json_text(*again)) == fuzz::with_plain_zeros(json),
-        "a document reads back");
+  holds(again.has_value() && json_text(*again) == json, "a document reads back");
   return 0;
 }
