@@ -58,7 +58,8 @@ for name in loop pcall_loop xpcall_loop coroutine_loop pattern repeat_loop sort 
   holds "$name: ended soon ($took ms)" test "$took" -lt 2000
 done
 
-# The watchdog sleeps while the script waits, and has to wake for what spins afterwards.
+# The watchdog sleeps while the script waits, and has to wake for what spins afterwards. The two sleeps are what is
+# tested, and wait for no event: wake-ups are counted during the first, and the second is longer than a tick.
 cat >late.lua <<'END'
 local ops, machine = require "ops", require "local"
 local function wake_ups()

@@ -44,7 +44,7 @@ wait_until answers hotdb4
 "$LAB_COMMAND" break hotdb start-fails hotdb2 >/dev/null
 hotdb resume --yes last
 exits 2 "resumed when it runs; then a node of the center does not start"
-# Both start at the same time, and the run does not wait for one after the other has failed.
+# Both nodes start at the same time. The run ends when hotdb2 fails, so hotdb1 may still be starting.
 wait_until answers hotdb1
 same "the other one" 2.5.4 "$(node hotdb1 | cut -d ' ' -f 3)"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
