@@ -24,15 +24,6 @@ constexpr char kNumber = 'd';
 constexpr char kTruth = 'l';
 constexpr char kNull = 'n';
 
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const auto next = decode_utf8(text);
-    if (!next) return false;
-    text.remove_prefix(next->length);
-  }
-  return true;
-}
-
 }  // namespace
 
 void check_values(const ValueList& values) {

@@ -105,6 +105,17 @@ std::size_t append_printable(std::string& text, std::string_view from) {
   return length;
 }
 
+bool is_utf8(std::string_view text) {
+  const auto is_ascii = [](unsigned char c) { return c < 0x80; };
+  while (true) {
+    text.remove_prefix(static_cast<std::size_t>(std::find_if_not(text.begin(), text.end(), is_ascii) - text.begin()));
+    if (text.empty()) return true;
+    const auto code_point = decode_utf8(text);
+    if (!code_point) return false;
+    text.remove_prefix(code_point->length);
+  }
+}
+
 std::string printable(std::string_view text) {
   std::string safe;
   safe.reserve(text.size());

@@ -15,6 +15,9 @@ struct CodePoint {
 /// The code point at the front. nullopt: empty text or malformed UTF-8, including overlong forms and surrogates.
 std::optional<CodePoint> decode_utf8(std::string_view text);
 
+/// True if decode_utf8 accepts every character of the text.
+bool is_utf8(std::string_view text);
+
 /// Appends `code_point`; an invalid one (a surrogate, beyond U+10FFFF) becomes U+FFFD.
 void append_utf8(std::string& text, char32_t code_point);
 

@@ -29,22 +29,12 @@ std::string crc_text(std::uint32_t crc) {
   return digits;
 }
 
-bool is_utf8(std::string_view text) {
-  const auto is_ascii = [](unsigned char c) { return c < 0x80; };
-  while (true) {
-    text.remove_prefix(static_cast<std::size_t>(std::find_if_not(text.begin(), text.end(), is_ascii) - text.begin()));
-    if (text.empty()) return true;
-    const auto code_point = decode_utf8(text);
-    if (!code_point) return false;
-    text.remove_prefix(code_point->length);
-  }
+Value bytes_form(std::string bytes) {
+  if (is_utf8(bytes)) return bytes;
+  return ValueMap{{"$hex", to_hex(bytes)}};
 }
 
-Value text_form(const std::string& text) {
-  auto shown = redact(text);
-  if (is_utf8(shown)) return shown;
-  return ValueMap{{"$hex", to_hex(shown)}};
-}
+Value text_form(const std::string& text) { return bytes_form(redact(text)); }
 
 Value number_form(double number) {
   if (!std::isfinite(number)) return ValueMap{{"$number", std::isnan(number) ? "nan" : number > 0 ? "inf" : "-inf"}};
@@ -56,6 +46,16 @@ Value number_form(double number) {
 }
 
 bool reads_as_mark(const ValueMap& map) { return map.size() == 1 && map.front().first.starts_with('$'); }
+
+/// Takes a map whose elements are in journal form. A name in JSON is UTF-8, so other names go into a list.
+Value map_form(ValueMap map) {
+  if (std::all_of(map.begin(), map.end(), [](const auto& member) { return is_utf8(member.first); }))
+    return reads_as_mark(map) ? ValueMap{{"$map", std::move(map)}} : std::move(map);
+  ValueList pairs;
+  pairs.reserve(map.size());
+  for (auto& [name, element] : map) pairs.emplace_back(ValueList{bytes_form(std::move(name)), std::move(element)});
+  return ValueMap{{"$pairs", std::move(pairs)}};
+}
 
 double number_from(const std::string& text) {
   if (text == "nan") return std::nan("");
@@ -72,11 +72,29 @@ ValueMap map_from(const ValueMap& map) {
   return plain;
 }
 
+/// nullopt: an element is not a pair of a name and a value.
+std::optional<ValueMap> map_from(const ValueList& pairs) {
+  ValueMap plain;
+  plain.reserve(pairs.size());
+  for (const auto& element : pairs) {
+    const auto* pair = element.get_if<ValueList>();
+    if (pair == nullptr || pair->size() != 2) return std::nullopt;
+    const auto name = from_journal_form(pair->front());
+    const auto* text = name.get_if<std::string>();
+    if (text == nullptr) return std::nullopt;
+    plain.emplace_back(*text, from_journal_form(pair->back()));
+  }
+  return plain;
+}
+
 Value unmarked(const ValueMap& map) {
   const auto& [mark, content] = map.front();
   if (mark == "$hex" && content.get_if<std::string>() != nullptr) return from_hex(*content.get_if<std::string>());
   if (mark == "$number" && content.get_if<std::string>() != nullptr) return number_from(*content.get_if<std::string>());
   if (mark == "$map" && content.get_if<ValueMap>() != nullptr) return map_from(*content.get_if<ValueMap>());
+  if (const auto* pairs = content.get_if<ValueList>(); mark == "$pairs" && pairs != nullptr) {
+    if (auto plain = map_from(*pairs)) return std::move(*plain);
+  }
   return map_from(map);
 }
 
@@ -171,14 +189,13 @@ Value to_journal_form(const Value& value) {
     for (const auto& [name, element] : *map) {
       form.emplace_back(redact(name), is_secret_field(name, element) ? Value("***") : to_journal_form(element));
     }
-    if (reads_as_mark(form)) return ValueMap{{"$map", std::move(form)}};
-    return form;
+    return map_form(std::move(form));
   }
   return value;
 }
 
 Value to_exact_form(const Value& value) {
-  if (const auto* text = value.get_if<std::string>()) return is_utf8(*text) ? value : ValueMap{{"$hex", to_hex(*text)}};
+  if (const auto* text = value.get_if<std::string>()) return bytes_form(*text);
   if (const auto* list = value.get_if<ValueList>()) {
     ValueList form;
     for (const auto& element : *list) form.push_back(to_exact_form(element));
@@ -188,7 +205,7 @@ Value to_exact_form(const Value& value) {
   if (map == nullptr) return to_journal_form(value);
   ValueMap form;
   for (const auto& [name, element] : *map) form.emplace_back(name, to_exact_form(element));
-  return reads_as_mark(form) ? ValueMap{{"$map", std::move(form)}} : form;
+  return map_form(std::move(form));
 }
 
 std::optional<std::string> blanked_place(const Value& value) {

@@ -113,7 +113,8 @@ std::string numbered(std::uint64_t number, std::string_view unnumbered);
 std::optional<Record> decode(std::string_view line);
 
 /// The value in journal form. Secrets are blanked, also by the names of fields. Bytes that are not UTF-8 become
-/// {"$hex": ...}, NaN and infinity {"$number": ...}. A map that looks like one of these becomes {"$map": ...}.
+/// {"$hex": ...}, NaN and infinity {"$number": ...}, and a map with a name that is not UTF-8
+/// {"$pairs": [[name, value], ...]}. A map that looks like one of these becomes {"$map": ...}.
 Value to_journal_form(const Value& value);
 /// The same form with nothing blanked, for what a shard of a fleet works with. Never for a record.
 Value to_exact_form(const Value& value);

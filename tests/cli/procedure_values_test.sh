@@ -99,3 +99,17 @@ BEFORE=$PWD/p.lua run run after.lua
 exits 0 "it was given up"
 prints "done 19"
 finish
+
+# File names in GBK are the keys of a fact. Both have two bytes that are not UTF-8.
+rm -f let
+procedure 'local sizes = ctx:fact("sizes", function() return { ["\xb1\xb1.txt"] = 1, ["\xb9\xb9.txt"] = 2 } end)
+ctx:require("let", function() return machine.exists("let") ~= nil end)
+ctx:step("write", { run = function()
+  machine.write_file("sizes", ("%s %s"):format(sizes["\xb1\xb1.txt"], sizes["\xb9\xb9.txt"]))
+end })'
+run run p.lua
+exits 5 "stopped behind a fact with keys in GBK"
+touch let
+run resume last
+exits 0 "resumed with that fact"
+holds "the keys are the same bytes" grep -qx '1 2' sizes

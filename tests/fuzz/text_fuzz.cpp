@@ -8,15 +8,6 @@
 
 namespace {
 
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const auto point = opshost::decode_utf8(text);
-    if (!point) return false;
-    text.remove_prefix(point->length);
-  }
-  return true;
-}
-
 bool is_safe_for_a_terminal(std::string_view text) {
   while (!text.empty()) {
     const auto point = opshost::decode_utf8(text);
@@ -32,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string text = text_of(data, size);
   holds(is_safe_for_a_terminal(opshost::printable(text)), "printable() lets nothing through that moves a cursor");
   const std::string json = opshost::json_text(opshost::Value(text));
-  holds(is_utf8(json), "JSON is UTF-8");
+  holds(opshost::is_utf8(json), "JSON is UTF-8");
   holds(std::none_of(json.begin(), json.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; }),
         "JSON is one line");
   holds(json.size() >= 2 && json.front() == '"' && json.back() == '"', "a string is a JSON string");

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "host/base/json_parse.hpp"
 #include "host/base/json_text.hpp"
 #include "host/base/secret.hpp"
 #include "host/journal/doubt.hpp"
@@ -75,18 +76,24 @@ TEST_CASE("a line that is cut or altered anywhere is no record") {
 }
 
 TEST_CASE("values JSON has no words for come back as they were") {
-  const Value value = ValueMap{{"bytes", std::string("\xff\0a", 3)},
-                               {"big", 1152921504606846976.0},
-                               {"integer", std::int64_t{1152921504606846976}},
-                               {"infinite", -HUGE_VAL},
-                               {"half", 0.5},
-                               {"mark", ValueMap{{"$hex", "00"}}},
-                               {"list", ValueList{ValueMap{{"$map", 1}}}}};
+  const Value value =
+      ValueMap{{"bytes", std::string("\xff\0a", 3)},
+               {"big", 1152921504606846976.0},
+               {"integer", std::int64_t{1152921504606846976}},
+               {"infinite", -HUGE_VAL},
+               {"half", 0.5},
+               {"mark", ValueMap{{"$hex", "00"}}},
+               {"list", ValueList{ValueMap{{"$map", 1}}}},
+               {"names in GBK", ValueMap{{"\xb1\xb1", 1}, {"\xb9\xb9", ValueMap{{"\xff", 2}}}, {"a", 3}}},
+               {"like pairs", ValueMap{{"$pairs", ValueList{Value(ValueList{"a", 1})}}}}};
   const auto read = decode(encode(record(1, "fact", {{"value", to_journal_form(value)}})));
   REQUIRE(read);
   const auto back = from_journal_form(*read->field("value"));
   CHECK(describe(back) == describe(value));
   CHECK((back == value));
+  const auto exact = parse_json(json_text(to_exact_form(value)));
+  REQUIRE(exact);
+  CHECK((from_journal_form(*exact) == value));
   const auto nan = from_journal_form(to_journal_form(std::nan("")));
   REQUIRE(nan.get_if<double>() != nullptr);
   CHECK(std::isnan(*nan.get_if<double>()));
