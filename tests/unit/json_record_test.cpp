@@ -135,6 +135,15 @@ TEST_CASE("lists, maps and values stand alone too") {
   CHECK(json::read<std::optional<bool>>("null") == std::nullopt);
 }
 
+TEST_CASE("a negative zero keeps its sign") {
+  CHECK(json_text(json::read<Value>("[-1e-11131, -0.0, 0.0]")) == "[-0.0,-0.0,0]");
+}
+
+TEST_CASE("names that differ only in bytes that are not UTF-8 stay apart") {
+  const Value map = opshost::ValueMap{{"\xb1", 1}, {"\xb2", 2}, {"\uFFFD", 3}, {"\uFFFD (3)", 4}, {"a\xb3", 5}};
+  CHECK(json_text(map) == "{\"\uFFFD (2)\":1,\"\uFFFD (4)\":2,\"\uFFFD\":3,\"\uFFFD (3)\":4,\"a\uFFFD\":5}");
+}
+
 TEST_CASE("names are the same whatever their case and underscores") {
   CHECK(json::same_name("ExitCode", "exit_code"));
   CHECK(json::same_name("exitCode", "exit_code"));
