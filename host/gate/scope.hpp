@@ -17,7 +17,6 @@ class Guard;
 struct Step {
   std::string path;                 ///< "stop databases/ark-metadb/RO"
   bool repeatable = false;          ///< all its changes are declared repeatable
-  bool sensitive = false;           ///< arguments and results of its changes are not recorded
   bool only_repeatable = false;     ///< a clean-up: it may run again, so unrepeatable changes are refused
   bool unless_so = false;           ///< in a plan: the step is done already, unless an earlier change alters that
   std::string unrepeatable_change;  ///< the sent change after which no other may follow; empty: none yet
@@ -37,7 +36,7 @@ struct Scope {
   std::shared_ptr<Step> step;                  ///< nullptr: outside of a step
   bool read_only = false;                      ///< read-only: in a fact, a guard or a step's `done`
   bool edits = false;                          ///< in an `edit`, whose new text depends on the old one
-  bool sensitive = false;                      ///< in a step or an `edit` with `sensitive`
+  bool sensitive = false;                      ///< arguments and results of changes are not recorded or shown
   std::string diff{};                          ///< of the text that the next change writes, for the journal
   std::uint64_t frame = 0;                     ///< id of the current group, item or call of the procedure; 0: none
   std::vector<std::shared_ptr<Guard>> guards;  ///< checked before each change, outermost first

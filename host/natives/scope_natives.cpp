@@ -45,7 +45,6 @@ std::shared_ptr<gate::Step> read_step(lua_State* state, int index) {
   auto step = std::make_shared<gate::Step>();
   step->path = field_text(state, index, "path");
   step->repeatable = field_flag(state, index, "repeatable");
-  step->sensitive = field_flag(state, index, "sensitive");
   step->only_repeatable = field_flag(state, index, "only_repeatable");
   step->unless_so = field_flag(state, index, "unless_so");
   return step;
@@ -64,7 +63,7 @@ void read_scope(lua_State* state, gate::Scope& scope) {
   if (const int type = field("step"); type != LUA_TNIL) {
     scope.step = type == LUA_TTABLE ? read_step(state, 2) : nullptr;
     // A fact in a step has no step of its own, and stays as sensitive as that one.
-    if (scope.step) scope.sensitive = scope.step->sensitive;
+    if (scope.step) scope.sensitive = field_flag(state, 2, "sensitive");
   }
   if (field_flag(state, 1, "unguarded")) scope.guards.clear();
   if (field_flag(state, 1, "read_only")) scope.read_only = true;
@@ -79,8 +78,7 @@ void read_scope(lua_State* state, gate::Scope& scope) {
   if (std::vector<std::string> names; field("filled") == LUA_TTABLE && read(state, 2, names, ignored)) {
     scope.filled = std::move(names);
   }
-  const bool is_sensitive = scope.step && scope.step->sensitive;
-  if (field("caller") == LUA_TSTRING && !is_sensitive) {
+  if (field("caller") == LUA_TSTRING && !scope.sensitive) {
     gate::Words words{.text = lua_tostring(state, 2), .has_all = field_flag(state, 1, "caller_says_all")};
     scope.caller = std::make_shared<gate::WordsOfCaller>(
         gate::WordsOfCaller{.words = std::move(words), .changes = 0, .outer = scope.caller});
