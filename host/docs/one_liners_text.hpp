@@ -103,7 +103,7 @@ Wait until a port is open:
 
     opshost eval 'require("ops").wait_until(function() return require("local").port_answers("web1", 8080) end)'
 
-Who has a port: the program that listens on port 80. Only root sees the programs of other users; on an ssh host add `{as_user = "root"}`:
+Who has a port: the program that listens on port 80. Only root sees the programs of other users. An ssh host runs the command as root with the option `as_user = "root"`:
 
     opshost eval 'require("local").read{"ss", "-Hltnp", "sport = :80"}.stdout'
 

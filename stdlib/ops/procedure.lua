@@ -223,7 +223,8 @@ module.record("StepOptions", "A step", {
     .. " state", default = false },
   { "assume", "any", "its value in a plan" },
   { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."
-    .. " An error names only the program of a command, but quotes what a program or server answered",
+    .. " An error in its `run`, `done`, `verify` or facts names only the program of a command,"
+    .. " but quotes what a program or server answered",
     default = false },
 })
 module.record("StepResult", "The result of a step", {
