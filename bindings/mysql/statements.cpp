@@ -8,6 +8,13 @@
 
 namespace opshost::mysql {
 
+// Not in the unnamed namespace: g++ 14 crashes on a coroutine that takes a pointer to a function with such a result.
+struct FirstRows {
+  std::vector<Column> columns;
+  RowBatch rows;
+  bool more = false;
+};
+
 namespace {
 
 /// Size of one batch of rows: it keeps the loop busy for some milliseconds while they become Lua tables.
@@ -30,12 +37,6 @@ class KnownQueries {
   static constexpr std::size_t kMost = 256;
   static constexpr std::size_t kLongest = 1024;
   std::unordered_set<std::string> statements_;
-};
-
-struct FirstRows {
-  std::vector<Column> columns;
-  RowBatch rows;
-  bool more = false;
 };
 
 Fetched fetched_from(FirstRows first, PauseCondition lease) {
