@@ -12,3 +12,5 @@ new_images="tianqing/darwin-cdn:10.7.0.2800 tianqing/edge2:10.7.0.2800 tianqing/
 # installations: how often the installer began.
 installations() { on app1 'cat /var/lib/tianqing-upgrades 2>/dev/null | wc -l'; }
 installs() { [[ $(kubectl get deployment proxy-pp -o 'jsonpath={.spec.template.spec.containers[0].image}') == *:10.7.0.2800 ]]; }
+# wait_for_installer: until it is in the middle. Uploading, unpacking and checking take a while.
+wait_for_installer() { for _ in 1 2 3 4 5 6; do ! wait_until installs >/dev/null || break; done; }

@@ -12,8 +12,7 @@ lab break installer-waits
 "$OPSHOST" run --inventory "$LAB_TIANQING_INVENTORY" --yes --answers answers.json tianqing.upgrade --target tianqing \
   "${upgrade[@]}" >killed.txt 2>&1 &
 pid=$!
-# Uploading, unpacking and checking take a while.
-for _ in 1 2 3 4 5 6; do ! wait_until installs >/dev/null || break; done
+wait_for_installer
 holds "the installer works" installs
 { kill -KILL "$pid" && wait "$pid"; } 2>/dev/null || true
 # The installer ends only once the resume has begun.

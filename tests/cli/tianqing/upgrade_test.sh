@@ -18,8 +18,22 @@ done
 same "images after it" "$before" "$(images)"
 holds "nothing is uploaded" on app1 '! test -e /qaxdata/cli/10.7.0.2800'
 
+# The stand-in may end between two looks at the process list, so it waits for one. A look reads the process list and then
+# lists the workloads; the second such listing belongs to a look that began while the installer waited.
+listings() {
+  kubectl get --raw /metrics | awk '/^apiserver_request_total.*resource="statefulsets".*verb="LIST"/ { n += $NF } END { print n + 0 }'
+}
+has_listed() { (($(listings) >= $1)); }
+"$LAB_COMMAND" break tianqing installer-waits >/dev/null
+(
+  trap '"$LAB_COMMAND" mend tianqing installer-waits >/dev/null' EXIT
+  wait_for_installer
+  wait_until has_listed $(($(listings) + 2))
+) &
+looked=$!
 procedure run upgrade "${upgrade[@]}"
 exits 0 "the upgrade"
+holds "it looked while the installer waited" wait "$looked"
 same "the images" "$new_images" "$(images)"
 same "installations" 1 "$(installations)"
 holds "it tells who showed the password" grep -qx 'change the password for the machines: it was in the process list, as an argument of sh' "$TMPDIR/stdout"

@@ -17,9 +17,8 @@ end
 local function in_front(fn) support.in_namespace(fn, { context = "front" }) end
 
 test("a change whose answer is lost may have been made, one that did not arrive was not", function()
-  in_front(function(cluster)
-    local conf = support.connect({ namespace = cluster:object("sa", "default"):inspect().metadata.namespace })
-      :create(support.config_map("conf", { a = "1" }))
+  in_front(function(cluster, namespace)
+    local conf = support.connect({ namespace = namespace }):create(support.config_map("conf", { a = "1" }))
     local handle = cluster:object("cm", "conf")
     local function set(value, rules)
       local failure
