@@ -4,6 +4,8 @@
 #include <doctest/doctest.h>
 #include <sys/eventfd.h>
 
+#include <boost/asio/posix/stream_descriptor.hpp>
+
 #include <string>
 
 namespace opshost::ssh {
