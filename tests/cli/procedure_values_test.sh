@@ -98,7 +98,6 @@ run abandon 20990101-000000-000 --reason "damaged"
 BEFORE=$PWD/p.lua run run after.lua
 exits 0 "it was given up"
 prints "done 19"
-finish
 
 # File names in GBK are the keys of a fact. Both have two bytes that are not UTF-8.
 rm -f let
@@ -113,3 +112,4 @@ touch let
 run resume last
 exits 0 "resumed with that fact"
 holds "the keys are the same bytes" grep -qx '1 2' sizes
+finish
