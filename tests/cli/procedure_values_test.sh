@@ -100,7 +100,7 @@ exits 0 "it was given up"
 prints "done 19"
 
 # File names in GBK are the keys of a fact. Both have two bytes that are not UTF-8.
-rm -f let
+rm -rf state let
 procedure 'local sizes = ctx:fact("sizes", function() return { ["\xb1\xb1.txt"] = 1, ["\xb9\xb9.txt"] = 2 } end)
 ctx:require("let", function() return machine.exists("let") ~= nil end)
 ctx:step("write", { run = function()
