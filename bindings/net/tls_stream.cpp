@@ -6,6 +6,7 @@
 #include <array>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/error.hpp>
+#include <functional>
 #include <string_view>
 
 #include "bindings/net/failure.hpp"
@@ -64,6 +65,34 @@ class TlsEngine : public std::enable_shared_from_this<TlsEngine> {
   }
 
  private:
+  /// Keeps the engine while an operation of the inner stream is in flight.
+  ///
+  /// A loop that ends destroys its handlers without calling them. The engine's handlers have to go with them: they own
+  /// their callers, which own this stream, so nothing else would free them.
+  struct InFlight {
+    explicit InFlight(std::shared_ptr<TlsEngine> kept) : engine(std::move(kept)) {}
+    InFlight(const InFlight&) = delete;
+    InFlight& operator=(const InFlight&) = delete;
+    ~InFlight() {
+      if (engine) engine->drop_handlers();
+    }
+    std::shared_ptr<TlsEngine> engine;
+  };
+
+  /// The handler for an operation of the inner stream.
+  ByteStream::Done then(void (TlsEngine::*next)(const ErrorCode&, std::size_t)) {
+    return [in_flight = std::make_shared<InFlight>(shared_from_this()), next](ErrorCode error, std::size_t bytes) {
+      const auto engine = std::exchange(in_flight->engine, nullptr);
+      std::invoke(next, *engine, error, bytes);
+    };
+  }
+
+  // Takes all three before the first is destroyed, because that may call close().
+  void drop_handlers() {
+    const std::array dropped{std::exchange(handshake_, nullptr), std::exchange(read_, nullptr),
+                             std::exchange(write_, nullptr)};
+  }
+
   void turn() {
     // Who reads or writes behind close() would wait for ever, and keep this object.
     if (closed_) return fail_all(asio::error::operation_aborted);
@@ -137,8 +166,7 @@ class TlsEngine : public std::enable_shared_from_this<TlsEngine> {
       return;
     }
     writing_ = true;
-    inner_->write_some(asio::buffer(out_),
-                       [self = shared_from_this()](ErrorCode error, std::size_t bytes) { self->wrote(error, bytes); });
+    inner_->write_some(asio::buffer(out_), then(&TlsEngine::wrote));
   }
 
   void wrote(const ErrorCode& error, std::size_t bytes) {
@@ -158,9 +186,7 @@ class TlsEngine : public std::enable_shared_from_this<TlsEngine> {
   void take_input() {
     if (reading_ || input_ended_) return;
     reading_ = true;
-    inner_->read_some(asio::buffer(in_), [self = shared_from_this()](ErrorCode error, std::size_t bytes) {
-      self->got_input(error, bytes);
-    });
+    inner_->read_some(asio::buffer(in_), then(&TlsEngine::got_input));
   }
 
   void got_input(const ErrorCode& error, std::size_t bytes) {
