@@ -1,8 +1,8 @@
 #include "host/base/utf8.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstring>
 
 namespace opshost {
 
@@ -105,15 +105,24 @@ std::size_t append_printable(std::string& text, std::string_view from) {
   return length;
 }
 
-bool is_utf8(std::string_view text) {
-  const auto is_ascii = [](unsigned char c) { return c < 0x80; };
-  while (true) {
-    text.remove_prefix(static_cast<std::size_t>(std::find_if_not(text.begin(), text.end(), is_ascii) - text.begin()));
-    if (text.empty()) return true;
-    const auto code_point = decode_utf8(text);
-    if (!code_point) return false;
-    text.remove_prefix(code_point->length);
+std::size_t find_ill_formed(std::string_view text) {
+  constexpr std::uint64_t kHighestBits = 0x8080808080808080U;
+  std::size_t offset = 0;
+  while (offset < text.size()) {
+    // Nearly all text is ASCII, so check eight bytes at once.
+    std::uint64_t eight = kHighestBits;
+    if (offset + sizeof eight <= text.size()) std::memcpy(&eight, text.data() + offset, sizeof eight);
+    if ((eight & kHighestBits) == 0) {
+      offset += sizeof eight;
+    } else if (static_cast<unsigned char>(text[offset]) < 0x80U) {
+      ++offset;
+    } else if (const auto character = decode_utf8(text.substr(offset))) {
+      offset += character->length;
+    } else {
+      return offset;
+    }
   }
+  return std::string_view::npos;
 }
 
 std::string printable(std::string_view text) {

@@ -15,8 +15,9 @@ struct CodePoint {
 /// The code point at the front. nullopt: empty text or malformed UTF-8, including overlong forms and surrogates.
 std::optional<CodePoint> decode_utf8(std::string_view text);
 
-/// True if decode_utf8 accepts every character of the text.
-bool is_utf8(std::string_view text);
+/// The offset of the first byte that decode_utf8 does not accept; npos: none.
+std::size_t find_ill_formed(std::string_view text);
+inline bool is_utf8(std::string_view text) { return find_ill_formed(text) == std::string_view::npos; }
 
 /// Appends `code_point`; an invalid one (a surrogate, beyond U+10FFFF) becomes U+FFFD.
 void append_utf8(std::string& text, char32_t code_point);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "host/base/error.hpp"
+#include "host/base/utf8.hpp"
 #include "host/declare/callable.hpp"
 #include "host/json/text_writer.hpp"
 #include "host/lua/markers.hpp"

@@ -7,8 +7,6 @@
 #include <cstdint>
 #include <cstring>
 
-#include "host/base/utf8.hpp"
-
 namespace opshost::json {
 
 namespace {
@@ -108,24 +106,6 @@ void append_number(std::string& json, double number) {
                        : is_small ? std::to_chars(digits.data(), end, number)
                                   : std::to_chars(digits.data(), end, number, std::chars_format::scientific);
   json.append(digits.data(), written.ptr);
-}
-
-std::size_t find_ill_formed(std::string_view text) {
-  std::size_t offset = 0;
-  while (offset < text.size()) {
-    if (offset + 8 <= text.size() && (eight_at(text.data() + offset) & kHighest) == 0) {
-      offset += 8;
-      continue;
-    }
-    if (static_cast<unsigned char>(text[offset]) < 0x80U) {
-      ++offset;
-      continue;
-    }
-    const auto character = decode_utf8(text.substr(offset));
-    if (!character) return offset;
-    offset += character->length;
-  }
-  return std::string_view::npos;
 }
 
 }  // namespace opshost::json

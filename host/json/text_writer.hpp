@@ -14,7 +14,5 @@ void append_string(std::string& json, std::string_view text);
 /// Appends the shortest text that reads back as the same number, whole numbers without a point. Not for NaN and
 /// infinity.
 void append_number(std::string& json, double number);
-/// The offset of the first byte that is not UTF-8; npos: none.
-std::size_t find_ill_formed(std::string_view text);
 
 }  // namespace opshost::json

@@ -6,7 +6,7 @@
 #include "bindings/data/inventory/words.hpp"
 #include "bindings/data/yaml/value.hpp"
 #include "host/base/text_encoding.hpp"
-#include "host/json/text_writer.hpp"
+#include "host/base/utf8.hpp"
 
 namespace opshost::data::inventory {
 
@@ -40,8 +40,7 @@ std::string_view trimmed(std::string_view text) {
 
 class IniReader {
  public:
-  explicit IniReader(Model& model)
-      : model_(model), text_(model.text()), is_utf8_(json::find_ill_formed(text_) == std::string_view::npos) {}
+  explicit IniReader(Model& model) : model_(model), text_(model.text()), is_utf8_(is_utf8(text_)) {}
 
   void run() {
     for (std::size_t begin = 0; begin < text_.size();) {
@@ -76,7 +75,7 @@ class IniReader {
 
   /// Comments may contain invalid bytes.
   void check_encoding(std::string_view content, std::size_t offset) const {
-    const std::size_t bad = json::find_ill_formed(content);
+    const std::size_t bad = find_ill_formed(content);
     if (bad != std::string_view::npos) fail(offset + bad, "this byte is no UTF-8; save the file as UTF-8");
   }
 

@@ -5,7 +5,6 @@
 
 #include "host/base/text_encoding.hpp"
 #include "host/base/utf8.hpp"
-#include "host/json/text_writer.hpp"
 
 namespace opshost::data::properties {
 
@@ -216,7 +215,7 @@ class Reader {
 
   const Source& source_;
   std::string_view text_;
-  const bool is_utf8_ = json::find_ill_formed(text_) == std::string_view::npos;
+  const bool is_utf8_ = is_utf8(text_);
   std::size_t at_ = 0;
   Entries entries_;
   std::string line_;                  ///< the entry's lines, joined
@@ -252,7 +251,7 @@ void append_escaped(std::string& text, char32_t character, std::string_view spec
 
 /// `first`: characters that need a backslash only at the front.
 std::string escaped(const std::string& text, std::string_view first, std::string_view special) {
-  if (json::find_ill_formed(text) != std::string::npos) {
+  if (!is_utf8(text)) {
     throw Error("data.unwritable",
                 "the text " + describe(Value(text), 40) + " is not UTF-8, and Java's texts consist of characters");
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "host/base/utf8.hpp"
-#include "host/json/text_writer.hpp"
 
 namespace opshost::data::xml {
 
@@ -112,7 +111,7 @@ void check_writable(const std::string& value) {
   const auto refuse = [&](const std::string& problem) {
     throw Error("data.unwritable", "the text " + describe(Value(value), 40) + " " + problem);
   };
-  if (json::find_ill_formed(value) != std::string::npos) refuse("is not UTF-8");
+  if (!is_utf8(value)) refuse("is not UTF-8");
   const auto is_control = [](char c) { return c >= 0 && c < ' ' && c != '\t' && c != '\n' && c != '\r'; };
   const bool has_non_character =
       value.find("\xEF\xBF\xBE") != std::string::npos || value.find("\xEF\xBF\xBF") != std::string::npos;

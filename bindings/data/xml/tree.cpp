@@ -9,7 +9,6 @@
 
 #include "host/base/text.hpp"
 #include "host/base/utf8.hpp"
-#include "host/json/text_writer.hpp"
 
 namespace opshost::data::xml {
 
@@ -185,7 +184,7 @@ class Reader {
     const std::size_t entity =
         code == XML_ERROR_UNDEFINED_ENTITY ? find_foreign_entity(text_.substr(at)) : std::string_view::npos;
     if (entity != std::string_view::npos) throw foreign_entity(at + entity);
-    const std::size_t bad = code == XML_ERROR_INVALID_TOKEN ? json::find_ill_formed(text_) : std::string_view::npos;
+    const std::size_t bad = code == XML_ERROR_INVALID_TOKEN ? find_ill_formed(text_) : std::string_view::npos;
     if (bad != std::string_view::npos) {
       throw source_.error("data.syntax", bad, "this byte is not UTF-8; save the text as UTF-8 to change it in place");
     }

@@ -4,6 +4,7 @@
 
 #include "bindings/data/yaml/value.hpp"
 #include "host/base/error.hpp"
+#include "host/base/utf8.hpp"
 #include "host/json/text_writer.hpp"
 
 namespace opshost::data::yaml {
@@ -268,8 +269,7 @@ class Surgeon {
     if (text == nullptr || old.kind != NodeKind::scalar) return scalar_text(value, in_flow);
     std::string json;
     json::append_string(json, *text);
-    const bool needs_escapes =
-        json.find('\\') != std::string::npos || json::find_ill_formed(*text) != std::string::npos;
+    const bool needs_escapes = json.find('\\') != std::string::npos || !is_utf8(*text);
     if (old.style == Style::double_quoted && !needs_escapes) return json;
     if (old.style == Style::single_quoted && !needs_escapes && text->find('\'') == std::string::npos) {
       return "'" + *text + "'";

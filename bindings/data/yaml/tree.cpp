@@ -10,7 +10,6 @@
 #include "host/base/text_encoding.hpp"
 #include "host/base/utf8.hpp"
 #include "host/json/document_error.hpp"
-#include "host/json/text_writer.hpp"
 
 namespace opshost::data::yaml {
 
@@ -83,7 +82,7 @@ class Parser {
     const std::size_t nul = tree_.text_.find('\0');
     if (nul != std::string_view::npos) fail_at(nul, "data.syntax", "YAML has no NUL byte");
     // libfyaml treats text with invalid UTF-8 as empty.
-    const std::size_t bad = json::find_ill_formed(tree_.text_);
+    const std::size_t bad = find_ill_formed(tree_.text_);
     if (bad != std::string_view::npos) fail_at(bad, "data.syntax", "this byte is no UTF-8, and YAML has nothing else");
     check_blank_lines();
     // libfyaml reads a length of 0 as "up to the NUL".

@@ -82,7 +82,7 @@ bool is_plain(std::string_view text, bool in_flow) {
 }
 
 std::string quoted(const std::string& text, bool in_flow) {
-  if (json::find_ill_formed(text) != std::string::npos) {
+  if (!is_utf8(text)) {
     throw Error("data.unwritable", "the text " + describe(Value(text), 40) + " is no UTF-8, and YAML has nothing else");
   }
   if (is_plain(text, in_flow)) return text;
