@@ -56,6 +56,11 @@ void check_is_latest_of_its_targets(const History& history, const journal::RunFo
   }
 }
 
+Error nothing_to_resume(const journal::RunFolder& folder, const std::string& state) {
+  return {"procedure.nothing_to_do",
+          "the run " + folder.id + " is " + state + ", there is nothing to resume" + journal::open_run_hint()};
+}
+
 void check_can_be_taken_on(const History& history, const journal::RunFolder& folder, const std::string& mode) {
   if (history.start() == nullptr) {
     throw Error("procedure.nothing_to_do",
@@ -68,10 +73,8 @@ void check_can_be_taken_on(const History& history, const journal::RunFolder& fol
   }
   if (mode == "rollback" && history.state() == "done") return check_is_latest_of_its_targets(history, folder);
   const bool over = history.abandoned() != nullptr || history.state() == "done" || history.state() == "rolled_back";
-  if (history.abandoned() != nullptr || (over && history.owed().empty())) {
-    throw Error("procedure.nothing_to_do", "the run " + folder.id + " is " + history.state() +
-                                               ", there is nothing to resume" + journal::open_run_hint());
-  }
+  if (history.abandoned() != nullptr || (over && history.owed().empty()))
+    throw nothing_to_resume(folder, history.state());
   if (over && mode != "cleanup") {
     throw Error("procedure.nothing_to_do", "the run " + folder.id + " is " + history.state() +
                                                ", but owes a clean-up; run it with `opshost cleanup " + folder.id +
@@ -146,6 +149,7 @@ Outcome refused(const Error& error) {
 int take_on(const std::string& name, const std::string& mode, const SessionOptions& session, const RunOptions& options,
             Runtime& runtime) {
   const auto folder = journal::find_run(name);
+  if (journal::is_given_up(folder)) throw nothing_to_resume(folder, "abandoned");
   auto run = reopen_run(runtime.scheduler().io(), folder);
   check_can_be_taken_on(run->history(), folder, mode);
   take_on_hosts(*run, session.inventory);

@@ -96,6 +96,13 @@ run abandon "$damaged" --reason "disk was broken"
 exits 0 "abandoned although nobody can read it"
 hide_ids
 prints "The run RUN is abandoned. Its journal is damaged, so its owed clean-ups are unknown: repair its targets by hand."
+run resume "$damaged"
+exits 5 "a resume of the abandoned run"
+hide_ids
+says <<'SAYS'
+opshost: the run RUN is abandoned, there is nothing to resume [procedure.nothing_to_do]
+What to do: `opshost show RUN` shows its state.
+SAYS
 run runs
 says_nothing
 rm -rf work
