@@ -71,8 +71,7 @@ Value PlannedForm::form_of(const Value& value, Shown shown) {
                                           ? Value(std::string(kAnySecret))
                                           : form_of(element, is_doubtful ? Shown::by_digest : shown));
     }
-    const bool reads_as_mark = form.size() == 1 && form.front().first.starts_with('$');
-    return reads_as_mark ? Value(ValueMap{{"$map", std::move(form)}}) : Value(std::move(form));
+    return journal::map_form(std::move(form));
   }
   auto form = journal::to_journal_form(value);
   const bool is_number = !value.is_null() && value.get_if<bool>() == nullptr;

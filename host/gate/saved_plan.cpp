@@ -14,6 +14,7 @@
 #include "host/gate/plan_page.hpp"
 #include "host/gate/planned_form.hpp"
 #include "host/gate/signed_form.hpp"
+#include "host/journal/records.hpp"
 
 namespace opshost::gate {
 
@@ -46,7 +47,7 @@ class Saver {
   [[nodiscard]] ValueList steps() const {
     ValueList documents;
     for (const auto& [path, step] : plan_.steps()) {
-      ValueMap fields{{"path", redact(path)}};
+      ValueMap fields{{"path", journal::bytes_form(redact(path))}};
       if (step.can_be_undone) fields.emplace_back("undo", true);
       if (step.is_cleanup) fields.emplace_back("open", true);
       if (fields.size() > 1) documents.emplace_back(std::move(fields));
@@ -84,11 +85,11 @@ class Saver {
     // A place that only the run knows is named after an argument, which tells the same.
     const bool is_known_path = texts_.find_in(change.path, change.differing).names.empty();
     if (!change.path.empty() && is_known_path && !is_secret_address)
-      fields.emplace_back("path", signed_path(change.subject, change.path));
+      fields.emplace_back("path", journal::bytes_form(signed_path(change.subject, change.path)));
     fields.emplace_back("arguments", form.arguments(change.function, change.arguments));
     if (!content.empty()) fields.emplace_back("content", form.document(content));
     if (!file.empty()) fields.emplace_back("file", sha256.empty() ? form.unknown("content of " + file) : Value(sha256));
-    if (!change.step.empty()) fields.emplace_back("step", redact(change.step));
+    if (!change.step.empty()) fields.emplace_back("step", journal::bytes_form(redact(change.step)));
     fields.emplace_back("at", change.at);
     if (change.unless_so) fields.emplace_back("unless_so", true);
     add_order(fields, change);
@@ -144,12 +145,14 @@ SavedPlan save_plan(const Plan& plan, const std::vector<std::string>& unknowns, 
   Saver saver(plan, unknowns);
   const auto& about = plan.about();
   ValueMap parameters;
-  for (auto& [flag, value] : signed_parameters(about)) parameters.emplace_back(flag, std::move(value));
+  for (auto& [flag, value] : signed_parameters(about))
+    parameters.emplace_back(flag, journal::bytes_form(std::move(value)));
   std::error_code ignored;
-  ValueMap fields{{"format", kPlanFormatName}, {"version", kPlanFormat}, {"procedure", about.procedure}};
+  ValueMap fields{
+      {"format", kPlanFormatName}, {"version", kPlanFormat}, {"procedure", journal::bytes_form(about.procedure)}};
   if (!about.is_script) fields.emplace_back("summary", about.summary);
   fields.emplace_back("parameters", std::move(parameters));
-  fields.emplace_back("folder", std::filesystem::current_path(ignored).string());
+  fields.emplace_back("folder", journal::bytes_form(std::filesystem::current_path(ignored).string()));
   fields.emplace_back("files", files);
   fields.emplace_back("page", lines_of(page_of(plan, {.is_kept = true})));
   fields.emplace_back("changes", saver.changes());

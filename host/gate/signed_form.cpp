@@ -71,9 +71,8 @@ bool fits(const Value& planned, const Value& sent) {
     return other != nullptr && fits_list(*other, *list);
   }
   if (const auto* map = sent.get_if<ValueMap>()) {
-    const auto* marked = content_of_mark(planned, "$map");
-    const auto* other = (marked == nullptr ? planned : *marked).get_if<ValueMap>();
-    return other != nullptr && fits_map(*other, *map);
+    const auto* other = planned.get_if<ValueMap>();
+    return other != nullptr && fits_map(journal::members_of(*other), *map);
   }
   // As text, because the file does not say which type a number had.
   const auto text = json_text(journal::to_journal_form(sent));
@@ -99,9 +98,9 @@ Value shown_value(const Value& planned) {
   const auto* bytes = planned.field("sha256") == nullptr ? nullptr : planned.field("bytes");
   if (bytes != nullptr) return Opaque{"<" + describe(*bytes) + " bytes>"};
   if (const auto* list = planned.get_if<ValueList>()) return shown_arguments(*list);
-  if (const auto* map = planned.get_if<ValueMap>(); map != nullptr && content_of_mark(planned, "$map") == nullptr) {
+  if (const auto* map = planned.get_if<ValueMap>()) {
     ValueMap shown;
-    for (const auto& [name, element] : *map) shown.emplace_back(name, shown_value(element));
+    for (const auto& [name, element] : journal::members_of(*map)) shown.emplace_back(name, shown_value(element));
     return shown;
   }
   return journal::from_journal_form(planned);

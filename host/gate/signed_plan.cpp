@@ -16,6 +16,7 @@
 #include "host/gate/shown_call.hpp"
 #include "host/gate/signed_form.hpp"
 #include "host/journal/history.hpp"
+#include "host/journal/records.hpp"
 
 namespace opshost::gate {
 
@@ -92,15 +93,13 @@ std::shared_ptr<SignedPlan> SignedPlan::read(const std::string& path) {
 
 SignedPlan::SignedPlan(Value document, std::string name)
     : name_(std::move(name)), document_(std::move(document)), sha256_(sha256_hex(json_text(document_))) {
-  about_.procedure = text_field(document_, "procedure");
+  about_.procedure = journal::bytes_field(document_, "procedure");
   about_.is_script = document_.field("summary") == nullptr;
-  folder_ = text_field(document_, "folder");
+  folder_ = journal::bytes_field(document_, "folder");
   if (const auto* parameters = document_.field("parameters"); parameters != nullptr) {
     const auto* fields = parameters->get_if<ValueMap>();
-    for (const auto& [flag, value] : fields == nullptr ? ValueMap() : *fields) {
-      const auto* text = value.get_if<std::string>();
-      about_.parameters.emplace_back(flag, text == nullptr ? std::string() : *text);
-    }
+    for (const auto& [flag, value] : fields == nullptr ? ValueMap() : *fields)
+      about_.parameters.emplace_back(flag, journal::bytes_from(value));
   }
   read_changes();
   read_steps();
@@ -115,12 +114,12 @@ void SignedPlan::read_changes() {
       const auto* field = change.field(name);
       return field == nullptr ? Value() : *field;
     };
-    const auto step = text_field(change, "step");
+    const auto step = journal::bytes_field(change, "step");
     changes_.push_back({.number = index + 1,
                         .step = step,
                         .function = text_field(change, "function"),
                         .subject = field_of("subject"),
-                        .path = text_field(change, "path"),
+                        .path = journal::bytes_field(change, "path"),
                         .arguments = list_in(change, "arguments"),
                         .content = field_of("content"),
                         .file = field_of("file")});
@@ -142,7 +141,7 @@ void SignedPlan::read_changes() {
 
 void SignedPlan::read_steps() {
   for (const auto& step : list_in(document_, "steps"))
-    may_also_[text_field(step, "path")] = {.undo = flag_in(step, "undo"), .clean_up = flag_in(step, "open")};
+    may_also_[journal::bytes_field(step, "path")] = {.undo = flag_in(step, "undo"), .clean_up = flag_in(step, "open")};
 }
 
 void SignedPlan::resume(const journal::History& history) {
@@ -178,12 +177,12 @@ std::vector<std::string> SignedPlan::edited_files() const {
   std::vector<std::string> edited;
   const auto& known = list_in(document_, "files");
   for (const auto& file : loaded_ ? loaded_() : ValueList()) {
-    const auto name = text_field(file, "name");
+    const auto name = journal::bytes_field(file, "name");
     bool is_new = true;
     bool is_beside = text_field(file, "origin") == "built in";
     bool is_same = false;
     for (const auto& other : known) {
-      const auto other_name = text_field(other, "name");
+      const auto other_name = journal::bytes_field(other, "name");
       is_new = is_new && other_name != name;
       is_beside = is_beside || folder_of(other_name) == folder_of(name);
       is_same = is_same || text_field(other, "sha256") == text_field(file, "sha256");

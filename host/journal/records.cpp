@@ -29,11 +29,6 @@ std::string crc_text(std::uint32_t crc) {
   return digits;
 }
 
-Value bytes_form(std::string bytes) {
-  if (is_utf8(bytes)) return bytes;
-  return ValueMap{{"$hex", to_hex(bytes)}};
-}
-
 Value text_form(const std::string& text) { return bytes_form(redact(text)); }
 
 Value number_form(double number) {
@@ -46,16 +41,6 @@ Value number_form(double number) {
 }
 
 bool reads_as_mark(const ValueMap& map) { return map.size() == 1 && map.front().first.starts_with('$'); }
-
-/// Takes a map whose elements are in journal form. A name in JSON is UTF-8, so other names go into a list.
-Value map_form(ValueMap map) {
-  if (std::all_of(map.begin(), map.end(), [](const auto& member) { return is_utf8(member.first); }))
-    return reads_as_mark(map) ? ValueMap{{"$map", std::move(map)}} : std::move(map);
-  ValueList pairs;
-  pairs.reserve(map.size());
-  for (auto& [name, element] : map) pairs.emplace_back(ValueList{bytes_form(std::move(name)), std::move(element)});
-  return ValueMap{{"$pairs", std::move(pairs)}};
-}
 
 double number_from(const std::string& text) {
   if (text == "nan") return std::nan("");
@@ -73,32 +58,62 @@ ValueMap map_from(const ValueMap& map) {
 }
 
 /// nullopt: an element is not a pair of a name and a value.
-std::optional<ValueMap> map_from(const ValueList& pairs) {
-  ValueMap plain;
-  plain.reserve(pairs.size());
+std::optional<ValueMap> members_from(const ValueList& pairs) {
+  ValueMap members;
+  members.reserve(pairs.size());
   for (const auto& element : pairs) {
     const auto* pair = element.get_if<ValueList>();
     if (pair == nullptr || pair->size() != 2) return std::nullopt;
     const auto name = from_journal_form(pair->front());
     const auto* text = name.get_if<std::string>();
     if (text == nullptr) return std::nullopt;
-    plain.emplace_back(*text, from_journal_form(pair->back()));
+    members.emplace_back(*text, pair->back());
   }
-  return plain;
+  return members;
 }
 
 Value unmarked(const ValueMap& map) {
   const auto& [mark, content] = map.front();
   if (mark == "$hex" && content.get_if<std::string>() != nullptr) return from_hex(*content.get_if<std::string>());
   if (mark == "$number" && content.get_if<std::string>() != nullptr) return number_from(*content.get_if<std::string>());
-  if (mark == "$map" && content.get_if<ValueMap>() != nullptr) return map_from(*content.get_if<ValueMap>());
-  if (const auto* pairs = content.get_if<ValueList>(); mark == "$pairs" && pairs != nullptr) {
-    if (auto plain = map_from(*pairs)) return std::move(*plain);
-  }
-  return map_from(map);
+  return map_from(members_of(map));
 }
 
 }  // namespace
+
+Value bytes_form(std::string bytes) {
+  if (is_utf8(bytes)) return bytes;
+  return ValueMap{{"$hex", to_hex(bytes)}};
+}
+
+std::string bytes_from(const Value& form) {
+  if (const auto* text = form.get_if<std::string>()) return *text;
+  const auto plain = from_journal_form(form);
+  const auto* bytes = plain.get_if<std::string>();
+  return bytes == nullptr ? std::string() : *bytes;
+}
+
+std::string bytes_field(const Value& map, std::string_view name) {
+  const auto* form = map.field(name);
+  return form == nullptr ? std::string() : bytes_from(*form);
+}
+
+Value map_form(ValueMap map) {
+  if (std::all_of(map.begin(), map.end(), [](const auto& member) { return is_utf8(member.first); }))
+    return reads_as_mark(map) ? ValueMap{{"$map", std::move(map)}} : std::move(map);
+  ValueList pairs;
+  pairs.reserve(map.size());
+  for (auto& [name, element] : map) pairs.emplace_back(ValueList{bytes_form(std::move(name)), std::move(element)});
+  return ValueMap{{"$pairs", std::move(pairs)}};
+}
+
+ValueMap members_of(const ValueMap& form) {
+  if (!reads_as_mark(form)) return form;
+  const auto& [mark, content] = form.front();
+  if (const auto* map = content.get_if<ValueMap>(); mark == "$map" && map != nullptr) return *map;
+  const auto* pairs = content.get_if<ValueList>();
+  return mark == "$pairs" && pairs != nullptr ? members_from(*pairs).value_or(form) : form;
+}
 
 const Value* Record::field(std::string_view name) const {
   for (const auto& [known, value] : fields) {
@@ -109,12 +124,7 @@ const Value* Record::field(std::string_view name) const {
 
 std::string Record::text(std::string_view name) const {
   const auto* value = field(name);
-  if (value == nullptr) return {};
-  if (const auto* text = value->get_if<std::string>()) return *text;
-  // Text that is not UTF-8 has another form. A step would not be found again under an empty path.
-  const auto plain = from_journal_form(*value);
-  const auto* text = plain.get_if<std::string>();
-  return text == nullptr ? std::string() : *text;
+  return value == nullptr ? std::string() : bytes_from(*value);
 }
 
 bool Record::flag(std::string_view name) const {

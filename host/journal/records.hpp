@@ -122,6 +122,16 @@ Value to_exact_form(const Value& value);
 /// is blanked, so the value can be restored.
 std::optional<std::string> blanked_place(const Value& value);
 Value from_journal_form(const Value& value);
+/// The journal form of a text, with nothing blanked. Names of files and steps need it too: they may be GBK.
+Value bytes_form(std::string bytes);
+/// The reverse of bytes_form(); empty for any other value.
+std::string bytes_from(const Value& form);
+/// The same for a field of a map; empty if it is missing.
+std::string bytes_field(const Value& map, std::string_view name);
+/// The journal form of a map whose elements have their form already.
+Value map_form(ValueMap map);
+/// The reverse of map_form(): the names as they were, the elements still in their form.
+ValueMap members_of(const ValueMap& form);
 
 /// The current time in the format of records.
 std::string utc_now();

@@ -57,7 +57,8 @@ ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHa
 }  // namespace
 
 Value file_fields(const FileHash& file) {
-  return ValueMap{{"name", file.name}, {"sha256", file.sha256}, {"origin", file.built_in ? "built in" : "disk"}};
+  return ValueMap{
+      {"name", bytes_form(file.name)}, {"sha256", file.sha256}, {"origin", file.built_in ? "built in" : "disk"}};
 }
 
 void write_start(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
@@ -97,7 +98,7 @@ bool is_unchanged(const std::string& path, const std::string& sha256) {
 std::vector<std::string> edited_files(const History& history) {
   std::vector<std::string> edited;
   for (const auto& file : history.files()) {
-    const auto name = text_field(file, "name");
+    const auto name = bytes_field(file, "name");
     const bool on_disk = text_field(file, "origin") == "disk" && name.starts_with('/');
     if (on_disk && !is_unchanged(name, text_field(file, "sha256"))) edited.push_back(name);
   }

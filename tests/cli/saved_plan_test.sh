@@ -341,4 +341,30 @@ sed -i 's/"loaded", "1"/"loaded", "2"/' p.lua
 run run p.lua --as-planned plan.json
 exits 5 "another change before the procedure"
 holds "it was not made" test ! -e loaded
+
+# Names in GBK are no UTF-8, which JSON needs: a folder, a parameter, a step, a file and a key. ---------------------------
+gbk=$'\xc5\xe4\xd6\xc3' other=$'\xc5\xe4\xd6\xc4'
+mkdir "$gbk"
+cd "$gbk"
+procedure 'ctx:step(p.name, { run = function() machine.write_file(p.name, "1") end })
+ctx:step("key", { run = function()
+  machine.run({ "test", "-e", "go" }, { env = { [machine.read_file "key"] = "1" } })
+end })' 'params = { name = require("ops.procedure").param.string {} },'
+sed -i 's/run = function(ctx)$/run = function(ctx, p)/' p.lua
+printf %s "$gbk" >key
+run plan --save plan.json p.lua --name "$gbk"
+exits 10 "a plan with names in GBK"
+run run p.lua --as-planned plan.json --name "$other"
+exits 5 "a parameter that differs in a byte of GBK"
+holds "it was not written" test ! -e "$other"
+run run p.lua --as-planned plan.json --name "$gbk"
+exits 2 "the run comes to its failing command"
+holds "the file with a name in GBK is written" test -e "$gbk"
+touch go
+printf %s "$other" >key
+run resume last --in-doubt retry
+exits 5 "a key that differs in a byte of GBK"
+printf %s "$gbk" >key
+run resume last --in-doubt retry
+exits 0 "the resume finds its script unedited, and the key as planned"
 finish

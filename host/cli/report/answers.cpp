@@ -85,7 +85,7 @@ void add_scripts(const Story& story, Html& page) {
   if (files.empty()) return;
   page.put("<details><summary>", counted(files.size(), "script"), "</summary>\n<ul>\n");
   for (const auto& file : files) {
-    page.put("<li><code>", text_field(file, "name"), "</code> ");
+    page.put("<li><code>", journal::bytes_field(file, "name"), "</code> ");
     page.put("<span class=\"note\">", text_field(file, "origin") + ", SHA-256 " + text_field(file, "sha256"),
              "</span></li>\n");
   }
