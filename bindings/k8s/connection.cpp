@@ -185,10 +185,10 @@ Awaitable<std::string> Connection::read(Call& call, net::HttpAnswer& answer) {
   throw *failed;
 }
 
-Awaitable<std::string> Connection::read_all(Call& call, net::HttpAnswer& answer) {
+Awaitable<std::string> Connection::read_all(Call& call, net::HttpAnswer& answer, std::string beginning) {
   std::optional<Error> failed;
   try {
-    auto body = co_await answer.read_all(call, kAnswerLimit);
+    auto body = co_await answer.read_all(call, kAnswerLimit, std::move(beginning));
     co_return body;
   } catch (const Error& error) {
     failed = net::named_error("k8s", error, server_.cluster);

@@ -95,9 +95,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Awaitable<Answer> send(Call& call, Request request);
   /// The same for a WebSocket. `protocols`: names with commas, one of which the server chooses.
   Awaitable<std::shared_ptr<net::WebSocket>> open_socket(Call& call, Request request, std::string protocols);
-  /// The next piece of a body, or the rest of it.
+  /// The next piece of a body.
   Awaitable<std::string> read(Call& call, net::HttpAnswer& answer);
-  Awaitable<std::string> read_all(Call& call, net::HttpAnswer& answer);
+  /// The rest of a body, appended to `beginning`.
+  Awaitable<std::string> read_all(Call& call, net::HttpAnswer& answer, std::string beginning = {});
 
  private:
   Awaitable<std::unique_ptr<net::ByteStream>> open(Call& call);

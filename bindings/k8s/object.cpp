@@ -6,14 +6,12 @@
 #include "bindings/net/http_message.hpp"
 #include "host/base/json_parse.hpp"
 #include "host/base/json_text.hpp"
-#include "host/base/text.hpp"
 #include "host/json/record.hpp"
 
 namespace opshost::k8s {
 
 namespace {
 
-constexpr const char* kProtocol = "k8s.protocol";
 constexpr const char* kJson = "application/json";
 constexpr const char* kMergePatch = "application/merge-patch+json";
 constexpr const char* kApplyPatch = "application/apply-patch+yaml";
@@ -78,23 +76,6 @@ Request request_of(const Verb& verb, const Object& object, const Body& body, con
   request.target += "?fieldManager=" + net::percent_encoded(options.manager.value_or("opshost"));
   if (options.force.value_or(false)) request.target += "&force=true";
   return request;
-}
-
-std::vector<std::string> warnings_of(const net::HttpAnswer& answer) {
-  std::vector<std::string> warnings;
-  for (const auto& [name, value] : answer.head().headers) {
-    if (lower_case(name) == "warning") warnings.push_back(value);
-  }
-  return warnings;
-}
-
-Awaitable<Document> ask(Call& call, Connection& connection, Request request) {
-  const auto answer = co_await connection.send(call, std::move(request));
-  Document document{.content = {.error_code = kProtocol, .target = connection.cluster()}};
-  if (const std::string* type = answer->head().header("Content-Type")) document.type = *type;
-  document.warnings = warnings_of(*answer);
-  document.content.text = co_await connection.read_all(call, *answer);
-  co_return document;
 }
 
 /// The change is made: an answer that cannot be read leaves the fields open.
@@ -192,7 +173,9 @@ Awaitable<std::optional<json::Document>> next_document(Call& call, std::shared_p
 
 Awaitable<Document> get(Call& call, std::shared_ptr<Object> object, std::string path, ReadOptions options) {
   Request request{.target = std::move(path), .accept = std::move(options.accept)};
-  auto document = co_await ask(call, *object->connection(), std::move(request));
+  auto answer = options.token ? object->list_parts().get(call, object->connection(), std::move(request), *options.token)
+                              : ask(call, *object->connection(), std::move(request));
+  auto document = co_await std::move(answer);
   co_return document;
 }
 

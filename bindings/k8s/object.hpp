@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "bindings/k8s/connection.hpp"
+#include "bindings/k8s/document.hpp"
+#include "bindings/k8s/list_parts.hpp"
 #include "host/base/value.hpp"
 #include "host/fiber/stream.hpp"
 #include "host/json/document.hpp"
@@ -28,12 +30,14 @@ class Object {
   void set_uid(std::string uid) { uid_ = std::move(uid); }
   [[nodiscard]] const std::shared_ptr<Connection>& connection() const { return connection_; }
   [[nodiscard]] const std::optional<Duration>& default_timeout() const { return connection_->default_timeout(); }
+  [[nodiscard]] ListParts& list_parts() { return list_parts_; }
 
  private:
   std::shared_ptr<Connection> connection_;
   std::string subject_;
   std::string path_;
   std::string uid_;
+  ListParts list_parts_;
 };
 
 // The kinds of handles that scripts see; pod.hpp has the other one.
@@ -77,17 +81,11 @@ struct Body {
 
 struct ReadOptions {
   std::string accept = "application/json";
+  std::optional<std::string> token{};
   std::optional<Duration> timeout{};
 };
-OPSHOST_RECORD(ReadOptions, "How to read", (accept, "the wanted form"), (timeout, "timeout"))
-
-struct Document {
-  json::Document content{};
-  std::string type{};
-  std::vector<std::string> warnings{};
-};
-OPSHOST_RECORD(Document, "An answer of the server", (content, "the document"), (type, "its form"),
-               (warnings, "headers `Warning`"))
+OPSHOST_RECORD(ReadOptions, "How to read", (accept, "the wanted form"), (token, "`continue` of the list's part before"),
+               (timeout, "timeout"))
 
 struct ChangeOptions {
   std::optional<std::string> manager{};

@@ -90,8 +90,7 @@ Awaitable<void> HttpAnswer::receive_more(HttpConnection& connection) {
   if (!came && !parser_.end()) throw Failure(Obstacle::cut, "the connection was closed in the middle of the answer");
 }
 
-Awaitable<std::string> HttpAnswer::read_all(Call& call, std::uint64_t limit) {
-  std::string body;
+Awaitable<std::string> HttpAnswer::read_all(Call& call, std::uint64_t limit, std::string body) {
   for (;;) {
     auto piece = co_await read(call);
     if (piece.empty()) co_return body;

@@ -46,8 +46,8 @@ class HttpAnswer {
 
   /// The next piece of the body, about 64KiB at most; empty at the end. Throws Failure(cut), Error("net.protocol").
   Awaitable<std::string> read(Call& call);
-  /// The rest of the body. Throws Error("net.too_large") beyond `limit` bytes.
-  Awaitable<std::string> read_all(Call& call, std::uint64_t limit);
+  /// The rest of the body, appended to `body`. Throws Error("net.too_large") beyond `limit` bytes.
+  Awaitable<std::string> read_all(Call& call, std::uint64_t limit, std::string body = {});
   /// After an upgrade: the raw connection, for both directions. Bytes after the head are in its unread(). nullptr: the
   /// answer is complete, and the connection was given back.
   std::shared_ptr<HttpConnection> take_connection();

@@ -63,10 +63,10 @@ end
 --- One part of a list. Its elements lack what the list says once.
 local function part(cluster, kind, options, more)
   local parameters = { labelSelector = objects.selector(options.labels), fieldSelector = options.fields,
-    limit = more.limit, ["continue"] = more.token }
+    limit = more.limit }
   local path = objects.address(cluster, kind, options)
   local answer = requests.read(cluster, path .. requests.query(parameters),
-    { timeout = options.timeout, accept = options.accept })
+    { timeout = options.timeout, accept = options.accept, token = more.token })
   if type(answer) ~= "table" or type(answer.kind) ~= "string" or not answer.kind:find("List$") then
     requests.fail(cluster, "protocol", ("%s answered GET %s with something else than a list"):format(cluster.server,
       path))
@@ -156,11 +156,14 @@ local function names_in(cluster, kind, namespace)
   return names
 end
 
-local function elsewhere(cluster, kind, name)
+local function elsewhere(cluster, kind, namespace, name)
   local items = part(cluster, kind, { all_namespaces = true, fields = "metadata.name=" .. name, accept = ONLY_NAMES },
     { limit = 5 })
   local namespaces = {}
-  for _, item in ipairs(items) do namespaces[#namespaces + 1] = item.metadata.namespace end
+  for _, item in ipairs(items) do
+    -- It may have been created since it was missed.
+    if item.metadata.namespace ~= namespace then namespaces[#namespaces + 1] = item.metadata.namespace end
+  end
   return #namespaces > 0 and "; there is one in " .. table.concat(namespaces, ", ") or ""
 end
 
@@ -168,7 +171,7 @@ end
 function objects.hint(cluster, kind, namespace, name)
   local near = waiting.try(function() return native.nearest(name, names_in(cluster, kind, namespace)) end, { "k8s.*" })
   if near and near ~= "" or not namespace then return near or "" end
-  return waiting.try(function() return elsewhere(cluster, kind, name) end, { "k8s.*" }) or ""
+  return waiting.try(function() return elsewhere(cluster, kind, namespace, name) end, { "k8s.*" }) or ""
 end
 
 --- The handle of an object; nil: there is none. `is_plain`: as in handles.of.

@@ -1,6 +1,7 @@
 -- Answers that are lost, cut off, late or refused for a while; credential plugins; webhooks.
 local k8s = require "k8s"
 local machine = require "local"
+local ops = require "ops"
 local support = require "k8s.support"
 local t = require "testing"
 local test = t.test
@@ -54,7 +55,7 @@ test("watches go on over everything that can happen to them", function()
         local conf = cluster:create(support.config_map("conf" .. i))
         local events = cluster:watch("cm", { fields = "metadata.name=conf" .. i, timeout = "20s" })
         t.equal(events().type, "added")
-        require("ops").group(function(group)
+        ops.group(function(group)
           group:spawn(function()
             local event
             repeat event = events() until event.type ~= "gap"
@@ -80,6 +81,40 @@ test("a list that takes too long begins anew", function()
     breaking("* GET /configmaps cut 40", function()
       t.raises("k8s.connection_lost", nil, function() cluster:objects "cm" end)
     end)
+  end)
+end)
+
+test("a long list is read one part ahead, and a part that fails there is requested again", function()
+  in_front(function(cluster, namespace)
+    local names, direct = {}, support.connect { namespace = namespace }
+    for i = 1, 1001 do names[i] = ("c%04d"):format(i) end
+    ops.each(names, { parallel = 20 }, function(name)
+      direct:create { apiVersion = "v1", kind = "ConfigMap", metadata = { name = name, labels = { made = "here" } } }
+    end)
+    local later_part = ("/namespaces/%s/configmaps.*continue="):format(namespace)
+    local function requests()
+      return tonumber(machine.read({ "grep", "-cE", later_part, os.getenv "LAB_K8S_FRONT_LOG" },
+        { accept = { 0, 1 } }).stdout)
+    end
+    -- Stops in the second part until the third is requested. Returns the number of requests for these two.
+    local function walk(rule_for_third, timeout)
+      local seen, before = {}, requests()
+      breaking("1 GET continue= delay 0\n" .. rule_for_third, function()
+        for document in cluster:walk("cm", { labels = "made=here", timeout = timeout }) do
+          seen[#seen + 1] = document.metadata.name
+          if #seen == 501 then
+            ops.wait_until(function() return requests() == before + 2 end, { timeout = "30s", every = "20ms" })
+          end
+        end
+      end)
+      t.equal(seen, names)
+      return requests() - before
+    end
+    t.equal(walk "", 2)
+    t.equal(walk "1 GET continue= cut 100", 3)
+    t.equal(walk "1 GET continue= answer 500", 3)
+    t.raises("k8s.server", nil, function() walk "* GET continue= answer 500" end)
+    t.raises("k8s.timeout", nil, function() walk("* GET continue= stall 100", "3s") end)
   end)
 end)
 
