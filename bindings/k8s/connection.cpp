@@ -143,7 +143,7 @@ Awaitable<Answer> Connection::send(Call& call, Request request) {
     const auto pause = is_overload(refused) ? retry_after(*answer) : std::nullopt;
     // Who names a time to come again has not carried it out.
     if (pause) refused.set_maybe_applied(false);
-    if (!pause || Clock::now() + *pause >= call.deadline()) throw refused;
+    if (!pause || !request.waits_if_busy || Clock::now() + *pause >= call.deadline()) throw refused;
     call.saw(refused.message());
     co_await pause_for(call, *pause);
     if (call.stop().stopped()) throw Error("cancelled", "stopped while the server was busy; nothing was carried out");

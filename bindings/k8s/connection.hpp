@@ -59,7 +59,8 @@ struct Request {
   std::string type{};  ///< of the body
   std::string body{};
   bool changes = false;
-  bool lasts = false;  ///< a watch or a followed log
+  bool lasts = false;         ///< a watch or a followed log
+  bool waits_if_busy = true;  ///< false: throws the refusal at once
   /// Those of a WebSocket; empty: an ordinary request.
   net::HttpHeaders upgrade{};
 };

@@ -12,7 +12,7 @@ namespace opshost::k8s {
 
 namespace {
 
-/// A list that the script leaves in its middle leaves a part behind.
+/// Further lists at the same time do without: the server works on the others while the script reads one.
 constexpr std::size_t kMostAhead = 4;
 /// The server's own limit for a request.
 constexpr Duration kAheadTimeout = std::chrono::seconds(60);
@@ -64,10 +64,11 @@ Awaitable<void> ListParts::receive(std::shared_ptr<Ahead> part, std::shared_ptr<
 }
 
 void ListParts::read_ahead(Call& call, const std::shared_ptr<Connection>& connection, Request request) {
-  if (ahead_.size() == kMostAhead) {
-    ahead_.front()->call.stop().stop(StopReason::cancelled);
-    ahead_.erase(ahead_.begin());
-  }
+  // A list that the script leaves in its middle leaves a part behind.
+  std::erase_if(ahead_, [](const auto& part) { return part->ended && part->call.deadline() < Clock::now(); });
+  if (ahead_.size() == kMostAhead) return;
+  // Only the call that needs the part knows how long it may wait.
+  request.waits_if_busy = false;
   const auto part = ahead_.emplace_back(std::make_shared<Ahead>(call, std::move(request)));
   part->call.stop_after(kAheadTimeout, part);
   begin_later(call.executor(), receive(part, connection));

@@ -22,7 +22,7 @@ class ListParts {
   /// nullptr: that part was not read ahead.
   std::shared_ptr<Ahead> take(const Request& request);
 
-  std::vector<std::shared_ptr<Ahead>> ahead_;  ///< oldest first
+  std::vector<std::shared_ptr<Ahead>> ahead_;
 };
 
 }  // namespace opshost::k8s

@@ -173,8 +173,9 @@ Awaitable<std::optional<json::Document>> next_document(Call& call, std::shared_p
 
 Awaitable<Document> get(Call& call, std::shared_ptr<Object> object, std::string path, ReadOptions options) {
   Request request{.target = std::move(path), .accept = std::move(options.accept)};
-  auto answer = options.token ? object->list_parts().get(call, object->connection(), std::move(request), *options.token)
-                              : ask(call, *object->connection(), std::move(request));
+  const auto& token = options.continue_from;
+  auto answer = token ? object->list_parts().get(call, object->connection(), std::move(request), *token)
+                      : ask(call, *object->connection(), std::move(request));
   auto document = co_await std::move(answer);
   co_return document;
 }

@@ -81,11 +81,11 @@ struct Body {
 
 struct ReadOptions {
   std::string accept = "application/json";
-  std::optional<std::string> token{};
+  std::optional<std::string> continue_from{};
   std::optional<Duration> timeout{};
 };
-OPSHOST_RECORD(ReadOptions, "How to read", (accept, "the wanted form"), (token, "`continue` of the list's part before"),
-               (timeout, "timeout"))
+OPSHOST_RECORD(ReadOptions, "How to read", (accept, "the wanted form"),
+               (continue_from, "for a list: the `continue` of its previous part"), (timeout, "timeout"))
 
 struct ChangeOptions {
   std::optional<std::string> manager{};

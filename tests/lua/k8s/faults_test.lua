@@ -115,6 +115,13 @@ test("a long list is read one part ahead, and a part that fails there is request
     t.equal(walk "1 GET continue= answer 500", 3)
     t.raises("k8s.server", nil, function() walk "* GET continue= answer 500" end)
     t.raises("k8s.timeout", nil, function() walk("* GET continue= stall 100", "3s") end)
+    t.raises("k8s.busy", nil, function() walk("* GET continue= busy 30", "20s") end)
+    -- More lists at once than are read ahead.
+    local before = requests()
+    ops.each({ 1, 2, 3, 4, 5, 6, 7, 8 }, { parallel = 8 }, function()
+      t.equal(#cluster:objects("cm", { labels = "made=here" }), #names)
+    end)
+    t.equal(requests() - before, 16)
   end)
 end)
 
