@@ -31,7 +31,7 @@ void to_syslog(const std::string& text) {
 
 std::string text_of(const ValueMap& fields, std::string_view name) {
   for (const auto& [known, value] : fields) {
-    if (known == name && value.get_if<std::string>() != nullptr) return *value.get_if<std::string>();
+    if (known == name) return bytes_from(value);
   }
   return {};
 }

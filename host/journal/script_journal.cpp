@@ -8,7 +8,8 @@ void ScriptJournal::begin() {
   auto run = RunJournal::create(io_);
   ValueList arguments;
   for (const auto& argument : arguments_) arguments.push_back(to_journal_form(argument));
-  write_start(*run, {{"script", true}, {"procedure", script_}, {"arguments", std::move(arguments)}}, files_());
+  write_start(*run, {{"script", true}, {"procedure", bytes_form(script_)}, {"arguments", std::move(arguments)}},
+              files_());
   run_ = std::move(run);
 }
 

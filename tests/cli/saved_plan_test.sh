@@ -357,9 +357,11 @@ exits 10 "a plan with names in GBK"
 run run p.lua --as-planned plan.json --name "$other"
 exits 5 "a parameter that differs in a byte of GBK"
 holds "it was not written" test ! -e "$other"
+holds "the parameter is named" grep -q 'warning: the plan plan.json: it was made with --name' "$TMPDIR/stderr"
 run run p.lua --as-planned plan.json --name "$gbk"
 exits 2 "the run comes to its failing command"
 holds "the file with a name in GBK is written" test -e "$gbk"
+same "procedure, folder and parameter are those of the plan" "" "$(grep -a 'warning: the plan' "$TMPDIR/stderr" || true)"
 touch go
 printf %s "$other" >key
 run resume last --in-doubt retry
