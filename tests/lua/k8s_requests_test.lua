@@ -279,8 +279,8 @@ test("lists in parts; one that takes too long begins anew, a walk goes on", func
     resourceVersion = "7" } } } end
   local answers = {
     [path .. "?limit=500"] = part(names("a", "b"), "next"),
-    [path .. "?continue=next&limit=500"] = { part(names("c")), expired, part(names("c")), expired },
-    [path .. "?continue=later&limit=500"] = part(names("d")),
+    [path .. "?limit=500&continue=next"] = { part(names("c")), expired, part(names("c")), expired },
+    [path .. "?limit=500&continue=later"] = part(names("d")),
   }
   fake.with_server(answers, function(server)
     local cluster = k8s.connect { server = server, ca_file = fake.certificates() .. "/ca.pem" }
