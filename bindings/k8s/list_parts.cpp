@@ -18,7 +18,7 @@ constexpr std::size_t kMostAhead = 4;
 constexpr Duration kAheadTimeout = std::chrono::seconds(60);
 
 Request part_of(Request list, std::string_view token) {
-  list.target += "&continue=" + net::percent_encoded(token);
+  if (!token.empty()) list.target += "&continue=" + net::percent_encoded(token);
   return list;
 }
 

@@ -11,7 +11,7 @@ namespace opshost::k8s {
 
 class ListParts {
  public:
-  /// The part that `token` names. `list`: the request for the first part. Throws what ask() throws.
+  /// The part that `token` names; empty: the first one, which `list` requests. Throws what ask() throws.
   Awaitable<Document> get(Call& call, std::shared_ptr<Connection> connection, Request list, std::string token);
 
  private:

@@ -119,7 +119,8 @@ end
 --- An iterator over the documents. Each object comes once. Where the walk takes longer than the server keeps a moment,
 --- the rest is as it is by then.
 function objects.walk(cluster, kind, options)
-  local items, i, token, is_last = {}, 0, nil, false
+  -- With an empty token, the second part is read ahead, too.
+  local items, i, token, is_last = {}, 0, "", false
   local function fetch()
     local found, expired = waiting.try(function()
       local next_items, next_token = part(cluster, kind, options, { limit = CHUNK, token = token })
