@@ -1,5 +1,6 @@
 #include "host/base/utf8.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstring>
