@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "bindings/net/connect.hpp"
+#include "bindings/net/resolver.hpp"
 #include "bindings/net/tls.hpp"
 #include "tests/unit/fake_call.hpp"
 
