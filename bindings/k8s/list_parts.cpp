@@ -12,9 +12,9 @@ namespace opshost::k8s {
 
 namespace {
 
-/// Further lists at the same time do without: the server works on the others while the script reads one.
+/// At most this many lists are read ahead at once. With more lists the server has work anyway.
 constexpr std::size_t kMostAhead = 4;
-/// The server's own limit for a request.
+/// The default of the API server's --request-timeout.
 constexpr Duration kAheadTimeout = std::chrono::seconds(60);
 
 Request part_of(Request list, std::string_view token) {
@@ -64,7 +64,7 @@ Awaitable<void> ListParts::receive(std::shared_ptr<Ahead> part, std::shared_ptr<
 }
 
 void ListParts::read_ahead(Call& call, const std::shared_ptr<Connection>& connection, Request request) {
-  // A list that the script leaves in its middle leaves a part behind.
+  // Drop old parts: nobody takes the part of a walk that the script has ended early.
   std::erase_if(ahead_, [](const auto& part) { return part->ended && part->call.deadline() < Clock::now(); });
   if (ahead_.size() == kMostAhead) return;
   // Only the call that needs the part knows how long it may wait.

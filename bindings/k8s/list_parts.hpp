@@ -12,6 +12,7 @@ namespace opshost::k8s {
 class ListParts {
  public:
   /// The part that `token` names; empty: the first one, which `list` requests. Throws what ask() throws.
+  /// The target of `list` must have a query, such as "?limit=500".
   Awaitable<Document> get(Call& call, std::shared_ptr<Connection> connection, Request list, std::string token);
 
  private:
