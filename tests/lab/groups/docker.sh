@@ -61,7 +61,7 @@ group_up() {
     -H "unix://$dir/docker.sock" -H "tcp://127.0.0.1:$DOCKER_TLS_PORT" --tlsverify \
     --tlscacert "$dir/tls/ca.pem" --tlscert "$dir/tls/server.pem" --tlskey "$dir/tls/server-key.pem" \
     --bip 172.17.0.1/16 --cgroup-parent "/opshost-lab-$LAB_NAME" --userland-proxy=false \
-    --add-runtime lab="$LAB_SOURCE/lib/runc" --default-runtime lab
+    --seccomp-profile "$NO_SECCOMP_PROFILE" --add-runtime lab="$LAB_SOURCE/lib/runc" --default-runtime lab
   wait_ready dockerd engine_pings "$dir/docker.sock"
   # The default socket of docker clients.
   ln -s "$dir/docker.sock" /run/docker.sock

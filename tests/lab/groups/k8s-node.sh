@@ -50,7 +50,7 @@ oomScoreAdj: 0
 makeIPTablesUtilChains: false
 evictionHard: {memory.available: 50Mi}
 imageGCHighThresholdPercent: 100
-nodeStatusUpdateFrequency: 1s
+nodeStatusUpdateFrequency: 3s
 nodeStatusReportFrequency: 5m
 volumePluginDir: $LAB_DIR/k8s/plugins
 CONF

@@ -108,7 +108,7 @@ make_host() {
   ln -s "$(command -v busybox)" "$dir/sbin/arping"
   printf '%s\n' "HostKey $LAB_DIR/keepalived/keys/host_ed25519" "HostKey $LAB_DIR/keepalived/keys/host_ecdsa" \
     "AuthorizedKeysFile $LAB_DIR/keepalived/keys/authorized_keys" "StrictModes no" "UsePAM no" "UseDNS no" \
-    "PidFile none" "Subsystem sftp internal-sftp" "SetEnv HOME=$dir/home" >"$dir/sshd.conf"
+    "PidFile none" "$SSHD_KEY_EXCHANGES" "Subsystem sftp internal-sftp" "SetEnv HOME=$dir/home" >"$dir/sshd.conf"
 }
 
 # on_host HOST COMMAND...: runs a command there.
@@ -119,7 +119,7 @@ start_on_host() {
   shift 2
   start_daemon "$server" bash "$LAB_SOURCE/lib/vrrp-host.sh" "$LAB_DIR/keepalived/$host" "$host" "${VRRP_RUNNER[@]}" "$@"
 }
-start_sshd() { start_on_host "$1" "keepalived-sshd-$1" /usr/sbin/sshd -D -e -f "$LAB_DIR/keepalived/$1/sshd.conf"; }
+start_sshd() { start_on_host "$1" "keepalived-sshd-$1" /usr/sbin/sshd -r -D -e -f "$LAB_DIR/keepalived/$1/sshd.conf"; }
 # A test may have started a keepalived there by itself, which would keep this one from starting.
 # shellcheck disable=SC2016 # expanded there
 REPLACE_KEEPALIVED='

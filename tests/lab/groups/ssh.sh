@@ -12,8 +12,8 @@ SSH_PORT=12222 SSH_THROTTLED_PORT=12224 SSH_LEGACY_PORT=12225 SSH_LIMITED_PORT=1
 SSH_SINGLE_PORT=12227 SSH_ASKING_PORT=12228 SSH_IMPATIENT_PORT=12229 SSH_HARDENED_PORT=12230
 SSH_ADDRESSES=200
 SSH_PASSWORD=lab-password
-# Overridden by the groups with other versions (ssh8, ssh10).
-choose_sshd() { SSHD=(/usr/sbin/sshd); }
+# Overridden by the groups with other versions (ssh8, ssh10). -r: sshd does not execute itself again for each connection.
+choose_sshd() { SSHD=(/usr/sbin/sshd -r); }
 sshd_options() { :; }
 start_own_ones() { :; }
 SSH_ACCEPTED_KEYS=PubkeyAcceptedAlgorithms
@@ -52,6 +52,7 @@ AuthorizedKeysFile $LAB_DIR/ssh/keys/authorized_keys
 StrictModes no
 UsePAM no
 UseDNS no
+$SSHD_KEY_EXCHANGES
 PermitRootLogin yes
 PasswordAuthentication yes
 $(sshd_options)

@@ -1,27 +1,5 @@
 # The machines of the HotDB site: systemd, sshd, MariaDB, keepalived, and the stand-ins' programs in /opt/lab.
 
-# machine_pid MACHINE: the pid of its systemd. Asks the engine only if the machine was started again.
-machine_pid() {
-  local file=$HOTDB_DIR/pids/$1 pid start
-  if read -r pid start 2>/dev/null <"$file" && [[ $(start_of "$pid") == "$start" ]]; then
-    echo "$pid"
-    return
-  fi
-  pid=$(lab_docker inspect -f '{{.State.Pid}}' "$1")
-  mkdir -p "$HOTDB_DIR/pids"
-  echo "$pid $(start_of "$pid")" >"$file"
-  echo "$pid"
-}
-
-# on_machine MACHINE COMMAND...: replaces the function of lib/machines.sh. It enters the namespaces itself, because
-# "docker exec" takes a second on a busy machine, and mending the site needs many commands.
-on_machine() {
-  local pid
-  pid=$(machine_pid "$1")
-  shift
-  nsenter -t "$pid" -m -u -i -n -p env -i HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
-}
-
 seed_mariadb() {
   local machine=$1 seed=$2
   mkdir -p "$seed/etc/mysql/mariadb.conf.d"

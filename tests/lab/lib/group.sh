@@ -13,13 +13,13 @@
 #   group_mend [THING]         repairs that fault; without THING everything except single servers, whatever the cause
 set -euo pipefail
 # shellcheck source=common.sh
-source "$(dirname "$0")/common.sh"
+source "${0%/*}/common.sh"
 # shellcheck source=cache.sh
-source "$(dirname "$0")/cache.sh"
+source "${0%/*}/cache.sh"
 # shellcheck source=servers.sh
-source "$(dirname "$0")/servers.sh"
+source "${0%/*}/servers.sh"
 # shellcheck source=disks.sh
-source "$(dirname "$0")/disks.sh"
+source "${0%/*}/disks.sh"
 
 group=$1 function=$2
 shift 2

@@ -15,7 +15,7 @@ lab_docker() { docker_in "$LAB_DIR/docker" "$@"; }
 new_seed() {
   local seed=$MACHINE_DIR/$1/seed keys
   keys=$(artefact ssh-keys)
-  mkdir -p "$seed"/etc/ssh "$seed"/root/.ssh "$seed"/home/admin/.ssh
+  mkdir -p "$seed"/etc/{ssh/sshd_config.d,systemd/system.conf.d} "$seed"/root/.ssh "$seed"/home/admin/.ssh
   cp "$keys"/host_rsa "$seed/etc/ssh/ssh_host_rsa_key"
   cp "$keys"/host_ecdsa "$seed/etc/ssh/ssh_host_ecdsa_key"
   cp "$keys"/host_ed25519 "$seed/etc/ssh/ssh_host_ed25519_key"
@@ -24,6 +24,8 @@ new_seed() {
   chmod 0700 "$seed/root" "$seed/root/.ssh" "$seed/home/admin/.ssh"
   chown -R 1000:1000 "$seed/home/admin"
   echo "$1" >"$seed/etc/hostname"
+  echo "$SSHD_KEY_EXCHANGES" >"$seed/etc/ssh/sshd_config.d/key-exchanges.conf"
+  printf '[Manager]\nDefaultEnvironment=%s\n' "${GO_SETTINGS[*]}" >"$seed/etc/systemd/system.conf.d/go.conf"
   echo "$seed"
 }
 
@@ -41,10 +43,12 @@ seed_engine() {
   pki=$(artefact pki)
   mkdir -p "$seed/etc/docker/tls" "$seed/etc/systemd/system/docker.service.d"
   cp "$pki"/{ca,server,server-key}.pem "$seed/etc/docker/tls"
+  cp "$NO_SECCOMP_PROFILE" "$seed/etc/docker/seccomp.json"
   cat >"$seed/etc/docker/daemon.json" <<CONF
 {
   "cgroup-parent": "/opshost-lab-$LAB_NAME/inner-$name",
   "userland-proxy": false,
+  "seccomp-profile": "/etc/docker/seccomp.json",
   "tlsverify": true,
   "tlscacert": "/etc/docker/tls/ca.pem",
   "tlscert": "/etc/docker/tls/server.pem",
@@ -80,11 +84,27 @@ docker_machine_options() {
     -v "$(artefact machine-engine)/data/overlay2:$MACHINE_LAYERS:ro"
 }
 
-# on_machine NAME COMMAND...
+# machine_pid NAME: the pid of its systemd; 0 if it does not run. Asks the engine only if the last one has ended.
+machine_pid() {
+  local file=$MACHINE_DIR/$1/pid pid start
+  if ! read -r pid start 2>/dev/null <"$file" || have_ended "$pid" "$start"; then
+    pid=$(lab_docker inspect -f '{{.State.Pid}}' "$1") || return
+    echo "$pid $(start_of "$pid")" >"$file"
+  fi
+  echo "$pid"
+}
+
+# on_machine NAME COMMAND...: with the timeout of docker_in. It enters the namespaces itself, because "docker exec" takes a
+# second on a busy machine, and mending a site needs many commands.
 on_machine() {
-  local name=$1
+  local name=$1 pid code=0
   shift
-  lab_docker exec -i "$name" "$@"
+  pid=$(machine_pid "$name") || return
+  ((pid)) || { warn "the machine $name does not run" && return 1; }
+  timeout "${DOCKER_TIMEOUT:-60}" nsenter -t "$pid" -m -u -i -n -p \
+    env -i HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "${GO_SETTINGS[@]}" "$@" || code=$?
+  ((code != 124)) || warn "not done within ${DOCKER_TIMEOUT:-60} s on $name: $*"
+  return "$code"
 }
 
 machine_log() { on_machine "$1" journalctl --no-pager -n "${2:-30}" >&2 || lab_docker logs --tail 30 "$1" >&2; }

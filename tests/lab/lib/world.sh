@@ -27,7 +27,7 @@ inside() {
     "$@"
     return
   fi
-  setpriv --pdeathsig KILL nsenter -t "$(read_pid init)" -m -n -p -i -u -- \
+  env "${GO_SETTINGS[@]}" setpriv --pdeathsig KILL nsenter -t "$(read_pid init)" -m -n -p -i -u -- \
     setpriv --pdeathsig KILL bash -c 'cd "$1" 2>/dev/null || cd /; shift; exec "$@"' inside "$PWD" "$@"
 }
 

@@ -4,6 +4,7 @@
 # notifications grows to a minute.
 ZOOKEEPER_JVM=(
   java -Xms16m -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xss256k
+  -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
   -Djava.net.preferIPv4Stack=true -Dzookeeper.forceSync=no -Dzookeeper.preAllocSize=1024
   -Dzookeeper.jmx.log4j.disable=true -Dzookeeper.admin.enableServer=false
   -Dzookeeper.fastleader.minNotificationInterval=100 -Dzookeeper.fastleader.maxNotificationInterval=400
