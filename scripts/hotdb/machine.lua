@@ -26,10 +26,12 @@ end
 --- The free space in bytes where a path is or will be.
 function Machine:free_space(path) return self:disk(path).free end
 
--- One line for each process: pid, user, working folder and command line, separated by tabs.
+-- One line for each process: pid, user, working folder and command line, separated by tabs. One grep selects them,
+-- because a program for each of a host's thousands of processes takes seconds.
 local PROCESSES = [[
-for folder in /proc/[0-9]*; do
-  words=$(tr '\0' ' ' <"$folder/cmdline") || continue
+for file in $(printf '%s\n' /proc/[0-9]*/cmdline | xargs grep -ls java); do
+  folder=${file%/*}
+  words=$(tr '\0' ' ' <"$file") || continue
   case $words in *java*) ;; *) continue ;; esac
   printf '%s\t%s\t%s\t%s\n' "${folder#/proc/}" "$(stat -c %U "$folder")" "$(readlink "$folder/cwd")" "$words"
 done 2>/dev/null]]
