@@ -22,10 +22,13 @@ readonly WITH_SIGINT=(env --default-signal=INT)
 # Longer than anything here takes, so that what hangs is killed and reported.
 readonly LIMIT=60
 
-run() {
+run_at_most() {
   status=0
-  timeout --kill-after=5 "$LIMIT" "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
+  timeout --kill-after=5 "$1" "$OPSHOST" "${@:2}" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
 }
+run() { run_at_most "$LIMIT" "$@"; }
+# For the procedures of whole sites; their own waits end well before.
+long() { run_at_most 600 "$@"; }
 
 # in_terminal BEFORE WORDS...: BEFORE is for the shell in the terminal.
 in_terminal() {
@@ -82,6 +85,16 @@ same() {
 says() { same stderr "$(cat)" "$(seen_stderr)"; }
 says_nothing() { same stderr "" "$(seen_stderr)"; }
 prints() { same stdout "$1" "$(tr '\0' '@' <"$TMPDIR/stdout")"; }
+
+# refusal WHAT MESSAGE: with exit code 5, and that as the whole first line of what it says, without its place.
+refusal() {
+  exits 5 "$1"
+  same "$1: what it says" "opshost: $2" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
+}
+# not_held NAME SEEN: the message of a precondition.
+not_held() {
+  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]"
+}
 
 # holds "what" COMMAND...: any other condition.
 holds() {

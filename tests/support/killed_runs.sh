@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced after cli.sh by the tests of a product's library: runs of its procedures that are killed at each of their points
-# and resumed. The test defines `procedure VERB NAME WORDS...`, and `long WORDS...`, which is `run` for what takes longer.
+# and resumed. The test defines `procedure VERB NAME WORDS...`.
 
 # begun_and_killed NAME WORDS...: a procedure that is killed at its first point that is not in the file `points`.
 begun_and_killed() {

@@ -18,7 +18,7 @@ put_back() {
   on_machine ark1 rm -f /etc/modules-load.d/ark.conf
 }
 trap put_back EXIT
-after_reboot() { ark "$1" --inventory "$LAB_ARK_INVENTORY" ark.deployment.after_reboot --target ark1; }
+after_reboot() { long "$1" --inventory "$LAB_ARK_INVENTORY" ark.deployment.after_reboot --target ark1; }
 started() { grep -qP "^start\t$1\t" events.txt; }
 
 on_machine ark1 sh -c 'mkdir -p /etc/modules-load.d && echo br_netfilter >/etc/modules-load.d/ark.conf'

@@ -78,16 +78,6 @@ cluster      broker    id  address
 ark-cluster  broker-a  0   10.96.14.33:10911
 ark-cluster  broker-a  1   10.96.14.34:10911"
 
-# Warm it is to take a second at most, on a machine that does nothing else: said, not judged, since here others work.
-best=
-for _ in 1 2 3; do
-  began=$(date +%s%3N)
-  "$OPSHOST" run ark.facts "$swarm" >/dev/null
-  took=$(($(date +%s%3N) - began))
-  [[ -n $best ]] && ((best <= took)) || best=$took
-done
-echo "ark.facts of the whole site: $best ms at best (load $(cut -d' ' -f1 /proc/loadavg) on $(nproc) processors)"
-
 # --- whois ---------------------------------------------------------------------------------------------------------------
 
 run run ark.whois "$swarm" 10.96.14.31

@@ -239,7 +239,7 @@ exits 2 "the start fails with it"
 holds "it names the container and what its probe said" grep -Eq "probe of $broken.*failing: no such luck" "$TMPDIR/stderr"
 holds "it says how to go on" grep -q 'Go on with: opshost resume' "$TMPDIR/stderr"
 engine ark1 exec "$broken" sh -c 'cp -p /tmp/kept /home/admin/bin/check_service.sh'
-ark resume last
+long resume last
 exits 0 "repaired and resumed"
 same "the databases of the site" 5 "$(facts ark3 | grep -c ' well$')"
 finish

@@ -22,7 +22,7 @@ killed_all_along() {
     exits 137 "$name, killed in its $session session"
   done
   while ((status == 137)); do
-    { OPSHOST_KILL_NEW=$PWD/points ark resume --answers answers.json last; } 2>/dev/null
+    { OPSHOST_KILL_NEW=$PWD/points long resume --answers answers.json last; } 2>/dev/null
     # Killed behind its last record it was done already.
     ((status != 5)) || ! grep -q 'is done, there is nothing to resume' "$TMPDIR/stderr" || status=0
   done
@@ -38,7 +38,7 @@ killed_once() {
   number=$(grep -n "^$kind\$" "$name.points" | cut -d : -f 1 | awk '{ at[NR] = $1 } END { print at[int((NR + 1) / 2)] }')
   { OPSHOST_KILL_AT=$number procedure run "$name" "$host" "$@"; } 2>/dev/null
   exits 137 "$name, killed once at its point $number, of $kind"
-  ark resume --answers answers.json last
+  long resume --answers answers.json last
   exits 0 "$name, resumed after it"
 }
 # each_once FILE ACTION: the containers to which it happened, and how often where that is not once.

@@ -55,7 +55,7 @@ stops_with() {
 held() {
   echo "the guard \"$1\" does not allow $2 on container $3 of engine tcp://$LAB_ARK1:2376; seen: \"$4\"; nothing was sent. Make its condition true, then resume [procedure.guard]"
 }
-resume() { ark resume --answers answers.json last; }
+resume() { long resume --answers answers.json last; }
 # ended PATTERN: the containers of events.txt that ended, of those that it fits.
 ended() { ends events.txt | grep -E "$1" || true; }
 

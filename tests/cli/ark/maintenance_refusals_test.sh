@@ -6,12 +6,6 @@ source "$OPSHOST_SOURCE/tests/cli/ark/site.sh"
 
 usual_answers
 
-# refusal WHAT MESSAGE: with exit code 5, and that as the whole first line of what it says, without its place.
-refusal() {
-  exits 5 "$1"
-  same "$1: what it says" "opshost: $2" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
-}
-
 # live_restore true | false: what ark1's engine does with containers when it ends.
 live_restore() {
   on_machine ark1 python3 -c 'import json, sys
@@ -38,10 +32,10 @@ for verb in plan run; do
   refusal "$verb, a start without a stop" "no run of ark.maintenance.stop is known here that stopped anything on ark1, so nobody knows what ran there and which side of a database wrote; start on the machine that stopped it (\`opshost runs\` lists them) [procedure.refused]"
 done
 sed '/^ *ark2:$/,$d' "$LAB_ARK_INVENTORY" >alone.yml
-ark run --inventory alone.yml --answers answers.json ark.maintenance.stop --target ark1
+long run --inventory alone.yml --answers answers.json ark.maintenance.stop --target ark1
 refusal "no Swarm manager elsewhere" 'no Swarm manager on another host answers; seen: "" [procedure.refused]'
 sed -E "s/^( *swarm: [^:]*):.*/\1:4999/" "$LAB_ARK_INVENTORY" >nowhere.yml
-ark run --inventory nowhere.yml --answers answers.json ark.maintenance.stop --target ark1
+long run --inventory nowhere.yml --answers answers.json ark.maintenance.stop --target ark1
 refusal "no Swarm manager answers" "no Swarm manager on another host answers; seen: \"tcp://$LAB_ARK2:4999, tcp://$LAB_ARK3:4999\" [procedure.refused]"
 procedure run stop nosuch
 refusal "a host of no inventory" 'the inventory has no host nosuch; seen: "ark1, ark2, ark3" [procedure.refused]'

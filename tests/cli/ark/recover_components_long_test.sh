@@ -17,7 +17,7 @@ trap put_back EXIT
 
 echo '{}' >answers.json
 # component NAME HOST WORDS...
-component() { ark run --inventory "$LAB_ARK_INVENTORY" --yes --answers answers.json "ark.recovery.$1" --target "${@:2}"; }
+component() { long run --inventory "$LAB_ARK_INVENTORY" --yes --answers answers.json "ark.recovery.$1" --target "${@:2}"; }
 lasting_facts ark1 >before.txt
 
 # --- a site that is well ------------------------------------------------------------------------------------------------------
@@ -71,7 +71,7 @@ anew() {
   holds "it says what that is" grep -qF "$3" "$TMPDIR/stderr"
   same "changes until then" "" "$(changes_of last)"
   echo '{ "anew/messages": "go on", "the old container": "delete" }' >answers.json
-  ark resume --yes --answers answers.json last
+  long resume --yes --answers answers.json last
   exits 0 "somebody agrees"
   holds "it is another container" test "$(engine "$1" ps -q --filter "name=$(broker "$2")")" != "$old"
   same "its messages" "$count" "$(messages "$1" "$2" count)"

@@ -32,7 +32,7 @@ while ((status == 137)) && ! grep -q '"k":"start".*"crc"' state/runs/*/journal.j
   { OPSHOST_KILL_NEW=$PWD/points recover run; } 2>/dev/null
 done
 while ((status == 137)); do
-  { OPSHOST_KILL_NEW=$PWD/points ark resume --yes --answers answers.json last; } 2>/dev/null
+  { OPSHOST_KILL_NEW=$PWD/points long resume --yes --answers answers.json last; } 2>/dev/null
   # Killed behind its last record it was done already.
   ((status != 5)) || ! grep -q 'is done, there is nothing to resume' "$TMPDIR/stderr" || status=0
 done

@@ -48,7 +48,7 @@ wait_until replica_has
 count=$(messages ark2 1 count)
 lab break ark "$broken"
 zookeeper_out_of_reach -I
-ark run --inventory "$LAB_ARK_INVENTORY" --answers <(echo '{ "begin": "yes" }') ark.recover --target 10.96.14.33
+long run --inventory "$LAB_ARK_INVENTORY" --answers <(echo '{ "begin": "yes" }') ark.recover --target 10.96.14.33
 exits 3 "nobody agreed to what happens to the messages"
 holds "it says what that is" grep -qF "The broker 10.96.14.33 is the primary of the group ark-cluster/broker-a. Its store comes from $(container middleware-mq-deploy-broker_mq_2) on ark3, and so the last messages before the loss may be lost: those that the replica had not copied yet. Go on?" "$TMPDIR/stderr"
 primary=$(container middleware-mq-deploy-broker_mq_1)
@@ -113,7 +113,7 @@ same "the site" "$(cat before.txt)" "$(lasting_facts ark3)"
 # --- detached containers ----------------------------------------------------------------------------------------------------
 
 broken=detached
-cleanup() { ark run --inventory "$LAB_ARK_INVENTORY" --answers answers.json ark.cleanup_detached "$@"; }
+cleanup() { long run --inventory "$LAB_ARK_INVENTORY" --answers answers.json ark.cleanup_detached "$@"; }
 echo '{ "ark2 left-over/remove it": "keep" }' >answers.json
 cleanup
 exits 0 "nothing is detached"

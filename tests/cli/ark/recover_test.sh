@@ -44,13 +44,13 @@ exits 10 "a plan"
 holds "it says what is broken" grep -qF "$(tail -n 1 <<<"$table")" "$TMPDIR/stdout"
 same "its changes" "1. Container:start() on container $csb of engine tcp://$LAB_ARK1:2376" "$(grep -oE '[0-9]+\. [A-Z].* of engine [^ ]*' "$TMPDIR/stdout")"
 
-ark run --inventory "$LAB_ARK_INVENTORY" ark.recover
+long run --inventory "$LAB_ARK_INVENTORY" ark.recover
 exits 3 "nobody says yes"
 holds "it asks" grep -qF "This is broken:
 $table
 Recover that, in this order?" <(cat "$TMPDIR/stderr")
 echo '{ "begin": "no" }' >no.json
-ark run --inventory "$LAB_ARK_INVENTORY" --answers no.json ark.recover
+long run --inventory "$LAB_ARK_INVENTORY" --answers no.json ark.recover
 exits 5 "somebody says no"
 same "what happened until then" "" "$(seen events.txt)"
 

@@ -23,12 +23,12 @@ holds "the rest went on" csb_runs
 holds "it says what was left, and why" grep -qF "this was left as it is, and the rest went on:
   ark3 $duplicate: the answer \"no\" given for \"$question\" is none; nothing was begun that depends on it" "$TMPDIR/stderr"
 
-ark resume --yes last
+long resume --yes last
 exits 3 "no answer"
 holds "it says which one is missing" grep -qF "  ark3 $duplicate: the question \"$question\" needs an answer: $duplicate stopped at a row" "$TMPDIR/stderr"
 
 echo "{ \"$question\": \"replace\" }" >answers.json
-ark resume --yes --answers answers.json last
+long resume --yes --answers answers.json last
 exits 0 "the answer"
 same "the site" "$(cat before.txt)" "$(lasting_facts ark3)"
 recover run

@@ -5,19 +5,12 @@ export OPSHOST_STATE=$PWD/state
 SITE_SCRIPTS=$OPSHOST_SOURCE/tests/lab/ark/scripts
 export OPSHOST_SCRIPTS=$SITE_SCRIPTS${OPSHOST_SCRIPTS:+:$OPSHOST_SCRIPTS}
 
-# ark WORDS...: `run` for what takes longer; the procedures' own waits end well before.
-ark() {
-  status=0
-  # shellcheck disable=SC2034  # cli.sh looks at status
-  timeout --kill-after=5 600 "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
-}
-
 # procedure VERB NAME TARGET WORDS...: ark.maintenance.NAME on a machine; a run has the answers in answers.json.
 procedure() {
   local verb=$1 name=$2 target=$3 options=()
   shift 3
   [[ $verb != run ]] || options=(--answers answers.json)
-  ark "$verb" --inventory "$LAB_ARK_INVENTORY" "${options[@]}" "ark.maintenance.$name" --target "$target" "$@"
+  long "$verb" --inventory "$LAB_ARK_INVENTORY" "${options[@]}" "ark.maintenance.$name" --target "$target" "$@"
 }
 
 # recover VERB WORDS...: ark.recover; a run has a yes to every confirmation, and the answers in answers.json to the rest.
@@ -26,7 +19,7 @@ recover() {
   shift
   [[ $verb != run ]] || options=(--yes)
   [[ $verb != run || ! -e answers.json ]] || options+=(--answers answers.json)
-  ark "$verb" --inventory "$LAB_ARK_INVENTORY" "${options[@]}" ark.recover "$@"
+  long "$verb" --inventory "$LAB_ARK_INVENTORY" "${options[@]}" ark.recover "$@"
 }
 # changes_of RUN: the changes that a run has sent, one a line.
 changes_of() { "$OPSHOST" show "$1" | grep ': sent' || true; }

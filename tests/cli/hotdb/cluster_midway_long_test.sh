@@ -20,7 +20,7 @@ holds "it says what to do" grep -qF "without hotdb1 the other nodes elect no pri
 "$LAB_COMMAND" mend hotdb slow-election >/dev/null
 wait_until sees hotdb1 "PRIMARY SECONDARY SECONDARY"
 same "the node" 2.5.3 "$(node hotdb1 | cut -d ' ' -f 3)"
-hotdb abandon last --reason "no primary"
+long abandon last --reason "no primary"
 exits 0 "the run is abandoned"
 
 # --- a client goes on working -----------------------------------------------------------------------------------------
@@ -32,12 +32,12 @@ works() { [[ $(manager hotdb1 'show @@session' | cut -f 2) == TRUE ]]; }
 wait_until works
 echo '{ "hotdb1/end sessions": "no" }' >answers.json
 # The SQL is in the config database already.
-hotdb run --inventory "$LAB_HOTDB_INVENTORY" --yes --answers answers.json hotdb.upgrade.cluster "${upgrade[@]:0:2}"
+long run --inventory "$LAB_HOTDB_INVENTORY" --yes --answers answers.json hotdb.upgrade.cluster "${upgrade[@]:0:2}"
 exits 5 "a session is not to be ended"
 holds "it says which" grep -qF 'the answer to "hotdb1/end sessions" was no' "$TMPDIR/stderr"
 holds "the client works on" works
 kill "$client"
-hotdb abandon last --reason "a client works"
+long abandon last --reason "a client works"
 exits 0 "this run is abandoned, too"
 
 # --- another member fails while the balancer takes the node out -------------------------------------------------------
@@ -60,7 +60,7 @@ same "the node" 2.5.3 "$(node hotdb1 | cut -d ' ' -f 3)"
 # shellcheck disable=SC2016  # for the shell there
 on hotdb3 'kill -CONT $(cat /usr/local/hotdb/hotdb-server/run/hotdb-server.pid)'
 wait_until sees hotdb1 "PRIMARY SECONDARY SECONDARY"
-hotdb resume --yes last
+long resume --yes last
 exits 0 "resumed when it is back"
 same "the cluster" 3 "$(members | grep -c ' ON 2.5.4')"
 finish

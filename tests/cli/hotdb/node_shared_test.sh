@@ -8,11 +8,6 @@ source "$OPSHOST_SOURCE/tests/cli/hotdb/site.sh"
 
 component() { on "$1" "/opt/lab/hotdb/component hotdb-server $2" >/dev/null; }
 serves() { [[ $(node "$1" 2>/dev/null) == "MASTER ON 2.5.3" ]]; }
-# refusal WHAT MESSAGE: with exit code 5, and that message without its place.
-refusal() {
-  exits 5 "$1"
-  same "$1: what it says" "opshost: $2" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
-}
 make_single hotdb1 hotdb2
 component hotdb3 start
 wait_until serves hotdb3
@@ -47,7 +42,7 @@ same "the first node" "MASTER ON 2.5.4" "$(node hotdb1)"
 
 config_sql hotdb1 'CREATE TABLE defined_since (a INT)'
 component hotdb1 stop
-hotdb resume last
+long resume last
 exits 0 "its rollback when the first node is stopped"
 same "both nodes after it" "MASTER ON 2.5.3, MASTER ON 2.5.3" "$(node hotdb1), $(node hotdb3)"
 same "the schema after it" 2.5.3 "$(config_sql hotdb1 'SELECT MAX(version) FROM hotdb_schema_version')"

@@ -11,7 +11,7 @@ upgrade=(--nodes "hotdb1,hotdb2" --package "$(package 2.5.4)" --sql "$(sql_file 
 "$LAB_COMMAND" break hotdb sql-fails >/dev/null
 procedure run upgrade.pair "${upgrade[@]}"
 exits 2 "an upgrade whose SQL fails in the middle"
-hotdb resume last --rollback
+long resume last --rollback
 exits 0 "its rollback"
 same "the pair after it" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
 same "the schema after it" 2.5.3 "$(config_sql hotdb1 'SELECT MAX(version) FROM hotdb_schema_version')"
@@ -25,14 +25,14 @@ exits 5 "a node is down"
 holds "it says which" grep -qF 'the precondition "the version of hotdb2 is known" does not hold, and nothing was begun' "$TMPDIR/stderr"
 component start
 wait_until runs
-hotdb resume --yes last
+long resume --yes last
 exits 0 "the upgrade, resumed when it is up"
 same "the pair" "hotdb1 MASTER ON 2.5.4 BACKUP OFF 2.5.4" "$(holder) $(node hotdb1) $(node hotdb2)"
 
-hotdb resume last --rollback
+long resume last --rollback
 exits 5 "a rollback while clients are served"
 for host in hotdb1 hotdb2; do on "$host" '/opt/lab/hotdb/component hotdb-server stop' >/dev/null; done
-hotdb resume last
+long resume last
 exits 0 "when both are stopped"
 same "the pair after it" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
 holds "clients are served" serves_clients

@@ -12,7 +12,7 @@ config_state >before.txt
 procedure run upgrade.pair --nodes "hotdb1,hotdb2" --package "$(package 2.5.6)" --sql "$(sql_file 2.5.4),$(sql_file 2.5.6)" --downtime
 exits 2 "an upgrade whose new version does not start"
 holds "it says why" grep -qF 'the licence allows 16 data nodes, and there are 22' "$TMPDIR/stderr"
-hotdb resume last --rollback
+long resume last --rollback
 exits 0 "its rollback"
 same "the pair after it" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
 same "the config database after it" "$(cat before.txt)" "$(config_state)"

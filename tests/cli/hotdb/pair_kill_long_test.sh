@@ -21,7 +21,7 @@ for kind in journal.before_write journal.written journal.synced change.answered;
   number=$(middle_point "$kind" all.points)
   { OPSHOST_KILL_AT=$number procedure run "${upgrade[@]}"; } 2>/dev/null
   exits 137 "killed at its point $number, of $kind"
-  hotdb resume --yes last
+  long resume --yes last
   exits 0 "resumed after it"
   is_upgraded
 done

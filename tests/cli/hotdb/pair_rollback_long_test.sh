@@ -10,7 +10,7 @@ procedure run upgrade.pair --nodes "hotdb1,hotdb2" --package "$(package 2.5.4)" 
 exits 2 "an upgrade whose old primary does not start again"
 same "who serves" "hotdb2 MASTER ON 2.5.4" "$(holder) $(node hotdb2)"
 
-hotdb resume last --rollback
+long resume last --rollback
 exits 5 "its rollback"
 holds "it says why" grep -qF 'hotdb1 does not have the virtual address any more, so there is no way back' "$TMPDIR/stderr"
 same "who serves after it" "hotdb2 MASTER ON 2.5.4" "$(holder) $(node hotdb2)"

@@ -53,7 +53,7 @@ procedure run upgrade.platform "${upgrade[@]}"
 exits 2 "another program takes the port as soon as the platform leaves it"
 holds "it says why the old version does not start again" grep -qF "3324): address already in use" "$TMPDIR/stderr"
 "$LAB_COMMAND" mend hotdb port-taken >/dev/null
-hotdb resume last
+long resume last
 holds "the rollback goes on when the port is free" page_is 2.5.1
 
 procedure run upgrade.platform "${upgrade[@]}"

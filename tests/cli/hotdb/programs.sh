@@ -18,13 +18,3 @@ processes() { on "$1" 'pgrep -u hotdb -a -x java' | sort; }
 
 # no_backup HOST: whether no backup runs there.
 no_backup() { ! on "$1" pgrep -x mysqldump >/dev/null; }
-
-# refusal WHAT MESSAGE: with exit code 5, and that as the whole first line of what it says, without its place.
-refusal() {
-  exits 5 "$1"
-  same "$1: what it says" "opshost: $2" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
-}
-# not_held NAME SEEN: the message of a precondition.
-not_held() {
-  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]"
-}

@@ -42,13 +42,13 @@ component hotdb4 start
 wait_until answers hotdb4
 
 "$LAB_COMMAND" break hotdb start-fails hotdb2 >/dev/null
-hotdb resume --yes last
+long resume --yes last
 exits 2 "resumed when it runs; then a node of the center does not start"
 # Both nodes start at the same time. The run ends when hotdb2 fails, so hotdb1 may still be starting.
 wait_until answers hotdb1
 same "the other one" 2.5.4 "$(node hotdb1 | cut -d ' ' -f 3)"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
-hotdb resume last --rollback
+long resume last --rollback
 exits 0 "its rollback"
 serve() { [[ $(versions) == "ON $1,ON $1,OFF $2,OFF $2" ]]; }
 wait_until serve 2.5.3 2.5.3
@@ -60,12 +60,12 @@ procedure run upgrade.rooms "${upgrade[@]}" --downtime
 exits 2 "the primary of the recovery room does not start"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 # Its start was sent, and the node does not run.
-hotdb resume --yes --in-doubt retry last
+long resume --yes --in-doubt retry last
 exits 0 "resumed when it is repaired"
 holds "the site" serve 2.5.4 2.5.4
 same "starts of the new versions" "1 1 1 1" "$(for host in hotdb1 hotdb2 hotdb3 hotdb4; do starts "$host"; done | paste -sd ' ')"
 
-hotdb resume last --rollback
+long resume last --rollback
 exits 5 "a rollback of the whole upgrade"
 holds "it says why" grep -qF 'The recovery room needs the same version. Abandon this run to leave both rooms as they are' "$TMPDIR/stderr"
 holds "the site after it" serve 2.5.4 2.5.4

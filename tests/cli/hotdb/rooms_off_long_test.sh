@@ -57,12 +57,12 @@ same "the site after it" "$before" "$(site)"
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 2 "the other node of the recovery room does not start"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
-hotdb resume last --rollback
+long resume last --rollback
 exits 5 "its rollback, which leaves the center as it is"
 same "the site after it" "hotdb1 MASTER ON 2.5.4
 hotdb2 MASTER OFF 2.5.3
 hotdb3 off 2.5.3" "$(site)"
-hotdb abandon last --reason "the recovery room is repaired"
+long abandon last --reason "the recovery room is repaired"
 exits 0 "the run is abandoned"
 
 procedure run upgrade.rooms "${upgrade[@]}"

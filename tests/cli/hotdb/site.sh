@@ -7,13 +7,6 @@ address() {
   local variable=LAB_${1^^}
   echo "${!variable}"
 }
-# hotdb WORDS...: `run` for what takes longer; the procedures' own waits end well before.
-hotdb() {
-  status=0
-  # shellcheck disable=SC2034  # cli.sh looks at status
-  timeout --kill-after=5 600 "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
-}
-long() { hotdb "$@"; }
 # procedure VERB NAME WORDS...: a procedure of scripts/hotdb. A run gets the answer yes to confirmations, and those in
 # answers.json, if there is such a file.
 procedure() {
@@ -21,7 +14,7 @@ procedure() {
   shift 2
   [[ $verb != run ]] || options=(--yes)
   [[ $verb != run || ! -e answers.json ]] || options+=(--answers answers.json)
-  hotdb "$verb" --inventory "$LAB_HOTDB_INVENTORY" "${options[@]}" "hotdb.$name" "$@"
+  long "$verb" --inventory "$LAB_HOTDB_INVENTORY" "${options[@]}" "hotdb.$name" "$@"
 }
 
 # package VERSION [PROGRAM]: the path of a package; PROGRAM is hotdb-server or the name of another one.

@@ -11,12 +11,6 @@ sed -E -e 's#^(site.web = ).*#\1"http://127.0.0.1:8080/"#; s#^(site.part_size = 
   "$OPSHOST_SOURCE/scripts/tianqing/site.lua" >own/tianqing/site.lua
 export OPSHOST_SCRIPTS=$PWD/own:$LAB_TIANQING_SCRIPTS${OPSHOST_SCRIPTS:+:$OPSHOST_SCRIPTS}
 
-# long WORDS...: `run` for what takes longer; the procedures' own waits end well before.
-long() {
-  status=0
-  # shellcheck disable=SC2034  # cli.sh looks at status
-  timeout --kill-after=5 600 "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
-}
 # procedure VERB NAME WORDS...: tianqing.NAME on the lab's cluster. A run gets the answer yes to confirmations, and those in
 # answers.json, if there is such a file.
 procedure() {
@@ -47,13 +41,3 @@ flags() { kubectl get deployment "$1" -o json | jq -r '.spec.template.spec.conta
 last_run() { find "$OPSHOST_STATE/runs" -mindepth 1 -maxdepth 1 -printf '%f\n' | sort | tail -n 1; }
 # changes_of RUN: how many changes it has sent.
 changes_of() { "$OPSHOST" show "$1" | grep -c ': sent' || true; }
-
-# refusal WHAT MESSAGE: with exit code 5, and that as the whole first line of what it says, without its place.
-refusal() {
-  exits 5 "$1"
-  same "$1: what it says" "opshost: $2" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
-}
-# not_held NAME SEEN: the message of a precondition.
-not_held() {
-  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]"
-}

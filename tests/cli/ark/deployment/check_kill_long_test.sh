@@ -7,7 +7,6 @@ source "$OPSHOST_SOURCE/tests/support/killed_runs.sh"
 source "$OPSHOST_SOURCE/tests/cli/ark/deployment/hosts.sh"
 export OPSHOST_STATE=$PWD/state
 
-long() { run "$@"; }
 procedure() {
   local verb=$1 name=$2
   shift 2

@@ -39,7 +39,7 @@ killed_in() {
 
 killed_in "${targets[0]}" run "${INSTALL[@]}"
 for target in "${targets[@]:1}"; do killed_in "$target" resume last; done
-ark resume last
+long resume last
 exits 0 "resumed to its end"
 same "the steps in which it was killed" "trust hosts base network middleware" "$(uniq steps.txt | paste -sd ' ')"
 ((failures == 0)) || finish

@@ -8,7 +8,7 @@ source "$OPSHOST_SOURCE/tests/cli/ark/deployment_bare/site.sh"
 # --- the plan ---------------------------------------------------------------------------------------------------------
 
 picture_of_files >before.txt
-ark plan --save plan.json "${INSTALL[@]}"
+long plan --save plan.json "${INSTALL[@]}"
 exits 10 "a plan of all steps"
 cp "$TMPDIR/stdout" plan.txt
 same "containers of the task in it" "$(of_task | wc -l)" \
@@ -17,7 +17,7 @@ same "the machines after it" "$(cat before.txt)" "$(picture_of_files)"
 
 # --- installed --------------------------------------------------------------------------------------------------------
 
-ark run --as-planned plan.json "${INSTALL[@]}"
+long run --as-planned plan.json "${INSTALL[@]}"
 exits 0 "all steps, with no change that is not in the plan"
 holds "the site is well" site_is_well
 same "its containers" "$(of_task)" "$(installed)"
@@ -47,7 +47,7 @@ on_machine ark3 docker rm other >/dev/null
 
 sed -i "/^  vars:/a\\    control_host: ark1\\n    run_scripts: $LAB_BARE_FOLDER/tasks/$LAB_ARK_TASK" site.yml
 usual_answers
-ark run --inventory site.yml --answers answers.json ark.maintenance.stop --target ark2 --writable-side outage
+long run --inventory site.yml --answers answers.json ark.maintenance.stop --target ark2 --writable-side outage
 exits 0 "a host is stopped for maintenance"
 same "Docker there" inactive "$(on_machine ark2 systemctl is-active docker || true)"
 install run
@@ -55,12 +55,12 @@ refused "an installation meanwhile" <<'END'
 Ark is installed on ark2, and Docker is stopped there; nothing was changed. Bring the host back with ark.maintenance.start or ark.recover [procedure.refused]
 What to do: remove the reason in the message, then run or resume it.
 END
-ark run --inventory site.yml --answers answers.json ark.maintenance.start --target ark2
+long run --inventory site.yml --answers answers.json ark.maintenance.start --target ark2
 exits 0 "it is brought back"
 
 lost=$(on_machine ark1 docker ps --filter name=txc-server --format '{{.Names}}')
 on_machine ark1 docker rm -f "$lost" >/dev/null
-ark run --inventory site.yml --yes ark.recover
+long run --inventory site.yml --yes ark.recover
 exits 0 "a lost container is recovered from its run script"
 same "the containers" "$(of_task)" "$(installed)"
 holds "the site is well again" site_is_well

@@ -80,7 +80,7 @@ on_machine ark2 sh -ec 'systemctl start docker
 install plan
 exits 10 "a plan of the rest"
 holds "it comes to its end" grep -q ': 0 unknowns' <(tail -n 1 "$TMPDIR/stdout")
-ark plan --save plan.json "${INSTALL[@]}" --steps base
+long plan --save plan.json "${INSTALL[@]}" --steps base
 exits 10 "a plan of the base"
 install run --steps base
 exits 3 "a restart of Docker would end a container"
@@ -91,7 +91,7 @@ What to do: run it on a terminal, or give the answer as the message says.
 The run RUN on ark1 has changed nothing; run it again when the cause is repaired.
 END
 same "changes" "" "$(changes_of last)"
-ark run --yes --as-planned plan.json "${INSTALL[@]}" --steps base
+long run --yes --as-planned plan.json "${INSTALL[@]}" --steps base
 exits 0 "base"
 
 forgot_registry() { [[ $(on_machine ark2 docker info -f '{{json .RegistryConfig}}') != *registry.ark.lab* ]]; }
@@ -120,7 +120,7 @@ the network of the containers does not work on 3 of 3 hosts:
 What to do: repair the problem in the message, then resume.
 The run RUN on ark1 is not finished. Go on with: opshost resume RUN
 END
-ark resume last
+long resume last
 exits 0 "they do"
 same "containers that the test has left" "" "$(containers '{{.Name}}' | grep -Ev '^/(registry|ovs|vlan|swarm-.*)$' || true)"
 finish

@@ -34,7 +34,7 @@ same "containers of the task before that" "" "$(installed)"
 customer_sql 'CREATE DATABASE ark_meta; CREATE TABLE ark_meta.one (id INT)'
 # A package that arrives meanwhile is no part of this run.
 on_machine ark1 sh -c 'echo half of it >/home/admin/images/late.tar'
-ark resume last
+long resume last
 on_machine ark1 rm /home/admin/images/late.tar
 exits 0 "it has them"
 ((failures == 0)) || finish

@@ -8,7 +8,7 @@ MACHINES=(ark1 ark2 ark3)
 # These machines run Debian, and their disks are small.
 INSTALL=(--inventory site.yml ark.deployment.install --target ark1 --folder "$LAB_BARE_FOLDER" --accept "1,2,16")
 # install VERB WORDS...
-install() { ark "$1" "${INSTALL[@]}" "${@:2}"; }
+install() { long "$1" "${INSTALL[@]}" "${@:2}"; }
 
 # tells: the whole stderr, as `says` compares it, without places in scripts and ids of runs.
 tells() {
