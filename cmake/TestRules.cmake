@@ -1,9 +1,9 @@
 # Creates ctest tests from the files below tests/. A test's name is the path of its file: unit.fiber.loop, lua.ops.each.
 # Its labels come from the suite, the lab and the file's name.
-# `make test` runs each test in one build, `make ci-full` in all of them. "sanitized": that build is the one with
-# AddressSanitizer, see opshost_is_sanitized; all others run optimised.
-# Labels by lab: "servers": runs in a lab. "site": the lab has a whole site; never under ThreadSanitizer. "version":
-# repeated with another version of the servers.
+# `make ci-full` runs each test in every build. `make test` runs it in one: the preset "test" builds nothing, and takes the
+# programs from the optimised and the sanitized build (opshost_is_sanitized), so that their tests share labs and cores.
+# Labels by lab: "servers": runs in a lab. "site" and the site's name: the lab has a whole site; never under ThreadSanitizer.
+# "version": repeated with another version of the servers.
 # Words in the file's name: "spin": spins in Lua on purpose; not under ThreadSanitizer, which delays the interrupting
 # signal. "descriptors": uses up all file descriptors; not under UBSan, which needs one for its checks.
 # "long": only in `make ci-full`. "alone": takes the whole machine, so nothing runs beside it.
@@ -14,23 +14,29 @@ set(OPSHOST_IN_TEMP_DIR "${CMAKE_SOURCE_DIR}/tests/support/in_temp_dir")
 set(OPSHOST_TEST_TIMEOUT 600)
 set(OPSHOST_LONG_TEST_TIMEOUT 1200)
 
-# Rough durations in seconds, to start slow tests and those that wait for a lab first. ctest does that itself only from
-# its second run on. Otherwise one core would be idle at the end.
+# ctest starts tests with a higher cost first. Those of the slow labs take turns and mostly wait, so they would be left over
+# in the end, with idle cores.
 set(OPSHOST_COST_OF_SITE 90)
 set(OPSHOST_COST_OF_LAB 60)
+set(OPSHOST_COST_IN_SLOW_LAB 45)
 set(OPSHOST_COST_IN_LAB 30)
+set(OPSHOST_SLOW_LABS "k8s|zk$|keepalived")
 
 if(OPSHOST_TEST_BINARY)
   set(OPSHOST_TESTED "${OPSHOST_TEST_BINARY}")
+  get_filename_component(OPSHOST_TESTED_BUILD "${OPSHOST_TEST_BINARY}" DIRECTORY)
 elseif(TARGET opshost)
   set(OPSHOST_TESTED "$<TARGET_FILE:opshost>")
 endif()
 
-# Whether `make test` runs a file's tests with AddressSanitizer. It finds errors of C++ code. So these are the tests in C++,
+# Whether the preset "test" runs a file's test with AddressSanitizer. It finds errors of C++ code. So these are the tests in C++,
 # and those in Lua, but for the tests of libraries that are written in Lua: tests/lua/ops, property, and the folders with
-# the name of a product in scripts/.
+# the name of a product in scripts/. Repetitions with other versions of the servers run optimised.
 function(opshost_is_sanitized out suite file)
   set(${out} FALSE PARENT_SCOPE)
+  if(NOT OPSHOST_SANITIZED_BUILD OR file MATCHES "descriptors[^/]*$")
+    return()
+  endif()
   string(REGEX REPLACE "^.*/tests/lua/([^/]+).*" "\\1" folder "${file}")
   if(suite MATCHES "^(unit|bindings)$" OR
       (suite STREQUAL "lua" AND NOT folder MATCHES "^(ops|property)$" AND NOT EXISTS "${CMAKE_SOURCE_DIR}/scripts/${folder}"))
@@ -54,11 +60,6 @@ function(opshost_label_tests names suite file)
     set(timeout ${OPSHOST_LONG_TEST_TIMEOUT})
   endif()
   set_property(TEST ${names} APPEND PROPERTY LABELS ${labels})
-  opshost_is_sanitized(sanitized ${suite} "${file}")
-  if(sanitized)
-    list(GET names 0 first)
-    set_property(TEST ${first} APPEND PROPERTY LABELS sanitized)
-  endif()
   set_tests_properties(${names} PROPERTIES TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
   if(stem MATCHES alone)
     set_tests_properties(${names} PROPERTIES RUN_SERIAL TRUE)
@@ -75,7 +76,7 @@ endfunction()
 
 # Tests with real servers: a file "lab_groups" in the test's folder, or in one above it, lists the groups of tests/lab
 # that it needs. Tests with the same groups share one lab for the whole run and take turns in it. See
-# tests/support/in_lab. Groups with the most tests have two labs, because ctest would wait for that one queue in the end.
+# tests/support/in_lab. Groups with the longest queues have two labs, because ctest would wait for that one queue in the end.
 #
 # Each further line defines a lab with another version of the same servers, in which the tests run again as NAME.GROUP:
 # "mysql9", or "mariadb11 long" for `make ci-full` only. A test with "opshost: one version" in its first lines runs only
@@ -83,7 +84,7 @@ endfunction()
 set(OPSHOST_IN_LAB "${CMAKE_SOURCE_DIR}/tests/support/in_lab")
 # The first use of a lab on a machine also creates its images.
 set(OPSHOST_LAB_TIMEOUT 1800)
-set(OPSHOST_GROUPS_WITH_TWO_LABS net-ssh docker-net-ssh)
+set(OPSHOST_GROUPS_WITH_TWO_LABS net-ssh docker-net-ssh hotdb)
 # Labs that only long tests use. Without that label `make test` would start them, and create their images, for nothing.
 set(OPSHOST_LONG_LABS lab.bare)
 
@@ -103,13 +104,12 @@ function(opshost_lab_lines out suite file)
   set(${out} "${lines}" PARENT_SCOPE)
 endfunction()
 
-# The label of tests and labs with these groups: ";site" for a whole site, else none.
+# The labels of tests and labs with these groups: ";site;NAME" for a whole site, else none.
 function(opshost_site_label out groups)
-  set(label "")
-  if("ark" IN_LIST groups OR "bare" IN_LIST groups OR "hotdb" IN_LIST groups OR "tianqing" IN_LIST groups)
-    set(label ";site")
+  set(${out} "" PARENT_SCOPE)
+  if(groups MATCHES "^(ark|bare|hotdb|tianqing)$")
+    set(${out} ";site;${groups}" PARENT_SCOPE)
   endif()
-  set(${out} "${label}" PARENT_SCOPE)
 endfunction()
 
 # Adds the tests that start and stop a lab, once for each lab. `which`: its number, if there are two, and its groups. ctest
@@ -128,7 +128,7 @@ function(opshost_lab_fixture lab which kind)
     set_property(TEST ${lab}.up ${lab}.down APPEND PROPERTY LABELS long)
   endif()
   # One after the other, and first: machines that all boot at once with two cores reach the lab's limit for a start.
-  if(kind STREQUAL ";site")
+  if("site" IN_LIST kind)
     set_tests_properties(${lab}.up PROPERTIES RESOURCE_LOCK site.up COST ${OPSHOST_COST_OF_SITE})
   endif()
   # ctest starts all labs before their tests, and a Kubernetes computes even while nobody uses it. So one ends before the
@@ -159,20 +159,28 @@ function(opshost_add_lab_test name groups kind)
   add_test(NAME ${name} COMMAND "${OPSHOST_IN_LAB}" --within ${groups} -- "${OPSHOST_IN_TEMP_DIR}" ${ARGN})
   set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED ${lab} RESOURCE_LOCK ${lab} LABELS "servers${kind}"
     COST ${OPSHOST_COST_IN_LAB})
+  if(joined MATCHES "^(${OPSHOST_SLOW_LABS})")
+    set_tests_properties(${name} PROPERTIES COST ${OPSHOST_COST_IN_SLOW_LAB})
+  endif()
 endfunction()
 
 # Like add_test, but in an empty folder, and in a lab if needed. `out` receives the names of the created tests.
 function(opshost_add_test out name suite file)
   set(${out} ${name} PARENT_SCOPE)
   opshost_lab_lines(lines ${suite} "${file}")
+  set(command ${ARGN})
+  opshost_is_sanitized(sanitized ${suite} "${file}")
+  if(sanitized)
+    string(REPLACE "${OPSHOST_TESTED_BUILD}/" "${OPSHOST_SANITIZED_BUILD}/" command "${command}")
+  endif()
   if(NOT lines)
-    add_test(NAME ${name} COMMAND "${OPSHOST_IN_TEMP_DIR}" ${ARGN})
+    add_test(NAME ${name} COMMAND "${OPSHOST_IN_TEMP_DIR}" ${command})
     return()
   endif()
   list(POP_FRONT lines first)
   separate_arguments(groups UNIX_COMMAND "${first}")
   opshost_site_label(kind "${groups}")
-  opshost_add_lab_test(${name} "${groups}" "${kind}" ${ARGN})
+  opshost_add_lab_test(${name} "${groups}" "${kind}" ${command})
   file(STRINGS "${file}" one_version LIMIT_COUNT 3 REGEX "opshost: one version")
   if(one_version OR file MATCHES "long|descriptors")
     return()
@@ -196,20 +204,24 @@ endfunction()
 function(opshost_cpp_tests suite)
   file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/${suite}/*_test.cpp")
   file(GLOB_RECURSE helpers CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/${suite}/*.cpp")
-  # Not in static builds, where they test nothing more.
-  if(NOT tests OR OPSHOST_TEST_BINARY OR OPSHOST_STATIC)
-    return()
-  endif()
   set(target ${suite}_tests)
-  add_executable(${target} ${helpers} "${CMAKE_SOURCE_DIR}/tests/support/doctest_main.cpp")
-  target_link_libraries(${target} PRIVATE opshost_bindings opshost_host opshost::doctest)
-  opshost_precompile(${target})
-  opshost_unite(${target})
-  set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}")
+  if(OPSHOST_SANITIZED_BUILD)
+    set(program "${OPSHOST_TESTED_BUILD}/${target}")
+  elseif(OPSHOST_TEST_BINARY OR OPSHOST_STATIC)
+    # In static builds they test nothing more.
+    return()
+  else()
+    set(program "$<TARGET_FILE:${target}>")
+    add_executable(${target} ${helpers} "${CMAKE_SOURCE_DIR}/tests/support/doctest_main.cpp")
+    target_link_libraries(${target} PRIVATE opshost_bindings opshost_host opshost::doctest)
+    opshost_precompile(${target})
+    opshost_unite(${target})
+    set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}")
+  endif()
   foreach(file IN LISTS tests)
     opshost_test_name(name ${suite} "${file}")
     file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}" "${file}")
-    opshost_add_test(names ${name} ${suite} "${file}" "$<TARGET_FILE:${target}>" "--source-file=*${path}")
+    opshost_add_test(names ${name} ${suite} "${file}" "${program}" "--source-file=*${path}")
     opshost_label_tests("${names}" ${suite} "${file}")
     # doctest succeeds if a filter matches no test, so check for that.
     set_tests_properties(${names} PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
@@ -230,7 +242,8 @@ function(opshost_lua_tests)
     # Some tests measure memory, and by default AddressSanitizer keeps 256 MiB of freed memory.
     set(environment ASAN_OPTIONS=quarantine_size_mb=16)
     # Tests that start opshost thousands of times do fewer rounds in slow builds.
-    if(OPSHOST_SANITIZE)
+    opshost_is_sanitized(sanitized lua "${file}")
+    if(OPSHOST_SANITIZE OR sanitized)
       list(APPEND environment OPSHOST_SANITIZED=yes)
     endif()
     # NAME_test.supp beside a test suppresses leaks of libraries.
@@ -285,20 +298,18 @@ function(opshost_static_tests)
   endforeach()
 endfunction()
 
-# Checks that do not depend on the compiler: only in the release build.
+# Checks that do not depend on the compiler: only with the release build.
 function(opshost_source_checks)
-  if(OPSHOST_SANITIZE OR OPSHOST_STATIC OR OPSHOST_TEST_BINARY OR CMAKE_CXX_COMPILER_ID MATCHES Clang)
+  if(OPSHOST_SANITIZE OR OPSHOST_STATIC OR CMAKE_CXX_COMPILER_ID MATCHES Clang)
     return()
   endif()
   foreach(check IN ITEMS format lua shell size layers)
     add_test(NAME lint.${check} COMMAND "${CMAKE_SOURCE_DIR}/tools/lint" ${check})
-    set_tests_properties(lint.${check} PROPERTIES LABELS lint TIMEOUT 300 ENVIRONMENT "OPSHOST=$<TARGET_FILE:opshost>")
+    set_tests_properties(lint.${check} PROPERTIES LABELS lint TIMEOUT 300 ENVIRONMENT "OPSHOST=${OPSHOST_TESTED}")
   endforeach()
-  if(TARGET opshost)
-    add_test(NAME lint.names COMMAND opshost types --lint)
-    add_test(NAME lint.generated COMMAND "${CMAKE_SOURCE_DIR}/tools/generate" "$<TARGET_FILE:opshost>" --check)
-    set_tests_properties(lint.names lint.generated PROPERTIES LABELS lint TIMEOUT 60)
-  endif()
+  add_test(NAME lint.names COMMAND "${OPSHOST_TESTED}" types --lint)
+  add_test(NAME lint.generated COMMAND "${CMAKE_SOURCE_DIR}/tools/generate" "${OPSHOST_TESTED}" --check)
+  set_tests_properties(lint.names lint.generated PROPERTIES LABELS lint TIMEOUT 60)
   opshost_lab_tests()
 endfunction()
 
