@@ -2,7 +2,7 @@
 #   make            the release build: build/release/opshost
 #   make try        shows in seconds what opshost does, on this machine alone; no root
 #   make install    installs it below PREFIX (/usr/local), or in DESTDIR for a package of your own
-#   make test       what a change has to pass: g++ and sanitizers, lint, every suite
+#   make test       what a change has to pass: g++ and sanitizers, lint, every suite but the long ones
 #   make ci-full    all that, and clang with ThreadSanitizer, clang-tidy, fuzzing, the static build, the long tests
 #   make lint       the checks that need no test run          make format    lets clang-format-19 have its way
 #   make generate   docs/reference, from the declarations
@@ -11,6 +11,7 @@
 #   make demo       as root: a site of real servers on this machine, one host of it stopped and brought back
 # JOB=ssh lets `make bench` run that job alone; docs/performance.md has the others.
 # JOBS=n limits what runs at once (default: one a core). PACKAGES=no installs nothing.
+# TEST_AGAIN=yes lets `make test` also run the sites that passed here and whose Lua, tests and lab are unchanged.
 JOBS ?= $(shell nproc)
 export JOBS
 PREFIX ?= /usr/local

@@ -1,4 +1,4 @@
-# Creates ctest tests from the files below tests/. A test's name is the path of its file: unit.fiber.loop, lua.ops.each.
+# Creates ctest tests from the files below tests/. A test's name is the path of its file: unit.fiber_operations, lua.ops.text.
 # Its labels come from the suite, the lab and the file's name.
 # `make ci-full` runs each test in every build. `make test` runs it in one: the preset "test" builds nothing, and takes the
 # programs from the optimised and the sanitized build (opshost_is_sanitized), so that their tests share labs and cores.
@@ -66,7 +66,7 @@ function(opshost_label_tests names suite file)
   endif()
 endfunction()
 
-# tests/lua/ops/each_test.lua -> lua.ops.each
+# tests/lua/ops/text_test.lua -> lua.ops.text
 function(opshost_test_name out suite file)
   file(RELATIVE_PATH name "${CMAKE_SOURCE_DIR}/tests/${suite}" "${file}")
   string(REGEX REPLACE "(_test)?\\.[a-z]+$" "" name "${name}")
@@ -107,8 +107,8 @@ endfunction()
 # The labels of tests and labs with these groups: ";site;NAME" for a whole site, else none.
 function(opshost_site_label out groups)
   set(${out} "" PARENT_SCOPE)
-  if(groups MATCHES "^(ark|bare|hotdb|tianqing)$")
-    set(${out} ";site;${groups}" PARENT_SCOPE)
+  if(";${groups};" MATCHES ";(ark|bare|hotdb|tianqing);")
+    set(${out} ";site;${CMAKE_MATCH_1}" PARENT_SCOPE)
   endif()
 endfunction()
 
