@@ -7,6 +7,8 @@ source "$OPSHOST_SOURCE/tests/support/killed_runs.sh"
 source "$OPSHOST_SOURCE/tests/cli/ark/deployment/hosts.sh"
 export OPSHOST_STATE=$PWD/state
 
+# These runs are short, so a resume keeps the usual time limit.
+long() { run "$@"; }
 procedure() {
   local verb=$1 name=$2
   shift 2
