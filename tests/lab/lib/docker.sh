@@ -5,7 +5,7 @@ LAB_MACHINE_LABEL=opshost.lab.machine
 # The label that a kubelet gives to the containers of pods.
 LAB_POD_LABEL=io.kubernetes.pod.uid
 
-# An empty seccomp profile, for engines that run only the lab's images. Compiling Docker's own takes a third of an exec.
+# An empty seccomp profile, for engines that run only the lab's images. runc compiles Docker's own anew for each exec.
 NO_SECCOMP_PROFILE=$LAB_SOURCE/lib/no-seccomp.json
 
 engine_pings() { curl -sf --max-time 2 --unix-socket "$1" http://docker/_ping; }

@@ -1,7 +1,7 @@
 # ZooKeeper: options of its JVM, and its administration commands.
 
 # Small and quick to start. The fastleader limits keep elections below a second; by default the pause between
-# notifications grows to a minute.
+# notifications grows to a minute. Without bytecode verification a start takes a third less processor time.
 ZOOKEEPER_JVM=(
   java -Xms16m -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xss256k
   -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
