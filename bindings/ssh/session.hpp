@@ -136,6 +136,9 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool may_write() const { return transport_->unsent() < kMostUnsent; }
 
   [[nodiscard]] bool is_lost() const { return lost_.has_value(); }
+  /// True if no new request can be answered. Open channels may still have output to read, so the session is not lost
+  /// yet.
+  [[nodiscard]] bool peer_has_closed() const { return transport_->peer_has_closed(); }
   [[nodiscard]] const std::string& why_lost() const { return *lost_; }
   /// True if the other side or the network ended the connection.
   [[nodiscard]] bool was_cut() const { return cut_; }

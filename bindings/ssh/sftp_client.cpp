@@ -194,6 +194,9 @@ Awaitable<std::shared_ptr<SftpClient>> SftpClient::open(Call& call, Connection& 
 Awaitable<bool> SftpClient::is_alive(Call& call) {
   const auto self = shared_from_this();
   Session& session = channel_.session();
+  // Nobody reads an idle connection: the end of the file server, or of the connection, may be waiting there.
+  read_packets();
+  if (is_lost() || session.told_end(channel_.raw()) || session.peer_has_closed()) co_return false;
   session.probe_if_idle();
   while (session.is_probe_pending() && !is_lost() && !call.stop().stopped()) {
     const std::uint64_t seen = session.input();

@@ -1,5 +1,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -72,6 +73,11 @@ class SocketTransport final : public Transport, public std::enable_shared_from_t
     char byte = 0;
     const auto size = recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
     return size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR);
+  }
+
+  [[nodiscard]] bool peer_has_closed() override {
+    pollfd asked{.fd = socket_.native_handle(), .events = POLLRDHUP, .revents = 0};
+    return !socket_.is_open() || poll(&asked, 1, 0) > 0;
   }
 
   void close() override {

@@ -49,6 +49,7 @@ class StreamTransport final : public Transport, public std::enable_shared_from_t
 
   [[nodiscard]] std::size_t unsent() const override { return unsent_.size() + writing_.size(); }
   [[nodiscard]] bool at_end() override { return used_ == filled_ && ended_; }
+  [[nodiscard]] bool peer_has_closed() override { return ended_.failed(); }
 
   void close() override {
     if (!std::exchange(closed_, true)) stream_->close();

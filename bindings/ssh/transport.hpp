@@ -33,6 +33,8 @@ class Transport {
   [[nodiscard]] virtual std::size_t unsent() const = 0;
   /// True if the other side is gone and everything was received. Consumes nothing.
   [[nodiscard]] virtual bool at_end() = 0;
+  /// True if the other side is gone, also if its last bytes are not received yet.
+  [[nodiscard]] virtual bool peer_has_closed() = 0;
   virtual void close() = 0;
 
   /// `ready` is called after `watch`, and whenever all unsent bytes are out. Set it before the first use.

@@ -91,6 +91,25 @@ test("lost while idle: nothing was asked, so the next command opens it again by 
   t.equal(host:run({ "echo", "fine" }).stdout, "fine\n")
 end)
 
+-- sshd reports the end of its child. Nobody reads that on an idle connection, so it stands before the close.
+test("lost while idle, behind bytes that nobody has read: the next call for a file opens it again", function()
+  local host = lab.connect { host = "127.9.0.39" }
+  local function end_file_server()
+    local server = host:read(ops.shell "echo $PPID").stdout:match "%d+"
+    host:stat("/")
+    local child = machine.read({ "pgrep", "-P", server, "-f", "sftp" }).stdout:match "%d+"
+    machine.run { "kill", "-KILL", child }
+    ops.wait_until(function()
+      return machine.read({ "ss", "-Htn", "dst", "127.9.0.39" }).stdout:find("^ESTAB%s+[1-9]") ~= nil
+    end, { timeout = "20s", every = "20ms" })
+  end
+  end_file_server()
+  t.equal(host:stat("/").type, "directory")
+  end_file_server()
+  lab.lab("restart", "sshd")
+  t.equal(host:stat("/").type, "directory")
+end)
+
 test("silent for long: the next command finds out soon, and opens it again", function()
   local host = lab.connect { host = "127.9.0.34", keepalive = "2s", connect_timeout = "1s" }
   local other = lab.connect { host = "127.9.0.34", keepalive = "2s", connect_timeout = "2s" }

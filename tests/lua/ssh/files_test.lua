@@ -189,8 +189,6 @@ test("a copy while its server is killed, or stands still", function()
       .. "keyonly@127.9.0.37:12222: channel: SOME of 3MB copied")
   end
   t.equal({ other:exists(place .. "/big"), machine.exists(here .. "/back") }, {})
-  -- The kill has also ended the connection that the other tests share.
-  ops.wait_until(function() return host:alive() end, { timeout = "20s", every = "50ms" })
 end)
 
 test("a copy may do no more as somebody else than it is told to", function()
