@@ -3,13 +3,16 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 
+#include "host/base/descriptor.hpp"
 #include "tests/bench/report.hpp"
 
 extern char** environ;
@@ -21,12 +24,16 @@ void give_up(const std::string& problem) {
   std::exit(2);
 }
 
-pid_t start(const Words& command, int standard_output) {
+pid_t start(const Words& command, int standard_output, int standard_error) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
   posix_spawn_file_actions_adddup2(&actions, standard_output, STDOUT_FILENO);
-  posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+  if (standard_error < 0) {
+    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+  } else {
+    posix_spawn_file_actions_adddup2(&actions, standard_error, STDERR_FILENO);
+  }
   // A shell's background job ignores it, and would hand that down.
   sigset_t interrupt;
   sigemptyset(&interrupt);
@@ -60,12 +67,24 @@ Usage wait_for(pid_t child, double began) {
           .exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status)};
 }
 
+static std::string end_of(const Descriptor& file) {
+  constexpr off_t kShown = 4000;
+  std::string text(kShown, '\0');
+  const off_t from = std::max<off_t>(0, lseek(file.get(), 0, SEEK_END) - kShown);
+  text.resize(static_cast<std::size_t>(std::max<ssize_t>(0, pread(file.get(), text.data(), text.size(), from))));
+  return text;
+}
+
 Usage run(const Words& command) {
-  const int nobody_reads = open("/dev/null", O_WRONLY | O_CLOEXEC);
+  const Descriptor nobody_reads(open("/dev/null", O_WRONLY | O_CLOEXEC));
+  const Descriptor errors(memfd_create("stderr", MFD_CLOEXEC));
   const double began = wall();
-  const auto usage = wait_for(start(command, nobody_reads), began);
-  close(nobody_reads);
-  if (usage.exit_code != 0) give_up(command[0] + " " + command[1] + " ended with " + std::to_string(usage.exit_code));
+  const auto usage = wait_for(start(command, nobody_reads.get(), errors.get()), began);
+  if (usage.exit_code != 0) {
+    std::string line;
+    for (const auto& word : command) line += word + " ";
+    give_up(line + "ended with exit code " + std::to_string(usage.exit_code) + ":\n" + end_of(errors));
+  }
   return usage;
 }
 

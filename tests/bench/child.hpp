@@ -20,8 +20,8 @@ struct Usage {
 /// Ends the bench with exit code 2.
 [[noreturn]] void give_up(const std::string& problem);
 
-/// Starts a program found in PATH, with nothing on its standard input and its errors dropped.
-pid_t start(const Words& command, int standard_output);
+/// Starts a program found in PATH, with nothing on its standard input. Without `standard_error` its errors are dropped.
+pid_t start(const Words& command, int standard_output, int standard_error = -1);
 /// Until it has ended; `began` is in seconds on the wall.
 Usage wait_for(pid_t child, double began);
 /// Runs a program to its end, its output dropped; gives up where it fails.
