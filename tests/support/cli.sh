@@ -96,7 +96,8 @@ not_held() {
   echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]"
 }
 
-# holds "what" COMMAND...: any other condition.
+# holds "what" COMMAND...: any other condition. If it fails on the output of a run, that output is shown, indented, so that
+# the summary of tools/run-tests has it.
 holds() {
   what=$1
   checks=$((checks + 1))
@@ -104,6 +105,7 @@ holds() {
     printf 'ok      %s\n' "$what"
   else
     not_ok "${*:2}"
+    [[ ${*: -1} != "$TMPDIR"/std@(out|err) ]] || tail -n 40 "${*: -1}" | sed 's/^/ | /'
   fi
 }
 
