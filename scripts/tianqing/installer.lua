@@ -145,6 +145,15 @@ local function tell_of_password(ctx, showing)
     .. table.concat(names, ", "))
 end
 
+-- A line for each change: a site has hundreds of workloads, and whoever repairs it needs all of them.
+local function changes_so_far(world, before)
+  local rows, failure = ops.try(function() return workloads.compare(before, workloads.read(world.cluster)) end,
+    { "k8s.*" })
+  if failure then return "The workloads cannot be read, so their changes are unknown: " .. failure.message end
+  if not workloads.differ(rows) then return "No workload has changed" end
+  return "These workloads have changed:\n" .. workloads.text(rows)
+end
+
 --- Runs the installer. Fields of `about`:
 ---   from, to, template   the version that runs, the new one, and the path of the last installation's template
 ---   user, port           the login on all machines; `password()` returns its password
@@ -156,11 +165,9 @@ function M.run(ctx, world, about)
       local showing, failure = ops.try(function() return install_and_watch(world, about) end,
         { "ssh.exit", "ssh.signal" })
       if not failure then return tell_of_password(ctx, showing) end
-      local rows = ops.try(function() return workloads.compare(about.before, workloads.read(world.cluster)) end,
-        { "k8s.*" })
       ctx:fail(("the installer did not come to its end: %s. It cannot go on, and must not run again before somebody "
-        .. "has looked: its log is %s on %s. The way back is the vendor's, or the snapshots"):format(failure.message,
-        paths.of(about.to).log, world.first.name), rows and workloads.text(rows))
+        .. "has looked: its log is %s on %s. The way back is the vendor's, or the snapshots. %s"):format(
+        failure.message, paths.of(about.to).log, world.first.name, changes_so_far(world, about.before)))
     end,
     timeout = site.times.install,
   })

@@ -34,7 +34,7 @@ kubectl uncordon node2 >/dev/null
 long resume --yes --answers answers.json last
 exits 2 "the installer ends"
 holds "it says why" grep -qE 'the installer did not come to its end: .* ended with exit code 3; .*no space left on device' "$TMPDIR/stderr"
-holds "it says what has changed" grep -qF 'deployment/edge2 in default: image of edge2: tianqing/edge2:10.6.0.2600 -> tianqing/edge2:10.7.0.2800' "$TMPDIR/stderr"
+holds "it says what has changed" grep -qxF 'deployment/edge2 in default: image of edge2: tianqing/edge2:10.6.0.2600 -> tianqing/edge2:10.7.0.2800' "$TMPDIR/stderr"
 "$LAB_COMMAND" mend tianqing installer-ends >/dev/null
 long resume --yes --answers answers.json last
 exits 3 "a resume asks before it would start it again"
