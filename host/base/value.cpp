@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "host/base/secret.hpp"
 #include "host/base/utf8.hpp"
 
 namespace opshost {
@@ -43,9 +44,22 @@ std::string number_text(double number) {
   return {buffer.data(), result.ptr};
 }
 
+void append_beginning(std::string& text, std::string_view string, std::size_t most) {
+  std::size_t size = std::min(most, string.size());
+  // A character of UTF-8 has up to three bytes after its first.
+  const auto continues = [&] {
+    return size < string.size() && (static_cast<unsigned char>(string[size]) & 0xc0U) == 0x80;
+  };
+  for (int i = 0; i < 3 && size > 0 && continues(); ++i) --size;
+  append_quoted(text, string.substr(0, size));
+  if (size < string.size()) text += " <and " + std::to_string(string.size() - size) + " more bytes>";
+}
+
+enum class LongString : std::uint8_t { size, beginning };
+
 class Describer {
  public:
-  explicit Describer(std::size_t max_string) : max_string_(max_string) {}
+  Describer(std::size_t max_string, LongString shown) : max_string_(max_string), shown_(shown) {}
 
   std::string take() && { return std::move(text_); }
 
@@ -55,7 +69,9 @@ class Describer {
   void operator()(std::uint64_t value) { text_ += std::to_string(value); }
   void operator()(double value) { text_ += number_text(value); }
   void operator()(const std::string& value) {
-    if (value.size() > max_string_) {
+    if (shown_ == LongString::beginning) {
+      append_beginning(text_, redact(value), max_string_);
+    } else if (value.size() > max_string_) {
       text_ += "<" + std::to_string(value.size()) + " bytes>";
     } else {
       append_quoted(text_, value);
@@ -106,6 +122,7 @@ class Describer {
 
   std::string text_;
   std::size_t max_string_;
+  LongString shown_;
   int depth_ = 0;
 };
 
@@ -119,7 +136,13 @@ const Value* Value::field(std::string_view name) const {
 }
 
 std::string describe(const Value& value, std::size_t max_string) {
-  Describer describer(max_string);
+  Describer describer(max_string, LongString::size);
+  describer.describe(value);
+  return std::move(describer).take();
+}
+
+std::string describe_seen(const Value& value, std::size_t max_string) {
+  Describer describer(max_string, LongString::beginning);
   describer.describe(value);
   return std::move(describer).take();
 }

@@ -61,6 +61,10 @@ class Value {
 /// is shown. Non-printable bytes are escaped, so the text is safe for a terminal.
 std::string describe(const Value& value, std::size_t max_string = 80);
 
+/// Like `describe`, for what a procedure has seen. That is the evidence for a failure, so a longer string keeps its
+/// first `max_string` bytes: "abc" <and 700 more bytes>. Secrets are redacted before the cut, which would split one.
+std::string describe_seen(const Value& value, std::size_t max_string);
+
 /// The text of a map's field; empty if the field is missing or not a text.
 std::string text_field(const Value& value, std::string_view name);
 

@@ -24,7 +24,7 @@ std::string step_text(const History& history, const Step& step, const std::strin
       indent + name + ": " + (step.reopened ? "reopened by a clean-up (was " + step.state + ")" : step.state);
   if (const auto time = took(step.began_at, step.ended_at); !time.empty()) text += ", " + time;
   if (step.attempts > 1) text += ", " + std::to_string(step.attempts) + " attempts";
-  if (step.seen) text += ", seen " + describe(journal::from_journal_form(*step.seen));
+  if (step.seen) text += ", seen " + describe_seen(journal::from_journal_form(*step.seen), 600);
   if (!step.finished() && step.acted) text += ", run returned";
   if (!step.by.empty()) text += ", decided by " + printable(step.by);
   text += "\n";

@@ -112,6 +112,12 @@ void check_error_codes(const std::vector<std::string>& patterns, const Context* 
 
 std::string text_of(const RawValue& value) { return describe(value_from_lua(value.state, value.index), 600); }
 
+std::string seen_in_error(const RawValue& value) {
+  return describe_seen(value_from_lua(value.state, value.index), 8000);
+}
+
+std::string seen_in_plan(const RawValue& value) { return describe_seen(value_from_lua(value.state, value.index), 600); }
+
 bool is_list(const RawValue& value) { return is_marked_list(value.state, value.index); }
 
 }  // namespace
@@ -140,6 +146,8 @@ void declare_gate_natives(Module& natives) {
   natives.observe("planned_changes", planned_changes, {}, "The number of changes so far");
   natives.observe("check_error_codes", check_error_codes, {{"codes"}}, "Raise for a code that no module declares");
   natives.observe("describe", text_of, {{"value"}}, "The value for a message, in Lua syntax");
+  natives.observe("seen_in_error", seen_in_error, {{"value"}}, "Like describe, but a long text keeps its beginning");
+  natives.observe("seen_in_plan", seen_in_plan, {{"value"}}, "Like seen_in_error, and shorter");
   natives.observe("is_list", is_list, {{"value"}}, "True if the table is marked as a list");
   natives.observe("duration_text", format_duration, {{"duration"}}, "1m30s");
   natives.observe("size_text", format_size, {{"size"}}, "1GiB");

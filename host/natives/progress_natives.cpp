@@ -52,7 +52,7 @@ void see_step(const std::string& path, const RawValue& seen) {
   if (progress == nullptr) return;
   const auto value = value_from_lua(seen.state, seen.index);
   const auto* text = value.get_if<std::string>();
-  progress->tree().see(path, text != nullptr ? *text : value.is_null() ? "nothing" : describe(value));
+  progress->tree().see(path, text != nullptr ? *text : value.is_null() ? "nothing" : describe_seen(value, 80));
 }
 
 /// The person at this terminal, for records: the account before sudo.

@@ -57,8 +57,10 @@ local function await_end_of_containers(ctx, world)
         local known = shim.id and survey.select(world.before.containers, { id = shim.id })[1]
         left[#left + 1] = ("%s (process %s)"):format(known and known.name or shim.id or "one without an id", shim.pid)
       end
-      return #left == 0, #left == 0 and "no process of a container is left"
-        or "these run on without Docker: " .. table.concat(left, ", ")
+      if #left == 0 then return true, "no process of a container is left" end
+      -- A plan sees all containers of the machine here, and has named them already.
+      if #left > 10 then return false, ("%d containers have processes"):format(#left) end
+      return false, "these run on without Docker: " .. table.concat(left, ", ")
     end,
     run = function() end,
     timeout = site.times.grace,

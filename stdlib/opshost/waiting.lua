@@ -22,7 +22,7 @@ end
 
 local function seen_text(seen)
   if seen == nil then return "" end
-  return "; last seen: " .. native.describe(seen)
+  return "; last seen: " .. native.seen_in_error(seen)
 end
 
 -- Limits a poll to the remaining time of the wait. With no time left it is polled once, limited only by the timeouts of

@@ -27,6 +27,13 @@ run plan p.lua --target web1
 exits 10 "its plan"
 holds "the plan has it" grep -qx 'the run: finds: the lamp is broken; seen: "dark"' "$TMPDIR/stdout"
 
+procedure 'ctx:found("many", ("lamp "):rep(200) .. "last")'
+run run p.lua
+holds "a long text that was seen is shown" grep -qE 'seen: "(lamp ){200}last" ' "$TMPDIR/stderr"
+procedure 'require("ops").secret.from("env:WORD") ctx:found("many", ("x"):rep(7990) .. os.getenv("WORD") .. ("y"):rep(100))'
+WORD=a-secret-that-the-cut-would-split run run p.lua
+holds "a very long one is cut after redaction" grep -qE 'seen: "x{7990}\*\*\*y{7}" <and 93 more bytes> ' "$TMPDIR/stderr"
+
 procedure 'ctx:found("first") ctx:fail("second")'
 run run p.lua
 exits 2 "a run that fails after it"

@@ -9,6 +9,7 @@
 namespace {
 
 using opshost::describe;
+using opshost::describe_seen;
 using opshost::Opaque;
 using opshost::Value;
 using opshost::ValueList;
@@ -70,6 +71,12 @@ TEST_CASE("describe escapes what a terminal would act on") {
   CHECK(describe("cut \xe4\xb8") == R"("cut \xe4\xb8")");
   CHECK(describe(Opaque{"<evil \x1b]0;x\a>"}) == R"(<evil \x1b]0;x\x07>)");
   CHECK(describe(Opaque{R"(<Path "C:\x">)"}) == R"(<Path "C:\x">)");
+}
+
+TEST_CASE("describe_seen keeps the beginning of a long string, and whole characters") {
+  CHECK(describe_seen("abc", 3) == R"("abc")");
+  CHECK(describe_seen(ValueList{"abcde", "ab"}, 3) == R"({"abc" <and 2 more bytes>, "ab"})");
+  CHECK(describe_seen("a\xe4\xb8\xad", 3) == R"("a" <and 3 more bytes>)");
 }
 
 TEST_CASE("describe shrinks long strings to their size") {

@@ -82,7 +82,7 @@ void add_steps_in_trouble(const Story& story, Html& page) {
     page.markup("<li>");
     add_link(*steps[i], page);
     if (steps[i]->seen) {
-      const auto seen = describe(journal::from_journal_form(*steps[i]->seen));
+      const auto seen = describe_seen(journal::from_journal_form(*steps[i]->seen), std::string::npos);
       page.put(", last seen <code>", shortened(seen, longest_text(story)), "</code>");
     }
     page.markup("</li>\n");

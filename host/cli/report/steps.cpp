@@ -127,7 +127,7 @@ class StepsPart {
     if (step.changes.empty()) about += ", no change";
     page_.put("<p class=\"note\">", about, "</p>\n");
     if (step.seen) {
-      const auto seen = describe(journal::from_journal_form(*step.seen));
+      const auto seen = describe_seen(journal::from_journal_form(*step.seen), std::string::npos);
       page_.put("<p>Seen: <code>", shortened(seen, most_), "</code></p>\n");
     }
     for (const auto id : step.changes) add_change(story_, *story_.history().change(id), most_, page_);

@@ -95,7 +95,7 @@ function waits.until_true(cluster, sources, options, what, look)
   if not ok then raw_error(reached, 0) end
   if reached then return seen, value end
   raw_error(native.new_error("wait.timeout", ("waited %s for %s%s"):format(native.duration_text(options.timeout), what,
-    seen ~= nil and "; last seen: " .. (type(seen) == "string" and seen or native.describe(seen)) or ""),
+    seen ~= nil and "; last seen: " .. (type(seen) == "string" and seen or native.seen_in_error(seen)) or ""),
     { target = cluster.name, detail = { seen = seen } }), 0)
 end
 

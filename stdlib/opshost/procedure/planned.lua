@@ -53,7 +53,7 @@ function planned.look(fn, ...)
 end
 
 local function seen_text(seen)
-  return seen == nil and "" or " (" .. native.describe(seen) .. ")"
+  return seen == nil and "" or " (" .. native.seen_in_plan(seen) .. ")"
 end
 
 --- Reports the current result of a function, and the change after which a run checks it again; nil: the step is done

@@ -171,7 +171,7 @@ local function await_done(path, options)
     if reached then return end
     if native.now() >= give_up then
       fail("procedure.goal", 'the manual step "' .. path .. '" was confirmed, but ' .. native.duration_text(
-        options.timeout) .. " later its `done` is still false; last seen: " .. native.describe(seen))
+        options.timeout) .. " later its `done` is still false; last seen: " .. native.seen_in_error(seen))
     end
     native.sleep(math.min(options.every, give_up - native.now()))
   end

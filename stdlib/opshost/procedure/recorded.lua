@@ -12,7 +12,7 @@ local fail = frames.fail
 local recorded = {}
 
 local function seen_text(seen)
-  return seen == nil and "" or "; seen: " .. native.describe(seen)
+  return seen == nil and "" or "; seen: " .. native.seen_in_error(seen)
 end
 
 --- The value of a fact in a plan. If it is unknown, `assume` is used; nil: the unknown is passed on.

@@ -16,7 +16,7 @@ local fail = frames.fail
 local steps = {}
 
 local function seen_text(seen)
-  return seen == nil and "" or "; last seen: " .. native.describe(seen)
+  return seen == nil and "" or "; last seen: " .. native.seen_in_error(seen)
 end
 
 -- Results -----------------------------------------------------------------------------------------------------------

@@ -50,7 +50,7 @@ end
 
 -- Reports that a run waits for the goal after its changes.
 local function tell_of_wait(path, look, changes, seen)
-  local so_far = seen == nil and "" or " (so far " .. native.describe(seen) .. ")"
+  local so_far = seen == nil and "" or " (so far " .. native.seen_in_plan(seen) .. ")"
   if not changes then return native.plan_remark(path, "waits for its goal, without a change" .. so_far) end
   if native.change_behind(look) or not native.has_read(look) then return end
   native.plan_unknown(path,

@@ -15,7 +15,7 @@ function talk.log(text)
   native.write(text .. "\n")
 end
 
-local function with_seen(text, seen) return text .. (seen == nil and "" or "; seen: " .. native.describe(seen)) end
+local function with_seen(text, seen) return text .. (seen == nil and "" or "; seen: " .. native.seen_in_error(seen)) end
 
 function talk.stop(code, text, seen)
   error(native.new_error(code, with_seen(text, seen), { detail = { seen = seen } }), 0)

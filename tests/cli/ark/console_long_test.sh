@@ -7,9 +7,9 @@ source "$OPSHOST_SOURCE/tests/cli/ark/site.sh"
 source "$OPSHOST_SOURCE/tests/support/screen.sh"
 source "$OPSHOST_SOURCE/tests/support/shell_screen.sh"
 
-# Which Swarm manager leads differs from run to run, and so does the length of a list of processes.
+# Which Swarm manager leads differs from run to run.
 screen() {
-  captured | sed -E "$SAME_EACH_TIME; /^the Swarm manager on ark1 leads/d; s/<[0-9]+ bytes>/<N bytes>/"
+  captured | sed -E "$SAME_EACH_TIME; /^the Swarm manager on ark1 leads/d"
 }
 # ends: the command has ended. A stop takes longer than wait_until waits; its own timeouts bound it.
 ends() { until is_back; do sleep 0.1; done; }
