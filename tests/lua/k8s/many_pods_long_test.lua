@@ -14,16 +14,16 @@ local function used()
   return collectgarbage "count"
 end
 
---- fn() while nobody starts pods, which would take longer than all else.
+local function lab(...) machine.run { os.getenv "LAB_COMMAND", ... } end
+
+--- fn() while nobody starts pods, which would take longer than all else. Afterwards the objects are gone, and the
+--- controllers are new: the old ones would work through the events of all pods while the next test waits for its own.
 local function without_controllers(fn)
-  local function each(verb)
-    for _, server in ipairs { "k8s-controllers", "k8s-nodes" } do
-      machine.run { os.getenv "LAB_COMMAND", verb, server }
-    end
-  end
-  each "freeze"
+  local servers = { "k8s-controllers", "k8s-nodes" }
+  for _, server in ipairs(servers) do lab("freeze", server) end
   local ok, failure = pcall(fn)
-  each "thaw"
+  lab "mend"
+  for _, server in ipairs(servers) do lab("restart", server) end
   if not ok then error(failure, 0) end
 end
 
@@ -43,22 +43,22 @@ local function make_pods(cluster)
 end
 
 test("a walk over 10,000 pods in flat memory", function()
-  support.in_namespace(function(cluster)
-    cluster:wait_exists("serviceaccount", "default")
-    without_controllers(function()
-      make_pods(cluster)
-      local count, first, most = 0, nil, 0
-      for pod in cluster:walk "pods" do
-        count = count + 1
-        t.equal(pod.metadata.name, ("p%05d"):format(count))
-        if count % 1000 == 0 then
-          first = first or used()
-          most = math.max(most, used())
-        end
+  support.connect():create { apiVersion = "v1", kind = "Namespace", metadata = { name = "many" } }
+  local cluster = support.connect { namespace = "many" }
+  cluster:wait_exists("serviceaccount", "default")
+  without_controllers(function()
+    make_pods(cluster)
+    local count, first, most = 0, nil, 0
+    for pod in cluster:walk "pods" do
+      count = count + 1
+      t.equal(pod.metadata.name, ("p%05d"):format(count))
+      if count % 1000 == 0 then
+        first = first or used()
+        most = math.max(most, used())
       end
-      t.equal(count, COUNT)
-      t.truthy(most - first < 1024, ("%d KiB more than for the first 1,000"):format(most - first))
-      t.equal(#cluster:pods(), COUNT)
-    end)
+    end
+    t.equal(count, COUNT)
+    t.truthy(most - first < 1024, ("%d KiB more than for the first 1,000"):format(most - first))
+    t.equal(#cluster:pods(), COUNT)
   end)
 end)
