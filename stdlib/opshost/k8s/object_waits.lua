@@ -61,7 +61,7 @@ module.method("Cluster", { "watch",
 
 module.record("ExistsOptions", "Where, and how long to wait", {
   { "namespace", "string", "default: that of the connection, else \"default\"" },
-  { "timeout", "duration", "time until wait.timeout is raised", default = "60s" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "60s" },
   { "every", "duration", "look again also after this time without a change", default = "10s" },
 })
 module.method("Cluster", { "wait_exists",
@@ -104,11 +104,11 @@ end
 
 module.record("ConditionOptions", "Which status, and how long", {
   { "status", "string", "the wanted status", default = "True" },
-  { "timeout", "duration", "time until wait.timeout is raised", default = "60s" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "60s" },
   { "every", "duration", "look again also after this time without a change", default = "10s" },
 })
 module.record("WaitOptions", "How long to wait", {
-  { "timeout", "duration", "time until wait.timeout is raised", default = "60s" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "60s" },
   { "every", "duration", "look again also after this time without a change", default = "10s" },
 })
 

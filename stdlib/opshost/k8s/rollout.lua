@@ -117,7 +117,7 @@ module.record("RolloutOptions", "What to wait for", {
   { "old_pods", '"gone"|"ignore"', "gone: the old pods have ended too", default = "gone" },
   { "patience", "duration", "how long a pod may be unable to start, before the wait ends with k8s.rollout_failed",
     default = "15s" },
-  { "timeout", "duration", "time until wait.timeout is raised", default = "10m" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "10m" },
   { "every", "duration", "look again also after this time without a change", default = "5s" },
 })
 

@@ -50,15 +50,20 @@ function waits.within(seconds, fn, ...)
   raw_error(result, 0)
 end
 
+--- Seconds that the server has for its first lists, also if the timeout is shorter. A wait that ends before it has
+--- looked would deny a state that is reached.
+local FIRST_LOOK = 5
+
 local function look_until(views, signal, options, look)
-  local give_up, seen = native.now() + options.timeout, nil
+  local began = native.now()
+  local give_up, seen = began + math.max(options.timeout, FIRST_LOOK), "the API server has not listed the objects"
   while true do
     local latch = signal.latch  -- taken before the look, which may wait
     if signal.failure then raw_error(signal.failure, 0) end
     if are_listed(views) then
       local reached, what, value = look(unpack(views))
       if reached then return true, what, value end
-      seen = what
+      give_up, seen = began + options.timeout, what
     end
     local left = give_up - native.now()
     if left <= 0 then return false, seen end

@@ -48,6 +48,17 @@ test("what a busy server did not carry out is sent again, once", function()
   end)
 end)
 
+test("a wait looks once, however short its timeout, and says if it could not", function()
+  in_front(function(cluster, namespace)
+    cluster:create(support.config_map("conf"))
+    breaking("* GET /configmaps[?] delay 0.5", function() cluster:wait_exists("cm", "conf", { timeout = "1ms" }) end)
+    breaking("* GET /configmaps[?] stall 1", function()
+      t.raises("wait.timeout", ("waited 1s for configmap conf in %s to exist; last seen: the API server has not listed "
+        .. "the objects"):format(namespace), function() cluster:wait_exists("cm", "conf", { timeout = "1s" }) end)
+    end)
+  end)
+end)
+
 test("watches go on over everything that can happen to them", function()
   in_front(function(cluster)
     for i, fault in ipairs { "gone", "cut 100", "unavailable 1", "busy 1" } do
