@@ -50,11 +50,12 @@ end)
 
 test("a wait looks once, however short its timeout, and says if it could not", function()
   in_front(function(cluster, namespace)
-    cluster:create(support.config_map("conf"))
-    breaking("* GET /configmaps[?] delay 0.5", function() cluster:wait_exists("cm", "conf", { timeout = "1ms" }) end)
+    local conf = cluster:create(support.config_map("conf"))
+    conf:delete()
+    breaking("* GET /configmaps[?] delay 0.5", function() conf:wait_gone { timeout = "1ms" } end)
     breaking("* GET /configmaps[?] stall 1", function()
-      t.raises("wait.timeout", ("waited 1s for configmap conf in %s to exist; last seen: the API server has not listed "
-        .. "the objects"):format(namespace), function() cluster:wait_exists("cm", "conf", { timeout = "1s" }) end)
+      t.raises("wait.timeout", ("waited 1s for configmap conf in %s to be gone; last seen: the API server has not "
+        .. "listed the objects"):format(namespace), function() conf:wait_gone { timeout = "1s" } end)
     end)
   end)
 end)
