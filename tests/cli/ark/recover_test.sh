@@ -14,9 +14,7 @@ put_back() {
 trap put_back EXIT
 
 lasting_facts ark3 >before.txt
-began=$(date +%s%3N)
 recover run
-echo "ark.recover of a site that is well: $(($(date +%s%3N) - began)) ms (load $(cut -d' ' -f1 /proc/loadavg) on $(nproc) processors)"
 exits 0 "a site that is well"
 prints "the site is well: 50 containers were looked at"
 recover plan
