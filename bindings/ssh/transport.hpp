@@ -33,7 +33,8 @@ class Transport {
   [[nodiscard]] virtual std::size_t unsent() const = 0;
   /// True if the other side is gone and everything was received. Consumes nothing.
   [[nodiscard]] virtual bool at_end() = 0;
-  /// True if the other side is gone, also if its last bytes are not received yet.
+  /// True if the other side is known to be gone. A socket knows that before its last bytes are received; a stream
+  /// through a jump host only afterwards.
   [[nodiscard]] virtual bool peer_has_closed() = 0;
   virtual void close() = 0;
 

@@ -94,19 +94,24 @@ end)
 -- sshd reports the end of its child. Nobody reads that on an idle connection, so it stands before the close.
 test("lost while idle, behind bytes that nobody has read: the next call for a file opens it again", function()
   local host = lab.connect { host = "127.9.0.39" }
-  local function end_file_server()
-    local server = host:read(ops.shell "echo $PPID").stdout:match "%d+"
-    host:stat("/")
-    local child = machine.read({ "pgrep", "-P", server, "-f", "sftp" }).stdout:match "%d+"
-    machine.run { "kill", "-KILL", child }
+  local function await_socket(pattern)
     ops.wait_until(function()
-      return machine.read({ "ss", "-Htn", "dst", "127.9.0.39" }).stdout:find("^ESTAB%s+[1-9]") ~= nil
+      return machine.read({ "ss", "-Htn", "dst", "127.9.0.39" }).stdout:find(pattern) ~= nil
     end, { timeout = "20s", every = "20ms" })
   end
-  end_file_server()
+  local server = host:read(ops.shell "echo $PPID").stdout:match "%d+"
+  local function kill_newest_child()
+    machine.run { "pkill", "-KILL", "--newest", "-P", server }
+    await_socket "^ESTAB%s+[1-9]"
+  end
+  host:stat("/")
+  kill_newest_child()
   t.equal(host:stat("/").type, "directory")
-  end_file_server()
-  lab.lab("restart", "sshd")
+  -- Now the bytes are about another channel, that of root's file server.
+  host:stat("/", { as_user = "root" })
+  kill_newest_child()
+  machine.run { "kill", "-KILL", server }
+  await_socket "^CLOSE%-WAIT"
   t.equal(host:stat("/").type, "directory")
 end)
 
