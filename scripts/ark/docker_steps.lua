@@ -58,9 +58,10 @@ local function await_end_of_containers(ctx, world)
         left[#left + 1] = ("%s (process %s)"):format(known and known.name or shim.id or "one without an id", shim.pid)
       end
       if #left == 0 then return true, "no process of a container is left" end
-      -- A plan sees all containers of the machine here, and has named them already.
-      if #left > 10 then return false, ("%d containers have processes"):format(#left) end
-      return false, "these run on without Docker: " .. table.concat(left, ", ")
+      table.sort(left)
+      -- A plan sees all containers of the machine here.
+      local more = #left > 5 and (" and %d more"):format(#left - 5) or ""
+      return false, "these run on without Docker: " .. table.concat(left, ", ", 1, math.min(#left, 5)) .. more
     end,
     run = function() end,
     timeout = site.times.grace,
