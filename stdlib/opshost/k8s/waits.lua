@@ -54,19 +54,20 @@ end
 --- looked would deny a state that is reached.
 local FIRST_LOOK = 5
 
+--- Returns true and the results of `look`; or false, what was seen last, and the seconds that it has waited.
 local function look_until(views, signal, options, look)
   local began = native.now()
-  local give_up, seen = began + math.max(options.timeout, FIRST_LOOK), "the API server has not listed the objects"
+  local limit, seen = math.max(options.timeout, FIRST_LOOK), "the API server has not listed the objects"
   while true do
     local latch = signal.latch  -- taken before the look, which may wait
     if signal.failure then raw_error(signal.failure, 0) end
     if are_listed(views) then
       local reached, what, value = look(unpack(views))
       if reached then return true, what, value end
-      give_up, seen = began + options.timeout, what
+      limit, seen = options.timeout, what
     end
-    local left = give_up - native.now()
-    if left <= 0 then return false, seen end
+    local left = began + limit - native.now()
+    if left <= 0 then return false, seen, limit end
     waits.within(math.min(left, options.every), native.wait_latch, latch, "a change of the objects")
   end
 end
@@ -99,7 +100,7 @@ function waits.until_true(cluster, sources, options, what, look)
   raw_pcall(native.join, group, 0)
   if not ok then raw_error(reached, 0) end
   if reached then return seen, value end
-  raw_error(native.new_error("wait.timeout", ("waited %s for %s%s"):format(native.duration_text(options.timeout), what,
+  raw_error(native.new_error("wait.timeout", ("waited %s for %s%s"):format(native.duration_text(value), what,
     seen ~= nil and "; last seen: " .. (type(seen) == "string" and seen or native.seen_in_error(seen)) or ""),
     { target = cluster.name, detail = { seen = seen } }), 0)
 end

@@ -54,7 +54,7 @@ test("a wait looks once, however short its timeout, and says if it could not", f
     conf:delete()
     breaking("* GET /configmaps[?] delay 0.5", function() conf:wait_gone { timeout = "1ms" } end)
     breaking("* GET /configmaps[?] stall 1", function()
-      t.raises("wait.timeout", ("waited 1s for configmap conf in %s to be gone; last seen: the API server has not "
+      t.raises("wait.timeout", ("waited 5s for configmap conf in %s to be gone; last seen: the API server has not "
         .. "listed the objects"):format(namespace), function() conf:wait_gone { timeout = "1s" } end)
     end)
   end)
