@@ -14,6 +14,8 @@ namespace {
 
 /// Limits the recursion; nobody reads deeper tables.
 constexpr int kMaxDepth = 32;
+/// What is shown of each further string once a description is long.
+constexpr std::size_t kShort = 80;
 
 constexpr std::array<std::string_view, 22> kLuaKeywords{
     "and", "break", "do",  "else", "elseif", "end",    "false",  "for",  "function", "goto",  "if",
@@ -70,7 +72,7 @@ class Describer {
   void operator()(double value) { text_ += number_text(value); }
   void operator()(const std::string& value) {
     if (shown_ == LongString::beginning) {
-      append_beginning(text_, redact(value), max_string_);
+      append_beginning(text_, redact(value), text_.size() < max_string_ ? max_string_ : std::min(max_string_, kShort));
     } else if (value.size() > max_string_) {
       text_ += "<" + std::to_string(value.size()) + " bytes>";
     } else {

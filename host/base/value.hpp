@@ -62,7 +62,8 @@ class Value {
 std::string describe(const Value& value, std::size_t max_string = 80);
 
 /// Like `describe`, for what a procedure has seen. That is the evidence for a failure, so a longer string keeps its
-/// first `max_string` bytes: "abc" <and 700 more bytes>. Secrets are redacted before the cut, which would split one.
+/// first `max_string` bytes: "abc" <and 700 more bytes>. Once the text is that long, further strings keep 80 bytes.
+/// Secrets are redacted before the cut, which would split one.
 std::string describe_seen(const Value& value, std::size_t max_string);
 
 /// The text of a map's field; empty if the field is missing or not a text.

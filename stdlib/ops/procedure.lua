@@ -224,7 +224,7 @@ module.record("StepOptions", "A step", {
   { "assume", "any", "its value in a plan" },
   { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."
     .. " An error in its `run`, `done`, `verify` or facts names only the program of a command,"
-    .. " but quotes what a program or server answered",
+    .. " but quotes what a program or server answered. The state that `done` and `verify` return is recorded and shown",
     default = false },
 })
 module.record("StepResult", "The result of a step", {

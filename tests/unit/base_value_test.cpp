@@ -76,6 +76,8 @@ TEST_CASE("describe escapes what a terminal would act on") {
 TEST_CASE("describe_seen keeps the beginning of a long string, and whole characters") {
   CHECK(describe_seen("abc", 3) == R"("abc")");
   CHECK(describe_seen(ValueList{"abcde", "ab"}, 3) == R"({"abc" <and 2 more bytes>, "ab"})");
+  CHECK(describe_seen(ValueList{std::string(200, 'a'), std::string(200, 'b')}, 200) ==
+        "{\"" + std::string(200, 'a') + "\", \"" + std::string(80, 'b') + "\" <and 120 more bytes>}");
   CHECK(describe_seen("a\xe4\xb8\xad", 3) == R"("a" <and 3 more bytes>)");
 }
 

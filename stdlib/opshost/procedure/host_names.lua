@@ -30,7 +30,7 @@ local function check_listed(failed)
   for _, result in ipairs(failed) do
     if not listed[result.item.name] then
       error(native.new_error("procedure.refused", "the inventory has no host " .. result.item.name .. "; seen: "
-        .. native.describe(table.concat(names, ", "))), 0)
+        .. native.seen_in_error(table.concat(names, ", "))), 0)
     end
   end
 end
