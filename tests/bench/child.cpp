@@ -15,8 +15,6 @@
 #include "host/base/descriptor.hpp"
 #include "tests/bench/report.hpp"
 
-extern char** environ;
-
 namespace opshost::bench {
 
 void give_up(const std::string& problem) {
