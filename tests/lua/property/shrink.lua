@@ -29,7 +29,8 @@ end
 local function ways_at(body, index)
   local node = body[index]
   local ways = { function(at) table.remove(at, index) end }
-  if node.body then
+  -- A fan-out has only items, so the body of an item cannot take its place.
+  if node.body and node.kind ~= "item" then
     ways[#ways + 1] = function(at)
       table.remove(at, index)
       for i = #node.body, 1, -1 do table.insert(at, index, copy(node.body[i])) end
