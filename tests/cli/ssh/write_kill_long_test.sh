@@ -9,16 +9,18 @@ echo new >new
 
 left() { find "$world" -name '.*.opshost-*'; }
 
-# killed NUMBER ARGUMENTS...: whether it got to that point.
+# killed ARGUMENTS...: whether it got to a point that the file "known" lacks. Counting points could skip one: the journal's
+# thread passes its points beside the others.
 killed() {
   local code=0
-  { OPSHOST_KILL_AT=$1 "$OPSHOST" run "$procedure" "${@:2}" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr"; } 2>/dev/null || code=$?
+  { OPSHOST_KILL_NEW=$PWD/known "$OPSHOST" run "$procedure" "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr"; } 2>/dev/null || code=$?
   [[ $code == 137 ]]
 }
 
 every_point() {
   local name=$1 number=0 found=0
   shift
+  rm -f known
   while :; do
     number=$((number + 1))
     fresh
@@ -27,7 +29,7 @@ every_point() {
     ln -s real/file "$world/link"
     chown -R "$owner:" "$world/real"
     chmod 700 "$world/real"
-    killed "$number" "$@" || break
+    killed "$@" || break
     if [[ -n $(left) ]]; then found=$((found + 1)); fi
     run resume last
     if [[ -n $(left) ]]; then
@@ -47,8 +49,8 @@ every_point "a copy" --path "$world/real/file" --put
 
 # leaves_something ARGUMENTS...: kills a run where the new content is beside the file.
 leaves_something() {
-  local number=0
-  while number=$((number + 1)) && fresh && killed "$number" "$@"; do
+  rm -f known
+  while fresh && killed "$@"; do
     [[ -z $(left) ]] || return 0
   done
   return 1
