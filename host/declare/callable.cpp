@@ -216,7 +216,9 @@ void admit_at_once(lua_State* state, const Callable& callable) {
   if (context.gate->passes_freely(callable, scope)) return;
   (void)context.gate->admit(callable, scope, true, [&] { return callable.qualified(); });
   if (context.gate->mode != gate::Mode::plan) return;
-  context.gate->plan.add_read(callable, make_intent(state, callable, true), scope);
+  journal::Intent intent;
+  fill_intent(intent, state, callable, true);
+  context.gate->plan.add_read(callable, intent, scope);
 }
 
 namespace {
@@ -250,12 +252,11 @@ journal::Compared compared_of(lua_State* state, const FunctionInfo& info, const 
 
 }  // namespace
 
-journal::Intent make_intent(lua_State* state, const Callable& callable, bool repeatable) {
-  journal::Intent intent;
+void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable) {
   intent.arguments = arguments_from(state, callable);
   intent.path = path_of(callable, intent.arguments);
   intent.subject = subject_of(state, callable, intent.path);
-  if (passes_freely(state, callable)) return intent;
+  if (passes_freely(state, callable)) return;
   intent.function = callable.qualified();
   intent.at = script_position(state);
   const auto* scope = current_scope(state);
@@ -267,7 +268,6 @@ journal::Intent make_intent(lua_State* state, const Callable& callable, bool rep
     intent.compared = compared_of(state, callable, intent.arguments);
   intent.repeatable = scope == nullptr ? repeatable : scope->may_repeat(repeatable);
   if (scope != nullptr) intent.diff = scope->diff;
-  return intent;
 }
 
 bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent) {
@@ -277,7 +277,9 @@ bool is_only_planned(lua_State* state, const Callable& callable, const journal::
   return verdict == gate::Verdict::only_plan;
 }
 
-int answer_with_unknown_argument(lua_State* state, const Callable& callable, const journal::Intent& intent) {
+int answer_with_unknown_argument(lua_State* state, const Callable& callable) {
+  journal::Intent intent;
+  fill_intent(intent, state, callable, true);
   return push_planned_result(state, callable, "answer of " + gate::shown_call(intent));
 }
 

@@ -52,10 +52,10 @@ void admit_at_once(lua_State* state, const Callable& callable);
 /// The gate for a waiting call. True: the call is a change in a plan, so it is listed and not sent.
 bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent);
 /// In a plan, a read with an unknown argument is not made: pushes an unknown as its result.
-int answer_with_unknown_argument(lua_State* state, const Callable& callable, const journal::Intent& intent);
-/// The call's description for the journal and plans. If the gate does nothing for the call, it has only the subject and
-/// arguments, for messages. `repeatable`: from the declaration or the call's options.
-journal::Intent make_intent(lua_State* state, const Callable& callable, bool repeatable);
+int answer_with_unknown_argument(lua_State* state, const Callable& callable);
+/// Describes the call for the journal and plans. If the gate does nothing for the call, `intent` gets only the subject
+/// and arguments, for messages. `repeatable`: from the declaration or the call's options.
+void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable);
 
 /// The parameter and result types of a C++ function.
 template <class F>
@@ -266,7 +266,7 @@ class ImmediateCallable final : public Callable {
     Target<F> target{function_};
     const bool known = target.read(state, *this);
     admit_at_once(state, *this);
-    if (!known) return answer_with_unknown_argument(state, *this, make_intent(state, *this, true));
+    if (!known) return answer_with_unknown_argument(state, *this);
     using Result = typename Signature<F>::Result;
     if constexpr (std::is_void_v<Result>) {
       target();
@@ -335,15 +335,14 @@ class WaitingCallable final : public Callable {
     const auto operation = std::make_shared<TypedOperation<F>>(context_of(state), *this, function_);
     const bool known = operation->target().read(state, *this);
     const auto& params = operation->target().params;
-    const bool repeatable = repeatable_of(*this, params);
-    auto intent = make_intent(state, *this, repeatable);
-    if (is_only_planned(state, *this, intent)) {
-      operation->begin_planned(std::move(intent));
+    fill_intent(operation->intent(), state, *this, repeatable_of(*this, params));
+    if (is_only_planned(state, *this, operation->intent())) {
+      operation->begin_planned();
       return kPark;
     }
-    if (!known) return answer_with_unknown_argument(state, *this, intent);
+    if (!known) return answer_with_unknown_argument(state, *this);
     const auto handles = default_timeout_of(operation->target().self);
-    operation->begin(std::move(intent), timeout_of(*this, handles, params), grace_of(params));
+    operation->begin(timeout_of(*this, handles, params), grace_of(params));
     return kPark;
   }
 

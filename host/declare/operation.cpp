@@ -39,8 +39,7 @@ struct Operation::PendingCallback {
 Operation::Operation(Context& context, const FunctionInfo& info)
     : Call(context.scheduler->io().get_executor(), *context.blocking), context_(context), info_(info) {}
 
-void Operation::begin(journal::Intent intent, std::optional<Duration> timeout, Duration grace) {
-  intent_ = std::move(intent);
+void Operation::begin(std::optional<Duration> timeout, Duration grace) {
   timeout_ = timeout;
   unwind_within_ = context_.unwind_within + grace;
   fiber = context_.scheduler->current();
@@ -53,8 +52,7 @@ void Operation::begin(journal::Intent intent, std::optional<Duration> timeout, D
   park_driven();
 }
 
-void Operation::begin_planned(journal::Intent intent) {
-  intent_ = std::move(intent);
+void Operation::begin_planned() {
   unwind_within_ = context_.unwind_within;
   fiber = context_.scheduler->current();
   scope_ = fiber->scope;

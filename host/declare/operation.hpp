@@ -19,12 +19,16 @@ class Operation : public Call, public fiber::Waiter, public std::enable_shared_f
  public:
   Operation(Context& context, const FunctionInfo& info);
 
+  /// The call's description, to be filled before `begin`. It is filled in place: to move its ten strings costs a tenth
+  /// of a call that waits.
+  journal::Intent& intent() { return intent_; }
+
   /// Begins the call and parks the current fiber until the answer, `timeout`, or the fiber's deadline. The fiber parks
   /// even if the answer is immediate, so that other ready fibers run first. A stopped call gets `grace` in addition to
   /// the host's own limit to end.
-  void begin(journal::Intent intent, std::optional<Duration> timeout, Duration grace = {});
+  void begin(std::optional<Duration> timeout, Duration grace = {});
   /// The same for a change in a plan: its guards run, then it is listed and not sent.
-  void begin_planned(journal::Intent intent);
+  void begin_planned();
 
   // Call
   void note(const std::string& key, Value value) override;
