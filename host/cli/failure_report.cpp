@@ -302,7 +302,9 @@ std::string doubts_text(const History& history, const Step* at_fault) {
   for (const auto& [path, step] : history.steps()) {
     const bool is_own = path.starts_with(journal::kCleanupStep) || path.starts_with(journal::kUndoStep);
     if (is_own || &step == at_fault || step.settled()) continue;
-    if (journal::verdict_of(history, step) == journal::Verdict::ask) paths.emplace_back(path);
+    const bool is_asked = step.given_up ? journal::is_in_doubt(history, step)
+                                        : journal::verdict_of(history, step) == journal::Verdict::ask;
+    if (is_asked) paths.emplace_back(path);
   }
   if (paths.empty()) return {};
   const auto count = paths.size();

@@ -168,7 +168,7 @@ std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
 Option reopened_option(const std::shared_ptr<RunOptions>& options) {
   return {.name = "--reopened",
           .value_name = "WHAT",
-          .doc = "retry, skip or stop a step that was done before a clean-up ran",
+          .doc = "retry, skip or stop a step that a clean-up may have undone",
           .set = [options](const std::string& answer) { options->reopened = checked_choice("--reopened", answer); }};
 }
 

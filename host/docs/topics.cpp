@@ -279,6 +279,8 @@ A resume runs the procedure again from the start. It takes recorded values from 
 
 A resume first checks the goal of an unfinished step (`done`, `verify`). If the goal is reached, the step is finished. Otherwise the step runs again if it sent no change, or only repeatable ones. In all other cases it asks you, and shows each change with its state; `--in-doubt=retry|skip|stop` answers in advance. A clean-up that ran after a failure may have undone steps that were done. A resume checks their goals, too; `--reopened=retry|skip|stop` answers for those whose goal does not tell.
 
+`ctx:try` records its outcome, so a resume takes the same branch, and a step that failed in it does not run again. If that step sent changes and a clean-up ran since, the resume asks whether to send them again; `--reopened` answers here, too.
+
 So give every step a `done`. Set `repeatable = true` if sending a change twice ends in the same state: on a step, or on a single command, statement, request or `edit`. These are not repeatable by default.
 
 Only one run at a time can use a host (`param.host`). An unfinished run, or one that owes a clean-up, blocks the next run on that host; the error says how to resolve this. If a procedure uses ssh, the names of its hosts are looked up before it starts, because a run keeps its hosts and could never finish with a misspelt name.

@@ -32,12 +32,19 @@ const char* verdict_name(Verdict verdict) {
   return "";
 }
 
+bool is_in_doubt(const History& history, const Step& step) {
+  if (step.given_up) return step.reopened && history.changed(step);
+  return !step.settled() && !may_repeat(history, step);
+}
+
 std::vector<std::string> also_in_doubt(const History& history, const Step& step) {
+  const auto needs_reopened_option = [](const Step& one) { return one.was_done || one.given_up; };
   std::vector<std::string> paths;
   for (const auto& [path, other] : history.steps()) {
     if (path == step.path || path.starts_with(kCleanupStep)) continue;
     if (path.starts_with(kUndoStep) != step.path.starts_with(kUndoStep)) continue;
-    if (!other.settled() && other.was_done == step.was_done && !may_repeat(history, other)) paths.push_back(path);
+    if (needs_reopened_option(other) != needs_reopened_option(step)) continue;
+    if (is_in_doubt(history, other)) paths.push_back(path);
   }
   return paths;
 }

@@ -21,8 +21,12 @@ bool may_repeat(const History& history, const Step& step);
 Verdict verdict_of(const History& history, const Step& step);
 const char* verdict_name(Verdict verdict);
 
-/// Other unfinished steps with changes that cannot be repeated, which were done before or not as this one. One answer
-/// on the command line holds for all of them.
+/// True if a resume may have to ask the operator about the step. A step that was given up is in doubt only if a
+/// clean-up may have undone its changes, and then also if they are repeatable: the run has taken the branch for its
+/// failure.
+bool is_in_doubt(const History& history, const Step& step);
+
+/// The other steps in doubt for which the same option of the command line answers.
 std::vector<std::string> also_in_doubt(const History& history, const Step& step);
 
 /// The attempt's changes with their states, one a line, for the operator.

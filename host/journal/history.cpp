@@ -96,9 +96,7 @@ void History::apply(const Record& record) {
   }
   if (kind == "fact" || kind == "try" || kind == "require") {
     recorded_[kind + ":" + record.text("path")] = record;
-    // A finished `try` has its outcome, so its own clean-ups no longer reopen its steps. Those of an outer group still
-    // do.
-    if (kind == "try") apply_group(record);
+    if (kind == "try") apply_try(record);
     return;
   }
   if (kind == "step") return apply_step(record);
@@ -231,6 +229,7 @@ void History::apply_end(const Record& record) {
   if (record.field("value") != nullptr) step->value = copy_of(record.field("value"));
   step->reopened = false;
   step->was_done = false;
+  step->given_up = false;
 }
 
 void History::apply_cleanup(const Record& record) {
@@ -261,6 +260,12 @@ void History::apply_group(const Record& record) {
   const auto path = record.text("path");
   groups_[path] = record.number;
   for_each_within(path, [](Step& step) { step.reopened = step.was_done = false; });
+}
+
+// A finished `try` has its outcome, so its own clean-ups no longer reopen its steps. Those of an outer group still do.
+void History::apply_try(const Record& record) {
+  apply_group(record);
+  for_each_within(record.text("path"), [](Step& step) { step.given_up = !step.finished(); });
 }
 
 void History::apply_answer(const Record& record) {

@@ -66,6 +66,7 @@ struct Step {
   std::uint64_t ended = 0;  ///< record
   bool reopened = false;    ///< a clean-up may have undone it
   bool was_done = false;    ///< it was finished when it was reopened, and has not been attempted since
+  bool given_up = false;    ///< it was unfinished when a `try` around it ended, so the run went on without it
   bool visited = false;     ///< reached in this process
 
   [[nodiscard]] bool finished() const { return state == "done" || state == "already" || state == "skipped"; }
@@ -165,6 +166,7 @@ class History {
   void apply_end(const Record& record);
   void apply_cleanup(const Record& record);
   void apply_group(const Record& record);
+  void apply_try(const Record& record);
   void apply_answer(const Record& record);
   void reopen_after(const Cleanup& cleanup);
   void for_each_within(const std::string& group, const std::function<void(Step&)>& each);

@@ -28,6 +28,8 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"settled", step->settled()},
                 {"reopened", step->reopened},
                 {"was_done", step->was_done},
+                {"given_up", step->given_up},
+                {"in_doubt", journal::is_in_doubt(history, *step)},
                 {"changed", history.changed(*step)},
                 {"may_repeat", journal::may_repeat(history, *step)},
                 {"acted", step->acted},

@@ -280,8 +280,7 @@ method { "try",
     { "codes", "string[]", "the error codes to catch" } },
   returns = "any", returns_doc = "the results of fn; or nil and the error, if its code is listed", waits = true,
   raises = { "ops.unknown_code", "procedure.not_data" },
-  doc = "Catch the listed errors and record the outcome; a resume takes the same branch. A step whose error it has"
-    .. " caught never runs again, even if a clean-up or a repeated step has undone its changes",
+  doc = "Catch the listed errors and record the outcome; a resume takes the same branch",
   run = recorded.try }
 method { "require",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" } },

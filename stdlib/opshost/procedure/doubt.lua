@@ -1,6 +1,6 @@
 -- Asks the operator whether a step may run again that sent an unrepeatable change, and whose goal does not tell: it did
 -- not come to its end, or it was done before a clean-up ran, which may have undone it. Each kind has its own option, so
--- that "send it again" for a step that was cut off never repeats one that was done.
+-- that "send it again" for a step that was cut off never repeats one that was done or given up.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -22,6 +22,21 @@ local REOPENED = {
   key = "reopened",
   state = "was done, but a clean-up ran since and may have undone it. It sent",
   skip = "it is still done",
+}
+local GIVEN_UP = {
+  option = REOPENED.option,
+  key = REOPENED.key,
+  state = "did not succeed, and the run went on without it. A clean-up ran since; it or a repeated step may have undone"
+    .. " what the step sent. If the step succeeds now, the run still goes on as after its failure. It sent",
+  skip = "leave it as it is",
+}
+local UNREACHED = {
+  option = REOPENED.option,
+  key = REOPENED.key,
+  state = "was done, but a clean-up ran since and may have undone it. The resume cannot repeat it, because it does not"
+    .. " get past a failure before it in the same `try`. It sent",
+  skip = "it is still done, or you have made its changes again",
+  cannot_retry = true,
 }
 
 local function text(step, kind, failure)
@@ -46,10 +61,10 @@ local function given_text(kind)
 end
 
 local function refuse_without_terminal(step, kind, failure)
+  local retry = kind.cannot_retry and "" or kind.option .. "=retry (send it again), "
   raw_error(native.new_error("answer.needed", text(step, kind, failure) .. others_text(step.path)
-    .. "There is no terminal to ask what to do. Check the state, then resume with " .. given_text(kind) .. kind.option
-    .. "=retry (send it again), " .. kind.option .. "=skip (" .. kind.skip .. ") or " .. kind.option .. "=stop",
-    { cause = failure }), 0)
+    .. "There is no terminal to ask what to do. Check the state, then resume with " .. given_text(kind) .. retry
+    .. kind.option .. "=skip (" .. kind.skip .. ") or " .. kind.option .. "=stop", { cause = failure }), 0)
 end
 
 function doubt.refuse(step)
@@ -68,20 +83,30 @@ function doubt.by(step)
   return step.decided_by == "terminal" and native.person() or step.decided_by
 end
 
---- "retry": run it again; "skip": take it as done; "stop".
-function doubt.decide(step, failure)
-  if step.decided and not failure then return step.decided end
-  local kind = native.step_state(step.path).was_done and REOPENED or CUT_OFF
+local function ask(step, kind, failure)
   local answer, by = run.options[kind.key], kind.option
-  if not answer then
+  if not answer or answer == "retry" and kind.cannot_retry then
     if not native.has_terminal() then refuse_without_terminal(step, kind, failure) end
     answer = native.internal("procedure/question").choose_at_terminal(text(step, kind, failure),
-      { "retry", "skip", "stop" })
+      kind.cannot_retry and { "skip", "stop" } or { "retry", "skip", "stop" })
     by = "terminal"
   end
   step.decided_by = by
   native.record("decided", { path = step.path, answer = answer, by = by })
   return answer
+end
+
+--- "retry": run it again; "skip": take it as done; "stop". `failure`: of the attempt that has just lost a reply.
+function doubt.decide(step, failure)
+  if failure then return ask(step, CUT_OFF, failure) end
+  local record = native.step_state(step.path)
+  return step.decided or ask(step, record.given_up and GIVEN_UP or record.was_done and REOPENED or CUT_OFF)
+end
+
+--- Raises unless the operator says that a reopened step, which the resume does not reach, is still done.
+function doubt.confirm_unreached(path)
+  local step = { path = path }
+  if ask(step, UNREACHED) == "stop" then doubt.refuse(step) end
 end
 
 return doubt

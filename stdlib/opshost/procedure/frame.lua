@@ -40,7 +40,7 @@ end
 
 --- True in a replay that only collects clean-ups and undos: of the whole run, or of a part with a recorded outcome.
 function frames.replaying_for_cleanup()
-  return run.mode == "settle" or frames.current().settled
+  return run.mode == "settle" or frames.current().settled ~= nil
 end
 
 --- Marks the frame and those around it as not ended: a resume runs its failed parts again.
@@ -131,7 +131,8 @@ local function finish(frame, ok, ...)
   return ...
 end
 
---- Runs `body` in a new frame. `scope` has further changes of the scope.
+--- Runs `body` in a new frame. `scope` has further changes of the scope. Its `settled` is the state of the replay of a
+--- recorded `try`, which all frames inside share.
 function frames.within(segment, body, scope, ...)
   local parent = frames.current()
   if native.step_path() then

@@ -4,6 +4,7 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local doubt = native.internal("procedure/doubt")
 local planned = native.internal("procedure/planned")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -47,29 +48,66 @@ function recorded.fact(name, fn, options)
   return native.record_value("fact", { path = path }, (frames.reading(fn)))
 end
 
+local function is_unwinding(failure) return native.is_stop(failure) and failure.code == "procedure.settle" end
+
+--- Calls fn(...). Inside a replayed `try` its error ends the replay, too, whatever the script does with the error: the
+--- outcome of the `try` is recorded, and the steps behind it rely on the steps in it.
+function recorded.uncaught_in_replay(fn, ...)
+  local replay = frames.current().settled
+  if not replay then return fn(...) end
+  local ok, result = raw_pcall(fn, ...)
+  if ok then return result end
+  if not is_unwinding(result) then replay.failure = replay.failure or result end
+  raw_error(result, 0)
+end
+
+-- The replay of a body ends at a step that was given up. If the script had gone on from there, a clean-up may have
+-- undone steps that the replay does not reach.
+local function ask_about_unreached(path)
+  for _, unreached in ipairs(native.unvisited(path)) do
+    local record = native.step_state(unreached)
+    if record.reopened and record.changed then doubt.confirm_unreached(unreached) end
+  end
+end
+
+local function replay_body(name, path, body, codes)
+  local frame = frames.current()
+  local unwound, replay = frame.unwound, frame.settled or {}
+  local ok, failure = raw_pcall(frames.within, name, body, { settled = replay, caught = codes })
+  frame.unwound = unwound  -- the `try` has its outcome, so the steps behind it were reached
+  if replay.failure then raw_error(replay.failure, 0) end
+  if not ok and native.is_stop(failure) and not is_unwinding(failure) then raw_error(failure, 0) end
+  if not ok and run.mode == "run" then ask_about_unreached(path) end
+  native.visit_within(path)
+  if run.mode == "run" and not native.group_ended(path) then native.record("group", { path = path }, true) end
+end
+
 -- Replays a `try`. Its recorded outcome is kept; its body runs again to register undos and clean-ups, and for steps
 -- that an outer clean-up reopened.
-local function replay_try(record, path, body)
-  if native.has_steps_within(path) then
-    run.failed_again = nil
-    local frame = frames.current()
-    local unwound = frame.unwound
-    raw_pcall(frames.within, record.name, body, { settled = true })
-    frame.unwound = unwound  -- the `try` has its outcome, so the steps behind it were reached
-    if run.failed_again then raw_error(run.failed_again, 0) end
-    native.visit_within(path)
-    if run.mode == "run" and not native.group_ended(path) then native.record("group", { path = path }, true) end
-  end
+local function replay_try(record, name, path, body, codes)
+  if native.has_steps_within(path) then recorded.uncaught_in_replay(replay_body, name, path, body, codes) end
   if record.ok then return record.value end
   return nil, native.new_error(record.error.code, record.error.message,
     { detail = record.error.detail, maybe_applied = record.error.maybe_applied, op = record.error.op })
 end
 
---- True if the error has one of the codes; "mysql.*" stands for all of mysql.
-function recorded.fits(failure, codes)
+-- True if the error has one of the codes; "mysql.*" stands for all of mysql.
+local function fits(failure, codes)
   for _, pattern in ipairs(codes) do
     if failure.code == pattern then return true end
     if pattern:sub(-2) == ".*" and failure.code:sub(1, #pattern - 1) == pattern:sub(1, -2) then return true end
+  end
+  return false
+end
+
+--- True if a `try` around the caller lists the error's code. `replayed`: only one with a recorded outcome counts; else
+--- only one without.
+function recorded.is_caught(failure, replayed)
+  if native.is_stop(failure) then return false end
+  local frame, object = frames.current(), native.to_error(failure)
+  while frame do
+    if frame.caught and (frame.settled ~= nil) == replayed and fits(object, frame.caught) then return true end
+    frame = frame.parent
   end
   return false
 end
@@ -87,10 +125,7 @@ function recorded.try(name, fn, codes)
   frames.claim("try", path)
   if run.mode ~= "plan" then
     local record = native.recorded("try", path)
-    if record then
-      record.name = name
-      return replay_try(record, path, fn)
-    end
+    if record then return replay_try(record, name, path, fn, codes) end
   end
   local ok, value = raw_pcall(frames.within, name, fn, { caught = codes })
   -- In settle mode only the clean-ups and undos of its steps count, not the outcome.
@@ -101,7 +136,7 @@ function recorded.try(name, fn, codes)
   end
   if native.is_stop(value) then raw_error(value, 0) end
   local failure = native.to_error(value)
-  if not recorded.fits(failure, codes) then raw_error(value, 0) end
+  if not fits(failure, codes) then raw_error(value, 0) end
   if run.mode ~= "plan" then native.record("try", { path = path, ok = false, error = failure }) end
   return nil, failure
 end

@@ -91,19 +91,10 @@ end
 -- the step does not wait any more, and the prompt is about to close.
 local open
 
-local function is_expected(failure)
-  local frame = frames.current()
-  while frame do
-    if frame.caught and recorded.fits(failure, frame.caught) then return true end
-    frame = frame.parent
-  end
-  return false
-end
-
 --- True if the step's failure opens the prompt: not one that a `ctx:try` around it expects.
 function repair.is_wanted(failure)
   return run.options.on_failure == "repl" and run.mode == "run" and not native.is_stop(failure)
-    and not is_expected(native.to_error(failure))
+    and not recorded.is_caught(failure, false)
 end
 
 --- Opens the prompt and waits for the decision: "retry", "skip" and the step's value, or "abort".

@@ -6,6 +6,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/doubt")
 local repair = native.internal("procedure/repair")
+local recorded = native.internal("procedure/recorded")
 local person = native.internal("procedure/person")
 local waiting = native.internal("waiting")
 local tracked = native.internal("procedure/tracked")
@@ -317,25 +318,33 @@ local function repaired(step, failure)
   return false, failure
 end
 
+-- A replay begins no new step, and continues only those that a clean-up reopened. One that was given up runs again only
+-- if the operator says so: the run has taken the branch for its failure, and this time it may succeed.
+local function runs_in_replay(step, record)
+  if not record then return false end
+  if run.mode == "run" and not record.given_up then return true end
+  -- Ignore its result here: it is recorded.
+  local ok, failure = raw_pcall(await_cut_off, step, record)
+  if not ok and (run.still_runs or native.is_stop(failure)) then raw_error(failure, 0) end
+  if run.mode ~= "run" or not native.step_state(step.path).in_doubt then return false end
+  local answer = doubt.decide(step)
+  if answer == "stop" then doubt.refuse(step) end
+  doubt.answer_next(step, answer)
+  return answer == "retry"
+end
+
 local function begin(step, record)
   person.await_decision()
-  local again = is_done_again(record)
-  if frames.replaying_for_cleanup() and not again then
-    if record and not record.finished then
-      -- Ignore its result here: it is recorded, and only clean-ups and undos matter now.
-      local ok, failure = raw_pcall(await_cut_off, step, record)
-      if not ok and (run.still_runs or native.is_stop(failure)) then raw_error(failure, 0) end
-    end
-    frames.unwind(step.path)
-  end
+  if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then frames.unwind(step.path) end
   check_time(step.path)
   native.begin_part(step.path)
   local ok, result = try_to_run(step, record)
-  if not ok then ok, result = repaired(step, result) end
+  local fails_as_before = not ok and record and record.given_up and recorded.is_caught(result, true)
+  if not ok and not fails_as_before then ok, result = repaired(step, result) end
   native.end_part(step.path)
   step.raised = nil
   if ok then return result end
-  if again then run.failed_again = result end
+  if fails_as_before then frames.unwind(step.path) end
   raw_error(result, 0)
 end
 
@@ -361,7 +370,7 @@ function steps.step(name, options)
     native.keep_step(path, record.state)
     return new_result(path, record.changed, record.seen, record.value)
   end
-  return begin(step, record)
+  return recorded.uncaught_in_replay(begin, step, record)
 end
 
 return steps

@@ -233,6 +233,8 @@ end
 -- What an operator does who is asked about a step in doubt: looks whether the step's line is there. Returns the option
 -- that the question names, and the answer.
 local function operator_says(w, text)
+  -- A step that a `try` gave up writes only words.
+  if text:find('The step "[^"]+" did not succeed, and the run went on') then return "--reopened", "retry" end
   local path = text:match('The step "([^"]+)" did not come to its end')
   local option = "--in-doubt"
   if not path then path, option = text:match('The step "([^"]+)" was done, but a clean%-up'), "--reopened" end
