@@ -49,9 +49,10 @@ int push_stopped(lua_State* state, const fiber::Fiber& fiber, StopReason reason,
 }
 
 void check_may_wait(lua_State* state) {
-  if (context_of(state).only_declares)
+  const auto& context = context_of(state);
+  if (context.only_declares)
     throw Error("script.cannot_wait", "the file is only read for its parameters; call this in `run`");
-  if (context_of(state).scheduler->current() != nullptr && lua_isyieldable(state) != 0) return;
+  if (context.scheduler->current() != nullptr && lua_isyieldable(state) != 0) return;
   throw Error("script.cannot_wait",
               "a waiting call is not possible inside a table.sort comparator, a string.gsub callback or a metamethod: "
               "collect the answers before, then sort or replace");

@@ -26,11 +26,13 @@ constexpr const char* kLatch = "opshost.latch";
 Scheduler& scheduler_of(lua_State* state) { return *context_of(state).scheduler; }
 
 /// Calls `park`, unless the fiber must not wait: it was stopped, or a C function is on its stack.
-int waiting_body(lua_State* state, const std::function<void()>& park) {
+template <class Park>
+int waiting_body(lua_State* state, const Park& park) {
   return native_body(state, [&] {
     check_may_wait(state);
-    if (scheduler_of(state).current()->must_stop()) return push_raised_stop(state, {});
-    park();
+    auto& scheduler = scheduler_of(state);
+    if (scheduler.current()->must_stop()) return push_raised_stop(state, {});
+    park(scheduler);
     return kPark;
   });
 }
@@ -44,8 +46,7 @@ void park_until(Scheduler& scheduler, const std::shared_ptr<fiber::Waiter>& wait
 // sleep(seconds)
 int sleep(lua_State* state) {
   const double seconds = luaL_checknumber(state, 1);
-  return waiting_body(state, [&] {
-    auto& scheduler = scheduler_of(state);
+  return waiting_body(state, [&](Scheduler& scheduler) {
     const auto until = fiber::from_now(seconds_to_duration(seconds).value_or(Duration{}));
     park_until(scheduler, std::make_shared<fiber::Sleep>(scheduler, until), until);
   });
@@ -131,10 +132,8 @@ int wait_latch(lua_State* state) {
   }
   const std::string what = luaL_checkstring(state, 2);
   const bool for_person = lua_toboolean(state, 3) != 0;
-  return waiting_body(state, [&] {
-    auto& scheduler = scheduler_of(state);
-    park_until(scheduler, latch.wait(scheduler, what, !for_person));
-  });
+  return waiting_body(state,
+                      [&](Scheduler& scheduler) { park_until(scheduler, latch.wait(scheduler, what, !for_person)); });
 }
 
 // deadline_begin(seconds) -> id
