@@ -12,7 +12,7 @@ namespace opshost::cli {
 /// Empty: the option takes other values.
 inline std::vector<std::string> choices_of(std::string_view option) {
   if (option == "--on-failure") return {"stop", "ask", "rollback", "repl"};
-  if (option == "--in-doubt" || option == "--reopened") return {"retry", "skip", "stop"};
+  if (option == "--in-doubt" || option == "--reopened" || option == "--in-try") return {"retry", "skip", "stop"};
   return {};
 }
 

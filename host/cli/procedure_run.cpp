@@ -165,11 +165,15 @@ std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
   return all;
 }
 
-Option reopened_option(const std::shared_ptr<RunOptions>& options) {
-  return {.name = "--reopened",
-          .value_name = "WHAT",
-          .doc = "retry, skip or stop a step that a clean-up may have undone",
-          .set = [options](const std::string& answer) { options->reopened = checked_choice("--reopened", answer); }};
+std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options) {
+  return {{.name = "--reopened",
+           .value_name = "WHAT",
+           .doc = "retry, skip or stop a step that was done before a clean-up ran",
+           .set = [options](const std::string& answer) { options->reopened = checked_choice("--reopened", answer); }},
+          {.name = "--in-try",
+           .value_name = "WHAT",
+           .doc = "the same for a step that failed in a ctx:try, and those behind it",
+           .set = [options](const std::string& answer) { options->in_try = checked_choice("--in-try", answer); }}};
 }
 
 std::vector<Option> watching_options(RunOptions& options) {
@@ -307,6 +311,7 @@ Value options_value(const RunOptions& options) {
   if (options.answers_file) fields.emplace_back("answers", text_of(*options.answers_file));
   if (options.in_doubt) fields.emplace_back("in_doubt", *options.in_doubt);
   if (options.reopened) fields.emplace_back("reopened", *options.reopened);
+  if (options.in_try) fields.emplace_back("in_try", *options.in_try);
   if (options.on_failure) fields.emplace_back("on_failure", *options.on_failure);
   if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
   if (options.as_planned) fields.emplace_back("as_planned", true);

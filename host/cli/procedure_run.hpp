@@ -13,6 +13,7 @@ struct RunOptions {
   std::optional<std::string> answers_file;  ///< --answers FILE
   std::optional<std::string> in_doubt;      ///< --in-doubt retry|skip|stop
   std::optional<std::string> reopened;      ///< --reopened retry|skip|stop, of resume
+  std::optional<std::string> in_try;        ///< --in-try retry|skip|stop, of resume
   bool yes = false;                         ///< --yes
   bool edited = false;                      ///< --edited, of resume
   bool live = true;                         ///< false: --no-live
@@ -30,8 +31,8 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options);
 std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
                                         const std::shared_ptr<RunOptions>& options);
 
-/// --reopened. Only `resume` has it: `run` would take it away from procedures with a parameter of this name.
-Option reopened_option(const std::shared_ptr<RunOptions>& options);
+/// --reopened and --in-try. Only `resume` has them: `run` would take their names away from parameters of procedures.
+std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options);
 
 /// --on-failure, --events and --no-live. `options` must outlive them.
 std::vector<Option> watching_options(RunOptions& options);

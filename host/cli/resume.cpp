@@ -206,7 +206,7 @@ Command resume_command(const Modules& modules) {
                   .required_arguments = 1,
                   .options = session_options(session)};
   for (auto& option : run_options(options)) command.options.push_back(std::move(option));
-  command.options.push_back(reopened_option(options));
+  for (auto& option : reopened_options(options)) command.options.push_back(std::move(option));
   command.options.push_back(as_planned_option(*options));
   command.options.push_back({.name = "--edited",
                              .value_name = "",

@@ -279,7 +279,7 @@ A resume runs the procedure again from the start. It takes recorded values from 
 
 A resume first checks the goal of an unfinished step (`done`, `verify`). If the goal is reached, the step is finished. Otherwise the step runs again if it sent no change, or only repeatable ones. In all other cases it asks you, and shows each change with its state; `--in-doubt=retry|skip|stop` answers in advance. A clean-up that ran after a failure may have undone steps that were done. A resume checks their goals, too; `--reopened=retry|skip|stop` answers for those whose goal does not tell.
 
-`ctx:try` records its outcome, so a resume takes the same branch, and a step that failed in it does not run again. If that step sent changes and a clean-up ran since, the resume asks whether to send them again; `--reopened` answers here, too.
+`ctx:try` records its outcome, so a resume takes the same branch, and a step that failed in it does not run again. If that step sent changes and a clean-up ran since, the resume asks whether to send them again. It also asks about reopened steps of the `try` that it cannot reach, such as those behind a failure that the script ignored. `--in-try=retry|skip|stop` answers in advance.
 
 So give every step a `done`. Set `repeatable = true` if sending a change twice ends in the same state: on a step, or on a single command, statement, request or `edit`. These are not repeatable by default.
 

@@ -38,13 +38,12 @@ bool is_in_doubt(const History& history, const Step& step) {
 }
 
 std::vector<std::string> also_in_doubt(const History& history, const Step& step) {
-  const auto needs_reopened_option = [](const Step& one) { return one.was_done || one.given_up; };
   std::vector<std::string> paths;
   for (const auto& [path, other] : history.steps()) {
     if (path == step.path || path.starts_with(kCleanupStep)) continue;
     if (path.starts_with(kUndoStep) != step.path.starts_with(kUndoStep)) continue;
-    if (needs_reopened_option(other) != needs_reopened_option(step)) continue;
-    if (is_in_doubt(history, other)) paths.push_back(path);
+    const bool has_same_option = other.given_up == step.given_up && (step.given_up || other.was_done == step.was_done);
+    if (has_same_option && is_in_doubt(history, other)) paths.push_back(path);
   }
   return paths;
 }

@@ -78,8 +78,9 @@ std::string Change::state() const {
   return what + (code == nullptr ? std::string() : *code);
 }
 
+// A step may have the name of a group beside it, so the group's own path is left out.
 void History::for_each_within(const std::string& group, const std::function<void(Step&)>& each) {
-  for (auto step = steps_.lower_bound(group); step != steps_.end() && step->first.starts_with(group); ++step) {
+  for (auto step = steps_.upper_bound(group); step != steps_.end() && step->first.starts_with(group); ++step) {
     if (is_within(step->first, group)) each(step->second);
   }
 }
@@ -229,7 +230,6 @@ void History::apply_end(const Record& record) {
   if (record.field("value") != nullptr) step->value = copy_of(record.field("value"));
   step->reopened = false;
   step->was_done = false;
-  step->given_up = false;
 }
 
 void History::apply_cleanup(const Record& record) {
@@ -244,7 +244,7 @@ void History::apply_cleanup(const Record& record) {
 
 void History::reopen_after(const Cleanup& cleanup) {
   for_each_within(cleanup.group, [&](Step& step) {
-    if (step.begun <= cleanup.registered) return;
+    if (std::max(step.begun, step.kept) <= cleanup.registered) return;
     step.was_done = step.was_done || step.finished();
     step.reopened = true;
   });
@@ -259,13 +259,16 @@ void History::reopen_after(const Cleanup& cleanup) {
 void History::apply_group(const Record& record) {
   const auto path = record.text("path");
   groups_[path] = record.number;
-  for_each_within(path, [](Step& step) { step.reopened = step.was_done = false; });
+  for_each_within(path, [&](Step& step) {
+    if (step.reopened) step.kept = record.number;
+    step.reopened = step.was_done = false;
+  });
 }
 
 // A finished `try` has its outcome, so its own clean-ups no longer reopen its steps. Those of an outer group still do.
 void History::apply_try(const Record& record) {
   apply_group(record);
-  for_each_within(record.text("path"), [](Step& step) { step.given_up = !step.finished(); });
+  for_each_within(record.text("path"), [](Step& step) { step.given_up = step.given_up || !step.finished(); });
 }
 
 void History::apply_answer(const Record& record) {
@@ -358,9 +361,17 @@ std::vector<const Cleanup*> History::owed() const {
 
 std::vector<std::string> History::unvisited(const std::string& group) const {
   std::vector<std::string> paths;
-  for (auto step = steps_.lower_bound(group); step != steps_.end() && step->first.starts_with(group); ++step) {
+  for (auto step = steps_.upper_bound(group); step != steps_.end() && step->first.starts_with(group); ++step) {
     if (is_within(step->first, group) && step->second.finished() && !step->second.visited) paths.push_back(step->first);
   }
+  return paths;
+}
+
+std::vector<std::string> History::reopened(const std::string& group) {
+  std::vector<std::string> paths;
+  for_each_within(group, [&](const Step& step) {
+    if (step.reopened) paths.push_back(step.path);
+  });
   return paths;
 }
 

@@ -64,6 +64,7 @@ struct Step {
   std::optional<Value> error;
   std::string by;           ///< skipped: the person or the option that said so
   std::uint64_t ended = 0;  ///< record
+  std::uint64_t kept = 0;   ///< record at which its group ended while it was reopened: it counts as begun there
   bool reopened = false;    ///< a clean-up may have undone it
   bool was_done = false;    ///< it was finished when it was reopened, and has not been attempted since
   bool given_up = false;    ///< it was unfinished when a `try` around it ended, so the run went on without it
@@ -125,6 +126,8 @@ class History {
   [[nodiscard]] bool group_ended(const std::string& path) const { return groups_.contains(path); }
   /// Finished steps of the group that this process did not reach.
   [[nodiscard]] std::vector<std::string> unvisited(const std::string& group) const;
+  /// The steps of the group that a clean-up may have undone.
+  [[nodiscard]] std::vector<std::string> reopened(const std::string& group);
   [[nodiscard]] const std::vector<Record>& logs() const { return logs_; }
 
   /// The latest `result` record; nullptr: none, or the run was resumed since.

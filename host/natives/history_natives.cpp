@@ -110,6 +110,10 @@ std::vector<std::string> unvisited(const std::string& path, const Context* conte
   return history_of(context).unvisited(path);
 }
 
+std::vector<std::string> reopened_within(const std::string& path, const Context* context) {
+  return history_of(context).reopened(path);
+}
+
 void visit_within(const std::string& group, const Context* context) {
   auto& history = history_of(context);
   for (const auto& path : history.unvisited(group)) history.step(path)->visited = true;
@@ -147,6 +151,7 @@ void declare_history_natives(Module& natives) {
   natives.observe("cleanup_state", cleanup_state, {{"path"}}, "registered, failed or ran; nil: not registered");
   natives.observe("group_ended", group_ended, {{"path"}}, "True if the group has ended");
   natives.observe("unvisited", unvisited, {{"path"}}, "Finished steps of the group that this process did not reach");
+  natives.observe("reopened_within", reopened_within, {{"path"}}, "Steps of the group that a clean-up may have undone");
   natives.observe("visit_within", visit_within, {{"path"}}, "Mark the steps of the group as reached");
   natives.observe("has_steps_within", has_steps_within, {{"path"}}, "True if a step of the group has begun");
   natives.observe("owed_count", owed_count, {}, "The number of owed clean-ups");

@@ -86,6 +86,7 @@ offers "run stop.lua --on" --on-failure --on
 offers "run stop.lua --on-failure r" rollback repl
 offers "run stop.lua --on-failure=a" --on-failure=ask
 offers "resume last --reopened s" skip stop
+offers "resume last --in-try r" retry
 offers "run stop.lua --as" --as-planned
 offers "run stop.lua --as-planned " :files
 offers "plan stop.lua --s" --save

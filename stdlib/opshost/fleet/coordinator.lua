@@ -65,7 +65,8 @@ local function assignment_maker(definition, p, request)
       hosts = chosen and chosen.hosts(),
       -- Whether to roll back is decided here, for all shards.
       options = { yes = given.yes, answers = fleet.answers, on_failure = "stop",
-        in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil } } }
+        in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil,
+        in_try = is_first and given.in_try or nil } } }
     local its = fleet.supplies[number]
     return { name = "shard " .. number, journal = state.path, program = fleet.pods.container.command[1],
       files = its.files, variables = its.variables, secrets = supplies.secrets(its.secrets), work = work }

@@ -1,6 +1,6 @@
--- Asks the operator whether a step may run again that sent an unrepeatable change, and whose goal does not tell: it did
--- not come to its end, or it was done before a clean-up ran, which may have undone it. Each kind has its own option, so
--- that "send it again" for a step that was cut off never repeats one that was done or given up.
+-- Asks the operator whether a step may run again whose goal does not tell: it sent an unrepeatable change and did not
+-- come to its end; it was done before a clean-up ran, which may have undone it; or it failed in a `try` before that
+-- clean-up. Each kind has its own option, so that "send it again" for one kind never repeats a step of another.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -24,18 +24,18 @@ local REOPENED = {
   skip = "it is still done",
 }
 local GIVEN_UP = {
-  option = REOPENED.option,
-  key = REOPENED.key,
+  option = "--in-try",
+  key = "in_try",
   state = "did not succeed, and the run went on without it. A clean-up ran since; it or a repeated step may have undone"
     .. " what the step sent. If the step succeeds now, the run still goes on as after its failure. It sent",
-  skip = "leave it as it is",
+  skip = "leave it, and the steps behind it in the `try`, as they are",
 }
 local UNREACHED = {
-  option = REOPENED.option,
-  key = REOPENED.key,
-  state = "was done, but a clean-up ran since and may have undone it. The resume cannot repeat it, because it does not"
-    .. " get past a failure before it in the same `try`. It sent",
-  skip = "it is still done, or you have made its changes again",
+  option = GIVEN_UP.option,
+  key = GIVEN_UP.key,
+  state = "may have been undone by a clean-up. The resume cannot repeat it, because the function of its `try` ends"
+    .. " before the step. It sent",
+  skip = "its changes are still there, or you have made them again",
   cannot_retry = true,
 }
 
@@ -44,8 +44,8 @@ local function text(step, kind, failure)
     .. (failure and "  " .. tostring(failure) .. "\n" or "")
 end
 
-local function others_text(path)
-  local others = native.also_in_doubt(path)
+local function others_text(step)
+  local others = step.also_unreached or native.also_in_doubt(step.path)
   if #others == 0 then return "" end
   local names = {}
   for i = 1, math.min(#others, MOST_NAMED) do names[i] = '"' .. others[i] .. '"' end
@@ -53,16 +53,19 @@ local function others_text(path)
     .. (#others > MOST_NAMED and " and " .. #others - MOST_NAMED .. " more" or "") .. ".\n"
 end
 
--- The answer for the other kind has to be given again.
+-- The answers for the other kinds have to be given again.
 local function given_text(kind)
-  local other = kind == CUT_OFF and REOPENED or CUT_OFF
-  local answer = run.options[other.key]
-  return answer and other.option .. "=" .. answer .. " and " or ""
+  local given = ""
+  for _, other in ipairs { CUT_OFF, REOPENED, GIVEN_UP } do
+    local answer = other.key ~= kind.key and run.options[other.key]
+    if answer then given = given .. other.option .. "=" .. answer .. " and " end
+  end
+  return given
 end
 
 local function refuse_without_terminal(step, kind, failure)
   local retry = kind.cannot_retry and "" or kind.option .. "=retry (send it again), "
-  raw_error(native.new_error("answer.needed", text(step, kind, failure) .. others_text(step.path)
+  raw_error(native.new_error("answer.needed", text(step, kind, failure) .. others_text(step)
     .. "There is no terminal to ask what to do. Check the state, then resume with " .. given_text(kind) .. retry
     .. kind.option .. "=skip (" .. kind.skip .. ") or " .. kind.option .. "=stop", { cause = failure }), 0)
 end
@@ -103,10 +106,13 @@ function doubt.decide(step, failure)
   return step.decided or ask(step, record.given_up and GIVEN_UP or record.was_done and REOPENED or CUT_OFF)
 end
 
---- Raises unless the operator says that a reopened step, which the resume does not reach, is still done.
-function doubt.confirm_unreached(path)
-  local step = { path = path }
-  if ask(step, UNREACHED) == "stop" then doubt.refuse(step) end
+--- Raises unless the operator accepts that the resume does not reach these reopened steps. `failure`: the error that
+--- has ended the function of their `try`, if any.
+function doubt.confirm_unreached(paths, failure)
+  while #paths > 0 do
+    local step = { path = table.remove(paths, 1), also_unreached = paths }
+    if ask(step, UNREACHED, failure) == "stop" then doubt.refuse(step) end
+  end
 end
 
 return doubt

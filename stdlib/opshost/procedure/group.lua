@@ -91,9 +91,20 @@ local function has_failed(results)
   return false
 end
 
+-- In a replayed `try` an item fails as it did before. That must not stop the others, which repeat reopened steps.
+local function ending_alone(replay, fn)
+  return function(...)
+    local ok, value = raw_pcall(fn, ...)
+    if ok then return value end
+    if native.is_stop(value) or replay.failure then raw_error(value, 0) end
+    frames.unwind(frames.current().path)
+  end
+end
+
 function group.each(list, options, fn)
   keep_hosts(list)
   local frame = frames.current()
+  if frame.settled and options.on_error ~= "collect" then fn = ending_alone(frame.settled, fn) end
   announce(frame, list)
   local is_of_hosts = run.shardable and run.shardable.is_over_hosts(list, options, frame)
   local results
@@ -151,6 +162,15 @@ local function run_batch(batch, all, options, fn)
   add_batch(all, results)
 end
 
+-- The hosts without success. A replay does not fail where the run did: it leaves those hosts unfinished.
+local function unfinished(all)
+  local results = {}
+  for i = 1, #all do
+    if not all[i].ok then results[#results + 1] = all[i] end
+  end
+  return results
+end
+
 function group.rolling(hosts, options, fn)
   local frame = frames.current()
   if run.shardable and not frame.host then
@@ -161,7 +181,7 @@ function group.rolling(hosts, options, fn)
   if options.max_fail < 0 then refuse_option("max_fail", "at least 0", options.max_fail) end
   keep_hosts(hosts)
   announce(frame, hosts, true)
-  local from = 1
+  local from, unwound = 1, frame.unwound
   while from <= #hosts do
     if run.mode ~= "plan" and from > 1 then native.append("log", { path = frame.path, text = "next batch, from "
       .. fan_out.item_name(hosts[from]) }) end
@@ -172,12 +192,15 @@ function group.rolling(hosts, options, fn)
     end
     from = from + size
   end
+  -- Within max_fail the run continues, and ends as failed with the names of these hosts. So a rollback continues, too:
+  -- it needs the undos of the steps that follow.
+  local tolerated = run.mode == "settle" and unfinished(all) or all.failed
+  if run.mode == "settle" and #tolerated <= options.max_fail then frame.unwound = unwound end
   unwind_with_items(frame)
-  if #all.failed > 0 then frames.mark_incomplete(frame) end
-  -- Within max_fail the run continues, and ends as failed with the names of these hosts.
-  for _, result in ipairs(all.failed) do
-    run.tolerated = run.tolerated or {}
-    run.tolerated[#run.tolerated + 1] = { item = fan_out.item_name(result.item), error = result.error }
+  if #tolerated > 0 then frames.mark_incomplete(frame) end
+  for _, result in ipairs(tolerated) do
+    local name = fan_out.item_name(result.item)
+    run.tolerated[#run.tolerated + 1] = { path = frame.path .. "/" .. name, item = name, error = result.error }
   end
   return all
 end

@@ -145,7 +145,7 @@ local function after(definition, ok, value)
     raw_error(value, 0)
   end
   if not ok then raw_error(value, 0) end
-  if run.tolerated then raw_error(tolerated_error(), 0) end
+  if #run.tolerated > 0 then raw_error(tolerated_error(), 0) end
   return { state = "done", value = data_or_nil(value) }
 end
 

@@ -48,44 +48,64 @@ function recorded.fact(name, fn, options)
   return native.record_value("fact", { path = path }, (frames.reading(fn)))
 end
 
-local function is_unwinding(failure) return native.is_stop(failure) and failure.code == "procedure.settle" end
-
---- Calls fn(...). Inside a replayed `try` its error ends the replay, too, whatever the script does with the error: the
---- outcome of the `try` is recorded, and the steps behind it rely on the steps in it.
+--- Calls fn(...). Inside a replayed `try` its error ends the run, whatever the script does with the error: the outcome
+--- of the `try` is recorded, and the steps behind it rely on the steps in it.
 function recorded.uncaught_in_replay(fn, ...)
   local replay = frames.current().settled
   if not replay then return fn(...) end
   local ok, result = raw_pcall(fn, ...)
   if ok then return result end
-  if not is_unwinding(result) then replay.failure = replay.failure or result end
+  if not native.is_stop(result) then replay.failure = replay.failure or result end
   raw_error(result, 0)
 end
 
--- The replay of a body ends at a step that was given up. If the script had gone on from there, a clean-up may have
--- undone steps that the replay does not reach.
-local function ask_about_unreached(path)
-  for _, unreached in ipairs(native.unvisited(path)) do
-    local record = native.step_state(unreached)
-    if record.reopened and record.changed then doubt.confirm_unreached(unreached) end
+-- The replay of a body ends at a step that was given up, or at an error of the script. If the first run had come
+-- further, a clean-up may have undone steps that the replay does not reach.
+local function ask_about_unreached(replay, reopened, failure)
+  local paths = {}
+  for _, path in ipairs(reopened) do
+    if not replay.handled[path] and native.step_state(path).changed then paths[#paths + 1] = path end
+    replay.handled[path] = true
   end
+  doubt.confirm_unreached(paths, failure)
 end
 
-local function replay_body(name, path, body, codes)
-  local frame = frames.current()
-  local unwound, replay = frame.unwound, frame.settled or {}
-  local ok, failure = raw_pcall(frames.within, name, body, { settled = replay, caught = codes })
+local function is_unwinding(failure) return native.is_stop(failure) and failure.code == "procedure.settle" end
+
+-- Asks inside the frame of the `try`, because the end of the frame records that its steps are not reopened any more.
+local function replay_body(replay, reopened, body)
+  local ok, failure = raw_pcall(body)
+  local is_stopped = not ok and native.is_stop(failure) and not is_unwinding(failure)
+  if run.mode == "run" and not is_stopped and not replay.failure then
+    recorded.uncaught_in_replay(ask_about_unreached, replay, reopened,
+      not ok and not is_unwinding(failure) and native.to_error(failure) or nil)
+  end
+  if replay.failure or not ok then raw_error(replay.failure or failure, 0) end
+end
+
+-- The state of a replay, which nested ones share:
+--   is_reopened  a clean-up around the `try` ran since its end, so steps and clean-ups in it run again
+--   handled      path -> true for reopened steps that were repeated, or that the operator has decided about
+--   failure      the error that ends the run
+local function replay_frame(name, path, body, codes)
+  local frame, reopened = frames.current(), native.reopened_within(path)
+  local unwound = frame.unwound
+  local replay = frame.settled or { is_reopened = #reopened > 0 or not native.group_ended(path), handled = {} }
+  local ok, failure = raw_pcall(frames.within, name, replay_body, { settled = replay, caught = codes }, replay,
+    reopened, body)
   frame.unwound = unwound  -- the `try` has its outcome, so the steps behind it were reached
   if replay.failure then raw_error(replay.failure, 0) end
   if not ok and native.is_stop(failure) and not is_unwinding(failure) then raw_error(failure, 0) end
-  if not ok and run.mode == "run" then ask_about_unreached(path) end
   native.visit_within(path)
-  if run.mode == "run" and not native.group_ended(path) then native.record("group", { path = path }, true) end
+  if run.mode == "run" and (not native.group_ended(path) or #native.reopened_within(path) > 0) then
+    native.record("group", { path = path }, true)
+  end
 end
 
 -- Replays a `try`. Its recorded outcome is kept; its body runs again to register undos and clean-ups, and for steps
 -- that an outer clean-up reopened.
 local function replay_try(record, name, path, body, codes)
-  if native.has_steps_within(path) then recorded.uncaught_in_replay(replay_body, name, path, body, codes) end
+  if native.has_steps_within(path) then replay_frame(name, path, body, codes) end
   if record.ok then return record.value end
   return nil, native.new_error(record.error.code, record.error.message,
     { detail = record.error.detail, maybe_applied = record.error.maybe_applied, op = record.error.op })
@@ -112,11 +132,20 @@ function recorded.is_caught(failure, replayed)
   return false
 end
 
--- A plan refuses the same values as the journal of a run; unknowns are accepted.
-local function planned_value(value)
+-- Refuses the same values as the journal; the unknowns of a plan are accepted.
+local function unrecorded_value(value)
   local ok, failure = raw_pcall(native.plain_data, value)
   if not ok and failure.code == "procedure.secret" then raw_error(failure, 0) end
   return value
+end
+
+-- The hosts that have failed within max_fail inside of the path, and the others.
+local function split_tolerated(path)
+  local inside, outside = {}, {}
+  for _, failed in ipairs(run.tolerated) do
+    table.insert(failed.path:sub(1, #path + 1) == path .. "/" and inside or outside, failed)
+  end
+  return inside, outside
 end
 
 function recorded.try(name, fn, codes)
@@ -128,15 +157,16 @@ function recorded.try(name, fn, codes)
     if record then return replay_try(record, name, path, fn, codes) end
   end
   local ok, value = raw_pcall(frames.within, name, fn, { caught = codes })
+  -- A resume runs tolerated hosts again, which a recorded outcome would prevent.
+  local tolerated, others = split_tolerated(path)
+  if ok and (run.mode == "plan" or #tolerated > 0) then return unrecorded_value(value) end
   -- In settle mode only the clean-ups and undos of its steps count, not the outcome.
   if run.mode ~= "plan" and frames.replaying_for_cleanup() and not native.is_stop(value) then frames.unwind(path) end
-  if ok then
-    if run.mode == "plan" then return planned_value(value) end
-    return native.record_value("try", { path = path, ok = true }, value)
-  end
+  if ok then return native.record_value("try", { path = path, ok = true }, value) end
   if native.is_stop(value) then raw_error(value, 0) end
   local failure = native.to_error(value)
   if not fits(failure, codes) then raw_error(value, 0) end
+  run.tolerated = others  -- the script takes the whole `try` as failed, so no resume runs its hosts again
   if run.mode ~= "plan" then native.record("try", { path = path, ok = false, error = failure }) end
   return nil, failure
 end

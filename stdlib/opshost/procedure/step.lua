@@ -318,18 +318,29 @@ local function repaired(step, failure)
   return false, failure
 end
 
+-- A `done` that fails does not tell: the step may have been given up because its server is down.
+local function has_goal(step)
+  if not step.options.done then return false end
+  local ok, reached = raw_pcall(ask, step, "done")
+  if not ok and native.is_stop(reached) then raw_error(reached, 0) end
+  return ok and reached
+end
+
 -- A replay begins no new step, and continues only those that a clean-up reopened. One that was given up runs again only
 -- if the operator says so: the run has taken the branch for its failure, and this time it may succeed.
 local function runs_in_replay(step, record)
   if not record then return false end
-  if run.mode == "run" and not record.given_up then return true end
-  -- Ignore its result here: it is recorded.
-  local ok, failure = raw_pcall(await_cut_off, step, record)
-  if not ok and (run.still_runs or native.is_stop(failure)) then raw_error(failure, 0) end
-  if run.mode ~= "run" or not native.step_state(step.path).in_doubt then return false end
-  local answer = doubt.decide(step)
+  if run.mode == "run" and not record.given_up then return record.reopened end
+  if not record.finished then
+    -- Ignore its result here: it is recorded.
+    local ok, failure = raw_pcall(await_cut_off, step, record)
+    if not ok and (run.still_runs or native.is_stop(failure)) then raw_error(failure, 0) end
+  end
+  if run.mode ~= "run" then return false end
+  local answer = native.step_state(step.path).in_doubt and not has_goal(step) and doubt.decide(step) or "skip"
   if answer == "stop" then doubt.refuse(step) end
   doubt.answer_next(step, answer)
+  frames.current().settled.handled[step.path] = true
   return answer == "retry"
 end
 
@@ -343,6 +354,8 @@ local function begin(step, record)
   if not ok and not fails_as_before then ok, result = repaired(step, result) end
   native.end_part(step.path)
   step.raised = nil
+  local replay = frames.current().settled
+  if ok and replay then replay.handled[step.path] = true end
   if ok then return result end
   if fails_as_before then frames.unwind(step.path) end
   raw_error(result, 0)

@@ -154,7 +154,7 @@ local function new_step(g)
   -- then whether it is done. One at a time is in doubt, so that the operator has one answer.
   if g.sane and g.covered and has_once(step) then
     step.actions = only_once(step.actions)
-    if step.done or g.doubtful then step.done = whole_goal(step) else g.doubtful = "done" end
+    if step.done or g.doubtful then step.done = whole_goal(step) else g.doubtful = true end
   end
   -- Of items that go on at the same time an operator could answer for one alone.
   if g.sane and g.own and has_once(step) then
@@ -211,11 +211,7 @@ local NODES = {
   try = function(g)
     local node = { kind = "try", name = new_name(g, "t"), body = inside(g, { trying = true }, body) }
     local last = node.body[#node.body]
-    -- Under a clean-up the operator is asked about the step that misses, too, and has one answer for all.
-    local is_asked_about = g.sane and g.covered
-    local may_miss = last.kind == "step" and not has_once(last) and not (is_asked_about and g.doubtful == "done")
-    if may_miss and chance(g, 50) then
-      if is_asked_about then g.doubtful = "given up" end
+    if last.kind == "step" and not has_once(last) and chance(g, 50) then
       last.done = nil
       last.actions[#last.actions + 1] = { "miss" }
     end

@@ -1,0 +1,221 @@
+#!/usr/bin/env bash
+# A resume replays a `try` that has its outcome. It leaves nothing in it undone in silence, and repeats no step that failed
+# there unless the operator says so.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
+export OPSHOST_STATE=$PWD/state
+
+# in_try BODY [BEFORE]: the run fails behind the `try`, and the clean-up reopens the steps in it.
+in_try() {
+  rm -f missing used broken log repaired
+  procedure "ctx:cleanup('mode off', function() machine.write_file('mode', 'off') end)
+${2:-}
+ctx:try('try', function()
+$1
+end, { 'local.not_found' })
+ctx:step('use', { run = function()
+  machine.read({ 'test', '-e', 'repaired' })
+  machine.write_file('used', machine.read_file('mode'))
+end })"
+  run run p.lua
+  exits 2 "fails behind the try"
+  touch repaired
+}
+# sends NAME: a step that cannot be repeated, with an undo.
+sends() {
+  echo "ctx:step('$1', { run = function() machine.run({ 'sh', '-c', 'echo $1 >>log' }) end,
+    undo = function() machine.run({ 'sh', '-c', 'echo un$1 >>log' }) end })"
+}
+log_is() { same log "$1" "$(paste -sd' ' log)"; }
+used_is() { same used "$1" "$(cat used)"; }
+works='machine.read({ "test", "!", "-e", "broken" })'
+on="ctx:step('on', { run = function() $works machine.write_file('mode', 'on') end })"
+half="ctx:step('half', { run = function() machine.write_file('mode', 'half') machine.stat('missing') end })"
+nothing="ctx:step('nothing', { run = function() machine.stat('missing') end })"
+ignored="pcall(function() $nothing end)"
+
+# A step that failed after a change ----------------------------------------------------------------------------------
+
+in_try "$on $half"
+run resume last --reopened=retry --in-doubt=retry
+exits 3 "a step that failed after a change is neither repeated unasked, nor left undone in silence"
+hide_ids
+says <<'SAYS'
+opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run went on without it. A clean-up ran since; it or a repeated step may have undone what the step sent. If the step succeeds now, the run still goes on as after its failure. It sent:
+  local.write_file("mode", {bytes = 4, sha256 = "a11ae06469c63740d7b0ecf802f282a0d46e94f31a654dfcd3c0dc6dc277f904"}): sent
+There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry and --in-try=retry (send it again), --in-try=skip (leave it, and the steps behind it in the `try`, as they are) or --in-try=stop [answer.needed]
+  /PWD/p.lua:7
+  /PWD/p.lua:6
+What to do: run it on a terminal, or give the answer as the message says.
+The run RUN is not finished. Go on with: opshost resume RUN
+SAYS
+run resume last --in-try=stop
+exits 5 "stop"
+run resume last --in-try=retry
+exits 0 "it fails as before"
+used_is half
+
+in_try "$on $half"
+run resume last --in-try=skip
+exits 0 "it is left as it is"
+used_is on
+
+in_try "$on $half $(sends behind)"
+touch missing
+run resume last --in-try=retry
+exits 0 "it succeeds now"
+used_is half
+holds "the recorded outcome holds, so the step behind it does not begin" test ! -e log
+
+in_try "ctx:step('half', { run = function() $works machine.write_file('mode', 'half') machine.stat('missing') end })"
+touch broken
+run resume last --in-try=retry
+exits 2 "it fails with an error that the try does not list"
+holds "the run ends there" test ! -e used
+
+in_try "$on $nothing"
+run resume last
+exits 0 "a step that failed before any change is not asked about"
+used_is on
+
+in_try "ctx:step('goal', { done = function() return (pcall(machine.stat, 'repaired')) end,
+  run = function() machine.write_file('mode', 'half') machine.stat('missing') end })"
+run resume last
+exits 0 "nor is one whose goal is reached by now"
+
+in_try "$half"
+touch missing
+rm repaired
+run resume last --in-try=retry
+exits 2 "it succeeds once, and the run fails again"
+rm missing
+touch repaired
+run resume last
+exits 3 "it is asked about again"
+run resume last --in-try=retry
+exits 0 "and may fail as at first"
+
+# Reopened steps -----------------------------------------------------------------------------------------------------
+
+in_try "$on"
+touch broken
+run resume last
+exits 2 "a reopened step fails"
+rm broken
+run resume last
+exits 0 "and the next resume continues it"
+used_is on
+
+in_try "machine.read({ 'sh', '-c', 'test ! -e broken || { kill -INT \$PPID; exec sleep 60; }' }) $on"
+touch broken
+run resume last
+exits 130 "Ctrl-C before a reopened step"
+rm broken
+run resume last
+exits 0 "the next resume still repeats the step"
+used_is on
+
+in_try "pcall(ctx.each, ctx, { 'a', 'b' }, { parallel = 2 }, function(item)
+  if item == 'a' then $on is_on = true return end
+  ctx:fact('waits for a', function() return ops.wait_until(function() return is_on end, { timeout = '30s', every = 0.01 }) end)
+  ctx:fail('b fails')
+end)" "local is_on = false"
+run resume last
+exits 0 "an item that fails again does not stop the one that repeats a step"
+used_is on
+
+in_try "$nothing end, { 'local.not_found' }) ${on/\'on\'/\'try\'} ctx:try('other', function()"
+run resume last
+exits 0 "a step with the name of a try is not inside of it"
+used_is on
+
+# Reopened steps that the resume does not reach ----------------------------------------------------------------------
+
+in_try "$ignored $on"
+run resume last --in-try=retry
+exits 3 "a reopened step behind a failure that the script ignored cannot be repeated"
+hide_ids
+says <<'SAYS'
+opshost: /PWD/p.lua:6: The step "try/on" may have been undone by a clean-up. The resume cannot repeat it, because the function of its `try` ends before the step. It sent:
+  local.write_file("mode", {bytes = 2, sha256 = "b8d31e852725afb1e26d53bab6095b2bff1749c9275be13ed1c05a56ed31ec09"}): sent
+There is no terminal to ask what to do. Check the state, then resume with --in-try=skip (its changes are still there, or you have made them again) or --in-try=stop [answer.needed]
+What to do: run it on a terminal, or give the answer as the message says.
+The run RUN is not finished. Go on with: opshost resume RUN
+SAYS
+run resume last --in-try=stop
+exits 5 "stop"
+echo -n "on by hand" >mode
+run resume last --in-try=skip
+exits 0 "the operator has made its change"
+used_is "on by hand"
+
+in_try "$ignored $on"
+rm repaired
+run resume last --in-try=skip
+exits 2 "the run fails again behind the try"
+touch repaired
+run resume last
+exits 3 "the clean-up has run again, so the answer does not hold any more"
+run resume last --in-try=skip
+exits 0 "answered again"
+
+in_try "$ignored $half"
+run resume last
+exits 3 "a step that failed after a change is asked about there, too"
+run resume last --in-try=skip
+exits 0 "answered"
+
+in_try "$works $on"
+touch broken
+run resume last
+exits 3 "a read fails before the step"
+holds "the question has its error" grep -qF "local.read: test '!' -e broken ended with exit code 1" "$TMPDIR/stderr"
+rm broken
+run resume last
+exits 0 "the next resume reaches the step"
+used_is on
+
+in_try "if not pcall(function() $half end) then $on end"
+touch missing
+run resume last --in-try=retry
+exits 3 "the function returns without the step"
+holds "which is named" grep -qF 'The step "try/on" may have been undone' "$TMPDIR/stderr"
+run resume last --in-try=skip
+exits 0 "answered"
+
+# Without a clean-up around the try ----------------------------------------------------------------------------------
+
+rm -f log missing repaired
+procedure "ctx:try('try', function() ctx:group('group', function()
+  ctx:cleanup('tidy', function() machine.run({ 'sh', '-c', 'echo tidy >>log' }, { repeatable = true }) end)
+  $half
+end) end, { 'local.not_found' })
+ctx:step('use', { run = function() machine.stat('repaired') end })"
+run run p.lua
+exits 2 "fails behind a try with a clean-up in a group that failed"
+touch repaired
+run resume last
+exits 0 "resumed without a question"
+log_is tidy
+
+rolling="ctx:rolling({ 'a', 'b' }, { max_fail = 1 }, function(host)
+  if host == 'a' then $nothing end
+  $(sends host)
+end)"
+for hosts in "$rolling" "ctx:try('try', function() $rolling end, { 'local.not_found' })"; do
+  procedure "$hosts $(sends later)"
+  rm -f log missing
+  run run p.lua
+  exits 2 "a host fails within max_fail"
+  run resume last --rollback
+  exits 0 "rolled back"
+  log_is "host later unlater unhost"
+  rm log
+  run run p.lua
+  touch missing
+  run resume last
+  exits 0 "a resume runs the host again"
+  log_is "host later host"
+done
+finish
