@@ -20,12 +20,13 @@ std::string without_stderr(const std::string& advice, std::string_view message) 
 }
 
 /// Drops "the message suggests a similar one" from the advice if the message suggests none. Replaces "then resume" if
-/// the message is that of a plan, which leaves no run to resume.
+/// the message is that of a plan, which leaves no run to resume, or of a run that no resume can finish.
 std::string fitting(const std::string& advice, std::string_view message) {
   if (auto other = without_stderr(advice, message); !other.empty()) return other;
-  constexpr std::string_view kPlanAgain = ", then plan again";
-  if (const auto resume = advice.find(", then resume"); resume != std::string::npos && message.ends_with(kPlanAgain))
-    return advice.substr(0, resume) + std::string(kPlanAgain);
+  const auto resume = advice.find(", then resume");
+  for (const std::string_view instead : {", then plan again", ", then start a new run"}) {
+    if (resume != std::string::npos && message.ends_with(instead)) return advice.substr(0, resume).append(instead);
+  }
   const auto claim = advice.find("; the message suggests a similar one");
   const bool shows =
       message.find("did you mean") != std::string_view::npos || message.find("the nearest") != std::string_view::npos;

@@ -199,23 +199,42 @@ run resume last
 exits 0 "resumed without a question"
 log_is tidy
 
-rolling="ctx:rolling({ 'a', 'b' }, { max_fail = 1 }, function(host)
+# Hosts that fail within max_fail ------------------------------------------------------------------------------------
+
+rolling="local results = ctx:rolling({ 'a', 'b' }, { max_fail = 1 }, function(host)
   if host == 'a' then $nothing end
   $(sends host)
-end)"
+end)
+if results.failed[1].error.code == 'local.not_found' then $(sends drain) end"
 for hosts in "$rolling" "ctx:try('try', function() $rolling end, { 'local.not_found' })"; do
   procedure "$hosts $(sends later)"
-  rm -f log missing
+  rm -f log
   run run p.lua
   exits 2 "a host fails within max_fail"
   run resume last --rollback
-  exits 0 "rolled back"
-  log_is "host later unlater unhost"
-  rm log
-  run run p.lua
-  touch missing
-  run resume last
-  exits 0 "a resume runs the host again"
-  log_is "host later host"
+  exits 0 "the rollback goes on behind it, with its error"
+  log_is "host drain later unlater undrain unhost"
 done
+
+run run p.lua
+touch missing
+run resume last
+exits 2 "a resume does not run a host again whose try has its outcome, and does not call the run done"
+hide_ids
+says <<'SAYS'
+opshost: 1 host failed within what max_fail allows:
+  a: "missing" does not exist
+The others are done. The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: a. Repair them, abandon this run, then start a new run [procedure.tolerated]
+What to do: repair them, then start a new run.
+Step: try/a/nothing  (p.lua:5)
+  it sent no change
+The run RUN is not finished. End it with: opshost abandon RUN --reason TEXT
+SAYS
+run abandon last --reason "host a is repaired"
+exits 0 "abandoned"
+
+in_try "$rolling $on $nothing"
+run resume last --reopened=skip
+exits 0 "a replay goes on behind the host, too; hosts of a try that failed do not count"
+used_is on
 finish

@@ -43,6 +43,11 @@ function frames.replaying_for_cleanup()
   return run.mode == "settle" or frames.current().settled ~= nil
 end
 
+--- True for the stop of `frames.unwind`.
+function frames.is_unwinding(failure)
+  return native.is_stop(failure) and failure.code == "procedure.settle"
+end
+
 --- Marks the frame and those around it as not ended: a resume runs its failed parts again.
 function frames.mark_incomplete(frame)
   while frame do
@@ -118,9 +123,7 @@ local function finish(frame, ok, ...)
     end
     native.internal("procedure/cleanup").run_all(frame)
   end
-  if not ok and frame.parent and native.is_stop(failure) and failure.code == "procedure.settle" then
-    frame.parent.unwound = true
-  end
+  if not ok and frame.parent and frames.is_unwinding(failure) then frame.parent.unwound = true end
   native.pop_scope()
   by_id[frame.id] = nil
   if frame.parent then

@@ -5,6 +5,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local fan_out = native.internal("fan_out")
 local planned = native.internal("procedure/planned")
+local tolerated = native.internal("procedure/tolerated")
 local is_host = native.internal("inventory_host").is_host
 
 local raw_pcall, raw_error = native.pcall, error
@@ -153,6 +154,9 @@ local function run_batch(batch, all, options, fn)
     if too_many then raw_error(native.new_stop("cancelled", "too many hosts failed before"), 0) end
     local ok, value = raw_pcall(guarded, host, index)
     if ok then return value end
+    if frames.is_unwinding(value) and failed < options.max_fail then
+      value = tolerated.recorded_error(fan_out.item_name(host)) or value
+    end
     if not native.is_stop(value) then
       failed = failed + 1
       too_many = too_many or failed > options.max_fail
@@ -162,13 +166,11 @@ local function run_batch(batch, all, options, fn)
   add_batch(all, results)
 end
 
--- The hosts without success. A replay does not fail where the run did: it leaves those hosts unfinished.
-local function unfinished(all)
-  local results = {}
-  for i = 1, #all do
-    if not all[i].ok then results[#results + 1] = all[i] end
+local function has_skipped(results)
+  for i = 1, #results do
+    if results[i].skipped then return true end
   end
-  return results
+  return false
 end
 
 function group.rolling(hosts, options, fn)
@@ -192,16 +194,10 @@ function group.rolling(hosts, options, fn)
     end
     from = from + size
   end
-  -- Within max_fail the run continues, and ends as failed with the names of these hosts. So a rollback continues, too:
-  -- it needs the undos of the steps that follow.
-  local tolerated = run.mode == "settle" and unfinished(all) or all.failed
-  if run.mode == "settle" and #tolerated <= options.max_fail then frame.unwound = unwound end
+  if not has_skipped(all) then frame.unwound = unwound end
   unwind_with_items(frame)
-  if #tolerated > 0 then frames.mark_incomplete(frame) end
-  for _, result in ipairs(tolerated) do
-    local name = fan_out.item_name(result.item)
-    run.tolerated[#run.tolerated + 1] = { path = frame.path .. "/" .. name, item = name, error = result.error }
-  end
+  if #all.failed > 0 then frames.mark_incomplete(frame) end
+  for _, result in ipairs(all.failed) do tolerated.add(fan_out.item_name(result.item), result.error) end
   return all
 end
 

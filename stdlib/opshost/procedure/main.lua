@@ -3,6 +3,7 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local tolerated = native.internal("procedure/tolerated")
 local params = native.internal("procedure/params")
 local planned = native.internal("procedure/planned")
 
@@ -125,18 +126,6 @@ local function raise_both(first, second)
   raw_error(both, 0)
 end
 
-local function tolerated_error()
-  local lines = {}
-  for _, failed in ipairs(run.tolerated) do
-    local message = native.to_error(failed.error).message
-    lines[#lines + 1] = "  " .. failed.item .. ": " .. message:gsub("\n", "\n  ")
-  end
-  local count = #lines == 1 and "1 host" or #lines .. " hosts"
-  return native.new_error("procedure.tolerated", count .. " failed within what max_fail allows:\n"
-    .. table.concat(lines, "\n") .. "\nThe others are done; a resume runs " .. (#lines == 1 and "it" or "these")
-    .. " again")
-end
-
 local function after(definition, ok, value)
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok and wants_rollback(definition, value) then
@@ -145,14 +134,15 @@ local function after(definition, ok, value)
     raw_error(value, 0)
   end
   if not ok then raw_error(value, 0) end
-  if #run.tolerated > 0 then raw_error(tolerated_error(), 0) end
+  local failed_hosts = tolerated.error()
+  if failed_hosts then raw_error(failed_hosts, 0) end
   return { state = "done", value = data_or_nil(value) }
 end
 
 local function settle(definition, p, rolls_back)
   run.mode = "settle"
   local ok, failure = raw_pcall(frames.root, definition.uses, body, definition, p)
-  if not ok and not (native.is_stop(failure) and failure.code == "procedure.settle") then
+  if not ok and not frames.is_unwinding(failure) then
     -- The code failed in the replay. Continue with the registered clean-ups; the report has the error.
     run.replay_failure = native.to_error(failure)
   end

@@ -6,9 +6,10 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/doubt")
 local planned = native.internal("procedure/planned")
+local tolerated = native.internal("procedure/tolerated")
 
 local raw_pcall, raw_error = native.pcall, error
-local fail = frames.fail
+local fail, is_unwinding = frames.fail, frames.is_unwinding
 
 local recorded = {}
 
@@ -70,8 +71,6 @@ local function ask_about_unreached(replay, reopened, failure)
   doubt.confirm_unreached(paths, failure)
 end
 
-local function is_unwinding(failure) return native.is_stop(failure) and failure.code == "procedure.settle" end
-
 -- Asks inside the frame of the `try`, because the end of the frame records that its steps are not reopened any more.
 local function replay_body(replay, reopened, body)
   local ok, failure = raw_pcall(body)
@@ -106,6 +105,7 @@ end
 -- that an outer clean-up reopened.
 local function replay_try(record, name, path, body, codes)
   if native.has_steps_within(path) then replay_frame(name, path, body, codes) end
+  tolerated.end_try(path, record.ok)
   if record.ok then return record.value end
   return nil, native.new_error(record.error.code, record.error.message,
     { detail = record.error.detail, maybe_applied = record.error.maybe_applied, op = record.error.op })
@@ -132,20 +132,11 @@ function recorded.is_caught(failure, replayed)
   return false
 end
 
--- Refuses the same values as the journal; the unknowns of a plan are accepted.
-local function unrecorded_value(value)
+-- A plan refuses the same values as the journal of a run; unknowns are accepted.
+local function planned_value(value)
   local ok, failure = raw_pcall(native.plain_data, value)
   if not ok and failure.code == "procedure.secret" then raw_error(failure, 0) end
   return value
-end
-
--- The hosts that have failed within max_fail inside of the path, and the others.
-local function split_tolerated(path)
-  local inside, outside = {}, {}
-  for _, failed in ipairs(run.tolerated) do
-    table.insert(failed.path:sub(1, #path + 1) == path .. "/" and inside or outside, failed)
-  end
-  return inside, outside
 end
 
 function recorded.try(name, fn, codes)
@@ -157,16 +148,18 @@ function recorded.try(name, fn, codes)
     if record then return replay_try(record, name, path, fn, codes) end
   end
   local ok, value = raw_pcall(frames.within, name, fn, { caught = codes })
-  -- A resume runs tolerated hosts again, which a recorded outcome would prevent.
-  local tolerated, others = split_tolerated(path)
-  if ok and (run.mode == "plan" or #tolerated > 0) then return unrecorded_value(value) end
   -- In settle mode only the clean-ups and undos of its steps count, not the outcome.
   if run.mode ~= "plan" and frames.replaying_for_cleanup() and not native.is_stop(value) then frames.unwind(path) end
-  if ok then return native.record_value("try", { path = path, ok = true }, value) end
+  if ok then
+    if run.mode == "plan" then return planned_value(value) end
+    value = native.record_value("try", { path = path, ok = true }, value)
+    tolerated.end_try(path, true)
+    return value
+  end
   if native.is_stop(value) then raw_error(value, 0) end
   local failure = native.to_error(value)
   if not fits(failure, codes) then raw_error(value, 0) end
-  run.tolerated = others  -- the script takes the whole `try` as failed, so no resume runs its hosts again
+  tolerated.end_try(path, false)
   if run.mode ~= "plan" then native.record("try", { path = path, ok = false, error = failure }) end
   return nil, failure
 end

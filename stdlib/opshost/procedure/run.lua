@@ -5,9 +5,8 @@
 --   changes   it may make changes, so it locks its hosts
 --   undos     path -> the step with its `undo`
 --   aborted   the stop with which a person ended the run at a failed step; its `failure` is that of the step
---   tolerated the hosts that have failed within max_fail: { path =, item =, error = }
 --   found     the error with all problems of ctx:found, for the end of the run
 --   shardable the rules of a shardable procedure (shardable.lua); nil: it is none
 --   shard     in a pod of a fleet: what its coordinator has assigned; given_secrets: what it has read, by reference
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
-return { mode = "run", resuming = false, options = {}, undos = {}, claimed = {}, tolerated = {}, hooks = {} }
+return { mode = "run", resuming = false, options = {}, undos = {}, claimed = {}, hooks = {} }

@@ -1,0 +1,56 @@
+-- Hosts of ctx:rolling that fail within max_fail: the run continues, and ends as failed with their names.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+
+local tolerated = {}
+
+-- { path =, name =, message =, is_final = }; is_final: a `try` around it has its outcome, so no resume runs it again
+local hosts = {}
+
+local function fact_path(name) return frames.path(name) .. "/failed within max_fail" end
+
+--- Adds a host of the current frame. Its error is recorded as a fact: a replay has to go on behind the host as the run
+--- did, because it needs the undos and clean-ups of the steps that follow.
+function tolerated.add(name, failure)
+  hosts[#hosts + 1] = { path = frames.path(name), name = name, message = failure.message }
+  if run.mode == "plan" or frames.replaying_for_cleanup() then return end
+  native.record("fact", { path = fact_path(name), value = { code = failure.code, message = failure.message } }, true)
+end
+
+--- The error with which the run went on behind this host of the current frame, or nil.
+function tolerated.recorded_error(name)
+  local record = native.recorded("fact", fact_path(name))
+  return record and native.new_error(record.value.code, record.value.message)
+end
+
+--- Call it when a `try` has its outcome. If it has failed, the script handles that, and its hosts no longer count.
+function tolerated.end_try(path, ok)
+  for i = #hosts, 1, -1 do
+    if hosts[i].path:sub(1, #path + 1) == path .. "/" then
+      if ok then hosts[i].is_final = true else table.remove(hosts, i) end
+    end
+  end
+end
+
+--- The error for the end of the run; nil: no host has failed.
+function tolerated.error()
+  if #hosts == 0 then return nil end
+  local lines, final = {}, {}
+  for _, host in ipairs(hosts) do
+    lines[#lines + 1] = "  " .. host.name .. ": " .. host.message:gsub("\n", "\n  ")
+    if host.is_final then final[#final + 1] = host.name end
+  end
+  local way_on = "; a resume runs " .. (#lines == 1 and "it" or "these") .. " again"
+  if #final > 0 then
+    -- host/cli/advice.cpp knows the last words.
+    way_on = ". The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: "
+      .. table.concat(final, ", ") .. ". Repair them, abandon this run, then start a new run"
+  end
+  return native.new_error("procedure.tolerated", (#lines == 1 and "1 host" or #lines .. " hosts")
+    .. " failed within what max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on,
+    { detail = #final > 0 and { needs_new_run = true } or nil })
+end
+
+return tolerated
