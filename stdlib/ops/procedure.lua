@@ -5,6 +5,7 @@ local declare = native.internal("declare")
 local main = native.internal("procedure/main")
 local params = native.internal("procedure/params")
 local recorded = native.internal("procedure/recorded")
+local try = native.internal("procedure/try")
 local steps = native.internal("procedure/step")
 local group = native.internal("procedure/group")
 local cleanup = native.internal("procedure/cleanup")
@@ -281,7 +282,7 @@ method { "try",
   returns = "any", returns_doc = "the results of fn; or nil and the error, if its code is listed", waits = true,
   raises = { "ops.unknown_code", "procedure.not_data" },
   doc = "Catch the listed errors and record the outcome; a resume takes the same branch",
-  run = recorded.try }
+  run = try.run }
 method { "require",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" } },
   waits = true, raises = { "procedure.require", "procedure.not_boolean" },

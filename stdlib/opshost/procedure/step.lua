@@ -6,7 +6,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/doubt")
 local repair = native.internal("procedure/repair")
-local recorded = native.internal("procedure/recorded")
+local try = native.internal("procedure/try")
 local person = native.internal("procedure/person")
 local waiting = native.internal("waiting")
 local tracked = native.internal("procedure/tracked")
@@ -350,7 +350,7 @@ local function begin(step, record)
   check_time(step.path)
   native.begin_part(step.path)
   local ok, result = try_to_run(step, record)
-  local fails_as_before = not ok and record and record.given_up and recorded.is_caught(result, true)
+  local fails_as_before = not ok and record and record.given_up and try.is_caught(result, true)
   if not ok and not fails_as_before then ok, result = repaired(step, result) end
   native.end_part(step.path)
   step.raised = nil
@@ -383,7 +383,7 @@ function steps.step(name, options)
     native.keep_step(path, record.state)
     return new_result(path, record.changed, record.seen, record.value)
   end
-  return recorded.uncaught_in_replay(begin, step, record)
+  return try.uncaught_in_replay(begin, step, record)
 end
 
 return steps
