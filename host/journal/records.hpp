@@ -63,6 +63,9 @@
 // A clean-up that ran before its group ended may have undone steps. It reopens all steps of the group that began after
 // its registration: for finished ones, `done` is checked again. Those without `done` whose changes cannot be repeated
 // are a question of their own: an answer about a step that was cut off says nothing about a step that was done.
+//
+// A step that is unfinished when a `try` around it ends is given up. It runs again only if it sent a change, a clean-up
+// has reopened it, and the operator says so.
 #include <cstdint>
 #include <optional>
 #include <string>

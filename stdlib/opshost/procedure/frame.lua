@@ -38,7 +38,8 @@ local function check_name(name)
   end
 end
 
---- True in a replay that only collects clean-ups and undos: of the whole run, or of a part with a recorded outcome.
+--- True in a replay, which begins no new step and collects clean-ups and undos: of the whole run, or of a `try` with a
+--- recorded outcome. The replay of a `try` also repeats reopened steps.
 function frames.replaying_for_cleanup()
   return run.mode == "settle" or frames.current().settled ~= nil
 end

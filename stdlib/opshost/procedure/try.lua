@@ -12,8 +12,8 @@ local is_unwinding = frames.is_unwinding
 
 local try = {}
 
---- Calls fn(...). Inside a replayed `try` its error ends the run, whatever the script does with the error: the outcome
---- of the `try` is recorded, and the steps behind it rely on the steps in it.
+--- Calls fn(...). Inside a replayed `try`, ctx:try raises its error, even if the body catches it: the outcome of the
+--- `try` is recorded, and the steps behind it rely on the steps in it.
 function try.uncaught_in_replay(fn, ...)
   local replay = frames.current().settled
   if not replay then return fn(...) end
@@ -48,7 +48,7 @@ end
 -- The state of a replay, which nested ones share:
 --   is_reopened  a clean-up around the `try` ran since its end, so steps and clean-ups in it run again
 --   handled      path -> true for reopened steps that were repeated, or that the operator has decided about
---   failure      the error that ends the run
+--   failure      the error that ctx:try raises
 local function replay_frame(name, path, body, codes)
   local frame, reopened = frames.current(), native.reopened_within(path)
   local unwound = frame.unwound
