@@ -142,7 +142,7 @@ Awaitable<void> Operation::attempt() {
     }
     co_return;
   } catch (const std::exception& failure) {
-    error_ = error_from(failure);
+    error_ = std::make_unique<Error>(error_from(failure));
     // After an unexpected exception the change may have been applied.
     if (error_->code() == "internal.exception") error_->set_maybe_applied(changes() && begun_);
   }
@@ -182,7 +182,7 @@ Awaitable<void> Operation::ask_person() {
 
 // If this change was not sent, another one may still be the step's last change.
 void Operation::reopen_step_if_unsent() {
-  if (last_of_step_ && !journal::counts_as_sent(error_)) last_of_step_->unrepeatable_change.clear();
+  if (last_of_step_ && !counts_as_sent()) last_of_step_->unrepeatable_change.clear();
 }
 
 void Operation::apply_stop_reason() {
@@ -195,7 +195,7 @@ void Operation::apply_stop_reason() {
     // Keep the client's own timeout error: it has more details, such as the last observed state.
     if (error_->code() == info_.module + ".timeout" || error_->code() == "wait.timeout") return;
     const auto last = seen().empty() ? std::string() : "; last seen: " + seen();
-    error_ =
+    *error_ =
         Error(info_.module + ".timeout", "no answer within " + format_duration(timeout_.value_or(Duration{})) + last)
             .on(error_->target())
             .during(error_->op())
@@ -211,8 +211,10 @@ bool Operation::stopped_in_flight() const {
 }
 
 Awaitable<void> Operation::record_outcome() {
-  journal::Outcome outcome{.result = {}, .error = error_};
-  if (!error_) {
+  journal::Outcome outcome;
+  if (error_) {
+    outcome.error = *error_;
+  } else {
     lua_State* main = context_.scheduler->main();
     int count = 0;
     const bool pushed = protect(main, [this](lua_State* state) { return push_results(state); }, count);
@@ -230,7 +232,7 @@ Awaitable<void> Operation::record_outcome() {
     unrecorded.set_maybe_applied(sent);
     if (unrecorded.op().empty()) unrecorded.set_op(info_.qualified());
     if (error_) unrecorded.set_cause(*error_);
-    error_ = std::move(unrecorded);
+    error_ = std::make_unique<Error>(std::move(unrecorded));
   }
 }
 
@@ -261,10 +263,11 @@ void Operation::expired() {
 // The client does not react to the stop. The fiber continues without it, and the result is unknown.
 void Operation::abandon() {
   if (completed_ || abandoned_) return;
-  error_ = Error(info_.module + ".timeout", "gave no answer and did not react to a stop within " +
-                                                format_duration(unwind_within_) + "; the call was abandoned")
-               .during(info_.qualified())
-               .maybe_applied(changes() && begun_);
+  error_ = std::make_unique<Error>(
+      Error(info_.module + ".timeout", "gave no answer and did not react to a stop within " +
+                                           format_duration(unwind_within_) + "; the call was abandoned")
+          .during(info_.qualified())
+          .maybe_applied(changes() && begun_));
   abandoned_ = true;
   context_.scheduler->wake(*this);
 }

@@ -87,6 +87,7 @@ class Operation : public Call, public fiber::Waiter, public std::enable_shared_f
   /// True if the change may have been applied: it was stopped after its client began, and the client does not say
   /// otherwise.
   [[nodiscard]] bool stopped_in_flight() const;
+  [[nodiscard]] bool counts_as_sent() const { return !error_ || journal::counts_as_sent(*error_); }
   int push_outcome_now(lua_State* state);
   int push_failure(lua_State* state);
   int push_planned_unknown(lua_State* state, const std::string& label);
@@ -98,7 +99,8 @@ class Operation : public Call, public fiber::Waiter, public std::enable_shared_f
   journal::Intent intent_;
   std::optional<Duration> timeout_;
   Duration unwind_within_{};
-  std::optional<Error> error_;
+  /// Not held in place: glibc caches blocks of up to 1,032 bytes for each thread, and a larger call parks more slowly.
+  std::unique_ptr<Error> error_;
   std::optional<journal::ChangeId> change_;
   std::shared_ptr<const gate::Scope> scope_;  ///< the fiber's scope when the call began
   gate::GuardTurns guard_turns_;              ///< held from the guards' check until the outcome

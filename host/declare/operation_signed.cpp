@@ -23,7 +23,7 @@ Awaitable<void> Operation::check_signed() {
 
 // A plan has a change once, also if the run has to send it again after a failure.
 void Operation::give_back_if_repeated() {
-  const bool may_repeat = error_ && (intent_.repeatable || !journal::counts_as_sent(error_));
+  const bool may_repeat = error_ && (intent_.repeatable || !counts_as_sent());
   if (signed_as_ && may_repeat) context_.gate->signed_plan->give_back(*signed_as_);
 }
 

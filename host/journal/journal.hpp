@@ -42,7 +42,7 @@ struct Outcome {
 
 /// False: the change was certainly not made and may be sent again. An error with maybe_applied counts as sent, and so
 /// does that of a command that ran and failed ("local.exit", "ssh.signal").
-[[nodiscard]] bool counts_as_sent(const std::optional<Error>& error);
+[[nodiscard]] bool counts_as_sent(const Error& error);
 
 class Journal {
  public:

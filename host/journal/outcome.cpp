@@ -2,9 +2,8 @@
 
 namespace opshost::journal {
 
-bool counts_as_sent(const std::optional<Error>& error) {
-  if (!error || error->is_maybe_applied()) return true;
-  return error->code().ends_with(".exit") || error->code().ends_with(".signal");
+bool counts_as_sent(const Error& error) {
+  return error.is_maybe_applied() || error.code().ends_with(".exit") || error.code().ends_with(".signal");
 }
 
 }  // namespace opshost::journal

@@ -34,7 +34,7 @@ Awaitable<void> ScriptJournal::note_durably(ChangeId change, const std::string& 
 
 Awaitable<void> ScriptJournal::outcome(ChangeId change, Outcome outcome) {
   --unanswered_;
-  sent_ = sent_ || counts_as_sent(outcome.error);
+  sent_ = sent_ || !outcome.error || counts_as_sent(*outcome.error);
   run_->append_for_the_record("outcome", outcome_fields(change, outcome, sensitive_.erase(change) > 0), Room::reserved);
   co_return;
 }
