@@ -24,7 +24,7 @@ std::string without_stderr(const std::string& advice, std::string_view message) 
 std::string fitting(const std::string& advice, std::string_view message) {
   if (auto other = without_stderr(advice, message); !other.empty()) return other;
   const auto resume = advice.find(", then resume");
-  for (const std::string_view instead : {", then plan again", ", then start a new run"}) {
+  for (const std::string_view instead : {std::string_view(", then plan again"), kNeedsNewRun}) {
     if (resume != std::string::npos && message.ends_with(instead)) return advice.substr(0, resume).append(instead);
   }
   const auto claim = advice.find("; the message suggests a similar one");

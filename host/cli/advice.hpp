@@ -1,9 +1,13 @@
 #pragma once
 #include <string>
+#include <string_view>
 
 #include "host/runtime.hpp"
 
 namespace opshost::cli {
+
+/// The last words of an error's message if no resume can finish the run (stdlib/opshost/procedure/tolerated.lua).
+inline constexpr std::string_view kNeedsNewRun = ", then start a new run";
 
 /// Advice for an error, without a full stop: from the error's declaration, or the replacement for a name that other
 /// Luas have. Empty: none.

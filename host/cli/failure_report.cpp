@@ -214,7 +214,7 @@ std::string run_text(RunJournal& run, const Error& error) {
   if (history.rolled_back())
     return text + named + " was rolled back." + (next.empty() ? "" : " Run what it owes: " + next) + "\n";
   if (!history.unfinished()) return text + named + " has changed nothing; run it again when the cause is repaired.\n";
-  if (error.detail().field("needs_new_run") != nullptr && owed(history).empty())
+  if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
     return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
   text += named + " is not finished. Go on with: " + next + "\n";
   if (const auto* plan = history.plan())

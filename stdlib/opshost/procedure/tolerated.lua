@@ -44,13 +44,12 @@ function tolerated.error()
   end
   local way_on = "; a resume runs " .. (#lines == 1 and "it" or "these") .. " again"
   if #final > 0 then
-    -- host/cli/advice.cpp knows the last words.
+    -- host/cli/advice.hpp knows the last words.
     way_on = ". The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: "
       .. table.concat(final, ", ") .. ". Repair them, abandon this run, then start a new run"
   end
   return native.new_error("procedure.tolerated", (#lines == 1 and "1 host" or #lines .. " hosts")
-    .. " failed within what max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on,
-    { detail = #final > 0 and { needs_new_run = true } or nil })
+    .. " failed within what max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on)
 end
 
 return tolerated
