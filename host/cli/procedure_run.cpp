@@ -172,7 +172,7 @@ std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options)
            .set = [options](const std::string& answer) { options->reopened = checked_choice("--reopened", answer); }},
           {.name = "--in-try",
            .value_name = "WHAT",
-           .doc = "the same for a step that failed in a ctx:try, and those behind it",
+           .doc = "retry, skip or stop a step that failed in a ctx:try, and later ones",
            .set = [options](const std::string& answer) { options->in_try = checked_choice("--in-try", answer); }}};
 }
 

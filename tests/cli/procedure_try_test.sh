@@ -160,6 +160,14 @@ exits 3 "the clean-up has run again, so the answer does not hold any more"
 run resume last --in-try=skip
 exits 0 "answered again"
 
+in_try "$ignored $on $(sends behind)"
+run resume last
+exits 3 "two steps are not reached"
+holds "the question names both" grep -qxF 'The answer also holds for these steps: "try/on".' "$TMPDIR/stderr"
+run resume last --in-try=skip
+exits 0 "one answer is enough"
+log_is behind
+
 in_try "$ignored $half"
 run resume last
 exits 3 "a step that failed after a change is asked about there, too"

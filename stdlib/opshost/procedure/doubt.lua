@@ -49,7 +49,8 @@ local function others_text(step)
   if #others == 0 then return "" end
   local names = {}
   for i = 1, math.min(#others, MOST_NAMED) do names[i] = '"' .. others[i] .. '"' end
-  return "The answer also holds for these steps, if their `done` does not tell: " .. table.concat(names, ", ")
+  local unless = step.also_unreached and "" or ", if their `done` does not tell"
+  return "The answer also holds for these steps" .. unless .. ": " .. table.concat(names, ", ")
     .. (#others > MOST_NAMED and " and " .. #others - MOST_NAMED .. " more" or "") .. ".\n"
 end
 
