@@ -31,7 +31,7 @@ opshost: 1 host failed; 1 of 2 shards stopped early:
   h2: it is out of order [group.failed]
   because: it is out of order [procedure.failed]
 What to do: repair the problem in the message, then resume.
-Step: h2/mark  (mark.lua:26)
+Step: h2/mark  (mark.lua:31)
   it sent no change
 The run RUN on h1, h2, h3, h4, h5, h6 is not finished. Go on with: opshost resume RUN
 END
@@ -90,6 +90,22 @@ holds "the other shard had no second process" test -z "$(grep '"k":"session"' "$
 run show last
 holds "the run is done" grep -q '^state      done' "$TMPDIR/stdout"
 are_marked "h1 h2"
+
+# The answer about a step in a `try` reaches the shards ----------------------------------------------------------------
+
+fresh
+touch "$world/fail.h1"
+run run "${mark[@]}" "${on[@]}" --limit h1 --shards 1 --tidy --half
+exits 2 "a host fails behind a try, and its clean-up runs"
+rm "$world/fail.h1"
+run resume last
+exits 3 "a pod cannot ask"
+holds "the message names the option" grep -qF -- "--in-try=retry" "$TMPDIR/stderr"
+are_marked h1 half
+run resume last --in-try=retry
+exits 0 "the resume with the answer"
+are_marked "h1 h1" half
+are_marked h1
 
 # Refusals of the cluster ----------------------------------------------------------------------------------------------
 

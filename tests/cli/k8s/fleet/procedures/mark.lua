@@ -15,6 +15,7 @@ return procedure.define {
     world = param.string { doc = "the folder of the log" },
     on_error = param.choice { choices = { "stop", "collect" }, default = "stop", doc = "that of the fan-out" },
     tidy = param.boolean { default = false, doc = "each host has a clean-up" },
+    half = param.boolean { default = false, doc = "each host has a step that fails in a `try` after its change" },
   },
   uses = { ssh = "change" },
   run = function(ctx, p)
@@ -22,6 +23,10 @@ return procedure.define {
       local host = ssh.connect { host = name }
       if p.tidy then
         ctx:cleanup("tidy", function() host:run({ "test", "!", "-e", p.world .. "/stuck" }, { repeatable = true }) end)
+      end
+      if p.half then
+        local append = { "sh", "-c", 'echo "$2" >>"$1/half"; false', "sh", p.world, name }
+        ctx:try("try", function() ctx:step("half", { run = function() host:run(append) end }) end, { "ssh.exit" })
       end
       ctx:step("mark", {
         run = function()
