@@ -241,6 +241,41 @@ SAYS
 run abandon last --reason "host a is repaired"
 exits 0 "abandoned"
 
+# stays_failed WHAT BODY: a resume does not call the run done, although its replay of BODY does not get to the failed host.
+stays_failed() {
+  rm -f missing
+  procedure "$(sends first) ctx:try('try', function() $2 end, { 'local.not_found' })"
+  run run p.lua
+  exits 2 "$1"
+  run resume last
+  exits 2 "$1: the resume"
+  holds "names the host" grep -qF 'no resume runs these hosts again: a.' "$TMPDIR/stderr"
+  cp "$TMPDIR/stderr" resume.err
+  run abandon last --reason "host a is repaired"
+}
+stays_failed "a host behind an ignored failure" "$ignored $rolling"
+stays_failed "a host without a step" "ctx:rolling({ 'a' }, { max_fail = 1 }, function() ctx:fail(('long '):rep(2000)) end)"
+holds "a very long message is not lost in silence" \
+  grep -qxF '  a: the message had 10000 bytes, which is more than the journal keeps' resume.err
+
+procedure "local failure = ctx:rolling({ 'a' }, { max_fail = 1 }, function()
+  ctx:step('probe', { run = function() machine.read({ 'sh', '-c', 'exit 7' }) end })
+end).failed[1].error
+if failure.op == 'local.read' and failure.detail.exit_code == 7 then $(sends drain) end"
+rm -f log
+run run p.lua
+run resume last --rollback
+exits 0 "a rollback gets the host's error with its fields"
+log_is "drain undrain"
+
+procedure "local _, failure = ctx:try('try', function() ctx:fail(('long '):rep(2000)) end, { 'procedure.failed' })
+$(sends first) ctx:step('use', { run = function() machine.stat('missing') machine.write_file('used', failure.message) end })"
+run run p.lua
+touch missing
+run resume last
+exits 0 "a try is replayed whose error had a very long message"
+used_is "the message had 10000 bytes, which is more than the journal keeps"
+
 in_try "$rolling $on $nothing"
 run resume last --reopened=skip
 exits 0 "a replay goes on behind the host, too; hosts of a try that failed do not count"

@@ -1,5 +1,5 @@
 -- ctx:fact and ctx:require, which are recorded because they decide which steps follow; and ctx:guard, which is checked
--- each time.
+-- each time. Also reads the errors of other records back.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -10,6 +10,18 @@ local raw_pcall, raw_error = native.pcall, error
 local fail = frames.fail
 
 local recorded = {}
+
+--- The `message` of these recorded fields. A record has only the size and the SHA-256 of a very long one.
+function recorded.message(fields)
+  if type(fields.message) == "string" then return fields.message end
+  return "the message had " .. fields.message.bytes .. " bytes, which is more than the journal keeps"
+end
+
+--- The error that a record has as `fields`, for a replay: the script may branch on any of them.
+function recorded.error(fields)
+  return native.new_error(fields.code, recorded.message(fields), { op = fields.op, target = fields.target,
+    retryable = fields.retryable, maybe_applied = fields.maybe_applied, detail = fields.detail })
+end
 
 local function seen_text(seen)
   return seen == nil and "" or "; seen: " .. native.seen_in_error(seen)

@@ -3,6 +3,7 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local recorded = native.internal("procedure/recorded")
 
 local tolerated = {}
 
@@ -10,25 +11,55 @@ local tolerated = {}
 local hosts = {}
 
 local function fact_path(name) return frames.path(name) .. "/failed within max_fail" end
+local function final_fact_path(try_path, number) return try_path .. "/host that stays failed " .. number end
+local function is_within(host, path) return host.path:sub(1, #path + 1) == path .. "/" end
 
 --- Adds a host of the current frame. Its error is recorded as a fact: a replay has to go on behind the host as the run
 --- did, because it needs the undos and clean-ups of the steps that follow.
 function tolerated.add(name, failure)
   hosts[#hosts + 1] = { path = frames.path(name), name = name, message = failure.message }
   if run.mode == "plan" or frames.replaying_for_cleanup() then return end
-  native.record("fact", { path = fact_path(name), value = { code = failure.code, message = failure.message } }, true)
+  native.record("fact", { path = fact_path(name), value = { code = failure.code, message = failure.message,
+    op = failure.op, target = failure.target, retryable = failure.retryable, maybe_applied = failure.maybe_applied,
+    detail = failure.detail } }, true)
 end
 
 --- The error with which the run went on behind this host of the current frame, or nil.
 function tolerated.recorded_error(name)
   local record = native.recorded("fact", fact_path(name))
-  return record and native.new_error(record.value.code, record.value.message)
+  return record and recorded.error(record.value)
+end
+
+--- Records the hosts of a `try` that has succeeded, and returns their number for its record; nil: none. A replay of
+--- the `try` may end before ctx:rolling, so it cannot be relied on to find them again.
+function tolerated.record_final(path)
+  local count = 0
+  for _, host in ipairs(hosts) do
+    if is_within(host, path) then
+      count = count + 1
+      native.append("fact", { path = final_fact_path(path, count),
+        value = { path = host.path, name = host.name, message = host.message } })
+    end
+  end
+  return count > 0 and count or nil
+end
+
+--- After the replay of a `try`: adds those of its `count` recorded hosts that the replay has not reached.
+function tolerated.add_final(path, count)
+  local known = {}
+  for _, host in ipairs(hosts) do known[host.path] = true end
+  for number = 1, count do
+    local host = native.recorded("fact", final_fact_path(path, number)).value
+    if not known[host.path] then
+      hosts[#hosts + 1] = { path = host.path, name = host.name, message = recorded.message(host) }
+    end
+  end
 end
 
 --- Call it when a `try` has its outcome. If it has failed, the script handles that, and its hosts no longer count.
 function tolerated.end_try(path, ok)
   for i = #hosts, 1, -1 do
-    if hosts[i].path:sub(1, #path + 1) == path .. "/" then
+    if is_within(hosts[i], path) then
       if ok then hosts[i].is_final = true else table.remove(hosts, i) end
     end
   end

@@ -5,6 +5,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/doubt")
+local recorded = native.internal("procedure/recorded")
 local tolerated = native.internal("procedure/tolerated")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -68,10 +69,10 @@ end
 -- that an outer clean-up reopened.
 local function replay_try(record, name, path, body, codes)
   if native.has_steps_within(path) then replay_frame(name, path, body, codes) end
+  tolerated.add_final(path, record.failed_hosts or 0)
   tolerated.end_try(path, record.ok)
   if record.ok then return record.value end
-  return nil, native.new_error(record.error.code, record.error.message,
-    { detail = record.error.detail, maybe_applied = record.error.maybe_applied, op = record.error.op })
+  return nil, recorded.error(record.error)
 end
 
 -- True if the error has one of the codes; "mysql.*" stands for all of mysql.
@@ -115,7 +116,7 @@ function try.run(name, fn, codes)
   if run.mode ~= "plan" and frames.replaying_for_cleanup() and not native.is_stop(value) then frames.unwind(path) end
   if ok then
     if run.mode == "plan" then return planned_value(value) end
-    value = native.record_value("try", { path = path, ok = true }, value)
+    value = native.record_value("try", { path = path, ok = true, failed_hosts = tolerated.record_final(path) }, value)
     tolerated.end_try(path, true)
     return value
   end
