@@ -4,6 +4,8 @@
 
 #include <boost/asio/redirect_error.hpp>
 #include <cerrno>
+#include <functional>
+#include <map>
 
 #include "host/base/digest.hpp"
 #include "host/base/json_text.hpp"
@@ -32,6 +34,22 @@ Descriptor open_journal(const RunFolder& folder) {
 
 Value long_text(const std::string& text) {
   return ValueMap{{"bytes", static_cast<std::int64_t>(text.size())}, {"sha256", sha256_hex(text)}};
+}
+
+/// Replaces the longest fields until the map has at most `limit` bytes; false: that is not enough. The short fields
+/// stay because a replay may branch on them: the code of an error, the exit code of a command.
+bool shrink_longest_fields(ValueMap& map, std::size_t limit) {
+  constexpr std::size_t kShortField = 256;
+  auto size = json_text(map).size();
+  std::multimap<std::size_t, Value*, std::greater<>> by_size;
+  for (auto& [name, field] : map) by_size.emplace(json_text(field).size(), &field);
+  for (const auto& [bytes, field] : by_size) {
+    if (size <= limit || bytes <= kShortField) break;
+    const auto* text = field->get_if<std::string>();
+    *field = long_text(text != nullptr ? *text : json_text(*field));
+    size -= bytes - json_text(*field).size();
+  }
+  return size <= limit;
 }
 
 /// Waits on the loop until a line is written or durable.
@@ -75,7 +93,7 @@ Value shrunk(Value value, std::size_t limit) {
   if (const auto* map = value.get_if<ValueMap>()) {
     ValueMap short_map;
     for (const auto& [name, element] : *map) short_map.emplace_back(name, shrunk(element, kLongText));
-    if (json_text(short_map).size() <= limit) return short_map;
+    if (shrink_longest_fields(short_map, limit)) return short_map;
   }
   return long_text(json_text(value));
 }
