@@ -254,19 +254,33 @@ stays_failed() {
   run abandon last --reason "host a is repaired"
 }
 stays_failed "a host behind an ignored failure" "$ignored $rolling"
-stays_failed "a host without a step" "ctx:rolling({ 'a' }, { max_fail = 1 }, function() ctx:fail(('long '):rep(2000)) end)"
-holds "a very long message is not lost in silence" \
-  grep -qxF '  a: the message had 10000 bytes, which is more than the journal keeps' resume.err
+for message in "('long '):rep(2000)" "('x'):rep(9000) .. string.char(255)" "string.char(27):rep(1500)"; do
+  stays_failed "a host without a step fails with $message" \
+    "ctx:rolling({ 'a' }, { max_fail = 1 }, function() ctx:fail($message) end)"
+  holds "the message is not lost in silence" grep -qxF '  a: the message was too long for the journal' resume.err
+done
 
-procedure "local failure = ctx:rolling({ 'a' }, { max_fail = 1 }, function()
-  ctx:step('probe', { run = function() machine.read({ 'sh', '-c', 'exit 7' }) end })
-end).failed[1].error
-if failure.op == 'local.read' and failure.detail.exit_code == 7 then $(sends drain) end"
-rm -f log
+procedure "ctx:rolling({ 'web/1' }, { max_fail = 1 }, function() $nothing end)
+ctx:try('web', function() $(sends reload) end, { 'local.not_found' })"
 run run p.lua
-run resume last --rollback
-exits 0 "a rollback gets the host's error with its fields"
-log_is "drain undrain"
+exits 2 "the name of a host begins like the path of a try"
+touch missing
+run resume last
+exits 0 "the host is not in that try, so the resume finishes it"
+rm missing
+
+# The sizes are below and above that at which the journal replaces a text.
+for bytes in 1 3900 4050 20000; do
+  procedure "local failure = ctx:rolling({ 'a' }, { max_fail = 1 }, function() ctx:step('probe', { run = function()
+    machine.read({ 'sh', '-c', 'printf %0${bytes}d 1; printf %0${bytes}d 1 >&2; exit 7' })
+  end }) end).failed[1].error
+  if failure.op == 'local.read' and failure.detail.exit_code == 7 then $(sends drain) end"
+  rm -f log
+  run run p.lua
+  run resume last --rollback
+  exits 0 "a rollback gets the host's error with its fields, after $bytes bytes of output"
+  log_is "drain undrain"
+done
 
 procedure "local _, failure = ctx:try('try', function() ctx:fail(('long '):rep(2000)) end, { 'procedure.failed' })
 $(sends first) ctx:step('use', { run = function() machine.stat('missing') machine.write_file('used', failure.message) end })"
@@ -274,7 +288,7 @@ run run p.lua
 touch missing
 run resume last
 exits 0 "a try is replayed whose error had a very long message"
-used_is "the message had 10000 bytes, which is more than the journal keeps"
+used_is "the message was too long for the journal"
 
 in_try "$rolling $on $nothing"
 run resume last --reopened=skip

@@ -13,8 +13,7 @@ local recorded = {}
 
 --- The `message` of these recorded fields. A record has only the size and the SHA-256 of a very long one.
 function recorded.message(fields)
-  if type(fields.message) == "string" then return fields.message end
-  return "the message had " .. fields.message.bytes .. " bytes, which is more than the journal keeps"
+  return type(fields.message) == "string" and fields.message or "the message was too long for the journal"
 end
 
 --- The error that a record has as `fields`, for a replay: the script may branch on any of them.

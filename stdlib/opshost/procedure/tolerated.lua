@@ -7,17 +7,24 @@ local recorded = native.internal("procedure/recorded")
 
 local tolerated = {}
 
--- { path =, name =, message =, is_final = }; is_final: a `try` around it has its outcome, so no resume runs it again
+-- { path =, name =, message =, around =, is_final = }
+--   around    path -> true for the frames around the host. Its own path does not tell them: a name may have a "/"
+--   is_final  a `try` around it has its outcome, so no resume runs it again
 local hosts = {}
 
 local function fact_path(name) return frames.path(name) .. "/failed within max_fail" end
 local function final_fact_path(try_path, number) return try_path .. "/host that stays failed " .. number end
-local function is_within(host, path) return host.path:sub(1, #path + 1) == path .. "/" end
+
+local function frames_around()
+  local paths, frame = {}, frames.current()
+  while frame do paths[frame.path], frame = true, frame.parent end
+  return paths
+end
 
 --- Adds a host of the current frame. Its error is recorded as a fact: a replay has to go on behind the host as the run
 --- did, because it needs the undos and clean-ups of the steps that follow.
 function tolerated.add(name, failure)
-  hosts[#hosts + 1] = { path = frames.path(name), name = name, message = failure.message }
+  hosts[#hosts + 1] = { path = frames.path(name), name = name, message = failure.message, around = frames_around() }
   if run.mode == "plan" or frames.replaying_for_cleanup() then return end
   native.record("fact", { path = fact_path(name), value = { code = failure.code, message = failure.message,
     op = failure.op, target = failure.target, retryable = failure.retryable, maybe_applied = failure.maybe_applied,
@@ -35,7 +42,7 @@ end
 function tolerated.record_final(path)
   local count = 0
   for _, host in ipairs(hosts) do
-    if is_within(host, path) then
+    if host.around[path] then
       count = count + 1
       native.append("fact", { path = final_fact_path(path, count),
         value = { path = host.path, name = host.name, message = host.message } })
@@ -46,12 +53,13 @@ end
 
 --- After the replay of a `try`: adds those of its `count` recorded hosts that the replay has not reached.
 function tolerated.add_final(path, count)
-  local known = {}
+  local known, around = {}, frames_around()
+  around[path] = true
   for _, host in ipairs(hosts) do known[host.path] = true end
   for number = 1, count do
     local host = native.recorded("fact", final_fact_path(path, number)).value
     if not known[host.path] then
-      hosts[#hosts + 1] = { path = host.path, name = host.name, message = recorded.message(host) }
+      hosts[#hosts + 1] = { path = host.path, name = host.name, message = recorded.message(host), around = around }
     end
   end
 end
@@ -59,7 +67,7 @@ end
 --- Call it when a `try` has its outcome. If it has failed, the script handles that, and its hosts no longer count.
 function tolerated.end_try(path, ok)
   for i = #hosts, 1, -1 do
-    if is_within(hosts[i], path) then
+    if hosts[i].around[path] then
       if ok then hosts[i].is_final = true else table.remove(hosts, i) end
     end
   end

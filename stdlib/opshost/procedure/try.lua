@@ -69,7 +69,7 @@ end
 -- that an outer clean-up reopened.
 local function replay_try(record, name, path, body, codes)
   if native.has_steps_within(path) then replay_frame(name, path, body, codes) end
-  tolerated.add_final(path, record.failed_hosts or 0)
+  if record.failed_hosts then tolerated.add_final(path, record.failed_hosts) end
   tolerated.end_try(path, record.ok)
   if record.ok then return record.value end
   return nil, recorded.error(record.error)
