@@ -315,9 +315,12 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
   const std::size_t added = blocks.size() + 1;
   accept(read_again(with_statement(reading_->text, tree, found.statement, blocks, text)), [&](const Tree& now) {
     const std::size_t behind = tree.statements.size() - position;
-    return now.statements.size() == tree.statements.size() + added && are_same(tree, 0, now, 0, position) &&
-           are_same(tree, position, now, position + added, behind) &&
-           is_wanted(now.statements[position + added - 1], wanted);
+    if (now.statements.size() != tree.statements.size() + added) return false;
+    const Statement& statement = now.statements[position + added - 1];
+    // A definition or a sequence may close the block in its last line. Then the new line stands outside of the block.
+    const bool is_in_block = statement.depth == tree.statements[found.statement].depth + added;
+    return is_in_block && is_wanted(statement, wanted) && are_same(tree, 0, now, 0, position) &&
+           are_same(tree, position, now, position + added, behind);
   });
 }
 

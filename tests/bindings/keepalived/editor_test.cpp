@@ -178,6 +178,11 @@ TEST_CASE("what a person has to decide is refused, with its lines") {
         "correct the path");
 }
 
+TEST_CASE("a statement is not added behind a definition that closes its block") {
+  CHECK(edit_refusal("$LAST=priority 5 }\nvrrp_instance V {\n $LAST\n", {"vrrp_instance V", "advert_int"}, 3.0) ==
+        "keepalived.edit: the change cannot be made in place without changing something else; edit the text by hand");
+}
+
 TEST_CASE("a definition can be the new value") {
   Editor editor("$P=5\nvrrp_instance V {\n priority 1\n}\n", {});
   editor.set({"vrrp_instance V", "priority"}, "$P");
