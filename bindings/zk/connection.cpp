@@ -27,6 +27,8 @@ constexpr Duration kStoodStill = 100ms;
 constexpr Duration kAfterError = 20ms;
 /// How often a read-only session tries the next server, in search of one with a quorum.
 constexpr Duration kSeekEvery = 10s;
+/// How long a request may stay unanswered before we ping the server.
+constexpr Duration kPingAfter = 500ms;
 
 // The connection whose library call is running. The library's log lines do not name their handle.
 thread_local Connection* in_library = nullptr;
@@ -210,6 +212,29 @@ void Connection::process(int events) {
   refresh();
 }
 
+// The library does not export its own ping, so this is the cheapest read.
+void Connection::ping() {
+  const auto reply = std::make_shared<Reply>(executor_);
+  send(reply, [&](zhandle_t* handle) { return zoo_aexists(handle, "/", 0, Reply::on_stat, reply.get()); });
+}
+
+void Connection::await_answer(const std::shared_ptr<Reply>& reply) {
+  if (reply->done()) return;
+  last_request_ = reply;
+  if (answer_due_at_ == kNoDeadline) answer_due_at_ = Clock::now() + kPingAfter;
+}
+
+// Servers 3.6.0 to 3.6.3, 3.7.0, 3.7.1 and 3.8.0 may keep an answer back until the next request of any client
+// (ZOOKEEPER-4537). The library sends no ping while a request is in flight. So the only client of a server would lose
+// its connection, and its change would be in doubt.
+void Connection::ping_if_unanswered() {
+  answer_due_at_ = kNoDeadline;
+  const auto request = last_request_.lock();
+  if (!request || request->done() || state_ != State::connected) return;
+  if (Clock::now() >= last_heard_ + kPingAfter) return ping();
+  answer_due_at_ = last_heard_ + kPingAfter;
+}
+
 // In the read-only state zookeeper_interest searches for a server with a quorum, and blocks for seconds on each silent
 // one. So we do not call it, and do its work here: keep the session alive, detect a lost server, try the next server.
 void Connection::stay_read_only() {
@@ -220,8 +245,7 @@ void Connection::stay_read_only() {
     shutdown(socket_->stream.native_handle(), SHUT_RDWR);
   } else if (now >= keep_alive_at_) {
     keep_alive_at_ = now + timeout / 3;
-    const auto reply = std::make_shared<Reply>(executor_);
-    send(reply, [&](zhandle_t* handle) { return zoo_aexists(handle, "/", 0, Reply::on_stat, reply.get()); });
+    ping();
     if (!socket_) return;
   }
   wait_readable();
@@ -249,7 +273,7 @@ void Connection::refresh() {
   if (code != ZOK) return wake_at(Clock::now() + kAfterError);
   if (!has_no_socket(zoo_state(handle_.get()))) follow_socket(descriptor, interest);
   const auto at = Clock::now() + std::chrono::seconds(wait.tv_sec) + std::chrono::microseconds(wait.tv_usec);
-  wake_at(std::min(at, attempt_ends_));
+  wake_at(std::min({at, attempt_ends_, answer_due_at_}));
 }
 
 void Connection::follow_socket(int descriptor, int interest) {
@@ -305,6 +329,7 @@ void Connection::wake_at(TimePoint at) {
 void Connection::timer_fired() {
   timer_at_ = kNoDeadline;
   if (Clock::now() >= attempt_ends_) give_up_attempt();
+  if (Clock::now() >= answer_due_at_) ping_if_unanswered();
   refresh();
 }
 

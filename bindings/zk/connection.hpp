@@ -47,6 +47,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     Reply::handed_over(reply);
     const int code = begin(handle_.get());
     if (code != ZOK) reply->refused(code);
+    await_answer(reply);
     after_library();
     if (alone) refresh();
   }
@@ -98,6 +99,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void flush();
   void process(int events);
   void refresh();
+  void ping();
+  void await_answer(const std::shared_ptr<Reply>& reply);
+  void ping_if_unanswered();
   void stay_read_only();
   void follow_socket(int descriptor, int interest);
   void wait_readable();
@@ -127,6 +131,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool behind_ = false;    ///< some data that arrived while this process stood still is still unread
   TimePoint leave_read_only_at_ = kNoDeadline;
   TimePoint keep_alive_at_{};
+  std::weak_ptr<Reply> last_request_;  ///< answers come in order: if this one is answered, all are
+  TimePoint answer_due_at_ = kNoDeadline;
   State state_ = State::connecting;
   std::string server_;
   std::map<std::string, std::string> failures_;

@@ -88,6 +88,14 @@ test("a change that no server answers in time is in doubt", function()
   end)
 end)
 
+test("a change whose answer the server keeps back until the next request is not in doubt", function()
+  with_broken_way({}, function(z, root, tell)
+    z:create(root .. "/a", "1")
+    tell "hold new-value"
+    t.equal(z:set(root .. "/a", "new-value").version, 1)
+  end)
+end)
+
 test("a create that made nodes above and then failed says that something was made", function()
   support.with_root({}, function(z, root)
     -- The first node is made with the list that lets nobody make the second.

@@ -6,6 +6,7 @@ Writes "<port for clients> <port for commands>" to PORT_FILE. A command is one l
   hello        closes all; a new one is let in, and broken (from then on: refuse) when the client asks something
   after TEXT   a request with TEXT in it reaches the server, which answers; then it is as under refuse
   stall TEXT   a request with TEXT in it reaches the server; its answer and all after it are kept back until "pass"
+  hold TEXT    the answer to a request with TEXT in it is kept back until the next request (ZOOKEEPER-4537)
 TEXT may have bytes like \\xff in it.
 """
 
@@ -36,8 +37,11 @@ async def to_server(client, server, state):
     while data := await client.read(65536):
         if mode == "hello" and state["answered"]:
             return refuse()
+        if mode == "hold" and state["caught"] == told:
+            state["caught"] = None
+            may_go_on.set()
         # A request may come in two pieces.
-        if mode in ("after", "stall") and text in state["tail"] + data:
+        if mode in ("after", "stall", "hold") and text in state["tail"] + data:
             state["caught"] = told
         state["tail"] = (state["tail"] + data)[-len(text) or len(data) :][1:]
         server.write(data)
@@ -48,7 +52,7 @@ async def to_client(server, client, state):
     while data := await server.read(65536):
         if state["caught"] == told and mode == "after":
             return refuse()
-        if state["caught"] == told and mode == "stall":
+        if state["caught"] == told and mode in ("stall", "hold"):
             may_go_on.clear()
         if not may_go_on.is_set():
             await may_go_on.wait()

@@ -18,8 +18,7 @@ end
 
 --- Runs fn(client, root) with an empty node of its own, which is deleted afterwards.
 function support.with_root(options, fn)
-  -- This client only prepares and looks. On a busy machine a server may be silent for seconds.
-  local plain = support.connect({ session_timeout = "40s" })
+  local plain = support.connect()
   local root = plain:create("/test-", "", { sequential = true })
   local client = support.connect(options)
   local ok, failure = pcall(function()
