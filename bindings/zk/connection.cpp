@@ -189,7 +189,10 @@ void Connection::flush() {
 
 void Connection::heard() {
   last_heard_ = Clock::now();
-  if (state_ == State::connected) last_served_ = std::max(last_served_, looked_at_);
+  // A late answer proves only that the server heard its request.
+  const auto served = in_flight_.empty() ? looked_at_ : std::min(looked_at_, in_flight_.front().sent_at);
+  if (state_ == State::connected) last_served_ = std::max(last_served_, served);
+  forget_answered();
 }
 
 void Connection::process(int events) {
@@ -218,21 +221,19 @@ void Connection::ping() {
   send(reply, [&](zhandle_t* handle) { return zoo_aexists(handle, "/", 0, Reply::on_stat, reply.get()); });
 }
 
-void Connection::await_answer(const std::shared_ptr<Reply>& reply) {
-  if (reply->done()) return;
-  last_request_ = reply;
-  if (answer_due_at_ == kNoDeadline) answer_due_at_ = Clock::now() + kPingAfter;
+void Connection::forget_answered() {
+  while (!in_flight_.empty()) {
+    if (const auto reply = in_flight_.front().reply.lock(); reply && !reply->done()) return;
+    in_flight_.pop_front();
+  }
 }
 
 // Servers 3.6.0 to 3.6.3, 3.7.0, 3.7.1 and 3.8.0 may keep an answer back until the next request of any client
 // (ZOOKEEPER-4537). The library sends no ping while a request is in flight. So the only client of a server would lose
 // its connection, and its change would be in doubt.
-void Connection::ping_if_unanswered() {
-  answer_due_at_ = kNoDeadline;
-  const auto request = last_request_.lock();
-  if (!request || request->done() || state_ != State::connected) return;
-  if (Clock::now() >= last_heard_ + kPingAfter) return ping();
-  answer_due_at_ = last_heard_ + kPingAfter;
+TimePoint Connection::ping_due_at() const {
+  if (in_flight_.empty() || state_ != State::connected) return kNoDeadline;
+  return std::max(in_flight_.back().sent_at, last_heard_) + kPingAfter;
 }
 
 // In the read-only state zookeeper_interest searches for a server with a quorum, and blocks for seconds on each silent
@@ -273,7 +274,7 @@ void Connection::refresh() {
   if (code != ZOK) return wake_at(Clock::now() + kAfterError);
   if (!has_no_socket(zoo_state(handle_.get()))) follow_socket(descriptor, interest);
   const auto at = Clock::now() + std::chrono::seconds(wait.tv_sec) + std::chrono::microseconds(wait.tv_usec);
-  wake_at(std::min({at, attempt_ends_, answer_due_at_}));
+  wake_at(std::min({at, attempt_ends_, ping_due_at()}));
 }
 
 void Connection::follow_socket(int descriptor, int interest) {
@@ -329,7 +330,7 @@ void Connection::wake_at(TimePoint at) {
 void Connection::timer_fired() {
   timer_at_ = kNoDeadline;
   if (Clock::now() >= attempt_ends_) give_up_attempt();
-  if (Clock::now() >= answer_due_at_) ping_if_unanswered();
+  if (Clock::now() >= ping_due_at()) ping();
   refresh();
 }
 
@@ -346,6 +347,7 @@ void Connection::after_library() {
   const bool sending_failed = socket_ && zoo_state(handle_.get()) == ZOO_NOTCONNECTED_STATE;
   if (has_no_socket(zoo_state(handle_.get()))) socket_.reset();
   if (sending_failed) replace_handle();
+  forget_answered();
   update_state();
 }
 

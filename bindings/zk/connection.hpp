@@ -5,6 +5,7 @@
 #include <zookeeper/zookeeper.h>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -47,7 +48,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     Reply::handed_over(reply);
     const int code = begin(handle_.get());
     if (code != ZOK) reply->refused(code);
-    await_answer(reply);
+    if (!reply->done()) in_flight_.push_back({.reply = reply, .sent_at = Clock::now()});
     after_library();
     if (alone) refresh();
   }
@@ -87,6 +88,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
     bool corked = false;
   };
 
+  struct Request {
+    std::weak_ptr<Reply> reply;
+    TimePoint sent_at;
+  };
+
   static void on_event(zhandle_t* handle, int type, int state, const char* path, void* context);
   static void on_log(const char* message);
 
@@ -100,8 +106,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void process(int events);
   void refresh();
   void ping();
-  void await_answer(const std::shared_ptr<Reply>& reply);
-  void ping_if_unanswered();
+  void forget_answered();
+  [[nodiscard]] TimePoint ping_due_at() const;
   void stay_read_only();
   void follow_socket(int descriptor, int interest);
   void wait_readable();
@@ -131,8 +137,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool behind_ = false;    ///< some data that arrived while this process stood still is still unread
   TimePoint leave_read_only_at_ = kNoDeadline;
   TimePoint keep_alive_at_{};
-  std::weak_ptr<Reply> last_request_;  ///< answers come in order: if this one is answered, all are
-  TimePoint answer_due_at_ = kNoDeadline;
+  std::deque<Request> in_flight_;  ///< oldest first, which is the order of the answers
   State state_ = State::connecting;
   std::string server_;
   std::map<std::string, std::string> failures_;

@@ -30,6 +30,22 @@ test("a way that lets in and breaks again: the lock is lost by our clock, and th
   end)
 end)
 
+test("a late answer does not prolong the lock: the server has not heard from us since the request", function()
+  with_broken_way({ session_timeout = "9s" }, function(z, root, tell)
+    local reached
+    t.raises("zk.lock_lost", nil, function()
+      z:lock(root .. "/lock", {}, function()
+        tell "late last-words"
+        z:exists(root .. "/last-words")
+        -- Ends after the session, and before the library gives the silent connection up, 6 s after the answer.
+        ops.sleep("5.5s")
+        reached = true
+      end)
+    end)
+    t.equal(reached, nil)
+  end)
+end)
+
 test("somebody sets the data of its node: the function goes on", function()
   with_broken_way({}, function(z, root, _, plain)
     local path = root .. "/lock"

@@ -7,6 +7,7 @@ Writes "<port for clients> <port for commands>" to PORT_FILE. A command is one l
   after TEXT   a request with TEXT in it reaches the server, which answers; then it is as under refuse
   stall TEXT   a request with TEXT in it reaches the server; its answer and all after it are kept back until "pass"
   hold TEXT    the answer to a request with TEXT in it is kept back until the next request (ZOOKEEPER-4537)
+  late TEXT    a request with TEXT in it is the last to reach the server; its answer comes 4 s late; no new connections
 TEXT may have bytes like \\xff in it.
 """
 
@@ -35,21 +36,27 @@ def refuse():
 
 async def to_server(client, server, state):
     while data := await client.read(65536):
+        if state["is_deaf"]:
+            continue
         if mode == "hello" and state["answered"]:
             return refuse()
         if mode == "hold" and state["caught"] == told:
             state["caught"] = None
             may_go_on.set()
         # A request may come in two pieces.
-        if mode in ("after", "stall", "hold") and text in state["tail"] + data:
-            state["caught"] = told
+        if mode in ("after", "stall", "hold", "late") and text in state["tail"] + data:
+            state["caught"], state["is_deaf"] = told, mode == "late"
         state["tail"] = (state["tail"] + data)[-len(text) or len(data) :][1:]
         server.write(data)
         await server.drain()
 
 
 async def to_client(server, client, state):
+    global mode
     while data := await server.read(65536):
+        if state["is_deaf"]:
+            mode = "refuse"
+            await asyncio.sleep(4)
         if state["caught"] == told and mode == "after":
             return refuse()
         if state["caught"] == told and mode in ("stall", "hold"):
@@ -69,7 +76,7 @@ async def serve(client_reader, client_writer):
     except OSError:
         return client_writer.close()
     writers.update((client_writer, server_writer))
-    state = {"answered": False, "caught": None, "tail": b""}
+    state = {"answered": False, "caught": None, "is_deaf": False, "tail": b""}
     try:
         await asyncio.wait(
             [
