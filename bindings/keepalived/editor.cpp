@@ -40,10 +40,10 @@ std::string lines_text(const Tree& tree, const std::vector<std::size_t>& stateme
   return text;
 }
 
+bool is_same_word(const Word& one, const Word& other) { return one.text == other.text; }
+
 bool begins_with(const std::vector<Word>& all, const std::vector<Word>& words) {
-  return all.size() >= words.size() &&
-         std::equal(words.begin(), words.end(), all.begin(),
-                    [](const Word& one, const Word& other) { return one.text == other.text; });
+  return all.size() >= words.size() && std::equal(words.begin(), words.end(), all.begin(), is_same_word);
 }
 
 bool has_same_words(const Statement& statement, const std::vector<Word>& words) {
@@ -67,7 +67,9 @@ bool are_same(const Tree& one, std::size_t from, const Tree& other, std::size_t 
 /// True for an address with a prefix length (192.0.2.1/24) that a path names without it.
 bool is_address_of(const Statement& statement, const std::vector<Word>& words) {
   const std::string& address = statement.keyword();
-  return words.size() == 1 && address_family(words.front().text) != 0 && address.starts_with(words.front().text + '/');
+  return address_family(words.front().text) != 0 && address.starts_with(words.front().text + '/') &&
+         statement.words.size() >= words.size() &&
+         std::equal(words.begin() + 1, words.end(), statement.words.begin() + 1, is_same_word);
 }
 
 /// What a changed statement has to be.
@@ -149,6 +151,28 @@ bool has_names(const NewValue& value) {
   refuse(what + " stands in lines " + lines_text(tree, statements) +
          (are_blocks ? "; name one of them by more of its words, or join them by hand"
                      : ", and only one of them counts; delete the others by hand"));
+}
+
+/// The editor reads the text as one host does, so it cannot see what such a change does to the others.
+[[noreturn]] void refuse_conditional(const std::string& what, const Statement& statement) {
+  refuse(
+      what + " in line " + std::to_string(statement.line) +
+      " shares a condition (@ID) with a { or }, so the change could break the file for other hosts; edit it by hand");
+}
+
+/// keepalived copies the defaults of global_defs into an instance when it reads the instance. So a new global_defs
+/// stands before the first statement, and behind the definitions above it. Returns that statement; 0: there is none.
+std::size_t first_statement(const Tree& tree) {
+  for (std::size_t i = 1; i < tree.statements.size(); ++i) {
+    const Statement& statement = tree.statements[i];
+    if (statement.kind != StatementKind::definition && !statement.keyword().starts_with('$')) return i;
+  }
+  return 0;
+}
+
+auto count_long_lines(const Tree& tree) {
+  return std::count_if(tree.problems.begin(), tree.problems.end(),
+                       [](const Problem& problem) { return problem.code == "line_too_long"; });
 }
 
 }  // namespace
@@ -258,6 +282,8 @@ void Editor::erase(const Path& path) {
   check_is_written(path, found.statement);
   const Tree& tree = reading_->tree;
   const Statement& statement = tree.statements[found.statement];
+  if (statement.is_conditional && !can_leave_its_line(reading_->text, statement))
+    refuse_conditional(shown(path), statement);
   auto changed = read_again(without_statement(reading_->text, statement));
   const std::size_t behind = tree.statements.size() - statement.next;
   accept(std::move(changed), [&](const Tree& now) {
@@ -292,6 +318,8 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
     refuse(shown(path, found.steps) + " in line " + std::to_string(tree.statements[found.statement].line) +
            " has no block { }; add the block by hand");
   }
+  if (tree.statements[found.statement].is_conditional)
+    refuse_conditional(shown(path, found.steps), tree.statements[found.statement]);
   Block around = block_of(tree, found.statement);
   std::vector<std::string> blocks;
   for (std::size_t i = found.steps; i < path.size(); ++i) {
@@ -311,9 +339,12 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
   if (!begins_with(wanted.words, name)) {
     refuse(shown(path) + " ends in a backslash or an open quote, which joins it with the value; correct the path");
   }
-  const std::size_t position = tree.statements[found.statement].next;
+  const std::size_t first = found.statement == 0 && !blocks.empty() ? first_statement(tree) : 0;
+  const std::size_t position = first != 0 ? first : tree.statements[found.statement].next;
   const std::size_t added = blocks.size() + 1;
-  accept(read_again(with_statement(reading_->text, tree, found.statement, blocks, text)), [&](const Tree& now) {
+  auto changed = first != 0 ? with_statement_before(reading_->text, tree, first, blocks, text)
+                            : with_statement(reading_->text, tree, found.statement, blocks, text);
+  accept(read_again(std::move(changed)), [&](const Tree& now) {
     const std::size_t behind = tree.statements.size() - position;
     if (now.statements.size() != tree.statements.size() + added) return false;
     const Statement& statement = now.statements[position + added - 1];
@@ -336,6 +367,9 @@ template <class IsRight>
 void Editor::accept(std::unique_ptr<const Reading> changed, const IsRight& is_right) {
   if (!changed || !is_right(changed->tree)) {
     refuse("the change cannot be made in place without changing something else; edit the text by hand");
+  }
+  if (count_long_lines(changed->tree) > count_long_lines(reading_->tree)) {
+    refuse("the line would be longer than 1022 bytes, which keepalived cannot read; choose a shorter value");
   }
   reading_ = std::move(changed);
 }

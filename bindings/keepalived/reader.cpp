@@ -13,7 +13,6 @@ namespace opshost::keepalived {
 
 namespace {
 
-constexpr std::string_view kMark = "\xEF\xBB\xBF";
 /// keepalived reads a line into 1024 bytes, with its line break and a zero.
 constexpr std::size_t kLongestLine = 1022;
 constexpr std::size_t kDeepestBlock = 64;
@@ -42,10 +41,9 @@ bool is_conflict_mark(std::string_view word) {
          word.find_first_not_of(word.front()) >= kLength;
 }
 
-/// "<VRID>", "<%= @vrid %>", and what is left of "{% if %}"
+/// "<VRID>", "<%= @vrid %>". Not "%word": a password may begin so, and open_block finds "{% if %}".
 bool is_template_mark(std::string_view word) {
-  return word.starts_with('%') || word.starts_with("<%") ||
-         (word.size() > 2 && word.front() == '<' && word.back() == '>');
+  return word.starts_with("<%") || (word.size() > 2 && word.front() == '<' && word.back() == '>');
 }
 
 }  // namespace
@@ -71,8 +69,8 @@ void Reader::read_file(std::size_t file, std::string_view text) {
   including_.push_back(file);
   define_folder();
   std::size_t begin = 0;
-  if (text.starts_with(kMark)) {
-    begin = kMark.size();
+  if (text.starts_with(kByteOrderMark)) {
+    begin = kByteOrderMark.size();
     report("byte_order_mark", Severity::error,
            "the file begins with a byte-order mark, so keepalived does not know its first keyword; save it as UTF-8 "
            "without the mark");
@@ -92,6 +90,7 @@ void Reader::read_file(std::size_t file, std::string_view text) {
 void Reader::read_line(std::size_t begin, std::size_t end) {
   line_begin_ = begin;
   line_ = scan_line(text_, begin, end);
+  has_condition_ = false;
   const auto whole = text_.substr(begin, end - begin);
   if (trimmed(whole, "\r").empty()) {
     collecting_.clear();
@@ -173,6 +172,7 @@ void Reader::read_part(Part part) {
 Statement& Reader::add(StatementKind kind, const Part& part, std::vector<Word> words) {
   Statement statement{.kind = kind, .origin = part.origin, .condition = part.condition, .file = file_, .line = number_};
   const bool is_written = part.origin == Origin::written;
+  statement.is_conditional = has_condition_;
   statement.words = std::move(words);
   for (auto& word : statement.words) {
     word.begin = is_written ? std::min(part.at + word.begin, line_.last) : line_.begin;
@@ -240,6 +240,7 @@ void Reader::open_block(const Part& part) {
   if (open_.size() > kDeepestBlock) throw syntax(number_, "the blocks are nested too deeply");
   if (!trimmed(part.text.substr(1)).empty()) report_inner_brace();
   Statement& statement = tree_.statements[awaiting_];
+  statement.is_conditional |= has_condition_;
   statement.open = part.origin == Origin::written ? part.at : line_.last - 1;
   open_.push_back({.statement = awaiting_, .indent = indent_of(text_.substr(line_begin_, line_.begin - line_begin_))});
   awaiting_ = 0;
@@ -262,6 +263,7 @@ void Reader::close_block(const Part& part) {
     misplaced_ = block.statement;
     misplaced_line_ = number_;
   }
+  statement.is_conditional |= has_condition_;
   statement.close = is_written ? part.at : line_.last - 1;
   statement.next = tree_.statements.size();
   awaiting_ = 0;

@@ -95,6 +95,7 @@ class Reader {
   std::size_t number_ = 0;
   std::size_t line_begin_ = 0;
   Line line_;
+  bool has_condition_ = false;
   std::vector<std::size_t> including_;
 };
 

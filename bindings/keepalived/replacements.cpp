@@ -15,6 +15,7 @@ constexpr std::size_t kCostOfEndless = 1000;
 
 bool Reader::take_condition(Part& part) {
   if (part.text.front() != '@') return false;
+  has_condition_ = true;
   const bool is_reversed = part.text.starts_with("@^");
   const std::size_t begin = is_reversed ? 2 : 1;
   const std::size_t end = std::min(part.text.find_first_of(" \t", begin), part.text.size());

@@ -28,6 +28,8 @@ struct Statement {
   StatementKind kind = StatementKind::statement;
   Origin origin = Origin::written;
   std::string condition{};  ///< "@id"
+  /// Its line, or a line of its braces, begins with a condition. So other hosts read other blocks there.
+  bool is_conditional = false;
   std::vector<Word> words{};
   std::size_t file = 0;  ///< in Tree::files; 0 is the text itself
   std::size_t line = 0;

@@ -46,6 +46,11 @@ bool begins_line(std::string_view text, std::size_t at) {
   return is_blank_text(text.substr(line_start(text, at), at - line_start(text, at)));
 }
 
+bool is_comment_line(std::string_view text, std::size_t line) {
+  const std::size_t first = line + indent_at(text, line).size();
+  return first < text.size() && begins_comment(text[first]);
+}
+
 /// What the second statement is indented by, relative to the first one; empty if that cannot be seen.
 std::string_view step_between(std::string_view text, const Statement& outer, const Statement& inner) {
   if (outer.file != 0 || inner.file != 0 || !begins_line(text, inner.begin)) return {};
@@ -131,6 +136,24 @@ std::string with_statement(std::string_view text, const Tree& tree, std::size_t 
     return cut(text, at, at, lines);
   }
   return cut(text, open_end, block.close, lines + line_break + outer);
+}
+
+std::string with_statement_before(std::string_view text, const Tree& tree, std::size_t position,
+                                  const std::vector<std::string>& blocks, const std::string& statement) {
+  const std::size_t top = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
+  const auto start_of = [&](std::size_t at) { return std::max(line_start(text, at), top); };
+  const std::size_t line = start_of(tree.statements[position].begin);
+  std::size_t at = line;
+  while (at > top && is_comment_line(text, start_of(at - 1))) at = start_of(at - 1);
+  // Comments that begin the file belong to the file.
+  if (at == top) at = line;
+  const std::string line_break(line_break_of(text));
+  return cut(text, at, at, lines_of(blocks, statement, "", step_in(text, tree, 0), line_break) + line_break);
+}
+
+bool can_leave_its_line(std::string_view text, const Statement& statement) {
+  const std::size_t end = statement.whole_end();
+  return end <= line_end(text, statement.begin) && (statement.condition.empty() || is_end_of_statements(text, end));
 }
 
 std::string without_statement(std::string_view text, const Statement& statement) {

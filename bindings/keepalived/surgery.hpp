@@ -16,6 +16,14 @@ std::string with_value(std::string_view text, const Statement& statement, std::s
 std::string with_statement(std::string_view text, const Tree& tree, std::size_t owner,
                            const std::vector<std::string>& blocks, const std::string& statement);
 
+/// The same above a statement of the file itself, and above the comment lines that belong to it.
+std::string with_statement_before(std::string_view text, const Tree& tree, std::size_t position,
+                                  const std::vector<std::string>& blocks, const std::string& statement);
+
+/// True if a statement can be deleted without a change of what the condition of its line applies to: it stands in one
+/// line, and the condition goes with it only if nothing follows.
+bool can_leave_its_line(std::string_view text, const Statement& statement);
+
 /// Deletes a statement with its block, and its lines if nothing else is on them.
 std::string without_statement(std::string_view text, const Statement& statement);
 

@@ -100,7 +100,7 @@ TEST_CASE("a new statement stands behind the last one of its block") {
               {"vrrp_instance V", "virtual_ipaddress", "192.0.2.1"},
               true) == "vrrp_instance V {\r\n\tvirtual_ipaddress {\r\n\t\t192.0.2.1\r\n\t}\r\n}");
   CHECK(after("vrrp_instance V {\n}", {"global_defs", "router_id"}, "a") ==
-        "vrrp_instance V {\n}\nglobal_defs {\n    router_id a\n}");
+        "global_defs {\n    router_id a\n}\nvrrp_instance V {\n}");
   CHECK(after("# only a comment", {"global_defs", "router_id"}, "a") ==
         "# only a comment\nglobal_defs {\n    router_id a\n}\n");
 }
@@ -181,6 +181,55 @@ TEST_CASE("what a person has to decide is refused, with its lines") {
 TEST_CASE("a statement is not added behind a definition that closes its block") {
   CHECK(edit_refusal("$LAST=priority 5 }\nvrrp_instance V {\n $LAST\n", {"vrrp_instance V", "advert_int"}, 3.0) ==
         "keepalived.edit: the change cannot be made in place without changing something else; edit the text by hand");
+}
+
+TEST_CASE("a new global_defs stands before the instances, which copy its defaults") {
+  const Path path{"global_defs", "router_id"};
+  CHECK(after("! head\n$ID=a\n\n# the first\nvrrp_instance V {\n}\n", path, "$ID") ==
+        "! head\n$ID=a\n\nglobal_defs {\n    router_id $ID\n}\n# the first\nvrrp_instance V {\n}\n");
+  CHECK(after("\xEF\xBB\xBFvrrp_instance V {\n}\n", path, "a") ==
+        "\xEF\xBB\xBFglobal_defs {\n    router_id a\n}\nvrrp_instance V {\n}\n");
+  CHECK(after("! head\r\nvrrp_instance V {\r\n}\r\n", path, "a") ==
+        "! head\r\nglobal_defs {\r\n    router_id a\r\n}\r\nvrrp_instance V {\r\n}\r\n");
+}
+
+TEST_CASE("an edit does not move a brace away from its condition") {
+  const ConfOptions options{.config_id = "a"};
+  const std::string why =
+      " shares a condition (@ID) with a { or }, so the change could break the file for other hosts; edit it by hand";
+  for (const std::string peers : {" @a unicast_peer { 192.0.2.2 }\n", " @a unicast_peer {\n @a 192.0.2.2\n @a }\n"}) {
+    CHECK(edit_refusal("vrrp_instance V {\n" + peers + "}\n", {"vrrp_instance V", "unicast_peer", "192.0.2.3"}, true,
+                       options) == "keepalived.edit: \"unicast_peer\" in \"vrrp_instance V\" in line 2" + why);
+  }
+  Editor closing("vrrp_instance V {\n@a priority 5 }\n@b priority 6 }\n", options);
+  CHECK(refusal([&] { closing.erase({"vrrp_instance V", "priority"}); }) ==
+        "keepalived.edit: \"priority\" in \"vrrp_instance V\" in line 2" + why);
+  Editor opening("@a vrrp_instance V {\n@b vrrp_instance W {\n priority 5\n}\n", options);
+  CHECK(refusal([&] { opening.erase({"vrrp_instance V"}); }) == "keepalived.edit: \"vrrp_instance V\" in line 1" + why);
+
+  Editor lines("vrrp_instance V {\n @a priority 5\n @a unicast_peer { 192.0.2.2 }\n @b priority 6\n}\n", options);
+  lines.erase({"vrrp_instance V", "unicast_peer"});
+  lines.set({"vrrp_instance V", "priority"}, 7.0);
+  lines.set({"vrrp_instance V", "nopreempt"}, true);
+  CHECK(lines.text() == "vrrp_instance V {\n @a priority 7\n @b priority 6\n nopreempt\n}\n");
+}
+
+TEST_CASE("an address is found without its prefix length, also with further words") {
+  CHECK(after(kText, {"vrrp_instance V", "virtual_ipaddress", "192.0.2.1 dev"}, "eth1") ==
+        replaced(kText, "eth0", "eth1"));
+  CHECK(without(kText, {"vrrp_instance V", "virtual_ipaddress", "192.0.2.1 dev eth0"}) ==
+        replaced(kText, "        192.0.2.1/24 dev eth0\n", ""));
+}
+
+TEST_CASE("a value that makes its line too long is refused") {
+  CHECK(edit_refusal(kText, {"vrrp_instance V", "notify"}, std::string(1100, 'x')) ==
+        "keepalived.edit: the line would be longer than 1022 bytes, which keepalived cannot read; choose a shorter "
+        "value");
+}
+
+TEST_CASE("a password may begin with a percent sign") {
+  const auto tree = read_statements(replaced(kText, "auth_pass old", "auth_pass %old"), {});
+  for (const auto& problem : tree.problems) CHECK(problem.code != "template");
 }
 
 TEST_CASE("a definition can be the new value") {
