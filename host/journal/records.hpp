@@ -23,7 +23,8 @@
 //   copy      state (taken over, given up), who     when this journal becomes the only one (copy/sender.hpp)
 //   file      name, sha256, origin                  for each Lua file loaded after the start
 //   fact      path, value                           when it was read; durable before its fiber continues
-//   try       path, ok, value | error, failed_hosts when its function ended; failed_hosts: see tolerated.lua
+//   try       path, ok, value, error, failed_hosts  when its function ended; if it failed, `value` is the error with
+//                                                   its long texts; failed_hosts: see tolerated.lua
 //   require   path, seen                            when the precondition held
 //   target    name                                  a host that is locked after the start
 //   step      path, at                              when a step is reached; with the next durable record

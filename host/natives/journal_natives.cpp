@@ -128,6 +128,23 @@ int record_value(lua_State* state) {
   });
 }
 
+// record_failure(kind, fields, error, is_end): the record's value is the error with its long texts, because a replay
+// may branch on them. Secrets in it are blanked.
+int record_failure(lua_State* state) {
+  return native_body(state, [state] {
+    constexpr std::size_t kLongestError = 2UL * 1024 * 1024;
+    const auto error = to_error(state, 3);
+    auto whole = *journal::error_fields(error).get_if<ValueMap>();
+    for (auto& [name, field] : whole) {
+      if (name == "detail") field = error.detail();
+    }
+    auto fields = read_fields(state, 2);
+    fields.emplace_back("value", run_of(state).keep(journal::shrunk(std::move(whole), kLongestError)));
+    return park_on_record(state, luaL_checkstring(state, 1), std::move(fields), room_for(lua_toboolean(state, 4) != 0),
+                          {});
+  });
+}
+
 std::optional<std::string> blanked_place(const RawValue& value) {
   return journal::blanked_place(data_at(value.state, value.index));
 }
@@ -143,6 +160,7 @@ Value plain_data(const RawValue& value) {
 void add_journal_natives(lua_State* state) {
   set_native(state, "record", record);
   set_native(state, "record_value", record_value);
+  set_native(state, "record_failure", record_failure);
 }
 
 void declare_journal_natives(Module& natives) {

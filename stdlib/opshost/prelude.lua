@@ -61,7 +61,8 @@ local function waits(start)
 end
 native.waits = waits
 
-for _, name in ipairs { "sleep", "join", "wait_latch", "record", "record_value", "read_line", "write" } do
+for _, name in ipairs { "sleep", "join", "wait_latch", "record", "record_value", "record_failure", "read_line",
+  "write" } do
   native[name] = waits(native[name])
 end
 

@@ -274,21 +274,33 @@ for bytes in 1 3900 4050 20000; do
   procedure "local failure = ctx:rolling({ 'a' }, { max_fail = 1 }, function() ctx:step('probe', { run = function()
     machine.read({ 'sh', '-c', 'printf %0${bytes}d 1; printf %0${bytes}d 1 >&2; exit 7' })
   end }) end).failed[1].error
-  if failure.op == 'local.read' and failure.detail.exit_code == 7 then $(sends drain) end"
+  if failure.op == 'local.read' and failure.detail.exit_code == 7 and failure.detail.stderr:find('1') then
+    $(sends drain)
+  end"
   rm -f log
   run run p.lua
   run resume last --rollback
   exits 0 "a rollback gets the host's error with its fields, after $bytes bytes of output"
   log_is "drain undrain"
+
+  procedure "local _, failure = ctx:try('try', function()
+    machine.read({ 'sh', '-c', 'printf %0${bytes}d 1; printf %0${bytes}d 1 >&2; exit 7' })
+  end, { 'local.*' })
+  if failure.detail.stderr:find('1') then $(sends drain) end $nothing"
+  rm -f log
+  run run p.lua
+  run resume last --rollback
+  exits 0 "a rollback gets the error of a try with its $bytes bytes of output"
+  log_is "drain undrain"
 done
 
 procedure "local _, failure = ctx:try('try', function() ctx:fail(('long '):rep(2000)) end, { 'procedure.failed' })
-$(sends first) ctx:step('use', { run = function() machine.stat('missing') machine.write_file('used', failure.message) end })"
+$(sends first) ctx:step('use', { run = function() machine.stat('missing') machine.write_file('used', #failure.message .. '') end })"
 run run p.lua
 touch missing
 run resume last
 exits 0 "a try is replayed whose error had a very long message"
-used_is "the message was too long for the journal"
+used_is 10000
 
 in_try "$rolling $on $nothing"
 run resume last --reopened=skip

@@ -26,9 +26,7 @@ end
 function tolerated.add(name, failure)
   hosts[#hosts + 1] = { path = frames.path(name), name = name, message = failure.message, around = frames_around() }
   if run.mode == "plan" or frames.replaying_for_cleanup() then return end
-  native.record("fact", { path = fact_path(name), value = { code = failure.code, message = failure.message,
-    op = failure.op, target = failure.target, retryable = failure.retryable, maybe_applied = failure.maybe_applied,
-    detail = failure.detail } }, true)
+  native.record_failure("fact", { path = fact_path(name) }, failure, true)
 end
 
 --- The error with which the run went on behind this host of the current frame, or nil.

@@ -72,7 +72,8 @@ local function replay_try(record, name, path, body, codes)
   if record.failed_hosts then tolerated.add_final(path, record.failed_hosts) end
   tolerated.end_try(path, record.ok)
   if record.ok then return record.value end
-  return nil, recorded.error(record.error)
+  -- A journal of 0.1.0 has only `error`, without long texts.
+  return nil, recorded.error(record.value or record.error)
 end
 
 -- True if the error has one of the codes; "mysql.*" stands for all of mysql.
@@ -124,7 +125,7 @@ function try.run(name, fn, codes)
   local failure = native.to_error(value)
   if not fits(failure, codes) then raw_error(value, 0) end
   tolerated.end_try(path, false)
-  if run.mode ~= "plan" then native.record("try", { path = path, ok = false, error = failure }) end
+  if run.mode ~= "plan" then native.record_failure("try", { path = path, ok = false, error = failure }, failure) end
   return nil, failure
 end
 
