@@ -161,18 +161,25 @@ bool has_names(const NewValue& value) {
 }
 
 /// keepalived copies the defaults of global_defs into an instance when it reads the instance. So a new global_defs
-/// stands before the first statement, and behind the definitions above it. Returns that statement; 0: there is none.
-std::size_t first_statement(const Tree& tree) {
+/// stands before the first block. Returns the statement of the text itself that is this block, includes it, or may be
+/// a block on other hosts; 0: there is none.
+std::size_t first_block(const Tree& tree) {
+  std::size_t written = 0;
   for (std::size_t i = 1; i < tree.statements.size(); ++i) {
     const Statement& statement = tree.statements[i];
-    if (statement.kind != StatementKind::definition && !statement.keyword().starts_with('$')) return i;
+    if (statement.file == 0) written = i;
+    const bool is_of_others = statement.kind == StatementKind::for_others && !statement.keyword().starts_with('$');
+    if (statement.has_block() || is_of_others) return written;
   }
   return 0;
 }
 
-auto count_long_lines(const Tree& tree) {
-  return std::count_if(tree.problems.begin(), tree.problems.end(),
-                       [](const Problem& problem) { return problem.code == "line_too_long"; });
+bool adds_problem(const Tree& before, const Tree& now, std::string_view code) {
+  const auto count = [code](const Tree& tree) {
+    return std::count_if(tree.problems.begin(), tree.problems.end(),
+                         [code](const Problem& problem) { return problem.code == code; });
+  };
+  return count(now) > count(before);
 }
 
 }  // namespace
@@ -339,7 +346,7 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
   if (!begins_with(wanted.words, name)) {
     refuse(shown(path) + " ends in a backslash or an open quote, which joins it with the value; correct the path");
   }
-  const std::size_t first = found.statement == 0 && !blocks.empty() ? first_statement(tree) : 0;
+  const std::size_t first = found.statement == 0 && !blocks.empty() ? first_block(tree) : 0;
   const std::size_t position = first != 0 ? first : tree.statements[found.statement].next;
   const std::size_t added = blocks.size() + 1;
   auto changed = first != 0 ? with_statement_before(reading_->text, tree, first, blocks, text)
@@ -347,6 +354,8 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
   accept(read_again(std::move(changed)), [&](const Tree& now) {
     const std::size_t behind = tree.statements.size() - position;
     if (now.statements.size() != tree.statements.size() + added) return false;
+    // The definition of a name in the value may stand further down.
+    if (first != 0 && adds_problem(tree, now, "undefined_name")) return false;
     const Statement& statement = now.statements[position + added - 1];
     // A definition or a sequence may close the block in its last line. Then the new line stands outside of the block.
     const bool is_in_block = statement.depth == tree.statements[found.statement].depth + added;
@@ -368,7 +377,7 @@ void Editor::accept(std::unique_ptr<const Reading> changed, const IsRight& is_ri
   if (!changed || !is_right(changed->tree)) {
     refuse("the change cannot be made in place without changing something else; edit the text by hand");
   }
-  if (count_long_lines(changed->tree) > count_long_lines(reading_->tree)) {
+  if (adds_problem(reading_->tree, changed->tree, "line_too_long")) {
     refuse("the line would be longer than 1022 bytes, which keepalived cannot read; choose a shorter value");
   }
   reading_ = std::move(changed);

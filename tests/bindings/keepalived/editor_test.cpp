@@ -193,6 +193,19 @@ TEST_CASE("a new global_defs stands before the instances, which copy its default
         "! head\r\nglobal_defs {\r\n    router_id a\r\n}\r\nvrrp_instance V {\r\n}\r\n");
 }
 
+TEST_CASE("a new global_defs stands behind the definition of its value, or is refused") {
+  const Path path{"global_defs", "router_id"};
+  const std::string added = "global_defs {\n    router_id $ID\n}\n";
+  CHECK(after("net_namespace x\n$ID=a\nvrrp_instance V {\n}\n", path, "$ID") ==
+        "net_namespace x\n$ID=a\n" + added + "vrrp_instance V {\n}\n");
+  ConfOptions options;
+  options.files = {{"/names", "$ID=a\n"}, {"/instances", "vrrp_instance V {\n}\n"}};
+  CHECK(after("include /names\ninclude /instances\n", path, "$ID", options) ==
+        "include /names\n" + added + "include /instances\n");
+  CHECK(edit_refusal("vrrp_instance V {\n}\n$ID=a\n", path, "$ID") ==
+        "keepalived.edit: the change cannot be made in place without changing something else; edit the text by hand");
+}
+
 TEST_CASE("an edit does not move a brace away from its condition") {
   const ConfOptions options{.config_id = "a"};
   const std::string why =
