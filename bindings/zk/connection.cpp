@@ -56,6 +56,7 @@ int milliseconds(Duration duration) {
 
 bool is_empty(int descriptor) {
   char byte = 0;
+  // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): it takes weak_ptr::lock for a mutex
   return recv(descriptor, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0;
 }
 
@@ -222,10 +223,7 @@ void Connection::ping() {
 }
 
 void Connection::forget_answered() {
-  while (!in_flight_.empty()) {
-    if (const auto reply = in_flight_.front().reply.lock(); reply && !reply->done()) return;
-    in_flight_.pop_front();
-  }
+  while (!in_flight_.empty() && in_flight_.front().reply->done()) in_flight_.pop_front();
 }
 
 // Servers 3.6.0 to 3.6.3, 3.7.0, 3.7.1 and 3.8.0 may keep an answer back until the next request of any client

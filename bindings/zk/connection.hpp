@@ -89,7 +89,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   };
 
   struct Request {
-    std::weak_ptr<Reply> reply;
+    std::shared_ptr<Reply> reply;
     TimePoint sent_at;
   };
 
