@@ -21,7 +21,9 @@ choose_programs() { :; }
 VRRP_RUNNER=()
 run_in_suite() {
   local host
-  VRRP_RUNNER=(env "LIBRARY_CACHE=$LAB_DIR/keepalived/ld.so.cache" bash "$LAB_SOURCE/lib/in-suite.sh" "$1")
+  # A copy, because the hosts have a /tmp of their own, and the project may lie there.
+  install -D "$LAB_SOURCE/lib/in-suite.sh" "$LAB_DIR/keepalived/in-suite.sh"
+  VRRP_RUNNER=(env "LIBRARY_CACHE=$LAB_DIR/keepalived/ld.so.cache" bash "$LAB_DIR/keepalived/in-suite.sh" "$1")
   unshare --mount "${VRRP_RUNNER[@]}" true  # creates the cache, before several servers would
   for host in a b c; do
     ln -s "$1/usr/sbin/keepalived" "$LAB_DIR/keepalived/$host/keepalived"
