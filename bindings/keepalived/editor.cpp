@@ -161,8 +161,8 @@ bool has_names(const NewValue& value) {
 }
 
 /// keepalived copies the defaults of global_defs into an instance when it reads the instance. So a new global_defs
-/// stands before the first block. Returns the statement of the text itself that is this block, includes it, or may be
-/// a block on other hosts; 0: there is none.
+/// stands before the first block. Returns that block, or the `include` that brings it; 0: there is none. A line for
+/// other hosts (@ID) counts as a block, because its braces are not read.
 std::size_t first_block(const Tree& tree) {
   std::size_t written = 0;
   for (std::size_t i = 1; i < tree.statements.size(); ++i) {

@@ -56,7 +56,7 @@ int milliseconds(Duration duration) {
 
 bool is_empty(int descriptor) {
   char byte = 0;
-  // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): it takes weak_ptr::lock for a mutex
+  // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): no mutex is held; the check sees weak_ptr::lock
   return recv(descriptor, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0;
 }
 
@@ -216,7 +216,7 @@ void Connection::process(int events) {
   refresh();
 }
 
-// The library does not export its own ping, so this is the cheapest read.
+// The library does not export its own ping, so we send the cheapest read instead.
 void Connection::ping() {
   const auto reply = std::make_shared<Reply>(executor_);
   send(reply, [&](zhandle_t* handle) { return zoo_aexists(handle, "/", 0, Reply::on_stat, reply.get()); });

@@ -37,7 +37,8 @@ test("a late answer does not prolong the lock: the server has not heard from us 
       z:lock(root .. "/lock", {}, function()
         tell "late last-words"
         z:exists(root .. "/last-words")
-        -- Ends after the session, and before the library gives the silent connection up, 6 s after the answer.
+        -- Time itself is under test. The answer came 4 s late, so this sleep ends after the session's 9 s. The library
+        -- still counts as connected then: it waits 6 s after an answer. A slow machine only loses the lock sooner.
         ops.sleep("5.5s")
         reached = true
       end)
