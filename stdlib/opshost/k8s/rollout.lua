@@ -113,6 +113,16 @@ local function old_pods(workload, pods, holders)
   return names
 end
 
+-- The counts in a workload's status are its controller's, which sees a pod end or fail some time after the API server.
+local function count_serving(pods)
+  local count = 0
+  for _, pod in ipairs(pods) do
+    local state = pod_status.of(pod)
+    if state.ready and not state.ending then count = count + 1 end
+  end
+  return count
+end
+
 module.record("RolloutOptions", "What to wait for", {
   { "old_pods", '"gone"|"ignore"', "gone: the old pods have ended too", default = "gone" },
   { "patience", "duration", "how long a pod may be unable to start, before the wait ends with k8s.rollout_failed",
@@ -145,6 +155,11 @@ module.method("Workload", { "wait_rolled_out",
         if not status.rolled_out then return false, progress(object, workload, status, its_pods, holders, lasts) end
         local old = options.old_pods == "gone" and old_pods(workload, its_pods, holders) or {}
         if #old > 0 then return false, "old pods are still ending: " .. table.concat(old, ", ") end
+        local serving = count_serving(its_pods)
+        if serving < status.replicas then
+          return false, ("%d of %d pods are ready, though its controller still counts %d"):format(serving,
+            status.replicas, status.ready)
+        end
         return true, status
       end)
   end,

@@ -1,4 +1,5 @@
 -- Workloads: sizes, images, restarts, rollouts that come to their end or do not, revisions.
+local machine = require "local"
 local ops = require "ops"
 local support = require "k8s.support"
 local t = require "testing"
@@ -129,18 +130,41 @@ test("revisions, and back to one of them", function()
   end
 end)
 
+--- Calls fn while the controllers see nothing.
+local function without_controllers(fn)
+  machine.run { os.getenv "LAB_COMMAND", "freeze", "k8s-controllers" }
+  local ok, failure = pcall(fn)
+  machine.run { os.getenv "LAB_COMMAND", "thaw", "k8s-controllers" }
+  if not ok then error(failure, 0) end
+end
+
+test("a workload is not rolled out while its controller still counts a pod that is gone", function()
+  for _, kind in ipairs { "Deployment", "StatefulSet", "DaemonSet" } do
+    with(kind, nil, function(web, cluster)
+      local before = web:status()
+      without_controllers(function()
+        local pod = cluster:pod(web:pods()[1].name)
+        pod:delete()
+        pod:wait_gone()
+        t.raises("wait.timeout", ("waited 300ms for %s web in %s to be rolled out; last seen: %d of %d pods are ready, "
+          .. "though its controller still counts %d"):format(kind:lower(), before.namespace, before.replicas - 1,
+          before.replicas, before.replicas), function() web:wait_rolled_out { timeout = "300ms" } end)
+      end)
+      web:wait_rolled_out()
+      t.equal(#web:pods(), before.replicas)
+    end)
+  end
+end)
+
 test("a roll back before the controllers have seen the change", function()
   with("Deployment", nil, function(web)
     web:set_image { web = "web:2" }
     web:wait_rolled_out()
-    require("local").run { os.getenv "LAB_COMMAND", "freeze", "k8s-controllers" }
-    local ok, failure = pcall(function()
+    without_controllers(function()
       web:set_image { web = "web:3" }
       t.equal(web:revisions()[2].current, false)
       web:roll_back()
     end)
-    require("local").run { os.getenv "LAB_COMMAND", "thaw", "k8s-controllers" }
-    if not ok then error(failure, 0) end
     t.equal(web:wait_rolled_out().images.web, "web:2")
   end)
 end)
