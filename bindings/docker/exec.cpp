@@ -12,8 +12,10 @@
 #include "bindings/docker/short_id.hpp"
 #include "bindings/docker/tracked.hpp"
 #include "bindings/net/failure.hpp"
+#include "bindings/place/refusal_to_start.hpp"
 #include "host/base/output.hpp"
 #include "host/base/output_text.hpp"
+#include "host/base/text.hpp"
 #include "host/declare/value_of.hpp"
 #include "host/fiber/event.hpp"
 
@@ -61,13 +63,6 @@ std::string new_mark() {
     mark += digits.data();
   }
   return mark;
-}
-
-/// Messages that the engine writes in place of the program's output. The last two are from engines up to 17.11.
-bool is_refusal_to_start(std::string_view output) {
-  constexpr std::string_view kOld = "oci runtime error: exec failed";
-  return output.starts_with("OCI runtime exec failed") || output.starts_with(kOld) ||
-         (output.starts_with("rpc error: code = ") && output.find(kOld) != std::string_view::npos);
 }
 
 /// Collects the output of a run.
@@ -284,9 +279,7 @@ class Run {
 
   void throw_unless_accepted(const CommandResult& result) {
     const std::string& beginning = outputs_.output().beginning;
-    if ((result.exit_code == 126 || result.exit_code == 127) && is_refusal_to_start(beginning)) {
-      throw cannot_start(beginning);
-    }
+    if (place::is_refusal_to_start(result.exit_code, beginning)) throw cannot_start(beginning);
     if (accepts_all(options_.accept) || accepts(options_.accept, result.exit_code)) return;
     std::string message = shown(command_) + " ended with exit code " + std::to_string(result.exit_code);
     const auto* codes = std::get_if<ExitCodeList>(&options_.accept);
@@ -306,8 +299,9 @@ class Run {
                          words.find("no such file or directory") != std::string::npos;
     const std::string what = missing ? "there is no program " : "cannot start ";
     const EngineRefusal detail{.status = 0, .message = words, .request = "exec"};
-    return Error(missing ? "docker.not_found" : "docker.invalid",
-                 what + describe(Value(program)) + " in container " + container_->name() + ": " + one_line(words, 500))
+    return Error(missing ? "docker.not_found" : "docker.invalid", what + describe(Value(program)) + " in container " +
+                                                                      container_->name() + ": " +
+                                                                      one_line(trimmed(words), 500))
         .on(engine())
         .with(value_of(detail));
   }

@@ -72,6 +72,16 @@ in_container("a program that is not there", function(container)
     failure.message)
 end)
 
+in_container("an unknown user or group is no exit code of the program", function(container)
+  local reasons = { stranger = "unable to find user stranger", ["0:strangers"] = "unable to find group strangers" }
+  for user, words in pairs(reasons) do
+    local failure = t.raises("docker.invalid", nil, function()
+      container:read({ "true" }, { as_user = user, accept = "any" })
+    end)
+    t.truthy(failure.message:find(words, 1, true), failure.message)
+  end
+end)
+
 in_container("a container that does not run", function(container)
   local failure = t.raises("docker.not_running", "POST /containers/" .. container:id()
     .. "/exec was answered with status 409: " .. lab.not_running(container:id()),
