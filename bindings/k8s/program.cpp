@@ -6,10 +6,13 @@
 #include <utility>
 
 #include "bindings/k8s/exec_channels.hpp"
+#include "bindings/k8s/refusal.hpp"
 #include "bindings/net/http_message.hpp"
 #include "bindings/net/named_error.hpp"
+#include "bindings/place/refusal_to_start.hpp"
 #include "host/base/output.hpp"
 #include "host/base/output_text.hpp"
+#include "host/base/text.hpp"
 #include "host/declare/value_of.hpp"
 #include "host/json/record.hpp"
 
@@ -49,12 +52,12 @@ std::optional<std::int64_t> exit_code_of(const EndStatus& said) {
   return std::nullopt;
 }
 
-/// What container engines say of a program that did not begin. After every other failure it may run or have run:
-/// containerd also tells so what went wrong while it waited for the end.
+/// What nodes and container engines say of a program that did not begin. After every other failure it may run or have
+/// run: containerd also tells so what went wrong while it waited for the end.
 bool never_began(std::string_view words) {
-  constexpr std::array<std::string_view, 7> kSigns{
-      "OCI runtime exec failed", "executable file not found", "Exec setup failed",       "failed to create exec",
-      "container not running",   "container is in",           "failed to find container"};
+  constexpr std::array<std::string_view, 8> kSigns{
+      "OCI runtime exec failed", "executable file not found", "Exec setup failed",        "failed to create exec",
+      "container not running",   "container is in",           "failed to find container", "container not found"};
   return std::any_of(kSigns.begin(), kSigns.end(),
                      [words](std::string_view sign) { return words.find(sign) != std::string_view::npos; });
 }
@@ -117,8 +120,7 @@ class Run {
         errors_("stderr", options) {}
 
   Awaitable<ProgramResult> run() {
-    Request request{.target = target_of(*pod_, command_, options_), .changes = true, .lasts = true};
-    const auto socket = co_await pod_->connection()->open_socket(call_, std::move(request), kExecProtocols);
+    const auto socket = co_await open();
     const auto began = Clock::now();
     const auto reaction = net::close_on_stop(call_, socket->stream());
     // Input without a byte.
@@ -138,6 +140,19 @@ class Run {
 
  private:
   [[nodiscard]] const std::string& cluster() const { return pod_->connection()->cluster(); }
+
+  /// A node refuses a container that does not run with status 500, which by itself would leave a change in doubt.
+  Awaitable<std::shared_ptr<net::WebSocket>> open() {
+    Request request{.target = target_of(*pod_, command_, options_), .changes = true, .lasts = true};
+    try {
+      auto socket = co_await pod_->connection()->open_socket(call_, std::move(request), kExecProtocols);
+      co_return socket;
+    } catch (const Error& error) {
+      const auto words = servers_words(error);
+      if (error.code() != "k8s.server" || !never_began(words)) throw;
+      throw cannot_start(words).because(error);
+    }
+  }
 
   /// Returns the last message, which tells how the program ended.
   Awaitable<std::string> converse(net::WebSocket& socket) {
@@ -180,6 +195,10 @@ class Run {
         .maybe_applied();
   }
 
+  [[nodiscard]] Error cannot_start(std::string_view words) const {
+    return Error("k8s.cannot_start", shown(command_) + ": " + one_line(trimmed(words), 500)).on(cluster());
+  }
+
   [[nodiscard]] EndStatus read_end(const std::string& status) const {
     try {
       return json::read<EndStatus>(status);
@@ -191,12 +210,11 @@ class Run {
   void judge(const std::string& status, ProgramResult& result) const {
     const auto said = read_end(status);
     const auto code = exit_code_of(said);
-    // Docker says it in the output instead.
-    const bool is_refused = code == 126 && result.output.starts_with("OCI runtime exec failed");
+    const bool is_refused = code && place::is_refusal_to_start(*code, result.output);
     if (!code || is_refused) {
       const auto& words = is_refused ? result.output : said.message;
       if (!is_refused && !never_began(words)) throw lost("the node failed (" + one_line(words, 500) + ")");
-      throw Error("k8s.cannot_start", shown(command_) + ": " + one_line(words, 500)).on(cluster());
+      throw cannot_start(words);
     }
     result.exit_code = *code;
     if (accepts(options_.accept, *code)) return;

@@ -118,6 +118,12 @@ Error refusal(std::int64_t status, std::string_view body, const RefusedRequest& 
       .with(value_of(detail));
 }
 
+std::string servers_words(const Error& refusal) {
+  const auto* message = refusal.detail().field("message");
+  const auto* words = message == nullptr ? nullptr : message->get_if<std::string>();
+  return words == nullptr ? std::string() : *words;
+}
+
 bool is_overload(const Error& refusal) {
   const auto* status = refusal.detail().field("status");
   const auto* number = status == nullptr ? nullptr : status->get_if<std::int64_t>();

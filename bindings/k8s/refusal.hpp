@@ -40,6 +40,9 @@ struct RefusedRequest {
 /// open: most failures of the server itself.
 Error refusal(std::int64_t status, std::string_view body, const RefusedRequest& request, const std::string& cluster);
 
+/// The message in the answer that `refusal` was made of; empty for any other error.
+std::string servers_words(const Error& refusal);
+
 /// True if the server did not carry out the request because it has too much to do, so that it can be sent again. An
 /// eviction that a disruption budget does not allow has the same status.
 bool is_overload(const Error& refusal);

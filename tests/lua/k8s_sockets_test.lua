@@ -146,6 +146,26 @@ test("a program that never began was not sent; one that the node lost may have r
   end
 end)
 
+test("a node that refuses a container has started nothing; any other failure of a server leaves that open", function()
+  local stopped = "rpc error: code = Unknown desc = container not running (9f60)"
+  with_pod({ [EXEC] = { status = 500, text = stopped } }, function(one)
+    t.equal(t.raises("k8s.cannot_start", "true: " .. stopped, function() one:run { "true" } end).maybe_applied, false)
+  end)
+  with_pod({ [EXEC] = { status = 502, text = "Bad Gateway" } }, function(one)
+    t.equal(t.raises("k8s.server", nil, function() one:run { "true" } end).maybe_applied, true)
+  end)
+end)
+
+test("an engine's refusal is no exit code of the program, also where every code is accepted", function()
+  local status = '\3{"status":"Failure","details":{"causes":[{"reason":"ExitCode","message":"126"}]}}'
+  with_pod({ [EXEC] = { { socket = { "\1cannot exec in a stopped state: unknown\r\n", status } },
+    { socket = { "\1its own words\n", status } } } }, function(one)
+    t.raises("k8s.cannot_start", "true: cannot exec in a stopped state: unknown",
+      function() one:run({ "true" }, { accept = "any" }) end)
+    t.equal(one:run({ "true" }, { accept = "any" }).exit_code, 126)
+  end)
+end)
+
 test("no exit code, no success", function()
   for _, socket in ipairs { { "\1out\n" }, { "\3no status" } } do
     with_pod({ [EXEC] = { socket = socket } }, function(one)

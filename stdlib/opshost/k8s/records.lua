@@ -7,7 +7,11 @@ Talks to the API server of a cluster, from version 1.20 on. `connect` takes a co
 read as kubectl reads it: `KUBECONFIG`, certificates, tokens, credential plugins, and the account of a pod.
 
 Kinds have the names that kubectl takes: "deployment", "deploy", "widgets.example.com". Documents keep the spelling
-of the server; values of Secrets are `ops.secret`, so nothing shows them.]],
+of the server; values of Secrets are `ops.secret`, so nothing shows them.
+
+After `kubectl delete pod --force` the containers of a pod run on for some seconds. A node finds the container for
+`Pod:run` by the pod's name, so a program for a new pod of that name may then start in the old container. `delete` and
+`evict` never force.]],
   example = [[
 local k8s = require "k8s"
 local cluster = k8s.connect { server = "https://127.0.0.1:1" }

@@ -45,12 +45,32 @@ function support.config_map(name, data)
   return { apiVersion = "v1", kind = "ConfigMap", metadata = { name = name }, data = data }
 end
 
+local function kubectl(...)
+  return machine.run({ os.getenv "LAB_K8S_KUBECTL", "--kubeconfig", support.kubeconfig, "--cache-dir", machine.temp(),
+    ... }).stdout
+end
+
 --- Takes a pod out of the cluster at once. A kubelet of 1.20 may keep a deleted pod until it next collects containers,
---- which it does once a minute.
+--- which it does once a minute. The pod's containers run on for a while.
 function support.remove_pod(namespace, name)
-  machine.run { os.getenv "LAB_K8S_KUBECTL", "--kubeconfig", support.kubeconfig, "--cache-dir", machine.temp(),
-    "--namespace", namespace, "delete", "pod", name, "--force", "--grace-period=0", "--ignore-not-found",
-    "--wait=false" }
+  kubectl("--namespace", namespace, "delete", "pod", name, "--force", "--grace-period=0", "--ignore-not-found",
+    "--wait=false")
+end
+
+--- As `remove_pod`, and waits until the real node has ended the pod's containers. A node finds the container for a
+--- program by the pod's name, so until then a program for a new pod of that name may get the old container.
+function support.remove_pod_and_containers(pod)
+  local metadata = pod:inspect().metadata
+  local path = ("/api/v1/nodes/%s/proxy/runningpods/"):format(os.getenv "LAB_K8S_WORKER")
+  local function await(is_listed, what)
+    ops.wait_until(function()
+      return (kubectl("get", "--raw", path):find(metadata.uid, 1, true) ~= nil) == is_listed
+    end, { timeout = "60s", every = "500ms", what = what })
+  end
+  -- The node caches this list for two seconds: a list from before the pod's start would look like its end.
+  await(true, "the node to list " .. metadata.name)
+  support.remove_pod(metadata.namespace, metadata.name)
+  await(false, "the end of the containers of " .. metadata.name)
 end
 
 --- Waits until a file of the lab has a line that fits: a regular expression of `grep -E`.

@@ -80,16 +80,36 @@ test("files: whole ones, with the mode they had", function()
   end)
 end)
 
+test("a program for a container that has ended did not start", function()
+  support.in_namespace(function(cluster)
+    local image = os.getenv "LAB_K8S_IMAGE"
+    cluster:create { apiVersion = "v1", kind = "Pod", metadata = { name = "one" }, spec = {
+      terminationGracePeriodSeconds = 1, restartPolicy = "Never",
+      containers = { { name = "a", image = image, command = { "true" } },
+        { name = "b", image = image, command = { "sleep", "1000" } } },
+    } }
+    local pod = cluster:pod "one"
+    ops.wait_until(function()
+      local containers = pod:inspect().status.containerStatuses
+      return containers ~= nil and containers[1].state.terminated ~= nil and containers[2].state.running ~= nil
+    end, { every = "200ms" })
+    -- Since 1.30 the API server asks the node itself, and adds its own words.
+    local added = support.minor >= 30 and "Internal error occurred: unable to upgrade connection: " or ""
+    local failure = t.raises("k8s.cannot_start", "true: " .. added .. 'container not found ("a")',
+      function() pod:run({ "true" }, { container = "a" }) end)
+    t.equal(failure.maybe_applied, false)
+  end)
+end)
+
 test("a pod that was replaced is another one", function()
-  support.in_namespace(function(cluster, namespace)
+  support.in_namespace(function(cluster)
     local set = support.workload("StatefulSet", "db", { replicas = 1, image = os.getenv "LAB_K8S_IMAGE" })
     set.spec.template.spec.containers[1].command = { "sleep", "1000" }
     set.spec.template.spec.terminationGracePeriodSeconds = 1
     cluster:create(set)
     cluster:workload("statefulset/db"):wait_rolled_out()
     local pod = cluster:pod "db-0"
-    support.remove_pod(namespace, "db-0")
-    pod:wait_gone()
+    support.remove_pod_and_containers(pod)
     cluster:workload("statefulset/db"):wait_rolled_out()
     t.raises("k8s.not_running", nil, function() pod:run { "true" } end)
     t.equal(cluster:pod("db-0"):run({ "true" }).exit_code, 0)
