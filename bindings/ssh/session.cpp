@@ -24,6 +24,8 @@ constexpr std::size_t kMostATurn = 128U * 1024U;
 /// Enough for the server's identification and its first packet.
 constexpr std::size_t kFirstBytes = 4096;
 constexpr int kMostUnanswered = 3;
+/// The shortest interval of libssh2, in seconds. It skips a keep-alive request that comes sooner, and reports success.
+constexpr std::chrono::duration<unsigned> kBetweenProbes{2};
 /// Timeout for the probe after a long silence.
 constexpr Duration kMostDoubt = std::chrono::seconds(5);
 
@@ -251,26 +253,31 @@ void Session::look_alive(Duration every) {
   const bool quiet = std::exchange(received_before_, received_) == received_;
   if (waiting_.empty() || !quiet) {
     unanswered_ = 0;
-  } else if (++unanswered_ > kMostUnanswered) {
+    is_asked_ = false;
+  } else if (is_asked_ && ++unanswered_ > kMostUnanswered) {
     lose("no sign of life for " + humanize_duration(every * (kMostUnanswered + 1)));
     return;
   }
-  if (!waiting_.empty()) ask_for_life();
+  if (!waiting_.empty() && ask_for_life()) is_asked_ = true;
   keep_alive(every);
 }
 
-void Session::ask_for_life() {
-  int unused = 0;
-  libssh2_keepalive_config(raw_, 1, 1);
-  note(libssh2_keepalive_send(raw_, &unused));
+bool Session::ask_for_life() {
+  if (last_probe_ && Clock::now() - *last_probe_ < kBetweenProbes) return false;
+  int seconds_to_next = 0;
+  libssh2_keepalive_config(raw_, 1, kBetweenProbes.count());
+  note(libssh2_keepalive_send(raw_, &seconds_to_next));
+  // Its clock counts whole seconds, and may be one behind ours.
+  if (seconds_to_next > 0 && std::cmp_less(seconds_to_next, kBetweenProbes.count())) return false;
+  last_probe_ = Clock::now();
+  return true;
 }
 
 // A firewall may have dropped an idle connection, and silently discards what is sent over it.
 void Session::probe_if_idle() {
   const bool asks = alive_every_ > Duration::zero() && !lost_ && !doubt_;
   if (!asks || !waiting_.empty() || Clock::now() - heard_ < 2 * alive_every_) return;
-  ask_for_life();
-  if (lost_) return;
+  if (!ask_for_life() || lost_) return;
   const Duration patience = std::min<Duration>(alive_every_, kMostDoubt);
   received_before_doubt_ = received_;
   doubt_.emplace(executor_, patience);

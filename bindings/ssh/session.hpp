@@ -179,7 +179,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void spread_input();
   void sort_input(LIBSSH2_CHANNEL* channel);
   void look_alive(Duration every);
-  void ask_for_life();
+  /// False: it is too soon for another keep-alive request, and none was sent.
+  bool ask_for_life();
   std::ptrdiff_t receive(std::span<char> buffer);
   void free_raw();
 
@@ -221,6 +222,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Duration alive_every_{};
   std::optional<asio::steady_timer> doubt_;  ///< timer of the probe; set while its answer is awaited
   std::uint64_t received_before_doubt_ = 0;
+  std::optional<TimePoint> last_probe_;
+  bool is_asked_ = false;  ///< a keep-alive request was sent since the silence began
   int unanswered_ = 0;
   WaitList waiting_;
   WaitList channel_closed_;

@@ -134,6 +134,11 @@ test("silent for long: the next command finds out soon, and opens it again", fun
   t.equal(other:read({ "echo", "back" }).stdout, "back\n")
 end)
 
+test("a short keep-alive interval does not give up a host that answers", function()
+  local host = lab.connect { keepalive = "250ms" }
+  t.equal(host:read(ops.shell "sleep 3; echo done").stdout, "done\n")
+end)
+
 test("cut in mid-command: the sign of life stays out", function()
   local host = lab.connect { host = "127.9.0.23", keepalive = "200ms" }
   local failure = t.raises("ssh.lost", nil, function()
