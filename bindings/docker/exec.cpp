@@ -65,6 +65,14 @@ std::string new_mark() {
   return mark;
 }
 
+/// The error code for the engine's reason why it did not start a program.
+const char* code_of_refusal(std::string_view reason) {
+  const auto says = [reason](std::string_view words) { return reason.find(words) != std::string_view::npos; };
+  if (says("executable file not found") || says("no such file or directory")) return "docker.not_found";
+  if (says("cannot exec in a stopped") || says("cannot exec a container that has stopped")) return "docker.not_running";
+  return "docker.invalid";
+}
+
 /// Collects the output of a run.
 class Outputs {
  public:
@@ -245,6 +253,8 @@ class Run {
     result.errors_dropped = outputs_.errors().tail.dropped();
     result.output = outputs_.output().tail.take();
     result.errors = outputs_.errors().tail.take();
+    const std::string& beginning = outputs_.output().beginning;
+    if (!status->pid && place::looks_like_refusal_to_start(result.exit_code, beginning)) throw cannot_start(beginning);
     throw_unless_accepted(result);
     co_return result;
   }
@@ -278,8 +288,6 @@ class Run {
   }
 
   void throw_unless_accepted(const CommandResult& result) {
-    const std::string& beginning = outputs_.output().beginning;
-    if (place::is_refusal_to_start(result.exit_code, beginning)) throw cannot_start(beginning);
     if (accepts_all(options_.accept) || accepts(options_.accept, result.exit_code)) return;
     std::string message = shown(command_) + " ended with exit code " + std::to_string(result.exit_code);
     const auto* codes = std::get_if<ExitCodeList>(&options_.accept);
@@ -295,13 +303,11 @@ class Run {
   /// The engine reports it in the program's output.
   [[nodiscard]] Error cannot_start(const std::string& words) const {
     const std::string& program = command_.argv.front();
-    const bool missing = words.find("executable file not found") != std::string::npos ||
-                         words.find("no such file or directory") != std::string::npos;
-    const std::string what = missing ? "there is no program " : "cannot start ";
+    const std::string code = code_of_refusal(words);
+    const std::string what = code == "docker.not_found" ? "there is no program " : "cannot start ";
     const EngineRefusal detail{.status = 0, .message = words, .request = "exec"};
-    return Error(missing ? "docker.not_found" : "docker.invalid", what + describe(Value(program)) + " in container " +
-                                                                      container_->name() + ": " +
-                                                                      one_line(trimmed(words), 500))
+    return Error(code, what + describe(Value(program)) + " in container " + container_->name() + ": " +
+                           one_line(trimmed(words), 500))
         .on(engine())
         .with(value_of(detail));
   }

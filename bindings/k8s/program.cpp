@@ -141,7 +141,7 @@ class Run {
  private:
   [[nodiscard]] const std::string& cluster() const { return pod_->connection()->cluster(); }
 
-  /// A node refuses a container that does not run with status 500, which by itself would leave a change in doubt.
+  /// A node refuses a container that does not run with a server error, which by itself leaves a change in doubt.
   Awaitable<std::shared_ptr<net::WebSocket>> open() {
     Request request{.target = target_of(*pod_, command_, options_), .changes = true, .lasts = true};
     try {
@@ -210,11 +210,13 @@ class Run {
   void judge(const std::string& status, ProgramResult& result) const {
     const auto said = read_end(status);
     const auto code = exit_code_of(said);
-    const bool is_refused = code && place::is_refusal_to_start(*code, result.output);
-    if (!code || is_refused) {
-      const auto& words = is_refused ? result.output : said.message;
-      if (!is_refused && !never_began(words)) throw lost("the node failed (" + one_line(words, 500) + ")");
-      throw cannot_start(words);
+    if (!code && never_began(said.message)) throw cannot_start(said.message);
+    if (!code) throw lost("the node failed (" + one_line(said.message, 500) + ")");
+    if (result.output_dropped == 0 && result.errors.empty() &&
+        place::looks_like_refusal_to_start(*code, result.output)) {
+      // A node tells no pid. Only a refusal that names the program is certainly not about one that the program ran.
+      const bool names_program = result.output.find('"' + command_.argv.front() + '"') != std::string::npos;
+      throw cannot_start(result.output).maybe_applied(!names_program);
     }
     result.exit_code = *code;
     if (accepts(options_.accept, *code)) return;

@@ -5,7 +5,7 @@
 
 namespace opshost::place {
 
-bool is_refusal_to_start(std::int64_t exit_code, std::string_view output) {
+bool looks_like_refusal_to_start(std::int64_t exit_code, std::string_view output) {
   if (exit_code != 126 && exit_code != 127) return false;
   // Engines up to 17.11 write this, alone or inside an error of their RPC.
   constexpr std::string_view kOld = "oci runtime error: exec failed";

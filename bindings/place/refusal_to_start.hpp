@@ -6,7 +6,8 @@
 
 namespace opshost::place {
 
-/// True if the exit code and the beginning of stdout are the engine's, and the program never started.
-bool is_refusal_to_start(std::int64_t exit_code, std::string_view output);
+/// True if the exit code and the beginning of stdout are those of such a refusal. This is no proof: a program that runs
+/// `docker exec` itself ends in the same way.
+bool looks_like_refusal_to_start(std::int64_t exit_code, std::string_view output);
 
 }  // namespace opshost::place

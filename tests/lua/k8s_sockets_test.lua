@@ -158,10 +158,18 @@ end)
 
 test("an engine's refusal is no exit code of the program, also where every code is accepted", function()
   local status = '\3{"status":"Failure","details":{"causes":[{"reason":"ExitCode","message":"126"}]}}'
+  local missing = 'OCI runtime exec failed: exec: "mkae": executable file not found in $PATH: unknown'
   with_pod({ [EXEC] = { { socket = { "\1cannot exec in a stopped state: unknown\r\n", status } },
-    { socket = { "\1its own words\n", status } } } }, function(one)
-    t.raises("k8s.cannot_start", "true: cannot exec in a stopped state: unknown",
-      function() one:run({ "true" }, { accept = "any" }) end)
+    { socket = { "\1" .. missing, status } }, { socket = { "\1" .. missing, status } },
+    { socket = { "\1" .. missing, "\2its own words\n", status } } } }, function(one)
+    local function refusal(program, words)
+      return t.raises("k8s.cannot_start", program .. ": " .. words,
+        function() one:run({ program }, { accept = "any" }) end)
+    end
+    -- A program that ran `docker exec` itself would end in the same way.
+    t.equal(refusal("true", "cannot exec in a stopped state: unknown").maybe_applied, true)
+    t.equal(refusal("migrate", missing).maybe_applied, true)
+    t.equal(refusal("mkae", missing).maybe_applied, false)
     t.equal(one:run({ "true" }, { accept = "any" }).exit_code, 126)
   end)
 end)

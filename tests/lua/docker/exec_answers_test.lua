@@ -98,3 +98,19 @@ test("a missing program, in the words of Docker up to 17.11", function()
     t.raises("docker.exit", nil, function() web:run({ "client" }) end)
   end)
 end)
+
+test("a container that ends just before the program starts does not run", function()
+  for _, words in ipairs { "cannot exec in a stopped state: unknown",
+    "OCI runtime exec failed: exec failed: cannot exec in a stopped container: unknown",
+    "OCI runtime exec failed: exec failed: cannot exec a container that has stopped: unknown" } do
+    with_engine({
+      ["POST " .. PATH .. "/exec"] = CREATED,
+      ["POST /v1.41/exec/e1/start"] = { stream = { { 1, words .. "\r\n" } } },
+      ["GET /v1.41/exec/e1/json"] = { json = { ID = "e1", Running = false, ExitCode = 126, Pid = 0 } },
+    }, function(engine)
+      local failure = t.raises("docker.not_running", 'cannot start "make" in container web: ' .. words,
+        function() engine:container("web"):run({ "make" }, { accept = "any" }) end)
+      t.equal(failure.maybe_applied, false)
+    end)
+  end
+end)

@@ -41,9 +41,11 @@ end)
 
 in_container("on_line gets lines as they come, in order, and may wait", function(container)
   local lines = {}
-  container:read(ops.shell "for i in 1 2 3; do echo line $i; done; sleep 0.1; echo last >&2", {
+  local program = "for i in 1 2 3; do echo line $i; done; until [ -e /tmp/seen ]; do sleep 0.05; done; echo last >&2"
+  container:read(ops.shell(program), {
     on_line = function(line, stream)
       ops.sleep("2ms")
+      if line == "line 3" then container:run { "touch", "/tmp/seen" } end
       lines[#lines + 1] = stream .. ": " .. line
     end,
   })
@@ -80,6 +82,10 @@ in_container("an unknown user or group is no exit code of the program", function
     end)
     t.truthy(failure.message:find(words, 1, true), failure.message)
   end
+end)
+
+in_container("a program that ends with the words of the engine has run all the same", function(container)
+  t.raises("docker.exit", nil, function() container:run(ops.shell "echo unable to find user app; exit 126") end)
 end)
 
 in_container("a container that does not run", function(container)
