@@ -16,6 +16,8 @@ local requests = native.internal("k8s/requests")
 local revisions = native.internal("k8s/revisions")
 local times = native.internal("k8s/times")
 local waiting = native.internal("waiting")
+local waits = native.internal("k8s/waits")
+local workload_status = native.internal("k8s/workload_status")
 
 local raw_error = error
 
@@ -241,8 +243,19 @@ local function target_of(object, document, known, options)
     :format(name, handles.name_of(object)))
 end
 
+local function wait_until_seen(object)
+  local source = { object.kind, { namespace = object.namespace, fields = "metadata.name=" .. object.name } }
+  waits.until_true(object.cluster, { source }, { timeout = 30, every = 5 }, "its controller to see the template",
+    function(found)
+      local _, document = next(found)
+      return not document or workload_status.is_seen(document)
+    end)
+end
+
 -- A pod that never got ready keeps a StatefulSet from going on, also with the right template again.
 local function replace_blocking_pods(self, target)
+  -- Until then the controller makes new pods from the wrong template.
+  wait_until_seen(handles.state_of(self))
   for _, pod in ipairs(its_pods(self)) do
     local state = pod_status.of(pod)
     local hash = (pod.metadata.labels or {})["controller-revision-hash"]
@@ -256,7 +269,7 @@ method { "roll_back",
   params = { { "options", "RollBackOptions?", "to which revision" } },
   effect = "change",
   raises = module.raises("k8s.not_found", "k8s.paused", "k8s.budget", "k8s.no_context", "k8s.no_namespace",
-    "k8s.other_cluster"),
+    "k8s.other_cluster", "wait.timeout"),
   says = "roll the {kind} {self} back[ to revision {revision}]",
   doc = "Give it the template of an earlier revision. Pods that keep a StatefulSet from going on are replaced",
   run = function(self, options)
@@ -275,8 +288,8 @@ method { "roll_back",
     if native.is_stop(failure) or native.is_plan() then raw_error(failure, 0) end
     -- Not retryable: another roll back would go from the right template to the wrong one.
     local known = native.to_error(failure)
-    raw_error(native.new_error(known.code, ("%s has the earlier template again, but a pod that blocks it is still "
-      .. "there: %s; evict or delete that pod, and do not roll back once more"):format(handles.name_of(object),
+    raw_error(native.new_error(known.code, ("%s has the earlier template again, but a pod may still block it: %s; "
+      .. "evict or delete its pods that are not ready, and do not roll back once more"):format(handles.name_of(object),
       known.message), { target = object.cluster.name, detail = known.detail, cause = failure,
       maybe_applied = known.maybe_applied }), 0)
   end,

@@ -57,7 +57,7 @@ test("a rollout that will not come to its end says why, soon; roll_back mends it
       t.truthy(failure.message:find(expected), failure.message)
       t.truthy(#failure.detail.pods >= 1, "no pods")
       web:roll_back()
-      t.equal(web:wait_rolled_out({ patience = "1s", every = "500ms" }).images, { web = "web:1" })
+      t.equal(web:wait_rolled_out().images, { web = "web:1" })
     end)
   end
 end)
@@ -166,6 +166,23 @@ test("a roll back before the controllers have seen the change", function()
       web:roll_back()
     end)
     t.equal(web:wait_rolled_out().images.web, "web:2")
+  end)
+end)
+
+test("the roll back of a StatefulSet evicts no pod before the controller has seen the template", function()
+  with("StatefulSet", nil, function(web, cluster)
+    web:set_image { web = "bad:2" }
+    t.raises("k8s.rollout_failed", nil, function() web:wait_rolled_out { patience = "1s", every = "500ms" } end)
+    local stuck = cluster:pod "web-1"
+    ops.group(function(group)
+      without_controllers(function()
+        group:spawn(function() web:roll_back() end)
+        ops.wait_until(function() return web:status().images.web == "web:1" end, { every = "50ms" })
+        t.raises("wait.timeout", ("waited 1s for pod web-1 in %s to be gone; last seen: nobody deletes it"):format(
+          web:status().namespace), function() stuck:wait_gone { timeout = "1s" } end)
+      end)
+    end)
+    t.equal(web:wait_rolled_out().images, { web = "web:1" })
   end)
 end)
 
