@@ -26,6 +26,10 @@ std::string took(const std::string& from, const std::string& until) {
   return humanize_duration(std::chrono::milliseconds(std::max<std::int64_t>(0, millis_of(until) - millis_of(from))));
 }
 
+std::string took(const journal::Step& step) {
+  return took(step.began_at, step.ended_at) + (step.spans_resume ? " including the wait for a resume" : "");
+}
+
 std::string kept_text(const journal::RunFolder& folder, const Value& field) {
   try {
     return describe(journal::whole_value(folder.path, field));

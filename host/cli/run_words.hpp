@@ -13,6 +13,10 @@ std::int64_t millis_of(const std::string& time);
 /// The time between two records, for people; empty if one is missing.
 std::string took(const std::string& from, const std::string& until);
 
+/// The time from a step's first begin to its end; empty if it has none. It says when that includes the wait for a
+/// resume. The wait cannot be subtracted: no record tells when a process was killed.
+std::string took(const journal::Step& step);
+
 /// The text of a stored value; for a damaged file its error, so that the rest is still shown.
 std::string kept_text(const journal::RunFolder& folder, const Value& field);
 

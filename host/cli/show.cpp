@@ -22,7 +22,7 @@ using journal::Step;
 std::string step_text(const History& history, const Step& step, const std::string& name, const std::string& indent) {
   std::string text =
       indent + name + ": " + (step.reopened ? "reopened by a clean-up (was " + step.state + ")" : step.state);
-  if (const auto time = took(step.began_at, step.ended_at); !time.empty()) text += ", " + time;
+  if (const auto time = took(step); !time.empty()) text += ", " + time;
   if (step.attempts > 1) text += ", " + std::to_string(step.attempts) + " attempts";
   if (step.seen) text += ", seen " + describe_seen(journal::from_journal_form(*step.seen), 600);
   if (!step.finished() && step.acted) text += ", run returned";

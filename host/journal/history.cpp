@@ -152,6 +152,7 @@ std::vector<std::size_t> History::made_before_leaving_plan() const {
 
 void History::apply_session(const Record& record) {
   apply_process(record);
+  last_session_ = record.number;
   result_.reset();
 }
 
@@ -159,6 +160,7 @@ void History::apply_step(const Record& record) {
   auto& step = steps_[record.text("path")];
   if (step.begun == 0) {
     step.path = record.text("path");
+    step.first_begun = record.number;
     step.began_at = record.time;
   }
   step.begun = record.number;
@@ -223,6 +225,7 @@ void History::apply_end(const Record& record) {
   step->state = record.text("state");
   step->ended = record.number;
   step->ended_at = record.time;
+  step->spans_resume = step->first_begun < last_session_;
   step->seen = copy_of(record.field("seen"));
   step->by = record.text("by");
   step->error = copy_of(record.field("error"));

@@ -50,9 +50,11 @@ struct Change {
 
 struct Step {
   std::string path;
-  std::uint64_t begun = 0;  ///< record
-  std::string began_at;     ///< time of the first `step` record
+  std::uint64_t begun = 0;        ///< record
+  std::uint64_t first_begun = 0;  ///< the first `step` record
+  std::string began_at;           ///< its time
   std::string ended_at;
+  bool spans_resume = false;  ///< a resume began between these two times
   std::string at;
   std::size_t attempts = 0;
   std::vector<ChangeId> changes;     ///< of all attempts
@@ -189,6 +191,7 @@ class History {
   std::optional<Value> plan_;
   std::uint64_t planned_since_ = 0;  ///< the record that brought the plan
   bool left_plan_ = false;
+  std::uint64_t last_session_ = 0;  ///< the record with which the last resume began
   std::uint64_t last_number_ = 0;
   std::string last_time_;
   std::string journal_copy_;

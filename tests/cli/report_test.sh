@@ -55,6 +55,9 @@ run resume last
 exits 0 "it goes on"
 page last
 shows "Resumed, then done"
+same "only the step that failed has waited for the resume" 1 "$(grep -c "including the wait for a resume" page.txt)"
+run show last
+holds "\`show\` says so too" grep -qE '^ *reload: done, [0-9.a-z ]+ including the wait for a resume, 2 attempts$' "$TMPDIR/stdout"
 holds "nothing has failed" test -z "$(grep -F "What failed" page.txt)"
 
 run report last

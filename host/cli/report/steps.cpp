@@ -111,8 +111,7 @@ class StepsPart {
     page_.markup(class_of_state(step.reopened ? "begun" : step.state)).markup("\">");
     page_.text(step.reopened ? "reopened" : words_for_state(step.state, runs_)).markup("</span> ");
     page_.put("<span class=\"name\">", node.name, "</span>");
-    if (const auto time = took(step.began_at, step.ended_at); !time.empty())
-      page_.put(" <span class=\"note\">", time, "</span>");
+    if (const auto time = took(step); !time.empty()) page_.put(" <span class=\"note\">", time, "</span>");
     page_.markup("</summary>\n");
     add_details(step);
     page_.markup("</details></li>\n");
