@@ -98,13 +98,13 @@ Value shrunk(Value value, std::size_t limit) {
   return long_text(json_text(value));
 }
 
-Value error_fields(const Error& error) {
+Value error_fields(const Error& error, std::size_t longest_detail) {
   ValueMap fields{{"code", error.code()}, {"message", error.message()}};
   if (!error.op().empty()) fields.emplace_back("op", error.op());
   if (!error.target().empty()) fields.emplace_back("target", error.target());
   fields.emplace_back("retryable", error.is_retryable());
   fields.emplace_back("maybe_applied", error.is_maybe_applied());
-  if (!error.detail().is_null()) fields.emplace_back("detail", shrunk(error.detail(), kLongText * 2));
+  if (!error.detail().is_null()) fields.emplace_back("detail", shrunk(error.detail(), longest_detail));
   return fields;
 }
 

@@ -80,8 +80,8 @@ class RunJournal final : public Journal {
 /// Replaces a value longer than `limit` bytes by its size and SHA-256. For arguments and results of changes.
 Value shrunk(Value value, std::size_t limit);
 
-/// An error in the form of records.
-Value error_fields(const Error& error);
+/// An error in the form of records. A detail of more than `longest_detail` bytes is `shrunk`.
+Value error_fields(const Error& error, std::size_t longest_detail = 8UL * 1024);
 
 /// Fields for the records of a change.
 ValueMap intent_fields(ChangeId change, const Intent& intent);

@@ -133,11 +133,7 @@ int record_value(lua_State* state) {
 int record_failure(lua_State* state) {
   return native_body(state, [state] {
     constexpr std::size_t kLongestError = 2UL * 1024 * 1024;
-    const auto error = to_error(state, 3);
-    auto whole = *journal::error_fields(error).get_if<ValueMap>();
-    for (auto& [name, field] : whole) {
-      if (name == "detail") field = error.detail();
-    }
+    auto whole = journal::error_fields(to_error(state, 3), kLongestError);
     auto fields = read_fields(state, 2);
     fields.emplace_back("value", run_of(state).keep(journal::shrunk(std::move(whole), kLongestError)));
     return park_on_record(state, luaL_checkstring(state, 1), std::move(fields), room_for(lua_toboolean(state, 4) != 0),
