@@ -319,14 +319,8 @@ void Editor::replace_value(const Path& path, std::size_t position, const std::st
   });
 }
 
-void Editor::add_statement(const Path& path, const Found& found, const std::string& value, bool is_exact) {
+std::vector<std::string> Editor::missing_blocks(const Path& path, const Found& found) const {
   const Tree& tree = reading_->tree;
-  if (found.statement != 0 && !tree.statements[found.statement].has_block()) {
-    refuse(shown(path, found.steps) + " in line " + std::to_string(tree.statements[found.statement].line) +
-           " has no block { }; add the block by hand");
-  }
-  if (tree.statements[found.statement].is_conditional)
-    refuse_conditional(shown(path, found.steps), tree.statements[found.statement]);
   Block around = block_of(tree, found.statement);
   std::vector<std::string> blocks;
   for (std::size_t i = found.steps; i < path.size(); ++i) {
@@ -340,6 +334,18 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
     blocks.push_back(path[i]);
     around = block_begun_by(around, keyword);
   }
+  return blocks;
+}
+
+void Editor::add_statement(const Path& path, const Found& found, const std::string& value, bool is_exact) {
+  const Tree& tree = reading_->tree;
+  if (found.statement != 0 && !tree.statements[found.statement].has_block()) {
+    refuse(shown(path, found.steps) + " in line " + std::to_string(tree.statements[found.statement].line) +
+           " has no block { }; add the block by hand");
+  }
+  if (tree.statements[found.statement].is_conditional)
+    refuse_conditional(shown(path, found.steps), tree.statements[found.statement]);
+  const auto blocks = missing_blocks(path, found);
   const std::string text = value.empty() ? path.back() : path.back() + ' ' + value;
   const auto name = statement_words(path.back()).words;
   const Wanted wanted{.words = statement_words(text).words, .kept = name.size(), .is_exact = is_exact};

@@ -54,6 +54,8 @@ class Editor {
   /// Refuses what counts for other hosts only (@id).
   void check_is_for_all(const Path& path, const Found& found) const;
   void replace_value(const Path& path, std::size_t statement, const std::string& value, bool is_exact);
+  /// The blocks to create around a missing statement, outermost first. Refuses a block that a person has to add.
+  [[nodiscard]] std::vector<std::string> missing_blocks(const Path& path, const Found& found) const;
   void add_statement(const Path& path, const Found& found, const std::string& value, bool is_exact);
   /// nullptr: keepalived could not read the text.
   [[nodiscard]] std::unique_ptr<const Reading> read_again(std::string text) const;
