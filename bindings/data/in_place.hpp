@@ -25,9 +25,6 @@ struct Source {
 /// Throws Error data.syntax for UTF-16 and UTF-32: every byte would change.
 void refuse_wide_text(std::string_view text, const std::string& file);
 
-/// The byte-order mark that Notepad writes.
-inline constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
-
 /// The text with [begin, end) replaced.
 std::string with_cut(std::string_view text, std::size_t begin, std::size_t end, std::string_view by);
 

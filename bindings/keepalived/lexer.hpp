@@ -7,8 +7,6 @@
 
 namespace opshost::keepalived {
 
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-
 inline constexpr std::size_t kNowhere = std::string_view::npos;
 
 /// A line without blanks and comment. Offsets are those of the whole text.

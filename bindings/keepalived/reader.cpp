@@ -69,8 +69,8 @@ void Reader::read_file(std::size_t file, std::string_view text) {
   including_.push_back(file);
   define_folder();
   std::size_t begin = 0;
-  if (text.starts_with(kByteOrderMark)) {
-    begin = kByteOrderMark.size();
+  if (text.starts_with(kUtf8Mark)) {
+    begin = kUtf8Mark.size();
     report("byte_order_mark", Severity::error,
            "the file begins with a byte-order mark, so keepalived does not know its first keyword; save it as UTF-8 "
            "without the mark");

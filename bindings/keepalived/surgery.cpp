@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "host/base/text_encoding.hpp"
+
 namespace opshost::keepalived {
 
 namespace {
@@ -140,7 +142,7 @@ std::string with_statement(std::string_view text, const Tree& tree, std::size_t 
 
 std::string with_statement_before(std::string_view text, const Tree& tree, std::size_t position,
                                   const std::vector<std::string>& blocks, const std::string& statement) {
-  const std::size_t top = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
+  const std::size_t top = text.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0;
   const auto start_of = [&](std::size_t at) { return std::max(line_start(text, at), top); };
   const std::size_t line = start_of(tree.statements[position].begin);
   std::size_t at = line;

@@ -19,7 +19,7 @@ struct Encoding {
 using namespace std::string_view_literals;
 
 /// The order matters: the mark of UTF-32 begins with the mark of UTF-16.
-constexpr std::array<Encoding, 5> kEncodings{{{"\xEF\xBB\xBF"sv, "UTF-8", 1, false},
+constexpr std::array<Encoding, 5> kEncodings{{{kUtf8Mark, "UTF-8", 1, false},
                                               {"\xFF\xFE\0\0"sv, "UTF-32", 4, false},
                                               {"\0\0\xFE\xFF"sv, "UTF-32", 4, true},
                                               {"\xFF\xFE"sv, "UTF-16", 2, false},

@@ -9,6 +9,9 @@
 
 namespace opshost {
 
+/// The byte order mark of UTF-8, for readers that keep a file's bytes as they are.
+inline constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
+
 struct TextProblem {
   TextPlace place;
   std::string text;  ///< the problem and its fix, without the place

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/base/text_encoding.hpp"
 #include "host/script/source_parser.hpp"
 
 namespace opshost {
@@ -11,7 +12,7 @@ namespace {
 class Position {
  public:
   explicit Position(std::string_view source) : source_(source) {
-    if (source.starts_with("\xEF\xBB\xBF")) at_ = 3;  // a byte order mark does not count as a character
+    if (source.starts_with(kUtf8Mark)) at_ = kUtf8Mark.size();  // the mark does not count as a character
   }
 
   void move_to(std::size_t offset) {

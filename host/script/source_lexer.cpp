@@ -4,6 +4,8 @@
 #include <array>
 #include <string>
 
+#include "host/base/text_encoding.hpp"
+
 namespace opshost {
 namespace {
 
@@ -28,7 +30,7 @@ bool is_blank(char letter) {
 }  // namespace
 
 SourceLexer::SourceLexer(std::string_view source) : source_(source) {
-  if (at("\xEF\xBB\xBF")) at_ = 3;
+  if (at(kUtf8Mark)) at_ = kUtf8Mark.size();
   if (peek() == '#') at_ = std::min(source_.find('\n', at_), source_.size());
 }
 

@@ -6,6 +6,7 @@
 #include "bindings/data/assignments/script.hpp"
 #include "bindings/data/assignments/words.hpp"
 #include "host/base/text.hpp"
+#include "host/base/text_encoding.hpp"
 
 namespace opshost::data::assignments {
 

@@ -4,6 +4,7 @@
 
 #include "bindings/data/xml/surgery.hpp"
 #include "bindings/data/xml/tree.hpp"
+#include "host/base/text_encoding.hpp"
 #include "host/base/utf8.hpp"
 
 namespace opshost::data::xml {

@@ -14,9 +14,6 @@ namespace opshost::data::yaml {
 
 namespace {
 
-/// The byte-order mark that Notepad writes.
-constexpr std::string_view kMark = "\xEF\xBB\xBF";
-
 [[noreturn]] void bad_path(const Value& path, const std::string& problem) {
   throw Error("usage.argument", "argument 1 \"path\": " + describe(path) + ": " + problem);
 }
@@ -163,9 +160,9 @@ Editor::Editor(std::string text, std::string file) : file_(std::move(file)) {
   if (is_wide_text(text)) {
     throw document_error("data.syntax", file_, {}, "the text is UTF-16; save it as UTF-8 to change it in place");
   }
-  if (text.starts_with(kMark)) {
-    mark_ = kMark;
-    text.erase(0, kMark.size());
+  if (text.starts_with(kUtf8Mark)) {
+    mark_ = kUtf8Mark;
+    text.erase(0, kUtf8Mark.size());
   }
   reading_ = std::make_unique<const Reading>(std::move(text), file_);
 }

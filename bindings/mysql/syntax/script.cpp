@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "bindings/mysql/syntax/sql_mode.hpp"
+#include "host/base/text_encoding.hpp"
 
 namespace opshost::mysql::syntax {
 
@@ -27,7 +28,7 @@ class Splitter {
 
   std::vector<ScriptStatement> split() {
     // Skip a byte-order mark: it is not part of the first statement.
-    if (text_.starts_with("\xEF\xBB\xBF")) lexer_.move_to(3);
+    if (text_.starts_with(kUtf8Mark)) lexer_.move_to(kUtf8Mark.size());
     while (begin_statement()) read_statement();
     return std::move(statements_);
   }
