@@ -25,6 +25,8 @@ spec:
     metadata: {labels: {app: web}}
     spec: {containers: [{name: web, image: "web:1"}]}
 END
+# The controller adds an annotation, which moves the lines of the plan's diff.
+kubectl -n "$namespace" rollout status deployment/web >/dev/null
 uid=$(kubectl get namespace kube-system -o 'jsonpath={.metadata.uid}')
 hide() {
   sed -Ei "s/$namespace/NS/g; s/$uid/UID/g; s/uid [0-9a-f-]{36}/uid OF-OLD/; s#[^ ()]*/release.lua#release.lua#g" \

@@ -48,7 +48,7 @@ END
 picture() {
   kubectl -n "$namespace" get deployment web -o json | jq -S .spec
   kubectl -n "$namespace" get configmap conf -o json | jq -S .data
-  kubectl -n "$namespace" get configmap -o name
+  kubectl -n "$namespace" get configmap --field-selector metadata.name!=kube-root-ca.crt -o name
 }
 picture >before.txt
 

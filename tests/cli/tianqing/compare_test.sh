@@ -17,6 +17,11 @@ kubectl set image deployment/web web=tianqing/web:bad >/dev/null
 kubectl scale deployment/edge2 --replicas 3 >/dev/null
 kubectl delete deployment proxy-pp >/dev/null
 wait_until ready edge2 3
+has_new_pod() {
+  kubectl get deployment web -o json |
+    jq -e '.status.observedGeneration == .metadata.generation and .status.updatedReplicas == 1' >/dev/null
+}
+wait_until has_new_pod
 compare before.json tianqing
 exits 10 "differences"
 prints 'WORKLOAD                        CHANGE        BEFORE                    AFTER

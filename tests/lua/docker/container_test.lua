@@ -191,8 +191,21 @@ test("wait_exited: the exit code, a time-out with what was seen, a container tha
 end)
 
 test("one that goes when it ends (--rm) still tells its exit code", function()
-  lab.with_container({ host_config = { AutoRemove = true }, command = { "sh", "-c", "sleep 0.5; exit 5" } },
-    function(container) t.equal(container:wait_exited({ timeout = "30s" }).exit_code, 5) end)
+  local command = { "sh", "-c", "trap 'exit 5' TERM; echo ready; while :; do sleep 0.1; done" }
+  lab.with_watched_engine(function(engine, answers)
+    lab.with_container({ engine = engine, host_config = { AutoRemove = true }, command = command }, function(container)
+      local unwatched = lab.engine():container(container:name())
+      wait_until_ready(unwatched)
+      answers()
+      ops.group(function(group)
+        group:spawn(function() t.equal(container:wait_exited({ timeout = "30s" }).exit_code, 5) end)
+        group:spawn(function()
+          answers(2)
+          unwatched:kill({ signal = "SIGTERM" })
+        end)
+      end)
+    end)
+  end)
 end)
 
 test("a container that is removed while something else is waited for", function()

@@ -71,6 +71,7 @@ test("apply and diff: the same fields, the same owner, the same differences", fu
       return diff
     end
     apply_both()
+    cluster:workload("deployment/ours"):wait_rolled_out()  -- its controller adds an annotation
     manifest.spec.replicas, manifest.metadata.labels = 3, nil
     manifest.spec.template.spec.containers[1].image = "web:2"
     local theirs = kubectl(namespace, "diff", "--server-side", "--field-manager", "opshost", "-f", file_of(manifest))

@@ -93,6 +93,8 @@ test("workloads, pods and nodes in a few words, and what events say", function()
     end
     local node = cluster:node("node1"):status()
     t.equal({ node.ready, node.cordoned, node.version, node.pressure, node.problem }, { true, false, "v1.20.2", {} })
+    -- Controllers send their events later, from a queue.
+    ops.wait_until(function() return cluster:events { about = "deployment/web" }() ~= nil end, { every = "100ms" })
     local reasons = {}
     for event in cluster:events { about = "deployment/web" } do reasons[#reasons + 1] = event.reason end
     t.equal(reasons, { "ScalingReplicaSet" })

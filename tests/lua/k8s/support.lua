@@ -21,6 +21,8 @@ function support.in_namespace(fn, options)
   local admin = support.connect()
   local namespace = admin:create { apiVersion = "v1", kind = "Namespace", metadata = { generateName = "test-" } }
   local name = namespace:inspect().metadata.name
+  -- A controller makes this account, and the server refuses pods without it.
+  admin:wait_exists("serviceaccount", "default", { namespace = name })
   local all = { namespace = name }
   for key, value in pairs(options or {}) do all[key] = value end
   local ok, failure = pcall(fn, support.connect(all), name)
@@ -67,7 +69,8 @@ function support.remove_pod_and_containers(pod)
       return (kubectl("get", "--raw", path):find(metadata.uid, 1, true) ~= nil) == is_listed
     end, { timeout = "60s", every = "500ms", what = what })
   end
-  -- The node caches this list for two seconds: a list from before the pod's start would look like its end.
+  -- The node caches this list for two seconds. Without the first wait, a list from before the pod's start would end
+  -- the second one.
   await(true, "the node to list " .. metadata.name)
   support.remove_pod(metadata.namespace, metadata.name)
   await(false, "the end of the containers of " .. metadata.name)

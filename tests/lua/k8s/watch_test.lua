@@ -7,6 +7,9 @@ local test = t.test
 
 local function lab(...) machine.run { os.getenv "LAB_COMMAND", ... } end
 
+--- After each loss of the API server the controllers wait longer before they watch again, up to a minute.
+local function reconnect_controllers() lab("restart", "k8s-controllers") end
+
 local function next_of(events, count)
   local texts = {}
   for i = 1, count do
@@ -32,6 +35,7 @@ test("each change is told, and what changed while the server was away comes behi
     cluster:create(support.config_map "c")
     t.equal(next_of(events, 1), { "added c" })
   end)
+  reconnect_controllers()
 end)
 
 test("a wait outlives a restart of the server", function()
@@ -45,6 +49,7 @@ test("a wait outlives a restart of the server", function()
       group:spawn(function()
         support.await_watch(namespace .. "/deployments")
         lab("restart", "k8s-api")
+        reconnect_controllers()
       end)
     end)
   end)
@@ -54,7 +59,6 @@ test("waits end with what was seen, or at once where they are in vain", function
   support.in_namespace(function(cluster, namespace)
     local spec = support.workload("Deployment", "x").spec.template.spec
     spec.restartPolicy, spec.containers[1].image = "Never", "crash:1"
-    cluster:wait_exists("serviceaccount", "default")
     cluster:create { apiVersion = "v1", kind = "Pod", metadata = { name = "once" }, spec = spec }
     t.raises("k8s.not_running", ("pod once in %s has failed, and will not be ready"):format(namespace),
       function() cluster:pod("once"):wait_ready() end)
@@ -96,6 +100,7 @@ test("a server that is frozen, and one that is away", function()
     local alive = cluster:alive()
     local gone = select(2, pcall(conf.set, conf, { data = { a = "2" } }))
     lab("start", "k8s-api")
+    reconnect_controllers()
     t.equal({ alive, gone.code, gone.maybe_applied }, { false, "k8s.unreachable", false })
     t.equal(cluster:alive(), true)
   end)

@@ -113,9 +113,12 @@ port_test("a port that does not answer, or hangs up", function(connect, heard, t
   local db = connect()
   local closed = "no answer within 300ms; last seen: the connection was closed, but the statement may still run on the "
     .. "server: a plain connection sends no KILL QUERY"
+  local function log_in() db:one("show @@version") end  -- outside of the short timeout
+  log_in()
   local failure = t.raises("mysql.timeout", closed,
     function() db:query("show @@silence", nil, { timeout = "300ms" }) end)
   t.equal({ failure.target, failure.maybe_applied }, { target, false })
+  log_in()
   failure = t.raises("mysql.timeout", closed, function() db:execute("show @@silence", nil, { timeout = "300ms" }) end)
   t.equal(failure.maybe_applied, true)
   failure = t.raises("mysql.lost", "the connection was lost while a statement ran: Lost connection to server during "

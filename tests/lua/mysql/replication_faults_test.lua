@@ -141,6 +141,8 @@ test("waiting takes no longer than it may, also where the primary says nothing",
   t.truthy(os.time() - began < 15, "it took too long")
   support.lab("thaw", "mysql-primary")
   ops.wait_until(function() return primary:alive() end, { timeout = "30s", every = "50ms", what = "the primary" })
+  -- The primary was silent for about as long as the replica waits before it connects again.
+  wait_for("the io thread", function(now) return now.io == "running" end)
   replica:wait_caught_up(primary, SOON)
 end)
 

@@ -78,9 +78,9 @@ end)
 
 test("a binary log that is not there: the io thread stops and says so", function()
   support.follow(replica, { file = "bin.999999", position = 4 })
-  local status = wait_for("the error", function(now) return now.io_error ~= nil end)
-  t.equal({ status.io, status.io_error.errno, status.applier, status.uses_gtid }, { "stopped",
-    support.is_mariadb and 1236 or 13114, "running", false })
+  local status = wait_for("the error", function(now) return now.io_error ~= nil and now.io == "stopped" end)
+  t.equal({ status.io_error.errno, status.applier, status.uses_gtid },
+    { support.is_mariadb and 1236 or 13114, "running", false })
   t.truthy(status.io_error.message:find("binary log", 1, true), status.io_error.message)
   local seen = mysql.topology({ primary = primary, replica = replica })
   t.equal(seen.problems[1]:sub(1, 66), "replica: the thread that fetches from primary is stopped: Got fata")

@@ -178,6 +178,8 @@ end)
 
 test("timeout of the connection is that of each call that says none", function()
   local impatient = lab.connect { timeout = "400ms" }
+  impatient:read({ "true" }, { timeout = "20s" })  -- logs in, which may take longer
+  -- The grace is added to a default timeout.
   t.raises("ssh.timeout", name .. ": sleep 1000 had not ended after 500ms and was killed; it wrote nothing",
     function() impatient:run({ "sleep", "1000" }, { grace = "100ms" }) end)
   t.equal(impatient:read({ "sleep", "0.6" }, { timeout = "10s" }).exit_code, 0)

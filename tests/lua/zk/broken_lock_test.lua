@@ -105,11 +105,13 @@ test("who waits for a lock when the servers are gone is told in time, and which 
           seconds, ok, failure = support.timed(function() z:lock(path, { timeout = "8s" }, function() end) end)
         end)
         group:spawn(function()
-          ops.wait_until(function() return #plain:contenders(path) == 2 end, { timeout = "20s", every = "10ms" })
+          -- Answers of one session come in order, so `z` then knows that it has its node.
+          ops.wait_until(function() return #z:contenders(path) == 2 end, { timeout = "20s", every = "10ms" })
           tell "refuse"
         end)
       end)
       t.equal({ ok, failure.code }, { false, "zk.lock_left" })
+      plain:sync(path)
       local left = plain:contenders(path)[2].node
       t.equal(failure.message, 'the lock "' .. path .. '" could not be given back: its node "' .. left
         .. '" may still be there, and keeps it until our session ends (30s after this process). Delete that node to '

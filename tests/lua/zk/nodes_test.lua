@@ -185,6 +185,7 @@ test("a chroot stands for the root", function()
     t.equal(inside:create("/a", "in"), "/a")
     t.equal(inside:create("/n-", "", { sequential = true }), "/n-0000000001")
     t.equal({ inside:get("/a").path, inside:children("/") }, { "/a", { "a", "n-0000000001" } })
+    z:sync(root)  -- its server may be another one than that of `inside`
     t.equal(z:get(root .. "/app/a").data, "in")
     -- A number alone stays below the chroot too.
     t.equal(inside:create("/", "", { sequential = true }), "/0000000002")

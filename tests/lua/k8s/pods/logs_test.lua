@@ -35,6 +35,10 @@ test("lines with their times; of one container, from its end, of the one before"
     t.truthy(pod:logs()().time:find("^%d%d%d%d%-%d%d%-%d%dT"), "a time")
     local two = run(cluster, "two", { { "a", "echo of a; sleep 100" }, { "b", "echo of b; sleep 100" } })
     two:wait_ready()
+    -- A container is ready before it has written anything.
+    for _, name in ipairs { "a", "b" } do
+      ops.wait_until(function() return #texts(two:logs { container = name }) > 0 end, { every = "100ms" })
+    end
     t.equal(texts(two:logs { container = "b" }), { "of b" })
     local failure = t.raises("k8s.invalid", nil, function() two:logs()() end)
     t.truthy(failure.message:find("choose one of: [a b]", 1, true), failure.message)
@@ -61,6 +65,7 @@ test("the logs of a workload, one pod after the other", function()
     web.spec.template.spec.terminationGracePeriodSeconds = 1
     cluster:create(web)
     cluster:workload("deployment/web"):wait_rolled_out()
+    ops.wait_until(function() return #texts(cluster:workload("deployment/web"):logs()) >= 2 end, { every = "100ms" })
     local seen, names = {}, {}
     for line in cluster:workload("deployment/web"):logs() do seen[#seen + 1] = line.pod .. " " .. line.text end
     for i, pod in ipairs(cluster:workload("deployment/web"):pods()) do names[i] = pod.name .. " hello" end

@@ -29,6 +29,7 @@ test("outputs, exit codes, words as they are", function()
     t.equal(pod:run({ "sh", "-c", "exit 4" }, { accept = "any" }).exit_code, 4)
     failure = t.raises("k8s.cannot_start", nil, function() pod:read { "no-such-program" } end)
     t.truthy(failure.message:find("no-such-program", 1, true), failure.message)
+    t.equal(t.raises("k8s.cannot_start", nil, function() pod:run { "no-such-program" } end).maybe_applied, false)
   end)
 end)
 
@@ -44,8 +45,13 @@ test("stdin of any size and bytes, and lines as they come", function()
     local secret = require("ops.secret").from "env:LAB_K8S_TOKEN"
     t.equal(pod:read({ "wc", "-c" }, { stdin = secret }).stdout:match("%d+"), "15")
     local lines = {}
-    pod:read({ "sh", "-c", "echo 1; sleep 0.2; echo 2 >&2; sleep 0.2; printf 3" },
-      { on_line = function(line, output) lines[#lines + 1] = output .. " " .. line end })
+    -- A last line without its line break is handed out at the end.
+    pod:read(ops.shell "echo 1; until [ -e /tmp/seen ]; do sleep 0.05; done; echo 2 >&2; printf 3", {
+      on_line = function(line, output)
+        lines[#lines + 1] = output .. " " .. line
+        if line == "1" then pod:run { "touch", "/tmp/seen" } end
+      end,
+    })
     t.equal(lines, { "stdout 1", "stderr 2", "stdout 3" })
     local large = pod:read({ "sh", "-c", "head -c 3000000 /dev/zero | tr '\\0' x; echo end" }, { max_output = "1KiB" })
     t.equal({ #large.stdout, large.stdout:sub(-5), large.stdout_dropped }, { 1024, "xend\n", 3000004 - 1024 })
