@@ -48,8 +48,10 @@ END
 picture() {
   kubectl -n "$namespace" get deployment web -o json | jq -S .spec
   kubectl -n "$namespace" get configmap conf -o json | jq -S .data
-  kubectl -n "$namespace" get configmap --field-selector metadata.name!=kube-root-ca.crt -o name
+  kubectl -n "$namespace" get configmap -o name
 }
+# A controller puts this ConfigMap into every new namespace.
+wait_until kubectl -n "$namespace" get configmap kube-root-ca.crt >/dev/null
 picture >before.txt
 
 # The first time the owner has applied nothing, the second time it has, and is the owner of what it gave back.

@@ -57,7 +57,7 @@ test("a rollout that will not come to its end says why, soon; roll_back mends it
       t.truthy(failure.message:find(expected), failure.message)
       t.truthy(#failure.detail.pods >= 1, "no pods")
       web:roll_back()
-      t.equal(web:wait_rolled_out().images, { web = "web:1" })
+      t.equal(web:wait_rolled_out({ patience = "1s", every = "500ms" }).images, { web = "web:1" })
     end)
   end
 end)
