@@ -214,7 +214,8 @@ class Run {
     if (!code) throw lost("the node failed (" + one_line(said.message, 500) + ")");
     if (result.output_dropped == 0 && result.errors.empty() &&
         place::looks_like_refusal_to_start(*code, result.output)) {
-      // A node tells no pid. Only a refusal that names the program is certainly not about one that the program ran.
+      // Our program may have run `docker exec` and passed on that refusal. A node tells no pid that would show it, so
+      // the change is in doubt unless the refusal names our program.
       const bool names_program = result.output.find('"' + command_.argv.front() + '"') != std::string::npos;
       throw cannot_start(result.output).maybe_applied(!names_program);
     }

@@ -267,7 +267,7 @@ bool Session::ask_for_life() {
   int seconds_to_next = 0;
   libssh2_keepalive_config(raw_, 1, kBetweenProbes.count());
   note(libssh2_keepalive_send(raw_, &seconds_to_next));
-  // Its clock counts whole seconds, and may be one behind ours.
+  // libssh2 counts whole seconds, so it may still skip the request. It then reports less than the full interval.
   if (seconds_to_next > 0 && std::cmp_less(seconds_to_next, kBetweenProbes.count())) return false;
   last_probe_ = Clock::now();
   return true;

@@ -59,7 +59,8 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Answer to keyboard-interactive questions during a login.
   void set_answer(const std::string* answer) { answer_ = answer; }
   [[nodiscard]] const std::string* answer() const { return answer_; }
-  /// Sends keep-alive requests while a call waits. After three without an answer the connection counts as lost.
+  /// Sends keep-alive requests while a call waits. The connection counts as lost when a request has no answer for four
+  /// intervals.
   void keep_alive(Duration every);
   /// Call before a new request. If nothing was received for long, it sends a probe, and gives up the connection if
   /// there is no answer soon.

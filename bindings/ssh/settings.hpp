@@ -61,9 +61,8 @@ OPSHOST_RECORD(
     (connect_timeout, "timeout for connecting and logging in; default is that of ssh_config, or 20s"),
     (timeout, "default timeout of a call, except copies of files; default is 60s"),
     (keepalive,
-     "interval of keep-alive requests while a call waits, which go out at most every 2s; four intervals after one "
-     "without an answer the connection is given up. "
-     "Default is that of ssh_config, or 15s; 0 disables them"),
+     "interval of keep-alive requests while a call waits. The connection is given up when a request has no answer for "
+     "four intervals. Requests go out at most every 2s. Default is that of ssh_config, or 15s; 0 disables them"),
     (options,
      "settings in the format of `ssh -o`: {\"ProxyJump=ops@gw\", \"IdentitiesOnly yes\"}. They override the files of "
      "ssh_config; the other options here override them"),

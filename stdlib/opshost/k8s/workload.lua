@@ -254,7 +254,7 @@ end
 
 -- A pod that never got ready keeps a StatefulSet from going on, also with the right template again.
 local function replace_blocking_pods(self, target)
-  -- Until then the controller makes new pods from the wrong template.
+  -- A controller that has not seen the roll back would replace an evicted pod from the wrong template.
   wait_until_seen(handles.state_of(self))
   for _, pod in ipairs(its_pods(self)) do
     local state = pod_status.of(pod)
