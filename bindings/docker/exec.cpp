@@ -306,9 +306,12 @@ class Run {
     const std::string code = code_of_refusal(words);
     const std::string what = code == "docker.not_found" ? "there is no program " : "cannot start ";
     const EngineRefusal detail{.status = 0, .message = words, .request = "exec"};
+    // Podman tells no pid of a program that has ended. If we named no user, the program may have run `docker exec`.
+    const bool may_have_run = words.starts_with("unable to find ") && !options_.as_user;
     return Error(code, what + describe(Value(program)) + " in container " + container_->name() + ": " +
                            one_line(trimmed(words), 500))
         .on(engine())
+        .maybe_applied(may_have_run)
         .with(value_of(detail));
   }
 
