@@ -5,7 +5,7 @@
 #include "host/base/terminal.hpp"
 #include "host/cli/session.hpp"
 #include "host/log/error_output.hpp"
-#include "host/natives/progress_of.hpp"
+#include "host/natives/run_observer.hpp"
 #include "host/progress/recap.hpp"
 
 namespace opshost::cli {
@@ -13,13 +13,13 @@ namespace opshost::cli {
 RunScreen::RunScreen(Runtime& runtime, bool live, const std::optional<std::string>& events)
     : runtime_(runtime), progress_(runtime.scheduler(), live && progress::Progress::can_be_live()) {
   if (events) progress_.write_events(*events);
-  if (is_terminal(STDERR_FILENO) || events) lua::set_progress(runtime.vm().state(), &progress_);
+  if (is_terminal(STDERR_FILENO) || events) lua::set_run_observer(runtime.vm().state(), &progress_);
 }
 
-RunScreen::~RunScreen() { lua::set_progress(runtime_.vm().state(), nullptr); }
+RunScreen::~RunScreen() { lua::set_run_observer(runtime_.vm().state(), nullptr); }
 
 void RunScreen::end() {
-  lua::set_progress(runtime_.vm().state(), nullptr);
+  lua::set_run_observer(runtime_.vm().state(), nullptr);
   const auto now = Clock::now();
   progress_.tree().end(now);
   progress_.end();

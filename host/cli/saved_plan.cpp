@@ -6,6 +6,7 @@
 #include "host/base/command.hpp"
 #include "host/base/replace_file.hpp"
 #include "host/declare/procedure.hpp"
+#include "host/gate/plan_page.hpp"
 #include "host/gate/saved_plan.hpp"
 #include "host/journal/run_start.hpp"
 #include "host/lua/unknown.hpp"
@@ -83,8 +84,9 @@ gate::About about_script(const std::string& name, const std::vector<std::string>
 }
 
 void save_plan_to(const std::string& path, Runtime& runtime) {
-  const auto saved =
-      gate::save_plan(runtime.gate().plan, lua::unknown_labels(runtime.vm().state()), loaded_files(runtime.vm()));
+  const auto& plan = runtime.gate().plan;
+  const auto saved = gate::save_plan(plan, gate::page_of(plan, {.is_kept = true}),
+                                     lua::unknown_labels(runtime.vm().state()), loaded_files(runtime.vm()));
   if (const int failed = replace_file(path, saved.text); failed != 0)
     throw Error("usage.option", "--save: cannot write " + path + ": " + errno_text(failed));
   std::string text = "The plan is saved. `opshost run --as-planned " + shell_word(path) +

@@ -11,7 +11,6 @@
 #include "host/base/json_text.hpp"
 #include "host/base/secret.hpp"
 #include "host/base/without_credentials.hpp"
-#include "host/gate/plan_page.hpp"
 #include "host/gate/planned_form.hpp"
 #include "host/gate/signed_form.hpp"
 #include "host/journal/records.hpp"
@@ -141,7 +140,8 @@ bool begins_as_plan(const std::string& path) {
   return beginning.find(kPlanFormatName) != std::string::npos;
 }
 
-SavedPlan save_plan(const Plan& plan, const std::vector<std::string>& unknowns, const ValueList& files) {
+SavedPlan save_plan(const Plan& plan, const std::string& page, const std::vector<std::string>& unknowns,
+                    const ValueList& files) {
   Saver saver(plan, unknowns);
   const auto& about = plan.about();
   ValueMap parameters;
@@ -154,7 +154,7 @@ SavedPlan save_plan(const Plan& plan, const std::vector<std::string>& unknowns, 
   fields.emplace_back("parameters", std::move(parameters));
   fields.emplace_back("folder", journal::bytes_form(std::filesystem::current_path(ignored).string()));
   fields.emplace_back("files", files);
-  fields.emplace_back("page", lines_of(page_of(plan, {.is_kept = true})));
+  fields.emplace_back("page", lines_of(page));
   fields.emplace_back("changes", saver.changes());
   fields.emplace_back("steps", saver.steps());
   fields.emplace_back("questions", saver.questions());

@@ -23,7 +23,9 @@ struct SavedPlan {
   std::vector<std::string> open{};
 };
 
+/// `page`: the plan for a person to read; it must not show secrets.
 /// `unknowns`: the names of all unknown values of the plan. `files`: the Lua files that it has loaded, as in a journal.
-SavedPlan save_plan(const Plan& plan, const std::vector<std::string>& unknowns, const ValueList& files);
+SavedPlan save_plan(const Plan& plan, const std::string& page, const std::vector<std::string>& unknowns,
+                    const ValueList& files);
 
 }  // namespace opshost::gate

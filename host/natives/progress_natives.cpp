@@ -3,56 +3,50 @@
 #include "host/log/log.hpp"
 #include "host/lua/error_object.hpp"
 #include "host/natives/declared.hpp"
-#include "host/natives/progress_of.hpp"
-#include "host/progress/progress.hpp"
+#include "host/natives/run_observer.hpp"
 
 namespace opshost::lua {
 
 namespace {
 
-char progress_key;
+char observer_key;
 
 void log_step(const RawString& text) {
-  const auto* progress = progress_of(text.state);
-  progress == nullptr ? log(Level::info, text.text) : progress->log_step(text.text);
+  const auto* observer = run_observer(text.state);
+  observer == nullptr ? log(Level::info, text.text) : observer->log_step(text.text);
 }
 
 void expect_items(const RawString& path, const std::vector<std::string>& names, bool hosts) {
-  if (auto* progress = progress_of(path.state)) {
-    progress->tree().expect_items(std::string(path.text), names, hosts, Clock::now());
-  }
+  if (auto* observer = run_observer(path.state)) observer->expect_items(std::string(path.text), names, hosts);
 }
 
 void begin_group(const RawString& path) {
-  if (auto* progress = progress_of(path.state)) {
-    progress->tree().begin_group(std::string(path.text), progress->fiber(), Clock::now());
-  }
+  if (auto* observer = run_observer(path.state)) observer->begin_group(std::string(path.text));
 }
 
 void end_group(const std::string& path, const RawValue& failure) {
-  auto* progress = progress_of(failure.state);
-  if (progress == nullptr) return;
-  using progress::State;
-  const bool failed = !lua_isnoneornil(failure.state, failure.index);
-  const bool stopped = failed && is_stop(failure.state, failure.index);
-  const auto error = failed && !stopped ? to_error(failure.state, failure.index).message() : std::string();
-  progress->tree().end_group(path,
-                             stopped  ? State::stopped
-                             : failed ? State::failed
-                                      : State::done,
-                             error, Clock::now());
+  auto* observer = run_observer(failure.state);
+  if (observer == nullptr) return;
+  using Ending = RunObserver::Ending;
+  if (lua_isnoneornil(failure.state, failure.index)) {
+    observer->end_group(path, Ending::done, {});
+  } else if (is_stop(failure.state, failure.index)) {
+    observer->end_group(path, Ending::stopped, {});
+  } else {
+    observer->end_group(path, Ending::failed, to_error(failure.state, failure.index).message());
+  }
 }
 
 void keep_step(const RawString& path, const std::string& state) {
-  if (auto* progress = progress_of(path.state)) progress->tree().keep_step(std::string(path.text), state);
+  if (auto* observer = run_observer(path.state)) observer->keep_step(std::string(path.text), state);
 }
 
 void see_step(const std::string& path, const RawValue& seen) {
-  auto* progress = progress_of(seen.state);
-  if (progress == nullptr) return;
+  auto* observer = run_observer(seen.state);
+  if (observer == nullptr) return;
   const auto value = value_from_lua(seen.state, seen.index);
   const auto* text = value.get_if<std::string>();
-  progress->tree().see(path, text != nullptr ? *text : value.is_null() ? "nothing" : describe_seen(value, 80));
+  observer->see_step(path, text != nullptr ? *text : value.is_null() ? "nothing" : describe_seen(value, 80));
 }
 
 /// The person at this terminal, for records: the account before sudo.
@@ -64,18 +58,18 @@ std::string person() {
 
 }  // namespace
 
-void set_progress(lua_State* state, progress::Progress* progress) {
-  lua_pushlightuserdata(state, &progress_key);
-  lua_pushlightuserdata(state, progress);
+void set_run_observer(lua_State* state, RunObserver* observer) {
+  lua_pushlightuserdata(state, &observer_key);
+  lua_pushlightuserdata(state, observer);
   lua_rawset(state, LUA_REGISTRYINDEX);
 }
 
-progress::Progress* progress_of(lua_State* state) {
-  lua_pushlightuserdata(state, &progress_key);
+RunObserver* run_observer(lua_State* state) {
+  lua_pushlightuserdata(state, &observer_key);
   lua_rawget(state, LUA_REGISTRYINDEX);
-  auto* progress = static_cast<progress::Progress*>(lua_touserdata(state, -1));
+  auto* observer = static_cast<RunObserver*>(lua_touserdata(state, -1));
   lua_pop(state, 1);
-  return progress;
+  return observer;
 }
 
 void declare_progress_natives(Module& natives) {

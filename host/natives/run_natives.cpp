@@ -13,12 +13,12 @@
 #include "host/gate/gate.hpp"
 #include "host/journal/copy/sender.hpp"
 #include "host/journal/last_run.hpp"
+#include "host/journal/run_journal.hpp"
 #include "host/journal/run_start.hpp"
 #include "host/lua/error_object.hpp"
 #include "host/lua/vm.hpp"
 #include "host/natives/declared.hpp"
-#include "host/natives/progress_of.hpp"
-#include "host/progress/progress.hpp"
+#include "host/natives/run_observer.hpp"
 
 namespace opshost::lua {
 
@@ -82,7 +82,7 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
                     : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);
   take_targets(*run, targets, is_new, copy);
-  if (auto* progress = progress_of(about.state)) progress->follow(*run);
+  if (auto* observer = run_observer(about.state)) observer->follow(*run);
   keep_field(*run, fields, "params", params);
   keep_field(*run, fields, "hosts", hosts);
   if (context.gate->signed_plan) keep_plan(*run, fields, *context.gate->signed_plan);

@@ -94,6 +94,21 @@ void Progress::log_step(std::string_view text) const {
   area_ == nullptr ? log(Level::info, text) : log_in_file(Level::info, text);
 }
 
+void Progress::expect_items(const std::string& path, const std::vector<std::string>& names, bool hosts) {
+  tree_.expect_items(path, names, hosts, Clock::now());
+}
+
+void Progress::begin_group(const std::string& path) { tree_.begin_group(path, fiber(), Clock::now()); }
+
+void Progress::end_group(const std::string& path, Ending ending, const std::string& error) {
+  const auto state = ending == Ending::done ? State::done : ending == Ending::failed ? State::failed : State::stopped;
+  tree_.end_group(path, state, error, Clock::now());
+}
+
+void Progress::keep_step(const std::string& path, const std::string& state) { tree_.keep_step(path, state); }
+
+void Progress::see_step(const std::string& path, const std::string& seen) { tree_.see(path, seen); }
+
 void Progress::end() {
   timer_.cancel();
   if (area_ == nullptr) return;

@@ -5,18 +5,19 @@
 
 #include "host/fiber/scheduler.hpp"
 #include "host/journal/run_journal.hpp"
+#include "host/natives/run_observer.hpp"
 #include "host/progress/events.hpp"
 
 namespace opshost::progress {
 
 class TerminalArea;
 
-class Progress {
+class Progress final : public lua::RunObserver {
  public:
   /// `live`: draws the run at the bottom of the terminal behind stderr.
   Progress(fiber::Scheduler& scheduler, bool live);
   /// Removes the drawing.
-  ~Progress();
+  ~Progress() override;
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
@@ -25,17 +26,21 @@ class Progress {
 
   /// Writes the run's events there, too; see Events.
   void write_events(const std::string& path);
-  /// Call it in the run's first fiber, before it writes a record.
-  void follow(journal::RunJournal& run);
+  void follow(journal::RunJournal& run) override;
   /// Logs what a step does. The drawing shows that already, so then only the log's file gets it.
-  void log_step(std::string_view text) const;
+  void log_step(std::string_view text) const override;
+  void expect_items(const std::string& path, const std::vector<std::string>& names, bool hosts) override;
+  void begin_group(const std::string& path) override;
+  void end_group(const std::string& path, Ending ending, const std::string& error) override;
+  void keep_step(const std::string& path, const std::string& state) override;
+  void see_step(const std::string& path, const std::string& seen) override;
   /// Removes the drawing for good. The tree is complete then.
   void end();
 
   [[nodiscard]] RunTree& tree() { return tree_; }
-  [[nodiscard]] std::uint64_t fiber() const;
 
  private:
+  [[nodiscard]] std::uint64_t fiber() const;
   void apply(const journal::Record& record);
   void draw_later();
   void draw();
