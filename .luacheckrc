@@ -11,4 +11,6 @@ ignore = {
 }
 
 -- The Lua half of the host runs before the sandbox is closed.
-files["stdlib/opshost"] = { std = "luajit" }
+files["stdlib/internal"] = { std = "luajit" }
+files["bindings/*/lua"] = { std = "luajit" }
+files["bindings/*/lua/init.lua"] = { std = "opshost" }

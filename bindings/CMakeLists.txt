@@ -1,7 +1,7 @@
-# Every folder here is a binding; net/ and place/ are what several of them share.
+# Every folder here is a binding; net/ and common/ are what several of them share.
 file(GLOB folders RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS "*")
 list(FILTER folders EXCLUDE REGEX "\\.txt$")
-set(OPSHOST_SHARED_BINDINGS net place)
+set(OPSHOST_SHARED_BINDINGS net common)
 list(REMOVE_ITEM folders ${OPSHOST_SHARED_BINDINGS})
 list(PREPEND folders ${OPSHOST_SHARED_BINDINGS})
 opshost_list_bindings("${CMAKE_CURRENT_BINARY_DIR}/all_bindings.cpp" ${folders})

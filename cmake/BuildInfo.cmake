@@ -1,4 +1,4 @@
-# The library opshost_build_info for host/base/build_info.hpp. Each build also runs this file as a script to read the
+# The library opshost_build_info for host/runtime/base/build_info.hpp. Each build also runs this file as a script to read the
 # commit. The generated source is rewritten only if its content changes.
 if(CMAKE_SCRIPT_MODE_FILE)
   # As many digits as that, however much of the history is here; and also where root builds what is another user's.
@@ -6,7 +6,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
     WORKING_DIRECTORY "${SOURCE}"
     OUTPUT_VARIABLE COMMIT OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   file(CONFIGURE OUTPUT "${OUTPUT}" @ONLY CONTENT [[
-#include "host/base/build_info.hpp"
+#include "host/runtime/base/build_info.hpp"
 
 namespace opshost {
 const BuildInfo& build_info() {

@@ -1,22 +1,41 @@
-# opshost_embed_lua(<target> <folder>...): creates a library that contains all *.lua files below these folders;
-# host/lua/embedded.hpp reads them. It uses .incbin, so a changed Lua file needs only the assembler and a link.
+# The name under which the runtime finds a source file. A binding's Lua lies beside its C++, and is loaded like stdlib's:
+#   bindings/zk/lua/init.lua -> stdlib/zk.lua      bindings/zk/lua/locking.lua -> stdlib/opshost/zk/locking.lua
+function(opshost_embedded_name out file)
+  string(REGEX REPLACE "^bindings/([^/]+)/lua/init\\.lua$" "stdlib/\\1.lua" file "${file}")
+  string(REGEX REPLACE "^bindings/([^/]+)/lua/(.*)" "stdlib/internal/\\1/\\2" file "${file}")
+  string(REGEX REPLACE "^stdlib/internal/(.*)" "stdlib/opshost/\\1" file "${file}")
+  set(${out} "${file}" PARENT_SCOPE)
+endfunction()
+
+# opshost_embed_lua(<target>): creates a library with all *.lua files below stdlib/, scripts/ and bindings/;
+# host/runtime/lua/source/embedded.hpp reads them. It uses .incbin, so a changed Lua file needs only the assembler and a
+# link.
 function(opshost_embed_lua target)
-  set(files "")
-  foreach(folder IN LISTS ARGN)
+  set(inputs "")
+  set(names "")
+  foreach(folder IN ITEMS stdlib scripts bindings)
     file(GLOB_RECURSE found RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${folder}/*.lua")
-    list(APPEND files ${found})
+    foreach(file IN LISTS found)
+      opshost_embedded_name(name "${file}")
+      if(name IN_LIST names)
+        message(FATAL_ERROR "${file} and ${source_of_${name}} would both be embedded as ${name}; rename one of them")
+      endif()
+      list(APPEND names "${name}")
+      set(source_of_${name} "${CMAKE_SOURCE_DIR}/${file}")
+      list(APPEND inputs "${CMAKE_SOURCE_DIR}/${file}")
+    endforeach()
   endforeach()
-  list(SORT files COMPARE STRING)
+  list(SORT names COMPARE STRING)
 
   set(assembly ".section .rodata\n")
   set(symbols "")
   set(entries "")
   set(number 0)
-  foreach(file IN LISTS files)
+  foreach(name IN LISTS names)
     set(symbol opshost_embedded_${number})
-    string(APPEND assembly ".global ${symbol}, ${symbol}_end\n${symbol}:\n.incbin \"${CMAKE_SOURCE_DIR}/${file}\"\n${symbol}_end:\n.byte 0\n")
+    string(APPEND assembly ".global ${symbol}, ${symbol}_end\n${symbol}:\n.incbin \"${source_of_${name}}\"\n${symbol}_end:\n.byte 0\n")
     string(APPEND symbols "extern const char ${symbol}[], ${symbol}_end[];\n")
-    string(APPEND entries "    {\"${file}\", {${symbol}, ${symbol}_end}},\n")
+    string(APPEND entries "    {\"${name}\", {${symbol}, ${symbol}_end}},\n")
     math(EXPR number "${number} + 1")
   endforeach()
   string(APPEND assembly ".section .note.GNU-stack,\"\",%progbits\n")
@@ -24,7 +43,7 @@ function(opshost_embed_lua target)
   set(folder "${CMAKE_CURRENT_BINARY_DIR}/${target}")
   file(CONFIGURE OUTPUT "${folder}/bytes.S" CONTENT "${assembly}" @ONLY)
   file(CONFIGURE OUTPUT "${folder}/table.cpp" @ONLY CONTENT
-"#include \"host/lua/embedded.hpp\"
+"#include \"host/runtime/lua/source/embedded.hpp\"
 #include <array>
 extern \"C\" {
 ${symbols}}
@@ -36,7 +55,6 @@ ${entries}  }};
 }
 }  // namespace opshost
 ")
-  list(TRANSFORM files PREPEND "${CMAKE_SOURCE_DIR}/" OUTPUT_VARIABLE inputs)
   set_source_files_properties("${folder}/bytes.S" PROPERTIES OBJECT_DEPENDS "${inputs}")
   add_library(${target} STATIC "${folder}/bytes.S" "${folder}/table.cpp")
   target_link_libraries(${target} PUBLIC opshost_options)

@@ -1,5 +1,5 @@
-# Creates ctest tests from the files below tests/. A test's name is the path of its file: unit.fiber_operations, lua.ops.text.
-# Its labels come from the suite, the lab and the file's name.
+# Creates ctest tests from the files below tests/. A test's name is the path of its file: stdlib.ops.text. Its labels come from
+# its top folder, the lab and the file's name.
 # `make ci-full` runs each test in every build. `make test` runs it in one: the preset "test" builds nothing, and takes the
 # programs from the optimised and the sanitized build (opshost_is_sanitized), so that their tests share labs and cores.
 # Labels by lab: "servers": runs in a lab. "site" and the site's name: the lab has a whole site; never under ThreadSanitizer.
@@ -29,24 +29,19 @@ elseif(TARGET opshost)
   set(OPSHOST_TESTED "$<TARGET_FILE:opshost>")
 endif()
 
-# Whether the preset "test" runs a file's test with AddressSanitizer. It finds errors of C++ code. So these are the tests in C++,
-# and those in Lua, but for the tests of libraries that are written in Lua: tests/lua/ops, property, and the folders with
-# the name of a product in scripts/. Repetitions with other versions of the servers run optimised.
-function(opshost_is_sanitized out suite file)
+# Whether the preset "test" runs a file's test with AddressSanitizer. It finds errors of C++ code. So these are the tests
+# of the host and the bindings that are written in C++ or Lua. Repetitions with other versions of the servers run optimised.
+function(opshost_is_sanitized out file)
+  file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}/tests" "${file}")
   set(${out} FALSE PARENT_SCOPE)
-  if(NOT OPSHOST_SANITIZED_BUILD OR file MATCHES "descriptors[^/]*$")
-    return()
-  endif()
-  string(REGEX REPLACE "^.*/tests/lua/([^/]+).*" "\\1" folder "${file}")
-  if(suite MATCHES "^(unit|bindings)$" OR
-      (suite STREQUAL "lua" AND NOT folder MATCHES "^(ops|property)$" AND NOT EXISTS "${CMAKE_SOURCE_DIR}/scripts/${folder}"))
+  if(OPSHOST_SANITIZED_BUILD AND path MATCHES "^(host|bindings)/.*\\.(cpp|lua)$" AND NOT path MATCHES "descriptors[^/]*$")
     set(${out} TRUE PARENT_SCOPE)
   endif()
 endfunction()
 
 # `names`: the file's test, and its repetitions with other versions of the servers.
-function(opshost_label_tests names suite file)
-  set(labels ${suite})
+function(opshost_label_tests names label file)
+  set(labels ${label})
   set(timeout ${OPSHOST_TEST_TIMEOUT})
   get_filename_component(stem "${file}" NAME)
   if(stem MATCHES spin)
@@ -66,12 +61,12 @@ function(opshost_label_tests names suite file)
   endif()
 endfunction()
 
-# tests/lua/ops/text_test.lua -> lua.ops.text
-function(opshost_test_name out suite file)
-  file(RELATIVE_PATH name "${CMAKE_SOURCE_DIR}/tests/${suite}" "${file}")
+# tests/stdlib/ops/text_test.lua -> stdlib.ops.text
+function(opshost_test_name out file)
+  file(RELATIVE_PATH name "${CMAKE_SOURCE_DIR}/tests" "${file}")
   string(REGEX REPLACE "(_test)?\\.[a-z]+$" "" name "${name}")
   string(REPLACE "/" "." name "${name}")
-  set(${out} "${suite}.${name}" PARENT_SCOPE)
+  set(${out} "${name}" PARENT_SCOPE)
 endfunction()
 
 # Tests with real servers: a file "lab_groups" in the test's folder, or in one above it, lists the groups of tests/lab
@@ -89,13 +84,13 @@ set(OPSHOST_GROUPS_WITH_TWO_LABS net-ssh docker-net-ssh hotdb)
 set(OPSHOST_LONG_LABS lab.bare)
 
 # The lines of lab_groups for a test file, as a list; empty: none.
-function(opshost_lab_lines out suite file)
-  file(GLOB_RECURSE everywhere CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/${suite}/lab_groups")
+file(GLOB_RECURSE OPSHOST_LAB_GROUPS_FILES CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/lab_groups")
+function(opshost_lab_lines out file)
   set(folder "${file}")
   set(lines "")
   while(NOT folder STREQUAL "${CMAKE_SOURCE_DIR}/tests")
     get_filename_component(folder "${folder}" DIRECTORY)
-    if("${folder}/lab_groups" IN_LIST everywhere)
+    if("${folder}/lab_groups" IN_LIST OPSHOST_LAB_GROUPS_FILES)
       set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${folder}/lab_groups")
       file(STRINGS "${folder}/lab_groups" lines)
       break()
@@ -164,26 +159,27 @@ function(opshost_add_lab_test name groups kind)
   endif()
 endfunction()
 
-# Like add_test, but in an empty folder, and in a lab if needed. `out` receives the names of the created tests.
-function(opshost_add_test out name suite file)
-  set(${out} ${name} PARENT_SCOPE)
-  opshost_lab_lines(lines ${suite} "${file}")
+# Adds the test of a file: a command that runs in an empty folder, and in a lab if needed. `out` receives the names of
+# the created tests.
+function(opshost_add_test out file)
+  opshost_test_name(name "${file}")
+  opshost_lab_lines(lines "${file}")
   set(command ${ARGN})
-  opshost_is_sanitized(sanitized ${suite} "${file}")
+  opshost_is_sanitized(sanitized "${file}")
   if(sanitized)
     string(REPLACE "${OPSHOST_TESTED_BUILD}/" "${OPSHOST_SANITIZED_BUILD}/" command "${command}")
   endif()
-  if(NOT lines)
+  if(lines)
+    list(POP_FRONT lines first)
+    separate_arguments(groups UNIX_COMMAND "${first}")
+    opshost_site_label(kind "${groups}")
+    opshost_add_lab_test(${name} "${groups}" "${kind}" ${command})
+  else()
     add_test(NAME ${name} COMMAND "${OPSHOST_IN_TEMP_DIR}" ${command})
-    return()
   endif()
-  list(POP_FRONT lines first)
-  separate_arguments(groups UNIX_COMMAND "${first}")
-  opshost_site_label(kind "${groups}")
-  opshost_add_lab_test(${name} "${groups}" "${kind}" ${command})
   file(STRINGS "${file}" one_version LIMIT_COUNT 3 REGEX "opshost: one version")
-  if(one_version OR file MATCHES "long|descriptors")
-    return()
+  if(one_version OR file MATCHES "(long|descriptors)[^/]*$")
+    set(lines "")
   endif()
   set(names ${name})
   foreach(line IN LISTS lines)
@@ -197,6 +193,8 @@ function(opshost_add_test out name suite file)
     opshost_add_lab_test(${name}.${joined} "${groups}" "${kind}" ${ARGN})
     list(APPEND names ${name}.${joined})
   endforeach()
+  string(REGEX MATCH "^[^.]+" top_folder "${name}")
+  opshost_label_tests("${names}" ${top_folder} "${file}")
   set(${out} "${names}" PARENT_SCOPE)
 endfunction()
 
@@ -219,30 +217,26 @@ function(opshost_cpp_tests suite)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}")
   endif()
   foreach(file IN LISTS tests)
-    opshost_test_name(name ${suite} "${file}")
     file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}" "${file}")
-    opshost_add_test(names ${name} ${suite} "${file}" "${program}" "--source-file=*${path}")
-    opshost_label_tests("${names}" ${suite} "${file}")
+    opshost_add_test(names "${file}" "${program}" "--source-file=*${path}")
     # doctest succeeds if a filter matches no test, so check for that.
     set_tests_properties(${names} PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
   endforeach()
 endfunction()
 
-# tests/lua/**/*_test.lua, each run by the built opshost through tests/lua/runner.lua.
+# tests/**/*_test.lua, each run by the built opshost through tests/runner.lua.
 function(opshost_lua_tests)
-  file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/lua/*_test.lua")
-  set(runner "${CMAKE_SOURCE_DIR}/tests/lua/runner.lua")
+  file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/*_test.lua")
+  set(runner "${CMAKE_SOURCE_DIR}/tests/runner.lua")
   if(NOT OPSHOST_TESTED OR NOT EXISTS "${runner}")
     return()
   endif()
   foreach(file IN LISTS tests)
-    opshost_test_name(name lua "${file}")
-    opshost_add_test(names ${name} lua "${file}" "${OPSHOST_TESTED}" run "${runner}" "${file}")
-    opshost_label_tests("${names}" lua "${file}")
+    opshost_add_test(names "${file}" "${OPSHOST_TESTED}" run "${runner}" "${file}")
     # Some tests measure memory, and by default AddressSanitizer keeps 256 MiB of freed memory.
     set(environment ASAN_OPTIONS=quarantine_size_mb=16)
     # Tests that start opshost thousands of times do fewer rounds in slow builds.
-    opshost_is_sanitized(sanitized lua "${file}")
+    opshost_is_sanitized(sanitized "${file}")
     if(OPSHOST_SANITIZE OR sanitized)
       list(APPEND environment OPSHOST_SANITIZED=yes)
     endif()
@@ -255,16 +249,19 @@ function(opshost_lua_tests)
   endforeach()
 endfunction()
 
-# tests/cli/*.sh: tests of the command line. OPSHOST is the binary, OPSHOST_SOURCE the project's root.
-function(opshost_cli_tests)
-  file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/cli/*_test.sh")
+# tests/**/*_test.sh: tests that run opshost as a user does. OPSHOST is the binary, OPSHOST_SOURCE the project's root.
+# Those in tests/static try the static file in other root file systems, and its packages.
+function(opshost_shell_tests)
+  file(GLOB_RECURSE tests RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/*_test.sh")
   if(NOT OPSHOST_TESTED)
     return()
   endif()
+  if(NOT OPSHOST_STATIC)
+    list(FILTER tests EXCLUDE REGEX "^tests/static/")
+  endif()
+  list(TRANSFORM tests PREPEND "${CMAKE_SOURCE_DIR}/")
   foreach(file IN LISTS tests)
-    opshost_test_name(name cli "${file}")
-    opshost_add_test(names ${name} cli "${file}" bash "${file}")
-    opshost_label_tests("${names}" cli "${file}")
+    opshost_add_test(names "${file}" bash "${file}")
     set_tests_properties(${names} PROPERTIES
       ENVIRONMENT "OPSHOST=${OPSHOST_TESTED};OPSHOST_SOURCE=${CMAKE_SOURCE_DIR}")
   endforeach()
@@ -280,21 +277,6 @@ function(opshost_example_tests)
     get_filename_component(stem "${file}" NAME_WE)
     add_test(NAME examples.${stem} COMMAND "${OPSHOST_IN_TEMP_DIR}" "${OPSHOST_TESTED}" run "${file}")
     opshost_label_tests(examples.${stem} examples "${file}")
-  endforeach()
-endfunction()
-
-# tests/static/**/*_test.sh: tests of the static file in other root file systems, and of its packages.
-function(opshost_static_tests)
-  file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/static/*_test.sh")
-  if(NOT OPSHOST_STATIC)
-    return()
-  endif()
-  foreach(file IN LISTS tests)
-    opshost_test_name(name static "${file}")
-    opshost_add_test(names ${name} static "${file}" bash "${file}")
-    opshost_label_tests("${names}" static "${file}")
-    set_tests_properties(${names} PROPERTIES
-      ENVIRONMENT "OPSHOST=${OPSHOST_TESTED};OPSHOST_SOURCE=${CMAKE_SOURCE_DIR}")
   endforeach()
 endfunction()
 

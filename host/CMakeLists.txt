@@ -1,4 +1,4 @@
-opshost_embed_lua(opshost_embedded stdlib scripts)
+opshost_embed_lua(opshost_embedded)
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(REMOVE_ITEM sources "${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cpp")

@@ -1,7 +1,7 @@
 #pragma once
 // A value of a document. Going to a script, a null stays ops.null everywhere. Coming from a script, only plain data is
 // accepted.
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::data {
 

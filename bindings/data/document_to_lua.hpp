@@ -1,9 +1,9 @@
 #pragma once
 // Converts documents to Lua values and back.
 #include "bindings/data/document.hpp"
-#include "host/declare/convert.hpp"
-#include "host/lua/markers.hpp"
-#include "host/natives/plain_data.hpp"
+#include "host/runtime/declare/convert.hpp"
+#include "host/runtime/lua/markers.hpp"
+#include "host/runtime/natives/plain_data.hpp"
 
 namespace opshost::lua {
 

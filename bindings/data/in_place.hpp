@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "host/base/error.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::data {
 
@@ -14,7 +14,7 @@ struct Source {
   std::string_view text{};
   std::string file{};
 
-  /// The error of a document at this offset (host/json/document_error.hpp).
+  /// The error of a document at this offset (host/runtime/json/document_error.hpp).
   [[nodiscard]] Error error(const char* code, std::size_t offset, const std::string& problem) const;
   /// data.edit at this offset: the text cannot be changed there.
   [[nodiscard]] Error refusal(std::size_t offset, const std::string& problem) const;

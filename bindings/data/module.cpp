@@ -9,11 +9,11 @@
 #include "bindings/data/yaml/editor.hpp"
 #include "bindings/data/yaml/value.hpp"
 #include "host/cli/binding.hpp"
-#include "host/declare/raw_value.hpp"
-#include "host/gate/touches_nothing.hpp"
-#include "host/json/document_error.hpp"
-#include "host/json/from_lua.hpp"
-#include "host/json/to_lua.hpp"
+#include "host/runtime/declare/raw_value.hpp"
+#include "host/runtime/gate/touches_nothing.hpp"
+#include "host/runtime/json/document_error.hpp"
+#include "host/runtime/json/from_lua.hpp"
+#include "host/runtime/json/to_lua.hpp"
 
 namespace opshost::data {
 

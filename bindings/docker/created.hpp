@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "host/base/value.hpp"
-#include "host/json/record.hpp"
+#include "host/runtime/base/value.hpp"
+#include "host/runtime/json/record.hpp"
 
 namespace opshost::docker {
 

@@ -2,9 +2,9 @@
 
 #include "bindings/net/failure.hpp"
 #include "bindings/net/named_error.hpp"
-#include "host/base/output_text.hpp"
-#include "host/declare/value_of.hpp"
-#include "host/json/record.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/json/record.hpp"
 
 namespace opshost::docker {
 

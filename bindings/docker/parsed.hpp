@@ -2,7 +2,7 @@
 // Parses answers of an engine.
 #include <string>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::docker {
 

@@ -3,7 +3,7 @@
 #include <boost/asio/execution_context.hpp>
 #include <cstdlib>
 
-#include "bindings/net/tls.hpp"
+#include "bindings/net/tls/tls.hpp"
 #include "bindings/net/tunnel.hpp"
 
 namespace opshost::http {

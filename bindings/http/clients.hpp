@@ -6,7 +6,7 @@
 
 #include "bindings/http/request.hpp"
 #include "bindings/http/url.hpp"
-#include "bindings/net/http_client.hpp"
+#include "bindings/net/http/client.hpp"
 
 namespace opshost::http {
 

@@ -3,8 +3,8 @@
 #include "bindings/http/request.hpp"
 #include "bindings/net/named_error.hpp"
 #include "host/cli/binding.hpp"
-#include "host/json/document.hpp"
-#include "host/json/to_lua.hpp"
+#include "host/runtime/json/document.hpp"
+#include "host/runtime/json/to_lua.hpp"
 
 namespace opshost::http {
 

@@ -6,13 +6,13 @@
 
 #include "bindings/http/basic_auth.hpp"
 #include "bindings/http/clients.hpp"
-#include "bindings/net/file_body.hpp"
+#include "bindings/net/http/file_body.hpp"
 #include "bindings/net/named_error.hpp"
-#include "host/base/build_info.hpp"
-#include "host/base/json_text.hpp"
-#include "host/base/output_text.hpp"
-#include "host/base/text.hpp"
-#include "host/declare/value_of.hpp"
+#include "host/runtime/base/build_info.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/base/text/text.hpp"
+#include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::http {
 

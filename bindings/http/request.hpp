@@ -9,9 +9,9 @@
 
 #include "bindings/net/route.hpp"
 #include "bindings/net/secret_text.hpp"
-#include "host/base/secret.hpp"
-#include "host/declare/record.hpp"
-#include "host/fiber/stream.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/declare/record.hpp"
+#include "host/runtime/fiber/stream.hpp"
 
 namespace opshost::http {
 

@@ -4,8 +4,8 @@
 #include <charconv>
 #include <string_view>
 
-#include "host/base/error.hpp"
-#include "host/base/text.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::http {
 

@@ -6,8 +6,8 @@
 #include "bindings/net/background_call.hpp"
 #include "bindings/net/named_error.hpp"
 #include "bindings/net/tunnel.hpp"
-#include "host/base/build_info.hpp"
-#include "host/fiber/event.hpp"
+#include "host/runtime/base/build_info.hpp"
+#include "host/runtime/fiber/event.hpp"
 
 namespace opshost::k8s {
 

@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "bindings/k8s/refusal.hpp"
-#include "bindings/net/http_client.hpp"
+#include "bindings/net/http/client.hpp"
+#include "bindings/net/http/web_socket.hpp"
 #include "bindings/net/route.hpp"
-#include "bindings/net/tls_texts.hpp"
-#include "bindings/net/web_socket.hpp"
-#include "host/base/secret.hpp"
-#include "host/declare/record.hpp"
-#include "host/fiber/callback.hpp"
+#include "bindings/net/tls/texts.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/declare/record.hpp"
+#include "host/runtime/fiber/callback.hpp"
 
 namespace opshost::k8s {
 
@@ -27,7 +27,7 @@ struct ProxyServer {
 OPSHOST_RECORD(ProxyServer, "A proxy in front of a server", (kind, "\"http\", \"https\" or \"socks5\"", required),
                (host, "its name", required), (port, "its port", required), (login, "\"name:password\""))
 
-/// What stdlib/opshost/k8s has found out about a server.
+/// What bindings/k8s/lua has found out about a server.
 struct Server {
   std::string cluster{};
   bool secure = true;

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "host/base/text.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::k8s {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "bindings/k8s/connection.hpp"
-#include "host/json/document.hpp"
+#include "host/runtime/json/document.hpp"
 
 namespace opshost::k8s {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "bindings/net/web_socket.hpp"
+#include "bindings/net/http/web_socket.hpp"
 
 namespace opshost::k8s {
 

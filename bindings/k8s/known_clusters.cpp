@@ -5,11 +5,11 @@
 #include <cerrno>
 #include <fstream>
 
-#include "host/base/descriptor.hpp"
-#include "host/base/error.hpp"
-#include "host/base/write_all.hpp"
-#include "host/journal/run_store.hpp"
-#include "host/log/log.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/journal/store/run_store.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::k8s {
 

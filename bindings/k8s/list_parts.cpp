@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "bindings/net/background_call.hpp"
-#include "bindings/net/http_message.hpp"
-#include "host/fiber/event.hpp"
+#include "bindings/net/http/message.hpp"
+#include "host/runtime/fiber/event.hpp"
 
 namespace opshost::k8s {
 

@@ -1,4 +1,4 @@
-// Declares the requests. What scripts see is declared in stdlib/k8s.lua and stdlib/opshost/k8s.
+// Declares the requests. What scripts see is declared in bindings/k8s/lua/init.lua and bindings/k8s/lua.
 #include <algorithm>
 
 #include "bindings/k8s/known_clusters.hpp"
@@ -7,14 +7,14 @@
 #include "bindings/k8s/program.hpp"
 #include "bindings/k8s/shard.hpp"
 #include "bindings/net/base64.hpp"
-#include "host/base/digest.hpp"
-#include "host/base/json_text.hpp"
-#include "host/base/secret_registry.hpp"
 #include "host/cli/binding.hpp"
-#include "host/gate/touches_nothing.hpp"
-#include "host/journal/records.hpp"
-#include "host/json/from_lua.hpp"
-#include "host/json/to_lua.hpp"
+#include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/gate/touches_nothing.hpp"
+#include "host/runtime/journal/records.hpp"
+#include "host/runtime/json/from_lua.hpp"
+#include "host/runtime/json/to_lua.hpp"
 
 namespace opshost {
 template <>
@@ -182,7 +182,7 @@ void declare_requests(HandleBuilder<Object> object) {
               Hidden{}, Repeatable{}, Reach::servers)
       .change("replace", replace, write, "Replace the document", Says{"rewrite the {kind} {self}"}, Hidden{},
               Repeatable{}, Reach::servers)
-      // stdlib/opshost/k8s/noted.lua sends the same name and the same time again.
+      // bindings/k8s/lua/changes/noted.lua sends the same name and the same time again.
       .change("create", create, write, "Create the object", Says{"create the {kind} {self}"}, Hidden{}, Repeatable{},
               Reach::servers)
       .change("restart", restart, write, "Replace the pods of a workload", Says{"restart the {kind} {self}"}, Hidden{},

@@ -3,10 +3,10 @@
 #include <map>
 #include <utility>
 
-#include "bindings/net/http_message.hpp"
-#include "host/base/json_parse.hpp"
-#include "host/base/json_text.hpp"
-#include "host/json/record.hpp"
+#include "bindings/net/http/message.hpp"
+#include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/json/record.hpp"
 
 namespace opshost::k8s {
 

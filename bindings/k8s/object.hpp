@@ -9,13 +9,13 @@
 #include "bindings/k8s/connection.hpp"
 #include "bindings/k8s/document.hpp"
 #include "bindings/k8s/list_parts.hpp"
-#include "host/base/value.hpp"
-#include "host/fiber/stream.hpp"
-#include "host/json/document.hpp"
+#include "host/runtime/base/value.hpp"
+#include "host/runtime/fiber/stream.hpp"
+#include "host/runtime/json/document.hpp"
 
 namespace opshost::k8s {
 
-/// A cluster, or an object in it. stdlib/opshost/k8s keeps what else is known of it.
+/// A cluster, or an object in it. bindings/k8s/lua keeps what else is known of it.
 class Object {
  public:
   Object(std::shared_ptr<Connection> connection, std::string subject, std::string path)

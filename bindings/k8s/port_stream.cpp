@@ -7,9 +7,9 @@
 
 #include "bindings/k8s/object.hpp"
 #include "bindings/net/background_call.hpp"
-#include "host/base/output_text.hpp"
-#include "host/json/record.hpp"
-#include "host/log/log.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/json/record.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::k8s {
 

@@ -5,16 +5,16 @@
 #include <charconv>
 #include <utility>
 
+#include "bindings/common/refusal_to_start.hpp"
 #include "bindings/k8s/exec_channels.hpp"
 #include "bindings/k8s/refusal.hpp"
-#include "bindings/net/http_message.hpp"
+#include "bindings/net/http/message.hpp"
 #include "bindings/net/named_error.hpp"
-#include "bindings/place/refusal_to_start.hpp"
-#include "host/base/output.hpp"
-#include "host/base/output_text.hpp"
-#include "host/base/text.hpp"
-#include "host/declare/value_of.hpp"
-#include "host/json/record.hpp"
+#include "host/runtime/base/text/output.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/base/text/text.hpp"
+#include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/json/record.hpp"
 
 namespace opshost::k8s {
 

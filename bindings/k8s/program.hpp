@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
+#include "bindings/common/command.hpp"
 #include "bindings/k8s/object.hpp"
-#include "bindings/place/command.hpp"
-#include "host/base/command.hpp"
+#include "host/runtime/base/command.hpp"
 
 namespace opshost::k8s {
 

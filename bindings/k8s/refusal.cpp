@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "host/base/output_text.hpp"
-#include "host/declare/value_of.hpp"
-#include "host/json/record.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/json/record.hpp"
 
 namespace opshost::k8s {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "host/base/error.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::k8s {
 

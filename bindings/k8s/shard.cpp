@@ -3,15 +3,15 @@
 #include <cstdlib>
 
 #include "bindings/k8s/exec_channels.hpp"
-#include "bindings/net/http_message.hpp"
+#include "bindings/net/http/message.hpp"
 #include "bindings/net/named_error.hpp"
-#include "host/base/build_info.hpp"
-#include "host/base/fault_point.hpp"
-#include "host/base/json_parse.hpp"
-#include "host/base/json_text.hpp"
-#include "host/base/output_text.hpp"
-#include "host/fiber/blocking.hpp"
-#include "host/journal/fleet/shard_journal.hpp"
+#include "host/runtime/base/build_info.hpp"
+#include "host/runtime/base/os/fault_point.hpp"
+#include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/fiber/blocking.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
 
 namespace opshost::k8s {
 

@@ -1,5 +1,5 @@
 #pragma once
-// The coordinator's end of the connection to a shard of a fleet (host/journal/fleet/messages.hpp).
+// The coordinator's end of the connection to a shard of a fleet (host/runtime/journal/fleet/messages.hpp).
 #include <map>
 #include <memory>
 #include <optional>
@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "bindings/k8s/object.hpp"
-#include "bindings/net/web_socket.hpp"
-#include "host/base/secret.hpp"
+#include "bindings/net/http/web_socket.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
 
 namespace opshost::k8s {
 

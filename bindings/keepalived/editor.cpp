@@ -10,8 +10,8 @@
 #include "bindings/keepalived/masking.hpp"
 #include "bindings/keepalived/meaning.hpp"
 #include "bindings/keepalived/surgery.hpp"
-#include "host/base/error.hpp"
-#include "host/base/text.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::keepalived {
 

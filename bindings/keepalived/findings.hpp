@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "bindings/keepalived/statements.hpp"
-#include "host/base/value.hpp"
+#include "host/runtime/base/value.hpp"
 
 namespace opshost::keepalived {
 

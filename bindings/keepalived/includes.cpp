@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "host/base/text.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::keepalived {
 

@@ -6,7 +6,7 @@
 
 #include "bindings/keepalived/definitions.hpp"
 #include "bindings/keepalived/keywords.hpp"
-#include "host/base/secret_patterns.hpp"
+#include "host/runtime/base/secrets/secret_patterns.hpp"
 
 namespace opshost::keepalived {
 

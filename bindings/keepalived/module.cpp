@@ -1,10 +1,10 @@
-#include "host/declare/module.hpp"
+#include "host/runtime/declare/module.hpp"
 #include "bindings/keepalived/editor.hpp"
 #include "bindings/keepalived/meaning.hpp"
 #include "host/cli/binding.hpp"
-#include "host/declare/raw_value.hpp"
-#include "host/gate/touches_nothing.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/declare/raw_value.hpp"
+#include "host/runtime/gate/touches_nothing.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::keepalived {
 

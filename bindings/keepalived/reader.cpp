@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "bindings/keepalived/includes.hpp"
-#include "host/base/text.hpp"
-#include "host/base/text_encoding.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::keepalived {
 

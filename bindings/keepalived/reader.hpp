@@ -7,7 +7,7 @@
 
 #include "bindings/keepalived/definitions.hpp"
 #include "bindings/keepalived/statements.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::keepalived {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::keepalived {
 

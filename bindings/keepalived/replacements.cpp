@@ -4,7 +4,7 @@
 
 #include "bindings/keepalived/includes.hpp"
 #include "bindings/keepalived/reader.hpp"
-#include "host/base/text.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::keepalived {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "host/base/text_encoding.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 
 namespace opshost::keepalived {
 

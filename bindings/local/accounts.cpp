@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "bindings/local/system_error.hpp"
-#include "host/base/account.hpp"
-#include "host/base/error.hpp"
-#include "host/base/names.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/os/account.hpp"
+#include "host/runtime/base/text/names.hpp"
 
 namespace opshost::local {
 

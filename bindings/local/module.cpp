@@ -1,6 +1,6 @@
-#include "bindings/local/files.hpp"
+#include "bindings/local/files/files.hpp"
 #include "bindings/local/port.hpp"
-#include "bindings/local/process.hpp"
+#include "bindings/local/process/process.hpp"
 #include "bindings/local/system_error.hpp"
 #include "host/cli/binding.hpp"
 

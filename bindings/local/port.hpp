@@ -4,7 +4,7 @@
 #include <string>
 
 #include "bindings/net/route.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::local {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "host/declare/value_of.hpp"
+#include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::local {
 

@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <string>
 
-#include "host/base/error.hpp"
-#include "host/base/output_text.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::local {
 

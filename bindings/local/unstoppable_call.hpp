@@ -2,7 +2,7 @@
 // A nested call that continues although the outer call was stopped.
 #include <string>
 
-#include "host/fiber/call.hpp"
+#include "host/runtime/fiber/call.hpp"
 
 namespace opshost::local {
 

@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "bindings/mysql/connector.hpp"
-#include "host/base/error.hpp"
-#include "host/base/utf8.hpp"
+#include "bindings/mysql/connection/connector.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::mysql {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "bindings/mysql/settings.hpp"
-#include "host/base/value.hpp"
+#include "bindings/mysql/connection/settings.hpp"
+#include "host/runtime/base/value.hpp"
 
 namespace sql {
 class PreparedStatement;

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "bindings/mysql/bulk.hpp"
-#include "bindings/mysql/client_options.hpp"
+#include "bindings/mysql/connection/client_options.hpp"
 #include "bindings/mysql/script_run.hpp"
 #include "bindings/mysql/statements.hpp"
 

@@ -5,9 +5,9 @@
 #include <cerrno>
 #include <charconv>
 
-#include "bindings/mysql/connector.hpp"
-#include "host/base/utf8.hpp"
-#include "host/declare/value_of.hpp"
+#include "bindings/mysql/connection/connector.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::mysql {
 

@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "host/declare/handle.hpp"
+#include "host/runtime/declare/handle.hpp"
 
 namespace opshost::mysql {
 

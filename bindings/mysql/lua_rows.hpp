@@ -2,8 +2,8 @@
 // Converts rows to Lua tables. Column names are pushed once; each row is a table with the names as keys.
 #include "bindings/mysql/statements.hpp"
 #include "bindings/mysql/transaction.hpp"
-#include "host/declare/callable.hpp"
-#include "host/lua/unknown.hpp"
+#include "host/runtime/declare/callable.hpp"
+#include "host/runtime/lua/unknown.hpp"
 
 namespace opshost {
 template <>
@@ -23,8 +23,8 @@ void push_rows(lua_State* state, const Fetched& fetched);
 }  // namespace opshost::mysql
 
 namespace opshost::lua {
-/// The form that the query functions in stdlib/mysql.lua receive: the list of rows. Its field `more` holds the cursor,
-/// if rows are left.
+/// The form that the query functions in bindings/mysql/lua/init.lua receive: the list of rows. Its field `more` holds
+/// the cursor, if rows are left.
 template <>
 struct Convert<mysql::Fetched> {
   static void push(lua_State* state, const mysql::Fetched& fetched) { mysql::push_rows(state, fetched); }

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "host/base/value.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/base/value.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::mysql {
 

@@ -3,9 +3,9 @@
 #include <memory>
 #include <set>
 
-#include "bindings/mysql/client_plugin.hpp"
-#include "bindings/mysql/connector.hpp"
-#include "host/base/error.hpp"
+#include "bindings/mysql/connection/client_plugin.hpp"
+#include "bindings/mysql/connection/connector.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::mysql {
 

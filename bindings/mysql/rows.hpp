@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 struct st_mysql;
 struct st_mysql_res;

@@ -4,7 +4,7 @@
 
 #include "bindings/mysql/errors.hpp"
 #include "bindings/mysql/script_source.hpp"
-#include "host/declare/value_of.hpp"
+#include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::mysql {
 

@@ -8,7 +8,7 @@
 #include "bindings/mysql/statements.hpp"
 #include "bindings/mysql/syntax/schema_change.hpp"
 #include "bindings/mysql/syntax/statement.hpp"
-#include "host/fiber/callback.hpp"
+#include "host/runtime/fiber/callback.hpp"
 
 namespace opshost::mysql {
 

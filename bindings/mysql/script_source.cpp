@@ -7,9 +7,9 @@
 #include <cerrno>
 #include <string_view>
 
-#include "host/base/descriptor.hpp"
-#include "host/base/error.hpp"
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::mysql {
 

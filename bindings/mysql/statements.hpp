@@ -4,13 +4,13 @@
 #include <optional>
 #include <string>
 
-#include "bindings/mysql/pool.hpp"
+#include "bindings/mysql/connection/pool.hpp"
 
 namespace opshost::mysql {
 
 struct QueryOptions {
   std::optional<Duration> timeout{};
-  std::vector<std::string> json_columns{};  ///< used by stdlib/mysql.lua
+  std::vector<std::string> json_columns{};  ///< used by bindings/mysql/lua/init.lua
 };
 OPSHOST_RECORD(QueryOptions, "Options of a query",
                (timeout, "timeout for each part of the answer; default is the connection's, or 60s"),

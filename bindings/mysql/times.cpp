@@ -5,7 +5,7 @@
 #include <cmath>
 #include <cstdio>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::mysql {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::mysql {
 

@@ -1,7 +1,7 @@
 #pragma once
 // A call that outlives the one that started it, for example to open a connection that others wait for too.
-#include "host/base/error.hpp"
-#include "host/fiber/call.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/fiber/call.hpp"
 
 namespace opshost::net {
 

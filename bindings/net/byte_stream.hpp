@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "host/fiber/call.hpp"
+#include "host/runtime/fiber/call.hpp"
 
 namespace opshost::net {
 

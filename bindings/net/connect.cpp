@@ -10,7 +10,7 @@
 
 #include "bindings/net/failure.hpp"
 #include "bindings/net/resolver.hpp"
-#include "host/base/value.hpp"
+#include "host/runtime/base/value.hpp"
 
 namespace opshost::net {
 

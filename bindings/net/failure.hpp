@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::net {
 

@@ -1,8 +1,8 @@
 #include "bindings/net/named_error.hpp"
 
 #include "bindings/net/failure.hpp"
-#include "bindings/net/tls.hpp"
-#include "host/declare/value_of.hpp"
+#include "bindings/net/tls/tls.hpp"
+#include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::net {
 

@@ -2,8 +2,8 @@
 // Renames the errors of net to those of a binding.
 #include <string>
 
-#include "host/base/error.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::net {
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "host/fiber/event.hpp"
+#include "host/runtime/fiber/event.hpp"
 
 namespace opshost::net {
 

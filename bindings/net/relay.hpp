@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "bindings/net/byte_stream.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::net {
 

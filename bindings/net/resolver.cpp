@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "bindings/net/failure.hpp"
-#include "host/base/value.hpp"
+#include "host/runtime/base/value.hpp"
 
 namespace opshost::net {
 

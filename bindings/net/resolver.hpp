@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "host/fiber/call.hpp"
+#include "host/runtime/fiber/call.hpp"
 
 namespace opshost::net {
 

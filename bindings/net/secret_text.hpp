@@ -3,7 +3,7 @@
 #include <string>
 #include <variant>
 
-#include "host/base/secret.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
 
 namespace opshost::net {
 

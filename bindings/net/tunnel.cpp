@@ -5,7 +5,7 @@
 
 #include "bindings/net/base64.hpp"
 #include "bindings/net/failure.hpp"
-#include "bindings/net/http_parser.hpp"
+#include "bindings/net/http/parser.hpp"
 
 namespace opshost::net {
 

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "host/base/error.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::ssh {
 

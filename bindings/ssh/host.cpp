@@ -5,8 +5,8 @@
 #include "bindings/net/call_with_timeout.hpp"
 #include "bindings/net/failure.hpp"
 #include "bindings/net/named_error.hpp"
-#include "bindings/ssh/channel_stream.hpp"
-#include "host/log/log.hpp"
+#include "bindings/ssh/transport/channel_stream.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::ssh {
 

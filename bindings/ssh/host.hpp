@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "bindings/net/route.hpp"
-#include "bindings/ssh/connection.hpp"
-#include "bindings/ssh/forward.hpp"
+#include "bindings/ssh/transport/connection.hpp"
+#include "bindings/ssh/transport/forward.hpp"
 
 namespace opshost::ssh {
 

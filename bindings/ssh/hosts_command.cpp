@@ -8,15 +8,15 @@
 #include <string_view>
 #include <vector>
 
-#include "bindings/ssh/client_config.hpp"
-#include "bindings/ssh/library.hpp"
-#include "bindings/ssh/local_files.hpp"
-#include "bindings/ssh/this_machine.hpp"
-#include "host/base/error.hpp"
-#include "host/base/exit_codes.hpp"
-#include "host/base/text_encoding.hpp"
+#include "bindings/ssh/auth/local_files.hpp"
+#include "bindings/ssh/config/client_config.hpp"
+#include "bindings/ssh/config/this_machine.hpp"
+#include "bindings/ssh/transport/library.hpp"
 #include "host/cli/session.hpp"
-#include "host/declare/convert.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/declare/convert.hpp"
 
 namespace opshost::ssh {
 

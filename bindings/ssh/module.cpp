@@ -1,13 +1,13 @@
 #include <libssh2.h>
 
+#include "bindings/ssh/config/look_up.hpp"
 #include "bindings/ssh/errors.hpp"
-#include "bindings/ssh/file_commands.hpp"
-#include "bindings/ssh/files.hpp"
+#include "bindings/ssh/exec/tracked.hpp"
+#include "bindings/ssh/files/file_commands.hpp"
+#include "bindings/ssh/files/files.hpp"
+#include "bindings/ssh/files/leftovers.hpp"
 #include "bindings/ssh/host.hpp"
 #include "bindings/ssh/hosts_command.hpp"
-#include "bindings/ssh/leftovers.hpp"
-#include "bindings/ssh/look_up.hpp"
-#include "bindings/ssh/tracked.hpp"
 #include "host/cli/binding.hpp"
 
 namespace opshost::ssh {

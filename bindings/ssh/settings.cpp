@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
-#include "bindings/ssh/client_config.hpp"
-#include "host/base/error.hpp"
+#include "bindings/ssh/config/client_config.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::ssh {
 

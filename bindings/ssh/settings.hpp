@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "bindings/net/route.hpp"
-#include "host/base/secret.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::ssh {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "bindings/zk/operations.hpp"
-#include "host/fiber/stream.hpp"
+#include "host/runtime/fiber/stream.hpp"
 
 namespace opshost::zk {
 

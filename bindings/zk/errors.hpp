@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::zk {
 

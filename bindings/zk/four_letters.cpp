@@ -4,7 +4,7 @@
 #include <array>
 
 #include "bindings/net/failure.hpp"
-#include "bindings/zk/hosts.hpp"
+#include "bindings/zk/connection/hosts.hpp"
 
 namespace opshost::zk {
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "bindings/zk/records.hpp"
-#include "host/fiber/call.hpp"
+#include "host/runtime/fiber/call.hpp"
 
 namespace opshost::zk {
 

@@ -10,7 +10,7 @@
 
 #include "bindings/zk/path.hpp"
 #include "bindings/zk/tag.hpp"
-#include "host/fiber/event.hpp"
+#include "host/runtime/fiber/event.hpp"
 
 namespace opshost::zk {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "bindings/zk/operations.hpp"
-#include "host/fiber/pause_condition.hpp"
+#include "host/runtime/fiber/pause_condition.hpp"
 
 namespace opshost::zk {
 

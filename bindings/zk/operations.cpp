@@ -5,7 +5,7 @@
 #include "bindings/zk/path.hpp"
 #include "bindings/zk/permissions.hpp"
 #include "bindings/zk/tag.hpp"
-#include "host/base/names.hpp"
+#include "host/runtime/base/text/names.hpp"
 
 namespace opshost::zk {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "bindings/zk/session.hpp"
+#include "bindings/zk/connection/session.hpp"
 
 namespace opshost::zk {
 

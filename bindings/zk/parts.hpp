@@ -1,6 +1,6 @@
 #pragma once
-// Hidden functions from which stdlib/zk.lua builds its methods.
-#include "host/declare/module.hpp"
+// Hidden functions from which bindings/zk/lua/init.lua builds its methods.
+#include "host/runtime/declare/module.hpp"
 
 namespace opshost::zk {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "host/base/error.hpp"
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::zk {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "bindings/net/route.hpp"
-#include "host/base/error.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::zk {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "host/fiber/call.hpp"
+#include "host/runtime/fiber/call.hpp"
 
 namespace opshost::zk {
 

@@ -4,7 +4,7 @@
 
 #include "bindings/zk/path.hpp"
 #include "bindings/zk/permissions.hpp"
-#include "host/declare/value_of.hpp"
+#include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::zk {
 

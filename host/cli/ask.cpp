@@ -8,7 +8,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <memory>
 
-#include "host/term/prompt.hpp"
+#include "host/runtime/terminal/prompt.hpp"
 
 namespace opshost::cli {
 

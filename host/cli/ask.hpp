@@ -3,9 +3,9 @@
 #include <functional>
 #include <string>
 
-#include "host/fiber/call.hpp"
-#include "host/fiber/scheduler.hpp"
-#include "host/term/output.hpp"
+#include "host/runtime/fiber/call.hpp"
+#include "host/runtime/fiber/scheduler.hpp"
+#include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
 

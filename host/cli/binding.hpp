@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "host/cli/command.hpp"
-#include "host/declare/module_list.hpp"
+#include "host/runtime/declare/module_list.hpp"
 
 namespace opshost::cli {
 

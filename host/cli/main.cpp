@@ -1,11 +1,11 @@
 // The commands of opshost and its bindings.
-#include "host/base/huge_pages.hpp"
-#include "host/base/standard_descriptors.hpp"
 #include "host/cli/binding.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/static_runtime.hpp"
-#include "host/natives/ops_module.hpp"
-#include "host/natives/secret_module.hpp"
+#include "host/runtime/base/os/huge_pages.hpp"
+#include "host/runtime/base/os/standard_descriptors.hpp"
+#include "host/runtime/natives/ops_module.hpp"
+#include "host/runtime/natives/secret_module.hpp"
 
 int main(int argc, char** argv) {
   using namespace opshost;

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::cli {
 

@@ -2,15 +2,15 @@
 #include <algorithm>
 #include <span>
 
-#include "host/base/error.hpp"
-#include "host/base/exit_codes.hpp"
-#include "host/base/habits.hpp"
-#include "host/base/names.hpp"
 #include "host/cli/command.hpp"
 #include "host/cli/session.hpp"
-#include "host/log/error_output.hpp"
-#include "host/log/log.hpp"
-#include "host/term/output.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/text/habits.hpp"
+#include "host/runtime/base/text/names.hpp"
+#include "host/runtime/log/error_output.hpp"
+#include "host/runtime/log/log.hpp"
+#include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
 

@@ -5,18 +5,18 @@
 #include <filesystem>
 #include <sstream>
 
-#include "host/base/json_text.hpp"
-#include "host/base/names.hpp"
-#include "host/base/secret.hpp"
-#include "host/base/terminal.hpp"
-#include "host/base/utf8.hpp"
-#include "host/cli/advice.hpp"
-#include "host/log/error_output.hpp"
-#include "host/log/log.hpp"
-#include "host/lua/error_object.hpp"
-#include "host/lua/script_files.hpp"
-#include "host/term/output.hpp"
-#include "host/term/output_format.hpp"
+#include "host/cli/run/advice.hpp"
+#include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/text/names.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/log/error_output.hpp"
+#include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/terminal/output.hpp"
+#include "host/runtime/terminal/output_format.hpp"
 
 namespace opshost::cli {
 

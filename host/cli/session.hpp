@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "host/cli/binding.hpp"
-#include "host/declare/inventory_choice.hpp"
-#include "host/lua/script_files.hpp"
-#include "host/runtime.hpp"
+#include "host/runtime/declare/inventory_choice.hpp"
+#include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/runtime.hpp"
 
 namespace opshost::cli {
 

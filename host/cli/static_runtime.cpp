@@ -9,7 +9,7 @@
 
 #include <cerrno>
 
-#include "host/base/descriptor.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
 
 namespace {
 // All databases that nsswitch.conf configures.

@@ -11,11 +11,11 @@
 #include <lua.hpp>
 #include <string_view>
 
-#include "host/base/build_info.hpp"
+#include "host/cli/check/version_check.hpp"
 #include "host/cli/commands.hpp"
-#include "host/cli/version_check.hpp"
-#include "host/term/output.hpp"
-#include "host/term/table.hpp"
+#include "host/runtime/base/build_info.hpp"
+#include "host/runtime/terminal/output.hpp"
+#include "host/runtime/terminal/table.hpp"
 
 namespace opshost::cli {
 

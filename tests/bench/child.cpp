@@ -12,7 +12,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "host/base/descriptor.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
 #include "tests/bench/report.hpp"
 
 namespace opshost::bench {

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "host/cli/binding.hpp"
-#include "host/natives/ops_module.hpp"
+#include "host/runtime/natives/ops_module.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/bench/script.hpp"
 

@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "host/lua/sandbox.hpp"
+#include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "tests/bench/report.hpp"
 
 namespace opshost::bench {

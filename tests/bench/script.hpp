@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "host/runtime.hpp"
+#include "host/runtime/runtime.hpp"
 
 namespace opshost::bench {
 

@@ -2,11 +2,11 @@
 #include <lua.hpp>
 #include <optional>
 
-#include "host/base/error.hpp"
-#include "host/json/from_lua.hpp"
-#include "host/json/to_lua.hpp"
-#include "host/natives/ops_module.hpp"
-#include "host/runtime.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/json/from_lua.hpp"
+#include "host/runtime/json/to_lua.hpp"
+#include "host/runtime/natives/ops_module.hpp"
+#include "host/runtime/runtime.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -1,9 +1,9 @@
 // What an engine sends: outputs of a container, and archives.
 #include <string>
 
-#include "bindings/docker/multiplex.hpp"
-#include "bindings/docker/tar.hpp"
-#include "host/base/error.hpp"
+#include "bindings/docker/exec/multiplex.hpp"
+#include "bindings/docker/files/tar.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -5,7 +5,7 @@
 #include <initializer_list>
 #include <string>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 inline std::string take_line(std::string& text) {

@@ -1,8 +1,8 @@
 // Messages between a shard and its coordinator read the same in one piece and byte by byte, and after encoding.
 #include <string>
 
-#include "host/base/error.hpp"
-#include "host/journal/fleet/messages.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/journal/fleet/messages.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -1,8 +1,8 @@
 // An answer of HTTP reads the same in one piece and byte by byte.
 #include <string>
 
-#include "bindings/net/http_parser.hpp"
-#include "host/base/error.hpp"
+#include "bindings/net/http/parser.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -1,7 +1,7 @@
 // JSON: into a Value and into a record. What is read is written and read back as the same.
-#include "host/base/error.hpp"
-#include "host/base/json_text.hpp"
-#include "host/json/record.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/json/record.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace opshost::fuzz {

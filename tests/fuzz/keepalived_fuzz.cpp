@@ -5,7 +5,7 @@
 
 #include "bindings/keepalived/editor.hpp"
 #include "bindings/keepalived/meaning.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -1,10 +1,10 @@
 // What a replica tells of its last error, and times as a server writes them: no crash, and no more than was said.
 #include <cmath>
 
-#include "bindings/mysql/defaults_file.hpp"
+#include "bindings/mysql/connection/defaults_file.hpp"
 #include "bindings/mysql/replication.hpp"
 #include "bindings/mysql/times.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -2,7 +2,7 @@
 // secret is, the rest is the secret and the text around it.
 #include <algorithm>
 
-#include "host/base/secret_index.hpp"
+#include "host/runtime/base/secrets/secret_index.hpp"
 #include "tests/fuzz/property.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,7 +1,7 @@
 // Secrets known by what stands before them: one that is planted is found whatever stands around it, and what is found
 // lies within the text.
-#include "host/base/secret_index.hpp"
-#include "host/base/secret_patterns.hpp"
+#include "host/runtime/base/secrets/secret_index.hpp"
+#include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

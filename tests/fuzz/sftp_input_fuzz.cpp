@@ -3,7 +3,7 @@
 #include <array>
 #include <string>
 
-#include "bindings/ssh/sftp_input.hpp"
+#include "bindings/ssh/files/sftp_input.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -1,7 +1,7 @@
 // `opshost check` over any bytes: it ends, and says where what it finds is.
 #include <algorithm>
 
-#include "host/script/source_check.hpp"
+#include "host/cli/check/source/check.hpp"
 #include "tests/fuzz/property.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,9 +1,9 @@
 // What SSH reads from files that others wrote: keys, known hosts, configuration. None of it may crash or hang.
-#include "bindings/ssh/client_config.hpp"
-#include "bindings/ssh/known_hosts.hpp"
-#include "bindings/ssh/private_key.hpp"
-#include "bindings/ssh/wire.hpp"
-#include "host/base/error.hpp"
+#include "bindings/ssh/auth/known_hosts.hpp"
+#include "bindings/ssh/auth/private_key.hpp"
+#include "bindings/ssh/config/client_config.hpp"
+#include "bindings/ssh/transport/wire.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

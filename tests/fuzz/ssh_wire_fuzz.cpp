@@ -1,6 +1,6 @@
 // What an SSH server says in its file transfer. None of it may crash or hang.
-#include "bindings/ssh/sftp_client.hpp"
-#include "bindings/ssh/wire.hpp"
+#include "bindings/ssh/files/sftp_client.hpp"
+#include "bindings/ssh/transport/wire.hpp"
 #include "tests/fuzz/property.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,9 +1,9 @@
 // Bytes from servers, made safe for a terminal and for JSON.
 #include <algorithm>
 
-#include "host/base/json_text.hpp"
-#include "host/base/utf8.hpp"
-#include "host/base/value.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/base/value.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -1,6 +1,6 @@
 // Durations and sizes: whatever is read is written in a spelling that reads back as the same.
-#include "host/base/size.hpp"
-#include "host/base/time.hpp"
+#include "host/runtime/base/size.hpp"
+#include "host/runtime/base/time.hpp"
 #include "tests/fuzz/property.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

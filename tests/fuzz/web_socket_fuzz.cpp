@@ -1,8 +1,8 @@
 // Messages of a WebSocket read the same in one piece and byte by byte.
 #include <string>
 
-#include "bindings/net/web_socket_reader.hpp"
-#include "host/base/error.hpp"
+#include "bindings/net/http/web_socket_reader.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

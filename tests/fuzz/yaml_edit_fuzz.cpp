@@ -1,7 +1,7 @@
 // YAML in place. The first line of the input is a path, the second a value, the rest the document: what is set is there
 // then, what is deleted is not, and whatever is refused leaves the text as it was.
 #include "bindings/data/yaml/editor.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

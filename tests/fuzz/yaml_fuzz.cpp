@@ -1,6 +1,6 @@
 // YAML: what is read is written and read back as the same.
 #include "bindings/data/yaml/value.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {

@@ -1,7 +1,7 @@
 // What a script or an inventory names to ZooKeeper: servers, and paths of nodes.
-#include "bindings/zk/hosts.hpp"
+#include "bindings/zk/connection/hosts.hpp"
 #include "bindings/zk/path.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {

@@ -5,8 +5,8 @@
 
 #include "bindings/data/assignments/script.hpp"
 #include "bindings/data/assignments/words.hpp"
-#include "host/base/text.hpp"
-#include "host/base/text_encoding.hpp"
+#include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 
 namespace opshost::data::assignments {
 

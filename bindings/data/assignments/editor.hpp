@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::data::assignments {
 

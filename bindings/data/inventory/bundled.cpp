@@ -7,8 +7,8 @@
 
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
-#include "host/base/json_text.hpp"
-#include "host/base/secret_patterns.hpp"
+#include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/text/json_text.hpp"
 
 namespace opshost::data::inventory {
 

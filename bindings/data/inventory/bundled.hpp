@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "bindings/data/inventory/model.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::data::inventory {
 

@@ -7,8 +7,8 @@
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
 #include "bindings/data/inventory/ssh_arguments.hpp"
-#include "host/base/secret_patterns.hpp"
-#include "host/base/text_encoding.hpp"
+#include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 
 namespace opshost::data::inventory {
 

@@ -5,8 +5,8 @@
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/words.hpp"
 #include "bindings/data/yaml/value.hpp"
-#include "host/base/text_encoding.hpp"
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::inventory {
 

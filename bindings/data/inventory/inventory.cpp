@@ -2,9 +2,9 @@
 
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
-#include "host/base/names.hpp"
-#include "host/base/text_encoding.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/base/text/names.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::data::inventory {
 

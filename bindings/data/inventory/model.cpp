@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "host/base/names.hpp"
-#include "host/base/text_encoding.hpp"
+#include "host/runtime/base/text/names.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 
 namespace opshost::data::inventory {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "bindings/data/inventory/sources.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::data::inventory {
 

@@ -1,8 +1,8 @@
 #include "bindings/data/inventory/module.hpp"
 
 #include "bindings/data/inventory/inventory.hpp"
-#include "host/gate/touches_nothing.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/gate/touches_nothing.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::data::inventory {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "host/declare/module.hpp"
+#include "host/runtime/declare/module.hpp"
 
 namespace opshost::data::inventory {
 

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <limits>
 
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::inventory {
 

@@ -2,7 +2,7 @@
 #include <optional>
 #include <string_view>
 
-#include "host/base/value.hpp"
+#include "host/runtime/base/value.hpp"
 
 namespace opshost::data::inventory {
 

@@ -4,9 +4,9 @@
 #include <tuple>
 
 #include "bindings/data/inventory/ssh_arguments.hpp"
-#include "host/base/names.hpp"
-#include "host/declare/value_of.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/base/text/names.hpp"
+#include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::data::inventory {
 

@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include "bindings/data/inventory/inventory.hpp"
-#include "host/base/names.hpp"
-#include "host/base/text.hpp"
+#include "host/runtime/base/text/names.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::data::inventory {
 

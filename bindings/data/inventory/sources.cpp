@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "host/json/document_error.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::data::inventory {
 

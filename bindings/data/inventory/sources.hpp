@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "host/base/error.hpp"
-#include "host/base/text_place.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/text_place.hpp"
 
 namespace opshost::data::inventory {
 

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "bindings/data/inventory/words.hpp"
-#include "host/base/value.hpp"
+#include "host/runtime/base/value.hpp"
 
 namespace opshost::data::inventory {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "bindings/data/properties/entries.hpp"
-#include "host/base/text_encoding.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 
 namespace opshost::data::properties {
 

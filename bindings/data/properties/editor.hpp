@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::data::properties {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "host/base/text_encoding.hpp"
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::properties {
 

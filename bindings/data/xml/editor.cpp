@@ -4,8 +4,8 @@
 
 #include "bindings/data/xml/surgery.hpp"
 #include "bindings/data/xml/tree.hpp"
-#include "host/base/text_encoding.hpp"
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::xml {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "bindings/data/xml/path.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::data::xml {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::data::xml {
 

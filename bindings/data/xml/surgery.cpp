@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::xml {
 

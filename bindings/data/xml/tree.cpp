@@ -7,8 +7,8 @@
 #include <exception>
 #include <memory>
 
-#include "host/base/text.hpp"
-#include "host/base/utf8.hpp"
+#include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::xml {
 

@@ -6,9 +6,9 @@
 
 #include "bindings/data/yaml/surgery.hpp"
 #include "bindings/data/yaml/value.hpp"
-#include "host/base/error.hpp"
-#include "host/base/text_encoding.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::data::yaml {
 

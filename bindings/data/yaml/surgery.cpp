@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "bindings/data/yaml/value.hpp"
-#include "host/base/error.hpp"
-#include "host/base/utf8.hpp"
-#include "host/json/text_writer.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/json/text_writer.hpp"
 
 namespace opshost::data::yaml {
 

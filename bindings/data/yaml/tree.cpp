@@ -7,16 +7,16 @@
 #include <memory>
 #include <unordered_set>
 
-#include "host/base/text_encoding.hpp"
-#include "host/base/utf8.hpp"
-#include "host/json/document_error.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/json/document_error.hpp"
 
 namespace opshost::data::yaml {
 
 namespace {
 
 /// Maximum nesting, because conversions recurse. The limit is that of values from scripts
-/// (host/natives/plain_data.cpp).
+/// (host/runtime/natives/plain_data.cpp).
 constexpr std::size_t kDeepest = 60;
 /// Limits the memory for a malicious document.
 constexpr std::size_t kMostNodes = 1'000'000;

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "host/base/text_place.hpp"
+#include "host/runtime/base/text/text_place.hpp"
 
 namespace opshost::data::yaml {
 
@@ -47,7 +47,8 @@ struct Comment {
 
 class Tree {
  public:
-  /// Throws Error (host/json/document_error.hpp); `file` names the text in it. The text has to outlive the tree.
+  /// Throws Error (host/runtime/json/document_error.hpp); `file` names the text in it. The text has to outlive the
+  /// tree.
   Tree(std::string_view text, std::string file);
 
   [[nodiscard]] std::string_view text() const { return text_; }

@@ -9,8 +9,8 @@
 #include <ranges>
 #include <unordered_set>
 
-#include "host/base/error.hpp"
-#include "host/json/document_text.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/json/document_text.hpp"
 
 namespace opshost::data::yaml {
 

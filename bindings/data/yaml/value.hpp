@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "bindings/data/yaml/tree.hpp"
-#include "host/base/value.hpp"
+#include "host/runtime/base/value.hpp"
 
 namespace opshost::data::yaml {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "bindings/mysql/syntax/lexer.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::mysql::syntax {
 

@@ -5,7 +5,7 @@
 #include "bindings/mysql/syntax/alter_table.hpp"
 #include "bindings/mysql/syntax/statement_changes.hpp"
 #include "bindings/mysql/syntax/table_elements.hpp"
-#include "host/base/text.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::mysql::syntax {
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "bindings/mysql/syntax/sql_mode.hpp"
-#include "host/base/text_encoding.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 
 namespace opshost::mysql::syntax {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "bindings/mysql/syntax/lexer.hpp"
-#include "host/declare/record.hpp"
+#include "host/runtime/declare/record.hpp"
 
 namespace opshost::mysql::syntax {
 

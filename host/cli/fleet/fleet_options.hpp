@@ -2,7 +2,7 @@
 // The options of `run` and `resume` for a fleet: `opshost help fleets`.
 #include <vector>
 
-#include "host/cli/procedure_run.hpp"
+#include "host/cli/run/procedure_run.hpp"
 
 namespace opshost::cli {
 

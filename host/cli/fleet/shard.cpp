@@ -17,14 +17,14 @@
 #include <filesystem>
 #include <thread>
 
-#include "host/base/build_info.hpp"
-#include "host/base/exit_codes_kept.hpp"
-#include "host/base/write_all.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/shard_run.hpp"
-#include "host/journal/copy/link.hpp"
-#include "host/journal/file_lock.hpp"
-#include "host/journal/fleet/pod_folder.hpp"
+#include "host/runtime/base/build_info.hpp"
+#include "host/runtime/base/os/exit_codes_kept.hpp"
+#include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/journal/copy/link.hpp"
+#include "host/runtime/journal/fleet/pod_folder.hpp"
+#include "host/runtime/journal/store/file_lock.hpp"
 
 namespace opshost::cli {
 

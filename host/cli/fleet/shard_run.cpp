@@ -6,14 +6,14 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "host/base/account.hpp"
-#include "host/base/json_parse.hpp"
-#include "host/base/replace_file.hpp"
-#include "host/cli/procedure_run.hpp"
-#include "host/journal/copy/sender.hpp"
-#include "host/journal/fleet/pod_folder.hpp"
-#include "host/journal/run_journal.hpp"
-#include "host/journal/run_start.hpp"
+#include "host/cli/run/procedure_run.hpp"
+#include "host/runtime/base/os/account.hpp"
+#include "host/runtime/base/os/replace_file.hpp"
+#include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/journal/copy/sender.hpp"
+#include "host/runtime/journal/fleet/pod_folder.hpp"
+#include "host/runtime/journal/run_journal.hpp"
+#include "host/runtime/journal/run_start.hpp"
 
 namespace opshost::cli {
 

@@ -1,8 +1,8 @@
 #pragma once
 // Runs one shard of a fleet in its pod: an ordinary run or resume, whose journal has its copy on the coordinator.
-#include "host/base/descriptor.hpp"
 #include "host/cli/binding.hpp"
-#include "host/journal/fleet/messages.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/journal/fleet/messages.hpp"
 
 namespace opshost::cli {
 

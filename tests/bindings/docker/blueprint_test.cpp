@@ -1,10 +1,10 @@
 // What a container is made from again.
-#include "bindings/docker/blueprint.hpp"
+#include "bindings/docker/container/blueprint.hpp"
 
 #include <doctest/doctest.h>
 
-#include "host/base/json_text.hpp"
-#include "host/json/record.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/json/record.hpp"
 
 using namespace opshost;
 using namespace opshost::docker;

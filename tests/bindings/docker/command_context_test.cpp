@@ -1,5 +1,5 @@
 // The engine of the docker command, by the files it keeps and the variables it reads.
-#include "bindings/docker/command_context.hpp"
+#include "bindings/docker/engine/command_context.hpp"
 
 #include <doctest/doctest.h>
 
@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "bindings/docker/endpoint.hpp"
-#include "host/base/error.hpp"
+#include "bindings/docker/engine/endpoint.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::docker;

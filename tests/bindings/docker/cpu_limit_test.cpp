@@ -1,8 +1,8 @@
-#include "bindings/docker/cpu_limit.hpp"
+#include "bindings/docker/container/cpu_limit.hpp"
 
 #include <doctest/doctest.h>
 
-#include "host/base/json_text.hpp"
+#include "host/runtime/base/text/json_text.hpp"
 
 using namespace opshost;
 using namespace opshost::docker;

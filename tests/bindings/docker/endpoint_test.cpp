@@ -1,10 +1,10 @@
-#include "bindings/docker/endpoint.hpp"
+#include "bindings/docker/engine/endpoint.hpp"
 
 #include <doctest/doctest.h>
 
 #include <cstdlib>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::docker;

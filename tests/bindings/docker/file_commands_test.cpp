@@ -1,8 +1,8 @@
-#include "bindings/docker/file_commands.hpp"
+#include "bindings/docker/files/file_commands.hpp"
 
 #include <doctest/doctest.h>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::docker;

@@ -1,4 +1,4 @@
-#include "bindings/docker/file_owner.hpp"
+#include "bindings/docker/files/file_owner.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "bindings/docker/log_lines.hpp"
+#include "bindings/docker/container/log_lines.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
-#include "bindings/docker/multiplex.hpp"
+#include "bindings/docker/exec/multiplex.hpp"
 
 #include <doctest/doctest.h>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::docker;

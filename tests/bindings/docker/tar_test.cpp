@@ -1,8 +1,8 @@
-#include "bindings/docker/tar.hpp"
+#include "bindings/docker/files/tar.hpp"
 
 #include <doctest/doctest.h>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::docker;

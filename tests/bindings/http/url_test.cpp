@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "bindings/http/basic_auth.hpp"
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::http;

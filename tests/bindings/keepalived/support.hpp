@@ -3,8 +3,8 @@
 #include <string>
 
 #include "bindings/keepalived/meaning.hpp"
-#include "host/base/error.hpp"
-#include "host/declare/value_of.hpp"
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/declare/value_of.hpp"
 
 namespace keepalived_test {
 

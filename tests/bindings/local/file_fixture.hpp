@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "bindings/local/files.hpp"
+#include "bindings/local/files/files.hpp"
 #include "tests/bindings/local/support.hpp"
 
 namespace opshost::local::test {

@@ -1,4 +1,4 @@
-#include "bindings/local/files.hpp"
+#include "bindings/local/files/files.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/xattr.h>

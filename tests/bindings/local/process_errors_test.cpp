@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "bindings/local/process.hpp"
+#include "bindings/local/process/process.hpp"
 #include "tests/bindings/local/support.hpp"
 
 using namespace opshost;

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <mutex>
 
-#include "bindings/local/process.hpp"
+#include "bindings/local/process/process.hpp"
 #include "tests/bindings/local/support.hpp"
 
 using namespace opshost;

@@ -1,4 +1,4 @@
-#include "bindings/local/process.hpp"
+#include "bindings/local/process/process.hpp"
 
 #include <doctest/doctest.h>
 #include <fcntl.h>

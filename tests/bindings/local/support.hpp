@@ -20,8 +20,8 @@
 
 #include "bindings/local/accounts.hpp"
 #include "bindings/local/platform.hpp"
-#include "bindings/local/process.hpp"
-#include "tests/unit/fake_call.hpp"
+#include "bindings/local/process/process.hpp"
+#include "tests/host/support/fake_call.hpp"
 
 namespace opshost::local::test {
 

@@ -1,6 +1,6 @@
 // What MariaDB's ed25519 and parsec get from us, checked by OpenSSL with the public keys that MariaDB itself made from
 // these passwords (its test suite's auth_ed25519.result, its documentation of parsec).
-#include "bindings/mysql/authentication_by_signature.hpp"
+#include "bindings/mysql/connection/authentication_by_signature.hpp"
 
 #include <doctest/doctest.h>
 #include <openssl/evp.h>

@@ -1,6 +1,6 @@
 // The methods that ask for a password, against servers that ask for it over ways that are private and ways that are
 // not.
-#include "bindings/mysql/authentication.hpp"
+#include "bindings/mysql/connection/authentication.hpp"
 
 #include <doctest/doctest.h>
 #include <openssl/evp.h>

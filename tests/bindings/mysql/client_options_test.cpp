@@ -1,10 +1,10 @@
 // What we write for mysql and mysqldump is what our own reader of such files reads.
-#include "bindings/mysql/client_options.hpp"
+#include "bindings/mysql/connection/client_options.hpp"
 
 #include <doctest/doctest.h>
 
-#include "bindings/mysql/defaults_file.hpp"
-#include "host/base/error.hpp"
+#include "bindings/mysql/connection/defaults_file.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::mysql {
 

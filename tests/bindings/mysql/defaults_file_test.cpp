@@ -1,6 +1,6 @@
 // Option files as the clients read them: each of these answers is what my_print_defaults of MySQL 9.7 and MariaDB 10.11
 // prints of the same file.
-#include "bindings/mysql/defaults_file.hpp"
+#include "bindings/mysql/connection/defaults_file.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/stat.h>
@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::mysql {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "host/base/descriptor.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
 
 namespace opshost::mysql {
 

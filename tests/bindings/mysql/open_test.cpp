@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "bindings/mysql/link.hpp"
-#include "host/base/error.hpp"
+#include "bindings/mysql/connection/link.hpp"
+#include "host/runtime/base/error.hpp"
 #include "tests/bindings/mysql/greeting_server.hpp"
 
 namespace opshost::mysql {

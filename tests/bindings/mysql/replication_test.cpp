@@ -1,5 +1,5 @@
 // Answers of servers we do not run in tests, as their manuals and bug reports show them; MariaDB is also tested live
-// (tests/lua/mysql).
+// (tests/bindings/mysql/lab).
 #include "bindings/mysql/replication.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // What a statement does to a schema, told from its text. The grammars are those of the manuals of MySQL 8.4 and MariaDB
-// 11; tests/lua/mysql/schema_change_test.lua shows the same statements to a server.
+// 11; tests/bindings/mysql/lab/schema_change_test.lua shows the same statements to a server.
 #include <doctest/doctest.h>
 
 #include <string>

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "bindings/mysql/authentication.hpp"
-#include "bindings/mysql/client_plugin.hpp"
-#include "bindings/mysql/handshake.hpp"
+#include "bindings/mysql/connection/authentication.hpp"
+#include "bindings/mysql/connection/client_plugin.hpp"
+#include "bindings/mysql/connection/handshake.hpp"
 
 namespace opshost::mysql {
 

@@ -1,12 +1,12 @@
 // What a connection is made of: what the script says, and what an option file of the mysql client fills in.
-#include "bindings/mysql/settings.hpp"
+#include "bindings/mysql/connection/settings.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/stat.h>
 
 #include <fstream>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::mysql {
 

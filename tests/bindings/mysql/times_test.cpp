@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 namespace opshost::mysql {
 

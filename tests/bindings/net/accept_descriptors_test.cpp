@@ -9,7 +9,7 @@
 
 #include "bindings/net/connect.hpp"
 #include "bindings/net/resolver.hpp"
-#include "tests/unit/fake_call.hpp"
+#include "tests/host/support/fake_call.hpp"
 
 namespace opshost::net {
 

@@ -13,7 +13,7 @@
 #include "bindings/net/failure.hpp"
 #include "bindings/net/resolver.hpp"
 #include "bindings/net/route.hpp"
-#include "tests/unit/fake_call.hpp"
+#include "tests/host/support/fake_call.hpp"
 
 namespace opshost::net {
 

@@ -1,8 +1,8 @@
-#include "bindings/net/http_parser.hpp"
+#include "bindings/net/http/parser.hpp"
 
 #include <doctest/doctest.h>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::net;

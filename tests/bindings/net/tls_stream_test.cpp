@@ -5,8 +5,8 @@
 
 #include "bindings/net/connect.hpp"
 #include "bindings/net/resolver.hpp"
-#include "bindings/net/tls.hpp"
-#include "tests/unit/fake_call.hpp"
+#include "bindings/net/tls/tls.hpp"
+#include "tests/host/support/fake_call.hpp"
 
 namespace opshost::net {
 

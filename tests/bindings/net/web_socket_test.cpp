@@ -1,5 +1,5 @@
 // WebSockets: frames of a server, well-formed or not, and how a connection ends.
-#include "bindings/net/web_socket.hpp"
+#include "bindings/net/http/web_socket.hpp"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 
 #include "bindings/net/connect.hpp"
 #include "bindings/net/failure.hpp"
-#include "tests/unit/fake_call.hpp"
+#include "tests/host/support/fake_call.hpp"
 
 namespace opshost::net {
 

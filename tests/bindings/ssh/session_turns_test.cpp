@@ -1,5 +1,5 @@
 // Between the work of two sessions the loop handles its other events.
-#include "bindings/ssh/session_turns.hpp"
+#include "bindings/ssh/transport/session_turns.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/eventfd.h>

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "bindings/ssh/sftp_input.hpp"
-#include "bindings/ssh/wire.hpp"
-#include "bindings/ssh/write_requests.hpp"
+#include "bindings/ssh/files/sftp_input.hpp"
+#include "bindings/ssh/files/write_requests.hpp"
+#include "bindings/ssh/transport/wire.hpp"
 
 namespace opshost::ssh {
 

@@ -1,5 +1,5 @@
 // What carries a session's bytes calls again for what was left of them.
-#include "bindings/ssh/transport.hpp"
+#include "bindings/ssh/transport/transport.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/socket.h>

@@ -1,5 +1,5 @@
 // opshost: one version
-#include "bindings/zk/hosts.hpp"
+#include "bindings/zk/connection/hosts.hpp"
 
 #include <doctest/doctest.h>
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "host/base/error.hpp"
+#include "host/runtime/base/error.hpp"
 
 using namespace opshost;
 using namespace opshost::zk;

@@ -1,0 +1,77 @@
+#pragma once
+// Commands, the same wherever programs run: on this machine, on a host, in a container. A binding adds what only its
+// place has with OPSHOST_DERIVED_RECORD.
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "bindings/net/secret_text.hpp"
+#include "host/runtime/base/size.hpp"
+#include "host/runtime/declare/accepted_codes.hpp"
+#include "host/runtime/declare/record.hpp"
+#include "host/runtime/fiber/callback.hpp"
+
+namespace opshost::place {
+
+struct RunOptions {
+  net::SecretText input{};
+  std::optional<std::string> cwd{};
+  std::optional<std::string> as_user{};
+  AcceptedCodes accept = ExitCodeList{0};
+  Duration grace = std::chrono::seconds(2);
+  Size max_output = 16_MiB;
+  Callback<std::string, std::string> on_line{};
+  bool repeatable = false;
+};
+OPSHOST_RECORD(RunOptions, "Options for running a program",
+               (input, "text for its stdin, which then ends; default is an empty stdin", named("stdin")),
+               (cwd, "working directory; default is opshost's own, on a host the login's home, in a container its own"),
+               (as_user, "user to run it as; on this machine only root can do this, on a host it needs sudo"),
+               (accept, "exit codes that count as success, or \"any\""),
+               (grace, "time between SIGTERM and SIGKILL when it has to be ended"),
+               (max_output, "limit for each output, in bytes; the end of a longer output is kept"),
+               (on_line,
+                "called with each line and \"stdout\" or \"stderr\" while it runs; lines over 1MiB come in pieces"),
+               (repeatable,
+                "for `run`: true if running it again leads to the same state, so that a resume may do that"))
+
+struct CommandOutput {
+  std::string output{};
+  std::string errors{};
+  std::uint64_t output_dropped = 0;
+  std::uint64_t errors_dropped = 0;
+  Duration duration{};
+};
+OPSHOST_RECORD(CommandOutput, "What a program wrote", (output, "its stdout, or the end of it", named("stdout")),
+               (errors, "its stderr, or the end of it", named("stderr")),
+               (output_dropped, "number of bytes missing at the start of stdout, because it exceeded max_output",
+                named("stdout_dropped")),
+               (errors_dropped, "number of bytes missing at the start of stderr, because it exceeded max_output",
+                named("stderr_dropped")),
+               (duration, "run time in seconds"))
+
+struct CommandResult : CommandOutput {
+  std::optional<std::int64_t> exit_code{};
+  std::optional<std::string> signal{};
+  bool output_open = false;
+};
+OPSHOST_DERIVED_RECORD(
+    CommandResult, CommandOutput, "The result of a program", (exit_code, "its exit code; nil if a signal ended it"),
+    (signal, "the signal that ended it: \"SIGKILL\""),
+    (output_open,
+     "true: a program that it started still holds stdout or stderr open. That program continues, but its further "
+     "output is lost, and writing it may end the program. Start such programs with their output in a file"))
+
+/// The detail of a timeout.
+struct StoppedCommand {
+  std::string output{};
+  std::string errors{};
+  Duration duration{};
+  std::optional<std::string> kill_failed{};
+};
+OPSHOST_RECORD(StoppedCommand, "A program that was ended before it finished",
+               (output, "its stdout so far, or the end of it", named("stdout")),
+               (errors, "its stderr so far, or the end of it", named("stderr")), (duration, "run time in seconds"),
+               (kill_failed, "why it could not be ended: it may still run"))
+
+}  // namespace opshost::place

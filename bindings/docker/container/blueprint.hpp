@@ -1,0 +1,42 @@
+#pragma once
+// Builds the request to create a container again, from the engine's description of it.
+#include <map>
+#include <string>
+
+#include "bindings/net/secret_text.hpp"
+#include "host/runtime/base/value.hpp"
+
+namespace opshost::docker {
+
+struct Blueprint {
+  ValueMap config{};                                ///< the body of POST /containers/create
+  std::map<std::string, ValueMap> more_networks{};  ///< further networks to connect it to, with the settings for each
+};
+
+/// `inspected`: the engine's description of the container `id`. Leaves out what the engine computes itself. Unnamed
+/// volumes are listed by name, so that the new container uses the same ones.
+Blueprint blueprint_of(const Value& inspected, const std::string& id);
+
+/// Removes settings that the container has from its old image, so that the new image's apply. `image` is the Config of
+/// the old one: the engine merged both when it created the container. Does not change the command.
+void drop_what_is_the_images(ValueMap& config, const ValueMap& image);
+
+/// Sets entrypoint and command so that the engine arrives at the same result again: without an entrypoint it would take
+/// both from the image. `image` is the Config of the image used so far. With `of_another`, the container gets another
+/// image, and what it has from its old image is left to the new one.
+void set_command(ValueMap& config, const ValueMap& image, bool of_another);
+
+/// Adds environment variables to the existing ones.
+void set_variables(ValueMap& config, const std::map<std::string, net::SecretText>& variables);
+
+// The value at a path of an engine's document; nullptr if it is missing or has another type.
+const Value* at(const Value& document, std::initializer_list<const char*> path);
+std::string text_at(const Value& document, std::initializer_list<const char*> path);
+bool true_at(const Value& document, std::initializer_list<const char*> path);
+ValueMap map_at(const Value& document, std::initializer_list<const char*> path);
+ValueList list_at(const Value& document, std::initializer_list<const char*> path);
+
+/// Sets `value` under that name, and replaces an existing one.
+void set_field(ValueMap& map, const char* name, Value value);
+
+}  // namespace opshost::docker

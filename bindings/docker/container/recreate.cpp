@@ -1,0 +1,276 @@
+#include "bindings/docker/container/recreate.hpp"
+
+#include "bindings/docker/container/blueprint.hpp"
+#include "bindings/docker/container/create.hpp"
+#include "bindings/docker/container/dependents.hpp"
+#include "bindings/docker/engine/images.hpp"
+#include "bindings/docker/parsed.hpp"
+#include "bindings/docker/short_id.hpp"
+#include "bindings/net/background_call.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/fiber/event.hpp"
+#include "host/runtime/json/record.hpp"
+
+namespace opshost::docker {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Time to restore the old container, in addition to the grace. The host gives up on a stopped call after five seconds.
+constexpr Duration kPuttingBackTakes = 30s;
+constexpr Duration kStoppedPuttingBackTakes = 4s;
+/// How long an engine may still take for a stop whose answer was lost.
+constexpr Duration kStopOverrun = 1s;
+constexpr Duration kPause = 100ms;
+/// Length of "sha256:" and twelve digits, the usual short form.
+constexpr std::size_t kShownImageId = 19;
+
+struct Old {
+  std::string name;
+  bool running = false;
+};
+
+class Recreation {
+ public:
+  Recreation(Call& call, std::shared_ptr<Container> old, const RecreateOptions& options)
+      : call_(call),
+        old_(std::move(old)),
+        options_(options),
+        name_(old_->name()),
+        aside_(name_ + ".old-" + short_id(old_->id())) {}
+
+  Awaitable<std::shared_ptr<Container>> run() {
+    co_await look();
+    std::optional<Error> failure;
+    std::shared_ptr<Container> made;
+    try {
+      made = co_await make();
+    } catch (const Error& error) {
+      failure = error;
+    }
+    if (failure && !may_have_changed(*failure)) throw Error(*failure);
+    if (failure) co_await put_back(*failure);
+    if (!options_.keep_old) co_await delete_old();
+    co_return made;
+  }
+
+ private:
+  [[nodiscard]] Connection& engine() { return *old_->engine(); }
+
+  /// False if the very first request was refused.
+  [[nodiscard]] bool may_have_changed(const Error& failure) const {
+    return stop_answered_ || create_sent_ || (was_running_ && rename_sent_) || failure.is_maybe_applied();
+  }
+
+  Awaitable<void> look() {
+    const auto text = co_await old_->inspect_text(call_);
+    const auto inspected = parsed(engine().name(), [&] { return json::read<Value>(text); });
+    was_running_ = true_at(inspected, {"State", "Running"});
+    if (true_at(inspected, {"HostConfig", "AutoRemove"})) {
+      throw Error("docker.conflict",
+                  "container " + name_ + " was made to go when it ends (--rm), so nothing would be left to put back")
+          .on(engine().name());
+    }
+    blueprint_ = blueprint_of(inspected, old_->id());
+    const std::string image_id = text_at(inspected, {"Image"});
+    const std::string image_name = text_at(inspected, {"Config", "Image"});
+    if (options_.image) co_await find_image(call_, old_->engine(), *options_.image);
+    const auto image = co_await image_config(image_id, image_name);
+    if (options_.image) drop_what_is_the_images(blueprint_.config, image);
+    set_command(blueprint_.config, image, options_.image.has_value());
+    if (options_.image) {
+      set_field(blueprint_.config, "Image", *options_.image);
+    } else {
+      co_await keep_image(image_name, image_id);
+    }
+    set_variables(blueprint_.config, options_.env);
+    co_await warn_of_dependents(call_, *old_);
+  }
+
+  /// The Config of the container's image. If the image is missing, this is detected before anything is changed.
+  Awaitable<ValueMap> image_config(std::string id, std::string name) {
+    std::optional<Error> failed;
+    std::string text;
+    try {
+      text = co_await engine().get(call_, "/images/" + net::percent_encoded(id) + "/json");
+    } catch (const Error& error) {
+      failed = error;
+    }
+    if (failed && failed->code() != "docker.not_found") throw *failed;
+    if (failed) {
+      throw Error("docker.not_found",
+                  "the image that container " + name_ + " was made from (" + name + ", " + id.substr(0, kShownImageId) +
+                      ") is gone, so its settings cannot be separated from the container's own; nothing was changed. "
+                      "Load that image again, or make the container with create. An image that is loaded or built "
+                      "under the same name takes the old one away, unless that has another name, too")
+          .on(engine().name())
+          .with(failed->detail());
+    }
+    const auto image = parsed(engine().name(), [&] { return json::read<Value>(text); });
+    co_return map_at(image, {"Config"});
+  }
+
+  /// Keeps the image's name only if it still refers to the same image.
+  Awaitable<void> keep_image(std::string name, std::string id) {
+    if (name.empty() || id.empty()) co_return;
+    std::string means;
+    try {
+      const auto image = co_await find_image(call_, old_->engine(), name);
+      means = image->id();
+    } catch (const Error& error) {
+      if (error.code() != "docker.not_found" && error.code() != "docker.ambiguous") throw;
+    }
+    if (means != id) set_field(blueprint_.config, "Image", id);
+  }
+
+  Awaitable<std::shared_ptr<Container>> make() {
+    if (was_running_) {
+      stop_sent_ = Clock::now();
+      co_await old_->stop(call_, {.grace = options_.grace});
+      stop_answered_ = true;
+    }
+    rename_sent_ = true;
+    co_await old_->rename(call_, aside_);
+    create_sent_ = true;
+    new_id_ = co_await create_from(call_, old_->engine(), Value(blueprint_.config), name_);
+    call_.note("container_id", new_id_);
+    for (const auto& [network, endpoint] : blueprint_.more_networks) {
+      ValueMap body = {{"Container", new_id_}};
+      if (!endpoint.empty()) body.emplace_back("EndpointConfig", endpoint);
+      co_await engine().post(call_, "/networks/" + net::percent_encoded(network) + "/connect",
+                             json_text(Value(std::move(body))));
+    }
+    auto made = std::make_shared<Container>(old_->engine(), new_id_, name_);
+    if (options_.start && was_running_) co_await made->start(call_);
+    co_return made;
+  }
+
+  /// Restores the old container as far as the engine reports its state. Throws the original error with the state of the
+  /// old container.
+  Awaitable<void> put_back(Error cause) {
+    const bool stopped = call_.stop().stopped();
+    const auto side = std::make_shared<net::BackgroundCall>(call_);
+    side->stop_after((stopped ? kStoppedPuttingBackTakes : kPuttingBackTakes) + options_.grace, side);
+    std::string trouble;
+    try {
+      co_await undo(*side, cause);
+    } catch (const Error& error) {
+      trouble = error.message();
+    }
+    std::string outcome;
+    if (trouble.empty()) {
+      outcome = was_running_ ? "the old one runs again" : "the old one is as it was";
+    } else {
+      const auto found = co_await how_it_is(*side);
+      outcome = "the old one could not be put back (" + trouble + "): " + found;
+    }
+    call_.saw(outcome);
+    std::string what = "container " + name_ + " was not recreated: " + cause.message();
+    const bool late = call_.stop().reason() == StopReason::timeout;
+    if (late) what = "container " + name_ + " was not recreated within `timeout` (" + cause.message() + ")";
+    throw Error(late ? "docker.timeout" : "docker.recreate", what + "; " + outcome)
+        .on(engine().name())
+        .maybe_applied()
+        .because(cause);
+  }
+
+  Awaitable<void> undo(Call& side, const Error& cause) {
+    if (!new_id_.empty() || (create_sent_ && cause.is_maybe_applied())) co_await delete_new(side);
+    auto old = co_await look_at_old(side);
+    // The engine may still execute a stop whose answer was lost.
+    while (old.running && stop_sent_ && !stop_answered_ && Clock::now() < *stop_sent_ + options_.grace + kStopOverrun) {
+      co_await pause_for(side, kPause);
+      old = co_await look_at_old(side);
+    }
+    if (rename_sent_ && old.name != name_) co_await old_->rename(side, name_);
+    if (was_running_ && !old.running) co_await old_->start(side);
+  }
+
+  /// The answer with its id may be lost. Then the new container is the one with the right name that never ran.
+  Awaitable<void> delete_new(Call& side) {
+    const bool is_known = !new_id_.empty();
+    const Container made(old_->engine(), is_known ? new_id_ : name_, name_);
+    net::HttpRequest request{.target = made.path() + "/json"};
+    std::string text;
+    try {
+      text = co_await engine().ask(side, std::move(request));
+    } catch (const Error& error) {
+      if (error.code() != "docker.not_found") throw;
+    }
+    if (text.empty()) co_return;
+    const auto inspected = parsed(engine().name(), [&] { return json::read<Value>(text); });
+    const std::string id = text_at(inspected, {"Id"});
+    if (id == old_->id()) co_return;
+    if (!is_known && text_at(inspected, {"State", "Status"}) != "created") {
+      throw Error("docker.conflict", "another container has the name " + name_ + " now, and it runs or ran");
+    }
+    net::HttpRequest deletion{.method = "DELETE", .target = "/containers/" + id + "?force=1&v=0", .observes = false};
+    co_await engine().ask(side, std::move(deletion));
+  }
+
+  Awaitable<Old> look_at_old(Call& side) {
+    const auto text = co_await engine().get(side, old_->path() + "/json");
+    const auto inspected = parsed(engine().name(), [&] { return json::read<Value>(text); });
+    std::string name = text_at(inspected, {"Name"});
+    if (name.starts_with('/')) name.erase(0, 1);
+    co_return Old{.name = std::move(name), .running = true_at(inspected, {"State", "Running"})};
+  }
+
+  Awaitable<std::string> how_it_is(Call& side) {
+    try {
+      const auto old = co_await look_at_old(side);
+      co_return "it is named " + old.name + " and " + (old.running ? "runs" : "does not run");
+    } catch (const Error& error) {
+      if (error.code() == "docker.not_found") co_return "it is gone";
+    }
+    co_return "how it is now is not known; it is named " + name_ + " or " + aside_;
+  }
+
+  Awaitable<void> delete_old() {
+    std::optional<Error> failed;
+    try {
+      net::HttpRequest deletion{.method = "DELETE", .target = old_->path() + "?force=1&v=0", .observes = false};
+      co_await engine().ask(call_, std::move(deletion));
+      co_return;
+    } catch (const Error& error) {
+      failed = error;
+    }
+    if (failed->code() == "docker.not_found") co_return;
+    const std::string outcome =
+        std::string(options_.start && was_running_ ? "the new one runs" : "the new one is there") +
+        "; the old one is still there as " + aside_;
+    call_.saw(outcome);
+    const bool late = call_.stop().reason() == StopReason::timeout;
+    throw Error(
+        late ? "docker.timeout" : "docker.recreate",
+        "container " + name_ + " was recreated, but the old one was not deleted: " + failed->message() + "; " + outcome)
+        .on(engine().name())
+        .maybe_applied()
+        .because(*failed);
+  }
+
+  Call& call_;
+  std::shared_ptr<Container> old_;
+  const RecreateOptions& options_;
+  const std::string name_;
+  const std::string aside_;
+  Blueprint blueprint_;
+  std::string new_id_;
+  bool was_running_ = false;
+  // set before sending, because the engine may execute a request whatever it answers.
+  std::optional<TimePoint> stop_sent_;
+  bool stop_answered_ = false;
+  bool rename_sent_ = false;
+  bool create_sent_ = false;
+};
+
+}  // namespace
+
+Awaitable<std::shared_ptr<Container>> Container::recreate(Call& call, RecreateOptions options) {
+  Recreation recreation(call, shared_from_this(), options);
+  auto made = co_await recreation.run();
+  co_return made;
+}
+
+}  // namespace opshost::docker

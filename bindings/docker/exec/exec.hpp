@@ -1,0 +1,66 @@
+#pragma once
+// Runs programs in a container.
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "bindings/common/command.hpp"
+#include "bindings/docker/container/container.hpp"
+#include "host/runtime/base/command.hpp"
+
+namespace opshost::docker {
+
+struct RunOptions : place::RunOptions {
+  std::map<std::string, net::SecretText> env{};
+  bool pty = false;
+  bool tty = false;
+  Duration timeout = std::chrono::seconds(60);
+};
+OPSHOST_DERIVED_RECORD(
+    RunOptions, place::RunOptions, "Options for running a program in a container",
+    (env, "environment variables to add to those of the container"),
+    (pty, "allocate a terminal; both outputs then arrive as stdout, and the end of stdin is sent as Ctrl-D"),
+    (tty, "the same as pty", replaced_by("pty")),
+    (timeout,
+     "timeout; the program is then ended with everything it started, which needs sh and grep in the container"))
+
+struct CommandResult : place::CommandOutput {
+  std::int64_t exit_code = 0;
+  std::string exec_id{};
+};
+OPSHOST_DERIVED_RECORD(CommandResult, place::CommandOutput, "The result of a program in a container",
+                       (exit_code, "its exit code; 128 plus the signal's number if a signal ended it"),
+                       (exec_id, "the engine's id for this run"))
+
+struct StoppedCommand : place::StoppedCommand {
+  std::string exec_id{};
+  bool ended = false;
+  std::optional<std::string> problem{};
+};
+OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A program that was ended before it finished",
+                       (exec_id, "the engine's id for this run"), (ended, "false: it may still run"),
+                       (problem, "the same as kill_failed", replaced_by("kill_failed")))
+
+struct ExecStatus {
+  std::string id{};
+  std::string container_id{};
+  bool running = false;
+  std::optional<std::int64_t> exit_code{};
+  std::optional<std::int64_t> pid{};
+  std::vector<std::string> argv{};
+};
+OPSHOST_RECORD(ExecStatus, "The engine's record of a program run in a container", (id, "its id"),
+               (container_id, "the container"), (running, "true: it has not ended yet"),
+               (exit_code, "nil while it runs, and if it never started"),
+               (pid, "its pid on the host; nil: it never started"), (argv, "its command"))
+
+// Container::run runs a program in a container to its end. It records the run's id ("exec_id") before the program
+// starts. If the call is stopped, the program is ended with all its processes: SIGTERM, after `grace` SIGKILL.
+
+/// nullopt: the engine has no record any more. It drops the record five to ten minutes after the program's end, and
+/// also when the container ends or the engine restarts.
+Awaitable<std::optional<ExecStatus>> find_exec(Call& call, std::shared_ptr<Connection> engine, std::string id);
+
+}  // namespace opshost::docker

@@ -1,0 +1,52 @@
+#pragma once
+// Reads and writes files in a container through the engine. The container need not run, and needs no programs.
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "bindings/docker/container/container.hpp"
+
+namespace opshost::docker {
+
+using place::ChecksumOptions;
+using place::FileType;
+using place::ReadFileOptions;
+using place::StatOptions;
+
+struct FileInfo : place::FileInfo {
+  std::optional<std::uint32_t> uid{};
+  std::optional<std::uint32_t> gid{};
+  std::optional<std::string> owner{};
+  std::optional<std::string> group{};
+  std::string mtime{};
+};
+OPSHOST_DERIVED_RECORD(FileInfo, place::FileInfo, "A file, directory or link in a container",
+                       (owner, "name of its owner; only `list` knows it, and it may have none"),
+                       (group, "name of its group, like owner"), (uid, "user id of its owner; only `list` knows it"),
+                       (gid, "its group id, like uid"),
+                       (mtime, "time of the last write, in the engine's format", replaced_by("modified")))
+
+struct WriteFileOptions : place::WriteFileOptions {
+  std::optional<std::uint64_t> uid{};
+  std::optional<std::uint64_t> gid{};
+};
+OPSHOST_DERIVED_RECORD(WriteFileOptions, place::WriteFileOptions, "Options for writing a file",
+                       (uid, "user id of the owner", replaced_by("owner")), (gid, "group id", replaced_by("group")))
+
+struct MkdirOptions : place::MkdirOptions {
+  std::optional<std::uint64_t> uid{};
+  std::optional<std::uint64_t> gid{};
+};
+OPSHOST_DERIVED_RECORD(MkdirOptions, place::MkdirOptions, "Options for creating a directory",
+                       (uid, "user id of the owner", replaced_by("owner")), (gid, "group id", replaced_by("group")))
+
+/// Throws Error("usage.argument") for an invalid or relative path.
+void check_path(const std::string& path);
+/// The final target of the link at a path; nullopt: not a link.
+Awaitable<std::optional<std::string>> link_target(Call& call, Container& container, std::string path);
+/// True if the engine sees an empty file at the path.
+Awaitable<bool> is_empty_file(Call& call, Container& container, std::string path);
+/// "\"/etc/x\" does not exist in container web-1"
+Error no_such_path(const Container& container, const std::string& path);
+
+}  // namespace opshost::docker

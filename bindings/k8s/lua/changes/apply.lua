@@ -1,0 +1,170 @@
+-- Cluster:apply and diff.
+local native = ...
+
+local change = native.internal("k8s/changes/change")
+local conditions = native.internal("k8s/conditions")
+local documents = native.internal("k8s/documents")
+local handles = native.internal("k8s/handles")
+local kinds = native.internal("k8s/kinds")
+local manifests = native.internal("k8s/changes/manifests")
+local module = native.internal("k8s/records")
+local owners = native.internal("k8s/changes/owners")
+local preview = native.internal("k8s/changes/preview")
+local requests = native.internal("k8s/connection/requests")
+local undo_apply = native.internal("k8s/changes/undo_apply")
+local waiting = native.internal("waiting")
+local object_waits = native.internal("k8s/object_waits")
+
+local raw_error = error
+
+local MANAGER = undo_apply.MANAGER
+-- How long a new kind may take until its objects can be sent.
+local NEW_KIND = { timeout = 30, every = 1 }
+-- How long to wait for the end of an object that is being deleted.
+local DELETION = { timeout = 60, every = 5 }
+
+module.record("ApplyOptions", "How to apply", {
+  { "namespace", "string", "for objects whose manifest names none; default: that of the connection" },
+  { "manager", "string", "the owner of the given fields; apply under the same name takes back what is left out",
+    default = MANAGER },
+  { "take_over", "string[]", "owners from whom fields may be taken: { \"kubectl\" }" },
+  { "force", "boolean", "true: take fields from every owner", default = false },
+})
+module.record("Applied", "What became of an object", {
+  { "kind", "string", "\"deployment\"", required = true },
+  { "name", "string", "its name", required = true },
+  { "namespace", "string", "its namespace" },
+  { "action", '"created"|"configured"|"unchanged"', "what was done, or for `diff` would be done", required = true },
+  { "diff", "string", "the difference in the format of `diff -u`; nil if there is none, or nobody can tell" },
+})
+
+--- Asks the server what would come of it: the record for the script, the options of the change, and {before, after,
+--- reason}: the object now and then, or why nobody can tell.
+local function judge(item, options)
+  local object = handles.state_of(item.handle)
+  local more = { manager = options.manager ~= MANAGER and options.manager or nil, force = options.force or nil }
+  local before = preview.current(item.handle)
+  local function ask() return { preview.of(item.handle, "apply", item.body, more) } end
+  local answer, failure = waiting.try(ask, { "k8s.conflict" })
+  if failure then
+    if not owners.are_among(failure, options.take_over) then raw_error(owners.explain(object, failure), 0) end
+    more.force = true
+    answer = ask()
+  end
+  local after, reason = answer[1], answer[2]
+  local diff = after and documents.difference(before, after, handles.name_of(object), item.document) or ""
+  -- Also the same values under another owner are a change.
+  local is_same = before and after and documents.same(documents.stored(before, options.manager),
+    documents.stored(after, options.manager))
+  local result = { kind = item.kind.kind:lower(), name = item.name, namespace = item.namespace,
+    action = not before and "created" or is_same and "unchanged" or "configured", diff = diff ~= "" and diff or nil }
+  return result, next(more) and more or nil, { before = before, after = after, reason = reason }
+end
+
+--- What is applied to an object that is being deleted would go with it.
+local function await_end(item)
+  local there = preview.current(item.handle)
+  if not there or not there.metadata.deletionTimestamp or native.is_plan() then return end
+  handles.state_of(item.handle).uid = there.metadata.uid
+  object_waits.wait_gone(item.handle, DELETION)
+end
+
+--- The server takes objects of a kind some time after its definition.
+local function await_kind(item)
+  object_waits.object(item.handle, NEW_KIND, "to be established", function(document)
+    local established = conditions.find(document and document.status, "Established")
+    return established ~= nil and established.status == "True", "its names are not accepted yet"
+  end)
+  for _, kind in ipairs(manifests.kinds_of(item.document)) do
+    waiting.wait_until(function()
+      local list = waiting.try(function() return requests.get(item.cluster, kinds.path(kind) .. "?limit=1") end,
+        { "k8s.not_found", "k8s.protocol" })
+      return list ~= nil, "the server does not have it yet"
+    end, { timeout = NEW_KIND.timeout, every = 0.2, what = "the kind " .. kind.name .. " " .. kind.version })
+  end
+  item.cluster.kinds = nil
+end
+
+local function apply_one(item, options)
+  local object = handles.state_of(item.handle)
+  change.admit(object)
+  await_end(item)
+  local result, more, states = judge(item, options)
+  if result.action == "unchanged" and not object.cluster.planned[object.path] then return result end
+  local age = preview.age(object)
+  local note = undo_apply.note(item, options.manager, states.before, states.after, states.reason)
+  local written = change.transmit(item.handle, "apply", item.body, more)
+  if native.is_plan() then
+    native.plan_diff(age .. (result.diff or states.reason and "no preview: " .. states.reason .. "\n"
+      or "the same values; " .. options.manager .. " becomes their owner\n"))
+    return result
+  end
+  undo_apply.finish(note, written)
+  if written.created then result.action = "created" end
+  if result.diff then native.log("info", result.diff) end
+  return result
+end
+
+--- Calls fn(item) for each object of the manifest, with the kinds that the ones before it bring.
+local function each(cluster, manifest, options, fn)
+  local results, namespaces = {}, {}
+  local coming = documents.copy(cluster.planned_kinds)
+  for i, document in ipairs(manifests.read(manifest)) do
+    if not document.metadata.name then
+      raw_error(native.new_error("usage.argument", "apply needs a name, and the manifest has a " .. document.kind
+        .. " with generateName; use `create`"), 0)
+    end
+    local item = manifests.prepare(cluster, document, options, coming)
+    item.may_be_early = namespaces[item.namespace] or false
+    for _, kind in ipairs(coming) do item.may_be_early = item.may_be_early or kind == item.kind end
+    results[i] = fn(item)
+    for _, kind in ipairs(manifests.kinds_of(document)) do coming[#coming + 1] = kind end
+    if item.kind.name == "namespaces" then namespaces[item.name] = true end
+  end
+  return results, coming
+end
+
+local MANIFEST = { "manifest", "any", "YAML with one or several documents, a table, or a list of tables" }
+
+module.method("Cluster", { "apply",
+  params = { MANIFEST, { "options", "ApplyOptions?", "namespace, owner" } },
+  returns = "Applied[]",
+  effect = "change",
+  repeatable = true,
+  waits = true,
+  timeout = "60s",
+  raises = module.raises("k8s.no_kind", "k8s.invalid", "k8s.conflict", "k8s.no_context", "k8s.no_namespace",
+    "k8s.other_cluster"),
+  doc = "Make objects as a manifest says (server-side apply): fields that it left out since the last time go, those of "
+    .. "other owners stay. Sends only what the server says is different",
+  run = function(self, manifest, options)
+    local cluster = handles.state_of(self)
+    local results, coming = each(cluster, manifest, options, function(item)
+      local result = apply_one(item, options)
+      if item.kind.name == "customresourcedefinitions" and not native.is_plan() then await_kind(item) end
+      return result
+    end)
+    if native.is_plan() then cluster.planned_kinds = coming end
+    return results
+  end,
+})
+module.method("Cluster", { "diff",
+  params = { MANIFEST, { "options", "ApplyOptions?", "namespace, owner" } },
+  returns = "Applied[]",
+  waits = true,
+  timeout = "60s",
+  raises = module.raises("k8s.no_kind", "k8s.invalid", "k8s.conflict", "k8s.no_namespace"),
+  doc = "Show what `apply` would do, by a dry run of the server",
+  run = function(self, manifest, options)
+    return (each(handles.state_of(self), manifest, options, function(item)
+      if not item.may_be_early then return (judge(item, options)) end
+      -- The server may not have its namespace or its kind, which come with the manifest.
+      local result = waiting.try(function() return (judge(item, options)) end, { "k8s.not_found", "k8s.protocol" })
+      local name = handles.name_of(handles.state_of(item.handle))
+      return result or { kind = item.kind.kind:lower(), name = item.name, namespace = item.namespace,
+        action = "created", diff = documents.difference(nil, item.document, name, item.document) }
+    end))
+  end,
+})
+
+return {}

@@ -1,0 +1,118 @@
+-- Cluster:create.
+local native = ...
+
+local change = native.internal("k8s/changes/change")
+local documents = native.internal("k8s/documents")
+local handles = native.internal("k8s/handles")
+local kinds = native.internal("k8s/kinds")
+local manifests = native.internal("k8s/changes/manifests")
+local module = native.internal("k8s/records")
+local noted = native.internal("k8s/changes/noted")
+local preview = native.internal("k8s/changes/preview")
+
+local raw_error = error
+local hidden = native.hidden("k8s")
+
+-- An annotation by which a later attempt of a step finds out whether an object is its own.
+local MARK = "opshost/change"
+
+local function random_text(length, letters)
+  local text = {}
+  for i = 1, length do
+    local place = math.floor(native.random() * #letters) + 1
+    text[i] = letters:sub(place, place)
+  end
+  return table.concat(text)
+end
+
+-- The server's own letters, which make no words. Labels and names of hosts have at most 63.
+local LETTERS, LENGTH, LONGEST = "bcdfghjklmnpqrstvwxz2456789", 8, 63
+
+--- A name for `generateName`. The server would choose one that a later attempt does not know.
+local function name_from(beginning) return beginning:sub(1, LONGEST - LENGTH) .. random_text(LENGTH, LETTERS) end
+
+--- True for what may end and be removed by itself: Jobs, pods, and kinds of others, which may run programs too.
+local function may_vanish(kind)
+  return kind.name == "jobs" or kind.name == "pods" or not kinds.is_own_group(kind.group)
+end
+
+--- True if an earlier attempt of the step has created it: {name, mark}, as noted at `path`.
+local function is_made(item, begun, path)
+  local object = handles.state_of(item.handle)
+  handles.identify(item.handle, noted.result(path))
+  if object.uid then return true end
+  local there = preview.current(item.handle)
+  if there then
+    local is_ours = (there.metadata.annotations or {})[MARK] == begun.mark
+    if is_ours then handles.identify(item.handle, there.metadata.uid) end
+    return is_ours
+  end
+  if not may_vanish(item.kind) then return false end
+  local doubt, step = native.internal("procedure/doubt"), { path = native.step_path() }
+  local answer = doubt.decide(step, native.new_error("k8s.not_found", handles.name_of(object)
+    .. " is not there, but may have been created, have ended, and been removed", { target = item.cluster.name }))
+  if answer == "stop" then doubt.refuse(step) end
+  return answer == "skip"
+end
+
+--- Sends an object, whose address is that of its kind. `object` is the state of its handle.
+local function send(item, object, name)
+  local place = hidden.object(item.cluster.wire, handles.subject(item.cluster, item.kind, item.namespace, name),
+    kinds.path(item.kind, item.namespace))
+  return change.send(handles.remember(place, object), "create", item.body, nil, item.document)
+end
+
+--- In a plan nobody knows the name that `generateName` leads to.
+local function plan(cluster, document, options)
+  local item = manifests.prepare(cluster, document, options, cluster.planned_kinds)
+  local name = item.name or document.metadata.generateName .. "*"
+  if not item.name then native.plan_differs(name) end
+  send(item, item.handle and handles.state_of(item.handle)
+    or { cluster = cluster, kind = item.kind, namespace = item.namespace, name = name }, name)
+  return item.handle or native.unknown("the new " .. item.kind.kind:lower())
+end
+
+module.record("CreateOptions", "Where", {
+  { "namespace", "string", "if the manifest names none; default: that of the connection" },
+})
+
+local function create(self, manifest, options)
+  local cluster = handles.state_of(self)
+  local list = manifests.read(manifest)
+  if #list ~= 1 then
+    raw_error(native.new_error("usage.argument", ("create takes one object, and the manifest has %d"):format(#list)), 0)
+  end
+  if native.is_plan() then return plan(cluster, list[1], options) end
+  local document = documents.copy(list[1])
+  local metadata = document.metadata
+  local begun, is_old, path = noted.value(("the new %s %s in %s"):format(document.kind:lower(),
+    metadata.name or metadata.generateName .. "*", cluster.name), function()
+    return { name = metadata.name or name_from(metadata.generateName), mark = random_text(20, LETTERS) }
+  end)
+  metadata.name, metadata.generateName = begun.name, nil
+  metadata.annotations = type(metadata.annotations) == "table" and metadata.annotations or {}
+  metadata.annotations[MARK] = begun.mark
+  local item = manifests.prepare(cluster, document, options, {})
+  local object = handles.state_of(item.handle)
+  change.admit(object)
+  if is_old and is_made(item, begun, path) then return item.handle end
+  handles.identify(item.handle, send(item, object, item.name).uid)
+  noted.finish(path, object.uid)
+  return item.handle
+end
+
+module.method("Cluster", { "create",
+  params = { { "manifest", "any", "YAML with one document, or a table; also with generateName" },
+    { "options", "CreateOptions?", "its namespace" } },
+  returns = "Object",
+  effect = "change",
+  repeatable = true,
+  waits = true,
+  timeout = "60s",
+  raises = module.raises("k8s.exists", "k8s.no_kind", "k8s.invalid", "k8s.no_context", "k8s.no_namespace",
+    "k8s.other_cluster"),
+  doc = "Create one object that must not exist yet",
+  run = create,
+})
+
+return {}

@@ -1,0 +1,151 @@
+-- Manifests as people write them: YAML with several documents, tables, lists.
+local native = ...
+
+local change = native.internal("k8s/changes/change")
+local documents = native.internal("k8s/documents")
+local handles = native.internal("k8s/handles")
+local kinds = native.internal("k8s/kinds")
+local requests = native.internal("k8s/connection/requests")
+
+local manifests = {}
+
+local function refuse(problem)
+  error(native.new_error("usage.argument", "the manifest " .. problem), 0)
+end
+
+local function is_list(value) return native.is_list(value) or #value > 0 end
+
+local function add(list, document)
+  if document == native.null then return end  -- nothing between two "---"
+  if type(document) ~= "table" then refuse("has " .. native.describe(document) .. " in the place of an object") end
+  if document.kind == "List" or is_list(document) then
+    for _, item in ipairs(document.kind == "List" and document.items or document) do add(list, item) end
+    return
+  end
+  if type(document.apiVersion) ~= "string" or type(document.kind) ~= "string" then
+    refuse("has an object without apiVersion or kind")
+  end
+  local metadata = type(document.metadata) == "table" and document.metadata or {}
+  if type(metadata.name) == "number" then
+    refuse(("has a %s whose name is the number %s; write it in quotes"):format(document.kind, metadata.name))
+  end
+  if type(metadata.name) ~= "string" and type(metadata.generateName) ~= "string" then
+    refuse("has a " .. document.kind .. " without a name")
+  end
+  list[#list + 1] = document
+end
+
+--- The objects of a manifest, in their order.
+function manifests.read(manifest)
+  local list = {}
+  if type(manifest) == "string" then
+    for _, document in ipairs(native.globals.require("data").from_yaml_all(manifest)) do add(list, document) end
+  elseif type(manifest) == "table" then
+    add(list, manifest)
+  else
+    refuse("is " .. type(manifest) .. ", not YAML or a table")
+  end
+  if #list == 0 then refuse("has no object") end
+  return list
+end
+
+-- File modes ----------------------------------------------------------------------------------------------------------
+
+-- YAML 1.1, which kubectl reads, takes 0644 for a number to the base 8; 1.2 does not.
+local function octal(holder, name)
+  local digits = type(holder) == "table" and type(holder[name]) == "string" and holder[name]:match("^0o?([0-7]+)$")
+  if digits then holder[name] = tonumber(digits, 8) end
+end
+
+local function volume_modes(volume)
+  for _, kind in ipairs { "configMap", "secret", "projected", "downwardAPI" } do
+    local source = type(volume) == "table" and volume[kind]
+    octal(source, "defaultMode")
+    if type(source) == "table" then
+      for _, item in ipairs(type(source.items) == "table" and source.items or {}) do octal(item, "mode") end
+      for _, inner in ipairs(type(source.sources) == "table" and source.sources or {}) do volume_modes(inner) end
+    end
+  end
+end
+
+local function file_modes(value)
+  if type(value) ~= "table" then return end
+  for name, inner in pairs(value) do
+    if name == "volumes" and type(inner) == "table" then
+      for _, volume in ipairs(inner) do volume_modes(volume) end
+    else
+      file_modes(inner)
+    end
+  end
+end
+
+local OWN_GROUPS = { [""] = true, apps = true, batch = true }
+
+--- Corrects what YAML reads otherwise than kubectl, and drops what only the server writes.
+local function normalize(document, kind)
+  if OWN_GROUPS[kind.group] and kind.kind ~= "ConfigMap" and kind.kind ~= "Secret" then file_modes(document.spec) end
+  document.metadata.managedFields = nil
+  if document.metadata.creationTimestamp == native.null then document.metadata.creationTimestamp = nil end
+end
+
+-- Kinds that a manifest brings itself ---------------------------------------------------------------------------------
+
+--- The kinds of a CustomResourceDefinition, which the server will have after it.
+function manifests.kinds_of(document)
+  local list, spec = {}, document.spec
+  if document.kind ~= "CustomResourceDefinition" or type(spec) ~= "table" or type(spec.names) ~= "table" then
+    return list
+  end
+  for _, version in ipairs(spec.versions or { { name = spec.version } }) do
+    if version.served ~= false then
+      list[#list + 1] = { group = spec.group, version = version.name, name = spec.names.plural, kind = spec.names.kind,
+        namespaced = spec.scope == "Namespaced", short_names = {} }
+    end
+  end
+  return list
+end
+
+--- The kind of a document; `coming` has those of the manifest itself.
+local function kind_of(cluster, document, coming)
+  for _, kind in ipairs(coming) do
+    if kind.kind == document.kind and kinds.api_version(kind) == document.apiVersion then return kind end
+  end
+  return kinds.of_document(cluster, document)
+end
+
+-- Objects that are to be sent -----------------------------------------------------------------------------------------
+
+-- Where an object goes. `default` is never assumed.
+local function place_of(cluster, kind, document, wanted)
+  if not kind.namespaced then return nil end
+  local own = document.metadata.namespace
+  own = type(own) == "string" and own ~= "" and own or nil
+  local name = document.kind:lower() .. " " .. (document.metadata.name or document.metadata.generateName .. "*")
+  if own and wanted and own ~= wanted then
+    refuse(("has %s in the namespace %s, and the call names %s"):format(name, own, wanted))
+  end
+  local namespace = own or wanted or cluster.namespace
+  if not namespace then
+    requests.fail(cluster, "no_namespace", ("nobody named the namespace of %s: neither the manifest, nor the call, nor "
+      .. "k8s.connect, nor the context"):format(name))
+  end
+  return namespace
+end
+
+--- An object of a manifest with its place: {cluster, kind, namespace, name, handle, document, body}. `coming`: kinds
+--- that the cluster will have by then. One with generateName has no name and no handle.
+function manifests.prepare(cluster, given, options, coming)
+  local kind = kind_of(cluster, given, coming)
+  local document = documents.copy(given)
+  normalize(document, kind)
+  document.metadata.namespace = place_of(cluster, kind, document, options.namespace)
+  local name, namespace = document.metadata.name, document.metadata.namespace
+  return {
+    cluster = cluster, document = document, kind = kind, namespace = namespace, name = name,
+    handle = name and handles.of(cluster, kind, { namespace = namespace, name = name }, true),
+    body = change.body(documents.for_server(document, kind), "the manifest of " .. kind.kind:lower() .. " "
+      .. (name or document.metadata.generateName .. "*")),
+  }
+end
+
+return manifests

@@ -1,0 +1,166 @@
+-- set, patch, edit and delete: of every object.
+local native = ...
+
+local change = native.internal("k8s/changes/change")
+local documents = native.internal("k8s/documents")
+local handles = native.internal("k8s/handles")
+local module = native.internal("k8s/records")
+local objects = native.internal("k8s/objects")
+local preview = native.internal("k8s/changes/preview")
+local waiting = native.internal("waiting")
+
+local raw_pcall, raw_error = native.pcall, error
+
+local object_changes = {}
+
+-- set and patch -------------------------------------------------------------------------------------------------------
+
+module.record("SetOptions", "How to merge", {
+  { "lists", '"replace"|"merge"', "replace: a list becomes the given one; merge: by the keys of its elements, such as "
+    .. "the `name` of containers, only for the server's own kinds", default = "replace" },
+  { "timeout", "duration", "default: that of the connection" },
+})
+
+--- Merges fields into an object.
+function object_changes.set(self, fields, options)
+  local object = handles.state_of(self)
+  local more = (options.lists == "merge" or options.timeout)
+    and { lists = options.lists == "merge" and "merge" or nil, timeout = options.timeout } or nil
+  change.send(self, "set", documents.for_server(fields, object.kind, object.name), more)
+end
+
+module.record("PatchOptions", "How long to wait", {
+  { "timeout", "duration", "default: that of the connection" },
+})
+
+local function patch(self, operations, options)
+  local object = handles.state_of(self)
+  change.send(self, "patch", documents.operations_for_server(operations, object.kind, object.name),
+    options.timeout and { timeout = options.timeout } or nil)
+end
+
+-- edit ----------------------------------------------------------------------------------------------------------------
+
+-- Others may change the object between our read and our write.
+local EDITS = 5
+
+module.record("EditResult", "The result of an edit", {
+  { "changed", "boolean", "false: the document was already right, nothing was written", required = true },
+  { "diff", "string", "the diff in the format of `diff -u`; nil without differences" },
+})
+
+local function edited(self, fn)
+  local document = objects.document(self)
+  local result = fn(documents.copy(document))
+  if type(result) ~= "table" then
+    raw_error(native.new_error("usage.argument", "edit: the function returned " .. type(result)
+      .. ", not the new document (a missing return?)"), 0)
+  end
+  return not documents.same(document, result) and result or nil
+end
+
+-- Unrepeatable, because the function would be applied to its own result. Returns nil and the conflict if somebody has
+-- changed the object.
+local function write(self, body)
+  return waiting.try(function()
+    native.push_scope { edits = true }
+    local ok, failure = raw_pcall(change.send, self, "replace", body)
+    native.pop_scope()
+    if not ok then raw_error(failure, 0) end
+    return true
+  end, { "k8s.conflict" })
+end
+
+local function edit(self, fn)
+  local object = handles.state_of(self)
+  change.admit(object)
+  for attempt = 1, EDITS do
+    local document = edited(self, fn)
+    if not document then return { changed = false } end
+    -- With its version, which the server compares.
+    local body = change.body(documents.for_server(document, object.kind), "the edited " .. object.kind.kind:lower())
+    local before = not native.is_plan() and preview.current(self)
+    local written, failure = write(self, body)
+    if written then
+      -- The change is made: a failure of this look must not pass for one of the edit.
+      local after = before and waiting.try(function() return preview.current(self) end, { "k8s.*" })
+      local diff = after and documents.difference(before, after, handles.name_of(object))
+      return { changed = true, diff = diff ~= "" and diff or nil }
+    end
+    if attempt == EDITS then raw_error(failure, 0) end
+  end
+end
+
+-- delete --------------------------------------------------------------------------------------------------------------
+
+module.record("DeleteOptions", "How to delete", {
+  { "dependents", '"background"|"foreground"|"keep"', "the objects that belong to it: deleted after it, before it, or "
+    .. "kept; default: as its kind does" },
+  { "grace", "duration", "time for its programs to end; default: the pod's own" },
+  { "timeout", "duration", "default: that of the connection" },
+})
+
+local POLICIES = { background = "Background", foreground = "Foreground", keep = "Orphan" }
+
+--- Deletes what the handle was made for. An object that is gone, or has another one in its place, needs no change.
+function object_changes.delete(self, options)
+  local object = handles.state_of(self)
+  change.admit(object)
+  if change.has_come_back(object) then return end
+  local body = change.body({
+    apiVersion = "v1", kind = "DeleteOptions", propagationPolicy = POLICIES[options.dependents],
+    gracePeriodSeconds = change.grace(options),
+    preconditions = object.uid and { uid = object.uid } or nil,
+  }, change.which(object, options))
+  local _, failure = waiting.try(function()
+    change.send(self, "delete", body, options.timeout and { timeout = options.timeout } or nil)
+    return true
+  end, { "k8s.not_found", "k8s.conflict" })
+  if not failure or failure.code == "k8s.not_found" then return end
+  local now = preview.current(self)
+  if now and now.metadata.uid == object.uid then raw_error(failure, 0) end
+end
+
+-- Declarations --------------------------------------------------------------------------------------------------------
+
+local RAISES = module.raises("k8s.not_found", "k8s.invalid", "k8s.conflict", "k8s.no_context", "k8s.no_namespace",
+  "k8s.other_cluster")
+
+for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
+  local function method(spec)
+    spec.waits, spec.timeout, spec.raises = true, "60s", RAISES
+    module.method(type_name, spec)
+  end
+  method { "set",
+    params = { { "fields", "any", "{ spec = { replicas = 3 } }; ops.null deletes a field" },
+      { "options", "SetOptions?", "what happens to lists" } },
+    effect = "change",
+    repeatable = true,
+    doc = "Set some of its fields, and keep the others",
+    run = object_changes.set,
+  }
+  method { "patch",
+    params = { { "operations", "any[]", "{ { op = \"test\", path = \"/spec/replicas\", value = 2 }, ... }, RFC 6902" },
+      { "options", "PatchOptions?", "the timeout" } },
+    effect = "change",
+    doc = "Apply a JSON patch: all its operations, or none",
+    run = patch,
+  }
+  method { "edit",
+    params = { { "change", "function", "called as change(document), returns the new document" } },
+    returns = "EditResult",
+    effect = "change",
+    doc = "Edit its document with a function; written only if nobody changed the object meanwhile, else read again and "
+      .. "edited anew",
+    run = edit,
+  }
+  method { "delete",
+    params = { { "options", "DeleteOptions?", "what happens to its dependents" } },
+    effect = "destroy",
+    repeatable = true,
+    doc = "Delete it, and never another object that has its name by then; wait_gone waits for the end",
+    run = object_changes.delete,
+  }
+end
+
+return object_changes

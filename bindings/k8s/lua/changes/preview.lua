@@ -1,0 +1,89 @@
+-- What a change would do: the server is asked by a dry run.
+local native = ...
+
+local documents = native.internal("k8s/documents")
+local handles = native.internal("k8s/handles")
+local owners = native.internal("k8s/changes/owners")
+local requests = native.internal("k8s/connection/requests")
+local waiting = native.internal("waiting")
+
+local raw_error = error
+
+local preview = {}
+
+--- The document as the server has it, with plain values; nil: there is none. For comparisons only.
+--- `name`: as in requests.ask, default "get".
+function preview.current(handle, name)
+  local object = handles.state_of(handle)
+  return waiting.try(function()
+    return requests.ask(object.cluster, name or "get", object.path, nil, handle).content
+  end, requests.missing())
+end
+
+--- True if a change was refused because another object has the name by now.
+local function is_for_another(handle, verb, failure)
+  for _, cause in ipairs(failure.detail and failure.detail.causes or {}) do
+    if cause.field == "metadata.uid" then return true end
+  end
+  -- Of a JSON patch the server only says that one of its tests fails.
+  local uid = handles.state_of(handle).uid
+  if verb ~= "patch" or failure.code ~= "k8s.invalid" or not uid then return false end
+  local now = preview.current(handle)
+  return now ~= nil and now.metadata.uid ~= uid
+end
+
+--- The error of a change, in words that name what is in its way.
+function preview.explain(handle, verb, failure)
+  local object = handles.state_of(handle)
+  if not is_for_another(handle, verb, failure) then return owners.explain(object, failure) end
+  return native.new_error("k8s.conflict", handles.name_of(object) .. " was deleted, and another one has its name; get "
+    .. "that one, and repeat the change if it still applies", { target = failure.target, op = failure.op,
+    detail = failure.detail })
+end
+
+--- For an object that an earlier change of the plan alters: the server only knows it as it is now.
+function preview.age(object)
+  local change = object.cluster.planned[object.path]
+  return change and ("as it is before change %d:\n"):format(change) or ""
+end
+
+--- Why there is no preview, where that says nothing against the change itself. Behind another change of a plan each
+--- refusal may be due to the state before it: a namespace that is not there yet. Owners of fields stay what they are,
+--- unless the object itself is changed before.
+local function excuse(object, failure)
+  if not failure.detail or not failure.detail.status then return nil end
+  local is_behind = native.planned_changes() > 0 and (#owners.of(failure) == 0 or object.cluster.planned[object.path])
+  if native.is_plan() and (failure.code == "k8s.forbidden" or is_behind) then
+    return "the server refuses it now: " .. failure.message
+  end
+  if failure.message:find("dry run", 1, true) or failure.message:find("dryRun", 1, true) then return failure.message end
+end
+
+--- The object as it would be after the change; nil and the reason where nobody can tell.
+function preview.of(handle, verb, body, options)
+  local object = handles.state_of(handle)
+  local answer, failure = waiting.try(function()
+    return requests.send(object.cluster, "preview", handle, verb, body, options or {})
+  end, { "k8s.*" })
+  if native.is_unknown(answer) then return nil, "an earlier change gives a part of it" end
+  if answer then
+    requests.warnings(object.cluster, answer)
+    return answer.content
+  end
+  local reason = excuse(object, failure)
+  if not reason then raw_error(preview.explain(handle, verb, failure), 0) end
+  return nil, reason
+end
+
+--- For the plan: the difference that a change makes, or why it is not known.
+function preview.text(handle, verb, body, options, manifest)
+  local object = handles.state_of(handle)
+  local before = verb ~= "create" and preview.current(handle, "show") or nil
+  local after, reason = preview.of(handle, verb, body, options)
+  if not after then return "no preview: " .. reason .. "\n" end
+  local text = documents.difference(before, after, handles.name_of(object), manifest)
+  local age = preview.age(object)
+  return text ~= "" and age .. text or age == "" and "it is so already\n" or age .. "no difference\n"
+end
+
+return preview

@@ -1,0 +1,271 @@
+-- Machines: cordoned, emptied, taken back.
+local native = ...
+
+local budgets = native.internal("k8s/pods/budgets")
+local change = native.internal("k8s/changes/change")
+local fan_out = native.internal("fan_out")
+local handles = native.internal("k8s/handles")
+local kinds = native.internal("k8s/kinds")
+local labels = native.internal("k8s/labels")
+local module = native.internal("k8s/records")
+local object_changes = native.internal("k8s/changes/object_changes")
+local objects = native.internal("k8s/objects")
+local pod_status = native.internal("k8s/pods/pod_status")
+local pods = native.internal("k8s/pods/pod")
+local requests = native.internal("k8s/connection/requests")
+local waiting = native.internal("waiting")
+local waits = native.internal("k8s/waits")
+
+local raw_error = error
+
+local function on_node(name) return { all_namespaces = true, fields = "spec.nodeName=" .. name } end
+
+module.method("Node", { "pods",
+  params = {},
+  returns = "PodStatus[]",
+  waits = true,
+  timeout = "60s",
+  raises = module.raises(),
+  doc = "List the pods on it",
+  run = function(self)
+    local object, list = handles.state_of(self), {}
+    for i, document in ipairs(objects.list(object.cluster, kinds.named(object.cluster, "pods"),
+      on_node(object.name))) do
+      list[i] = pod_status.of(document)
+    end
+    return list
+  end,
+})
+
+for _, entry in ipairs { { "cordon", true }, { "uncordon", false } } do
+  local name, is_cordoned = entry[1], entry[2]
+  module.method("Node", { name,
+    params = {},
+    effect = "change",
+    repeatable = true,
+    waits = true,
+    timeout = "60s",
+    raises = module.raises("k8s.no_context", "k8s.other_cluster"),
+    says = is_cordoned and "cordon the node {self}: no new pods" or "uncordon the node {self}",
+    doc = is_cordoned and "Give it no new pods; those that are there stay" or "Let it get new pods again",
+    run = function(self)
+      object_changes.set(self, { spec = { unschedulable = is_cordoned or native.null } }, {})
+    end,
+  })
+end
+
+-- What becomes of the pods --------------------------------------------------------------------------------------------
+
+module.record("DrainOptions", "How to empty a machine", {
+  { "grace", "duration", "time for the programs of a pod to end; default: the pod's own" },
+  { "scratch", "any", "names of `emptyDir` volumes whose data may be lost, or \"all\"" },
+  { "timeout", "duration", "how long all of it may take", default = "15m" },
+  { "every", "duration", "pause before a pod is evicted again whose budget did not allow it", default = "5s" },
+})
+module.record("PodFate", "What a drain does to a pod", {
+  { "pod", "string", "\"shop/web-1\"", required = true },
+  { "fate", '"evict"|"stay"|"blocked"', "blocked: the drain refuses to begin", required = true },
+  { "why", "string", "the reason, if it is not simply evicted" },
+  { "budget", "string", "the disruption budget that counts it" },
+})
+module.record("NotEvictable", "What keeps a machine from being emptied", {
+  { "pods", "PodFate[]", "the pods that are blocked", required = true },
+})
+module.error("k8s.not_evictable", "pods keep a machine from being emptied",
+  "see node:drain_preview(); name volumes whose data may be lost in `scratch`", "NotEvictable")
+
+local function is_scratch(name, scratch)
+  if scratch == "all" then return true end
+  for _, one in ipairs(type(scratch) == "table" and scratch or { scratch }) do
+    if one == name then return true end
+  end
+  return false
+end
+
+-- Data that goes with the pod.
+local function lost_data(document, scratch)
+  for _, volume in ipairs(document.spec.volumes or {}) do
+    if volume.emptyDir and not is_scratch(volume.name, scratch) then return volume.name end
+  end
+end
+
+local function controller_of(document)
+  for _, owner in ipairs(document.metadata.ownerReferences or {}) do
+    if owner.controller then return owner end
+  end
+end
+
+--- The budgets that count a pod. In policy/v1beta1 an empty selector takes none.
+local function budgets_of(document, all)
+  local found = {}
+  for _, budget in ipairs(all) do
+    local selector = budget.spec.selector
+    local is_empty = not selector or not next(selector.matchLabels or {}) and not next(selector.matchExpressions or {})
+    local counts = not is_empty and labels.match(selector, document.metadata.labels or {})
+      or is_empty and selector ~= nil and budget.apiVersion == "policy/v1"
+    if counts and budget.metadata.namespace == document.metadata.namespace then found[#found + 1] = budget end
+  end
+  return found
+end
+
+--- The fate of a pod, why, and its budget.
+local function judge(document, all, options)
+  if (document.metadata.annotations or {})["kubernetes.io/config.mirror"] then
+    return "stay", "a file of the machine"
+  end
+  local phase, owner = document.status.phase, controller_of(document)
+  if document.metadata.deletionTimestamp then return "evict", "it is ending" end
+  if phase == "Succeeded" or phase == "Failed" then return "evict", "it has ended" end
+  if owner and owner.kind == "DaemonSet" then return "stay", "of daemonset " .. owner.name end
+  if not owner then return "blocked", "nobody brings it back: it has no controller" end
+  local volume = lost_data(document, options.scratch)
+  if volume then return "blocked", "the data in its volume " .. volume .. " would be lost" end
+  if phase == "Pending" then return "evict", "it has not started" end  -- budgets do not count it
+  local its = budgets_of(document, all)
+  local name = its[1] and its[1].metadata.name
+  if #its > 1 then return "blocked", "two budgets count it, and no server evicts such a pod", name end
+  if not its[1] then return "evict" end
+  local budget = budgets.of(its[1])
+  if its[1].spec.unhealthyPodEvictionPolicy == "AlwaysAllow" and not pod_status.of(document).ready then
+    return "evict", "it is not ready", name
+  end
+  if budget.never then return "blocked", "the budget never allows it: " .. budget.never, name end
+  if budget.allowed == 0 then return "evict", "its budget allows nothing now", name end
+  return "evict", nil, name
+end
+
+--- One record for each pod of the machine; `document` is for the drain itself.
+local function fates(self, options)
+  local object = handles.state_of(self)
+  local cluster, list = object.cluster, {}
+  local all = budgets.documents(cluster, { all_namespaces = true })
+  for i, document in ipairs(objects.list(cluster, kinds.named(cluster, "pods"), on_node(object.name))) do
+    local fate, why, budget = judge(document, all, options)
+    local name = document.metadata.namespace .. "/" .. document.metadata.name
+    -- The first `name` is for messages about several pods.
+    list[i] = { name = name, document = document, told = { pod = name, fate = fate, why = why, budget = budget } }
+  end
+  return list
+end
+
+module.method("Node", { "drain_preview",
+  params = { { "options", "DrainOptions?", "as for `drain`" } },
+  returns = "PodFate[]",
+  waits = true,
+  raises = module.raises("k8s.no_kind"),
+  doc = "Show what `drain` would do to each pod, and what keeps it from beginning",
+  run = function(self, options)
+    local list = {}
+    for i, one in ipairs(fates(self, options)) do list[i] = one.told end
+    return list
+  end,
+})
+
+-- The drain -----------------------------------------------------------------------------------------------------------
+
+local function cordon(self) object_changes.set(self, { spec = { unschedulable = true } }, {}) end
+
+--- The pods to evict. Raises if one of them cannot go; `state` says how the machine is then.
+local function leaving(self, options, state)
+  local object, texts, blocked, going = handles.state_of(self), {}, {}, {}
+  for _, one in ipairs(fates(self, options)) do
+    if one.told.fate == "blocked" then
+      texts[#texts + 1] = one.told.pod .. ": " .. one.told.why
+      blocked[#blocked + 1] = one.told
+    elseif one.told.fate == "evict" then
+      going[#going + 1] = one
+    end
+  end
+  if #blocked == 0 then return going end
+  requests.fail(object.cluster, "not_evictable", ("node %s cannot be emptied, and %s: %s"):format(object.name, state,
+    table.concat(texts, "; ")), { pods = blocked })
+end
+
+--- Evicts a pod as soon as its budget allows it.
+local function evict(cluster, one, options, give_up)
+  local handle = pods.handle(cluster, one.document)
+  while true do
+    local done, failure = waiting.try(function()
+      pods.evict(handle, options)
+      return true
+    end, { "k8s.budget" })
+    if done then return end
+    if native.now() + options.every >= give_up then raw_error(failure, 0) end
+    native.sleep(options.every)
+  end
+end
+
+local function plan(self, going, options)
+  cordon(self)
+  -- As a run does, which evicts them at the same time.
+  fan_out.each(going, { parallel = math.max(#going, 1), on_error = "stop" }, function(one)
+    pods.evict(pods.handle(handles.state_of(self).cluster, one.document), { grace = options.grace })
+    local told = one.told
+    if told.why or told.budget then
+      native.plan_diff((told.why or "allowed") .. (told.budget and " (budget " .. told.budget .. ")" or "") .. "\n")
+    end
+  end)
+end
+
+--- Waits until none of the pods is there any more.
+local function await_gone(object, going, give_up)
+  local left = {}
+  for _, one in ipairs(going) do left[one.document.metadata.uid] = true end
+  local source = { kinds.named(object.cluster, "pods"), on_node(object.name) }
+  local options = { timeout = math.max(give_up - native.now(), 1), every = 10 }
+  waits.until_true(object.cluster, { source }, options, "the pods of node " .. object.name .. " to end", function(found)
+    local names = {}
+    for name, document in pairs(found) do
+      if left[document.metadata.uid] then names[#names + 1] = name end
+    end
+    table.sort(names)
+    return #names == 0, "still there: " .. table.concat(names, ", ")
+  end)
+end
+
+--- Empties a cordoned machine. Pods that were on their way when it was cordoned come late, so it looks again.
+local function empty(self, options, give_up)
+  local object = handles.state_of(self)
+  local going = leaving(self, options, "stays cordoned")
+  while #going > 0 do
+    if native.now() >= give_up then
+      raw_error(native.new_error("wait.timeout", ("pods come back to node %s, such as %s"):format(object.name,
+        going[1].name), { target = object.cluster.name }), 0)
+    end
+    fan_out.each(going, { parallel = #going, on_error = "stop" }, function(one)
+      evict(object.cluster, one, options, give_up)
+    end)
+    await_gone(object, going, give_up)
+    going = leaving(self, options, "stays cordoned")
+  end
+end
+
+local function drain(self, options)
+  local object = handles.state_of(self)
+  change.admit(object)
+  local going = leaving(self, options, "nothing was changed")
+  if native.is_plan() then return plan(self, going, options) end
+  cordon(self)
+  local ok, failure = native.pcall(empty, self, options, native.now() + options.timeout)
+  if ok then return end
+  if native.is_stop(failure) then raw_error(failure, 0) end
+  local known = native.to_error(failure)
+  if known.code == "k8s.not_evictable" then raw_error(failure, 0) end  -- which says that the machine stays cordoned
+  -- Of several pods the error says why each one stays; its cause has the code.
+  local cause = known.code == "group.failed" and known.cause or known
+  raw_error(native.new_error(cause.code, known.message .. "; node " .. object.name .. " stays cordoned",
+    { target = object.cluster.name, detail = cause.detail, cause = failure, maybe_applied = known.maybe_applied }), 0)
+end
+
+module.method("Node", { "drain",
+  params = { { "options", "DrainOptions?", "timeout, and which data may be lost" } },
+  effect = "change",
+  repeatable = true,
+  waits = true,
+  raises = module.raises("k8s.not_evictable", "k8s.budget", "wait.timeout", "k8s.no_context", "k8s.other_cluster"),
+  doc = "Cordon it and evict its pods, all at once and as their budgets allow, until they are gone. Refuses to begin "
+    .. "where a pod cannot go",
+  run = drain,
+})
+
+return {}

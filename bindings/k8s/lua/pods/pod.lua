@@ -1,0 +1,249 @@
+-- Pods: evictions and logs.
+local native = ...
+
+local change = native.internal("k8s/changes/change")
+local handles = native.internal("k8s/handles")
+local kinds = native.internal("k8s/kinds")
+local module = native.internal("k8s/records")
+local preview = native.internal("k8s/changes/preview")
+local requests = native.internal("k8s/connection/requests")
+local waiting = native.internal("waiting")
+
+local raw_pcall, raw_error = native.pcall, error
+
+local pods = {}
+
+--- A handle for the pod of a document.
+function pods.handle(cluster, document)
+  local metadata = document.metadata
+  return handles.identify(handles.of(cluster, kinds.named(cluster, "pods"),
+    { namespace = metadata.namespace, name = metadata.name }), metadata.uid)
+end
+
+-- Evictions -----------------------------------------------------------------------------------------------------------
+
+--- policy/v1 from 1.22 on, v1beta1 before.
+local function eviction_version(cluster)
+  if not cluster.eviction_version then
+    for _, resource in ipairs(requests.show(cluster, "/api/v1").resources or {}) do
+      if resource.name == "pods/eviction" then
+        cluster.eviction_version = (resource.group or "policy") .. "/" .. (resource.version or "v1beta1")
+      end
+    end
+  end
+  return cluster.eviction_version or "policy/v1"
+end
+
+--- True if the pod goes with its namespace, where the server creates nothing any more, not even an eviction.
+local function goes_with_namespace(failure)
+  for _, cause in ipairs(failure.detail and failure.detail.causes or {}) do
+    if cause.reason == "NamespaceTerminating" then return true end
+  end
+  return false
+end
+
+--- Evicts this pod and no other one of its name. Nothing is to do where it is gone. Raises k8s.budget.
+function pods.evict(self, options)
+  local object = handles.state_of(self)
+  local body = change.body({
+    apiVersion = eviction_version(object.cluster), kind = "Eviction",
+    metadata = { name = object.name, namespace = object.namespace },
+    deleteOptions = {
+      gracePeriodSeconds = change.grace(options),
+      preconditions = object.uid and { uid = object.uid } or nil,
+    },
+  }, change.which(object, options))
+  local _, failure = waiting.try(function()
+    change.send(self, "evict", body)
+    return true
+  end, { "k8s.not_found", "k8s.conflict", "k8s.forbidden" })
+  if not failure or failure.code == "k8s.not_found" or goes_with_namespace(failure) then return end
+  local now = preview.current(self)
+  if failure.code == "k8s.forbidden" or now and now.metadata.uid == object.uid then raw_error(failure, 0) end
+end
+
+module.record("EvictOptions", "How to evict", {
+  { "grace", "duration", "time for its programs to end; default: the pod's own" },
+})
+module.method("Pod", { "evict",
+  params = { { "options", "EvictOptions?", "time to end" } },
+  effect = "change",
+  repeatable = true,
+  waits = true,
+  timeout = "60s",
+  raises = module.raises("k8s.budget", "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
+  doc = "End the pod if its disruption budget allows that now; its owner makes a new one",
+  run = function(self, options)
+    local object = handles.state_of(self)
+    change.admit(object)
+    if not change.has_come_back(object) then pods.evict(self, options) end
+  end,
+})
+
+-- Logs ----------------------------------------------------------------------------------------------------------------
+
+module.record("LogOptions", "Which lines, and the timeout", {
+  { "container", "string", "default: the only one, or the one that the pod names as its default" },
+  { "previous", "boolean", "true: of the container before its last restart", default = false },
+  { "follow", "boolean", "true: go on with new lines until the container ends", default = false },
+  { "since", "duration", "only lines of the last \"10m\"" },
+  { "tail", "integer", "at most this number of lines, from the end" },
+  { "timeout", "duration", "timeout for the next line", default = "60s" },
+})
+
+local PAUSE = 0.5
+
+--- "2026-03-01T05:02:11.123456789Z text"
+local function line_of(line)
+  local time, text = line:match("^(%d%d%d%d%-%d%d%-%d%dT%S+) (.*)$")
+  return { time = time, text = text or line }
+end
+
+-- What a node says instead of a log that is gone, or behind its last line. The answer is a success nevertheless, but
+-- only a container's lines have a time.
+local NO_LOG = { "^unable to retrieve container logs for ", "^failed to get container status ", "^rpc error: code = ",
+  "^failed to try resolving symlinks in path ", "^failed to open log file ", "^failed to watch file " }
+
+local function tells_of_no_log(line)
+  if line.time then return false end
+  for _, pattern in ipairs(NO_LOG) do
+    if line.text:find(pattern) then return true end
+  end
+  return false
+end
+
+--- A time as a text that can be compared: nodes leave zeros at the end of the fraction out.
+local function sortable(time)
+  local seconds, fraction = time:match("^(.-:%d%d:%d%d)%.?(%d*)")
+  return seconds and ("%s.%-9s"):format(seconds, fraction):gsub(" ", "0") or time
+end
+
+--- `since`: the time of the last line that is known.
+local function log_path(object, options, container, since)
+  return object.path .. "/log" .. requests.query {
+    container = container, previous = options.previous or nil, follow = options.follow or nil,
+    sinceSeconds = not since and options.since and math.ceil(options.since) or nil,
+    sinceTime = since, tailLines = not since and options.tail or nil, timestamps = "true",
+  }
+end
+
+--- Which container is meant. nil: the server knows the only one, or lists them in its error.
+function pods.container_of(document, options)
+  local annotations = document and document.metadata.annotations or {}
+  return options.container or annotations["kubectl.kubernetes.io/default-container"]
+end
+
+--- True if the container may write more.
+local function goes_on(self, container)
+  local document = preview.current(self, "read")
+  if not document or document.metadata.uid ~= handles.state_of(self).uid or document.status.phase ~= "Running" then
+    return false
+  end
+  for _, one in ipairs(document.spec.initContainers or {}) do
+    -- In a running pod they are over, but for those that stay beside its containers.
+    if one.name == container and one.restartPolicy ~= "Always" then return false end
+  end
+  for _, status in ipairs(document.status.containerStatuses or {}) do
+    local state, policy = (not container or status.name == container) and status.state, document.spec.restartPolicy
+    local ended = state and state.terminated
+    if ended and (policy == "Never" or policy == "OnFailure" and ended.exitCode == 0) then return false end
+    -- Nothing starts in a deleted pod. The pod itself stays for its finalizers, or until its node has cleaned up, which
+    -- a kubelet of 1.20 may do a minute later.
+    if state and not state.running and document.metadata.deletionTimestamp then return false end
+  end
+  return true
+end
+
+-- Of the server, which may be away for a while, or of another pod of the same name.
+local MAY_PASS = { "k8s.connection_lost", "k8s.unreachable", "k8s.timeout", "k8s.server", "k8s.busy", "k8s.invalid",
+  "k8s.not_found" }
+
+--- Raises an error of reading a log, unless a followed log goes on after it.
+local function check_lost(failure, options)
+  local is_lost = not native.is_stop(failure) and native.is_error(failure) and failure.code == "k8s.connection_lost"
+  if not is_lost or not options.follow then raw_error(failure, 0) end
+end
+
+--- Opens a followed log once more. nil: the pod is gone, or is deleted and has no log any more.
+local function reopen(self, open, timeout, container)
+  local give_up = native.now() + timeout
+  while true do
+    native.sleep(PAUSE)
+    local stream, failure = waiting.try(open, MAY_PASS)
+    -- A log is asked for by the name of the pod. Asked behind it, the answer is about the same one.
+    local is_there, problem = waiting.try(function()
+      local now = preview.current(self, "read")
+      if not now or now.metadata.uid ~= handles.state_of(self).uid then return false end
+      return stream ~= nil or not now.metadata.deletionTimestamp or goes_on(self, container)
+    end, MAY_PASS)
+    if is_there == false then return nil end
+    if stream and is_there then return stream end
+    if native.now() >= give_up then raw_error(failure or problem, 0) end
+  end
+end
+
+--- An iterator of lines {text, time}. A followed log goes on where the connection ended, or the node changed the file.
+function pods.logs(self, options)
+  local object, container = handles.state_of(self), pods.container_of(preview.current(self, "read"), options)
+  -- `last` is the time of the last line, `told` the texts of that time.
+  local stream, last, told, is_again = nil, nil, {}, false
+  -- A log is asked for by whole seconds, so its last lines come again.
+  local function is_repeated(line)
+    if not is_again or not line.time then return false end
+    local time, known = sortable(line.time), sortable(last)
+    if time > known then is_again = false end
+    return time < known or time == known and told[line.text]
+  end
+  local function open()
+    return requests.send(object.cluster, "lines", self, log_path(object, options, container, last),
+      { timeout = options.timeout, accept = "*/*" })
+  end
+  return function()
+    stream = stream or open()
+    -- `no_log`: what the node has said instead of a line.
+    local give_up, no_log = native.now() + options.timeout, nil
+    while true do
+      local ok, text = raw_pcall(stream)
+      if not ok then check_lost(text, options) end
+      local line = ok and text and line_of(text)
+      if line and tells_of_no_log(line) then
+        if not options.follow then requests.fail(object.cluster, "not_found", line.text) end
+        no_log = line.text
+      elseif line and not is_repeated(line) then
+        if line.time ~= last then last, told = line.time or last, {} end
+        told[line.text] = true
+        return line
+      elseif not line then
+        -- After a lost connection the last lines may be missing, also if the container has ended since.
+        if not options.follow or ok and (options.previous or not goes_on(self, container)) then
+          if no_log and not last then requests.fail(object.cluster, "not_found", no_log) end
+          return nil
+        end
+        is_again = last ~= nil
+        local again = reopen(self, open, options.timeout, container)
+        if not again then
+          if ok then return nil end
+          requests.fail(object.cluster, "not_found", handles.name_of(object)
+            .. " is gone, and the last lines of its log may be missing")
+        end
+        stream = again
+        if native.now() >= give_up then
+          requests.fail(object.cluster, "timeout", ("no line of %s within %s%s"):format(handles.name_of(object),
+            native.duration_text(options.timeout), no_log and "; its node says: " .. no_log or ""))
+        end
+      end
+    end
+  end
+end
+
+module.method("Pod", { "logs",
+  params = { { "options", "LogOptions?", "which lines, and the timeout" } },
+  returns = "function",
+  returns_doc = "an iterator of lines: `text` and `time`. stdout and stderr come mixed",
+  waits = true,
+  raises = module.raises("k8s.not_found", "k8s.invalid", "k8s.timeout"),
+  doc = "Iterate over the lines of a container's log",
+  run = pods.logs,
+})
+
+return pods

@@ -1,0 +1,74 @@
+-- Pod:run and Pod:read: programs in a container.
+local native = ...
+
+local change = native.internal("k8s/changes/change")
+local handles = native.internal("k8s/handles")
+local module = native.internal("k8s/records")
+local pods = native.internal("k8s/pods/pod")
+local preview = native.internal("k8s/changes/preview")
+local requests = native.internal("k8s/connection/requests")
+
+module.record("RunOptions", "Options for running a program", {
+  { "container", "string", "default: the only one, or the one that the pod names as its default" },
+  { "stdin", "any", "text for its stdin, or an ops.secret; needs `sh` and `head` in the container" },
+  { "accept", "any", "exit codes that count as success, or \"any\"; default: { 0 }" },
+  { "max_output", "size", "limit for each output; the end of a longer output is kept", default = "16MiB" },
+  { "on_line", "function", "called with each line and \"stdout\" or \"stderr\" while it runs" },
+  { "repeatable", "boolean", "for `run`: true if running it again leads to the same state, so that a resume may do "
+    .. "that", default = false },
+  { "timeout", "duration", "timeout; no server ends the program then, so it may run on", default = "60s" },
+})
+module.record("ProgramResult", "The result of a program", {
+  { "exit_code", "integer", "its exit code", required = true },
+  { "stdout", "string", "its stdout, or the end of it", required = true },
+  { "stderr", "string", "its stderr, or the end of it", required = true },
+  { "stdout_dropped", "integer", "number of bytes missing at the start of stdout", required = true },
+  { "stderr_dropped", "integer", "number of bytes missing at the start of stderr", required = true },
+  { "duration", "duration", "run time in seconds", required = true },
+})
+module.error("k8s.exit", "a program ended with an exit code that was not accepted",
+  "see what it wrote; `accept` names the codes that are no failure", "ProgramResult")
+module.error("k8s.cannot_start", "a program cannot be started in a container",
+  "check that the container runs and has the program; shell lines need ops.shell")
+
+local program = {}
+
+--- A program in the container that is meant, of this pod and no other one of its name. `name`: "run" or "ask", see
+--- bindings/k8s/module.cpp.
+function program.run(self, name, command, options)
+  local object, all = handles.state_of(self), {}
+  for field, value in pairs(options) do all[field] = value end
+  local document = preview.current(self, "read")
+  if document and object.uid and document.metadata.uid ~= object.uid then
+    error(native.new_error("k8s.not_running", handles.name_of(object) .. " was replaced by another one of that name",
+      { target = object.cluster.name }), 0)
+  end
+  all.container = pods.container_of(document, options)
+  if name == "run" then change.admit(object) end
+  return requests.send(object.cluster, name, self, command, all)
+end
+
+local PARAMS = { { "command", "command", "the program and its arguments" },
+  { "options", "RunOptions?", "stdin, accepted exit codes, timeout" } }
+
+module.method("Pod", { "read",
+  params = PARAMS,
+  returns = "ProgramResult",
+  waits = true,
+  raises = module.raises("k8s.exit", "k8s.cannot_start", "k8s.not_running", "k8s.not_found",
+    "k8s.invalid"),
+  doc = "Run a program that only reads; a plan runs it too",
+  run = function(self, command, options) return program.run(self, "ask", command, options) end,
+})
+module.method("Pod", { "run",
+  params = PARAMS,
+  returns = "ProgramResult",
+  effect = "change",
+  waits = true,
+  raises = module.raises("k8s.exit", "k8s.cannot_start", "k8s.not_running", "k8s.not_found", "k8s.invalid",
+    "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
+  doc = "Run a program that changes something. If the connection is lost, it may still run, which the error says",
+  run = function(self, command, options) return program.run(self, "run", command, options) end,
+})
+
+return program

@@ -1,0 +1,21 @@
+#pragma once
+// Connects MySQL's own programs to the server of a connection.
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "bindings/mysql/connection/settings.hpp"
+
+namespace opshost::mysql {
+
+/// Command-line arguments for the server and the user. They take precedence over option files and environment
+/// variables.
+std::vector<std::string> client_arguments(const Settings& settings);
+
+/// An option file with the password and the TLS options, readable by mysql and mysqldump of MySQL and MariaDB. The text
+/// contains the password, so it is registered as a secret and masked in all output. `ca`: file of trusted certificates
+/// on the machine where the program runs; default is that of `settings`. Throws usage.argument if the programs could
+/// not guarantee what `tls` promises.
+std::string client_options(const Settings& settings, const std::optional<std::string>& ca);
+
+}  // namespace opshost::mysql

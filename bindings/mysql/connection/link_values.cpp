@@ -1,0 +1,77 @@
+// Statements with values. The server binds the values; they are never put into the text.
+#include "bindings/mysql/bind.hpp"
+#include "bindings/mysql/connection/client_plugin.hpp"
+#include "bindings/mysql/connection/connector.hpp"
+#include "bindings/mysql/connection/link.hpp"
+#include "bindings/mysql/errors.hpp"
+
+namespace opshost::mysql {
+
+// Has a try block of its own: if it fails, nothing of the statement was sent.
+void Link::prepare_variables(const std::string& statement, const ValueList& values) {
+  // A server allows some thousands of prepared statements for all connections together.
+  constexpr std::size_t kMostSetters = 32;
+  variable_types_ = types_of(values, settings_.charset) + types_of({Value(statement)}, settings_.charset);
+  if (setters_.contains(variable_types_)) return;
+  if (setters_.size() == kMostSetters) setters_.clear();
+  std::string text = "SET ";
+  for (std::size_t i = 1; i <= values.size(); ++i) text += "@opshost_" + std::to_string(i) + " = ?, ";
+  text += "@opshost_statement = ?";
+  try {
+    setters_[variable_types_].reset(connection_->prepareStatement(text));
+  } catch (const sql::SQLException& failure) {
+    setters_.erase(variable_types_);
+    if (!is_unsupported(failure)) fail(failure, statement, false);
+    throw unsupported_error(failure, settings_.target(),
+                            "user variables (SET @name = ?), which carry the values of a statement",
+                            "only a plain INSERT, UPDATE, DELETE or REPLACE can have values there");
+  }
+}
+
+// Prepares the statement on the server and executes it with variables, so that results arrive as text, row by row. A
+// prepared statement of the Connector would hold the whole result in memory, and cut off long decimals.
+void Link::set_variables(const std::string& statement, ValueList values) {
+  values.emplace_back(statement);
+  sql::PreparedStatement& setter = *setters_.at(variable_types_);
+  const BoundValues bound(setter, values, variable_types_);
+  setter.execute();
+}
+
+void Link::execute_with_variables(const std::string& statement, const ValueList& values) {
+  set_variables(statement, values);
+  statement_->execute("PREPARE opshost FROM @opshost_statement");
+  has_prepared_ = true;
+  std::string execute = "EXECUTE opshost USING ";
+  for (std::size_t i = 1; i <= values.size(); ++i) {
+    execute += (i == 1 ? "@opshost_" : ", @opshost_") + std::to_string(i);
+  }
+  statement_->execute(execute);
+}
+
+ExecuteOutcome Link::execute_repeated(const std::string& statement, const ValueList& values) {
+  connector();
+  check_size(statement, values);
+  ExecuteOutcome outcome;
+  try {
+    std::string types = types_of(values, settings_.charset);
+    if (!repeated_ || repeated_text_ != statement || repeated_types_ != types) {
+      repeated_.reset(connection_->prepareStatement(statement));
+      repeated_text_ = statement;
+      repeated_types_ = std::move(types);
+    }
+    const BoundValues bound(*repeated_, values, repeated_types_);
+    outcome.affected = static_cast<std::uint64_t>(repeated_->executeUpdate());
+    if (mysql_warning_count(native_) > 0) outcome.warnings = read_warnings();
+  } catch (const sql::SQLException& failure) {
+    fail(failure, statement, true);
+  }
+  return outcome;
+}
+
+std::uint64_t Link::execute_prepared(const std::string& statement, const ValueList& values) {
+  const std::unique_ptr<sql::PreparedStatement> prepared(connection_->prepareStatement(statement));
+  const BoundValues bound(*prepared, values, types_of(values, settings_.charset));
+  return static_cast<std::uint64_t>(prepared->executeUpdate());
+}
+
+}  // namespace opshost::mysql

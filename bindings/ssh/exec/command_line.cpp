@@ -1,0 +1,155 @@
+#include "bindings/ssh/exec/command_line.hpp"
+
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+#include "host/runtime/base/error.hpp"
+
+namespace opshost::ssh {
+
+namespace {
+
+bool is_variable_name(std::string_view name) {
+  return !name.empty() && std::isdigit(static_cast<unsigned char>(name.front())) == 0 &&
+         std::all_of(name.begin(), name.end(), [](char letter) {
+           return letter == '_' || std::isalnum(static_cast<unsigned char>(letter)) != 0;
+         });
+}
+
+bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
+
+[[noreturn]] void refuse(const std::string& what) { throw Error("usage.argument", what); }
+
+/// Variables and the words of the command, started with exec. A shell that waits for the command (dash does) would turn
+/// the signal that ends it into an exit code.
+std::string simple_command(const Command& command, const RunOptions& options, const CommandToken& token) {
+  std::string line = token.assignment();
+  for (const auto& [name, value] : options.env) line += " " + name + "=" + shell_word(value);
+  line += " exec";
+  for (const std::string& word : command.argv) line += " " + shell_word(word);
+  return line;
+}
+
+std::string in_directory(const RunOptions& options, const CommandToken& token, const std::string& line) {
+  if (!options.cwd) return line;
+  return "cd -- " + shell_word(*options.cwd) + " || { echo " + token.no_directory() + " >&2; exit 125; }; " + line;
+}
+
+void check_length(const std::string& line) {
+  if (line.size() <= kLongestLine) return;
+  refuse("the command is " + format_size(Size{line.size()}) + " with all that goes with it, and " +
+         format_size(Size{kLongestLine}) + " can be sent: give what is large by stdin or in a file");
+}
+
+}  // namespace
+
+std::string random_token() {
+  std::array<unsigned char, 12> bytes{};
+  // Unlike getrandom, this works before Linux 3.17, too.
+  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1) {
+    throw Error("ssh.system", "the operating system has no random bytes");
+  }
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text;
+  for (const unsigned char byte : bytes) {
+    text += kDigits[byte >> 4U];
+    text += kDigits[byte & 15U];
+  }
+  return text;
+}
+
+void check_command(const Command& command, const RunOptions& options) {
+  if (command.argv.empty() || command.argv.front().empty()) {
+    refuse("the command is empty: give a program, as in {\"uname\", \"-a\"}");
+  }
+  for (std::size_t i = 0; i < command.argv.size(); ++i) {
+    if (has_nul(command.argv[i])) {
+      refuse("word " + std::to_string(i + 1) + " of the command has a NUL byte, which cannot be passed to a program");
+    }
+  }
+  for (const auto& [name, value] : options.env) {
+    if (!is_variable_name(name)) refuse("env: " + describe(Value(name)) + " is no name of a variable");
+    if (has_nul(value)) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
+  }
+  if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
+    refuse("cwd is " + describe(Value(*options.cwd)) + ", which is no path");
+  }
+  if (options.as_user && (options.as_user->empty() || has_nul(*options.as_user))) {
+    refuse("as_user is " + describe(Value(*options.as_user)) + ", which is not a valid user name");
+  }
+}
+
+std::string command_line(const Command& command, const RunOptions& options, const CommandToken& token) {
+  std::string line = in_directory(options, token, simple_command(command, options, token));
+  if (options.as_user) {
+    // The command reports its own start before it reads stdin. Only then is stdin sent: earlier, sudo would take a line
+    // of it for a password.
+    const std::string inner = "echo " + token.began() + " >&2; " + line;
+    line = token.assignment() + " exec sudo -S -p " + token.password_wanted() + " -u " + shell_word(*options.as_user) +
+           " -- /bin/sh -c " + shell_word(inner);
+  }
+  check_length(line);
+  return line;
+}
+
+std::string bare_sudo_line(const Command& command, const RunOptions& options, const CommandToken& token) {
+  std::string words;
+  for (const std::string& word : command.argv) words += " " + shell_word(word);
+  const std::string sudo = "sudo -n -u " + shell_word(*options.as_user);
+  // `sudo -l` reports whether sudo would allow the program. So a refusal cannot be mistaken for the program's own
+  // answer.
+  std::string line = sudo + " -l --" + words + " >/dev/null || exit 1; echo " + token.began() + " >&2; " +
+                     token.assignment() + " exec " + sudo + " --" + words;
+  check_length(line);
+  return line;
+}
+
+// Finds the processes of a command: those with the token in their environment, and all others in their sessions. If no
+// process has the token, something has cleared the environment (sudo, env -i). Then it guesses: processes of this
+// connection without another command's token.
+std::string kill_script(const CommandToken& token, Duration grace, bool guesses) {
+  const auto tenths = std::chrono::duration_cast<std::chrono::milliseconds>(grace).count() / 100;
+  return "token='" + token.pattern() + "' any='" + CommandToken::any_pattern() + "' tenths=" + std::to_string(tenths) +
+         " guesses=" + (guesses ? "yes" : "") +
+         R"sh(
+[ -r /proc/self/environ ] || { echo 'its processes: this system has no /proc to find them in'; exit 0; }
+# Pid, parent and session of all processes.
+table() { sed -n 's/^\([0-9]*\) (.*) [^ZX] \([0-9]*\) [0-9]* \([0-9]*\) .*/\1 \2 \3/p' /proc/[0-9]*/stat 2>/dev/null; }
+marked() { echo $(grep -ls -e "$1" /proc/[0-9]*/environ /proc/[0-9]*/cmdline 2>/dev/null | sed 's|^/proc/||; s|/.*||'); }
+has() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac; }
+all=$(table)
+each() { echo "$all" | while read -r p parent s; do if "$@"; then echo "$s"; fi; done; }
+is_marked() { has "$mine" "$p"; }
+is_me() { [ "$p" = $$ ]; }
+is_unmarked() {
+  [ "$p" = "$s" ] && [ "$parent" = "$server" ] && [ "$s" != "$me" ] && ! has "$others" "$p" || return 1
+  case $(cat "/proc/$p/comm" 2>/dev/null) in sshd* | sftp-server) return 1 ;; esac
+}
+mine=$(marked "$token")
+sessions=$(each is_marked)
+if [ -z "$mine" ] && [ -n "$guesses" ]; then
+  others=$(marked "$any")
+  me=$(each is_me)
+  server=$(echo "$all" | while read -r p parent s; do [ "$p" != "$me" ] || echo "$parent"; done)
+  sessions=$(each is_unmarked)
+  set -- $sessions
+  [ $# = 1 ] || sessions=
+fi
+sessions=$(echo $sessions)
+pids() {
+  mine=$(marked "$token")
+  table | while read -r p parent s; do if has "$mine" "$p" || has "$sessions" "$s"; then echo "$p"; fi; done
+}
+hit() { for p in $(pids); do kill -s "$1" "-$p" 2>/dev/null; kill -s "$1" "$p" 2>/dev/null; done; }
+gone() { n=0; while [ -n "$(pids)" ]; do [ $n -lt "$1" ] || return 1; n=$((n + 1)); sleep 0.1; done; }
+[ -n "$(pids)" ] || { echo nothing; exit 0; }
+hit TERM
+gone "$tenths" || { hit KILL; gone 20; }
+for p in $(pids); do echo "pid $p ($(cat "/proc/$p/comm"))"; done
+)sh";
+}
+
+}  // namespace opshost::ssh

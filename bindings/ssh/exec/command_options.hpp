@@ -1,0 +1,45 @@
+#pragma once
+// Options and results of commands on a host.
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "bindings/common/command.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+
+namespace opshost::ssh {
+
+/// true, false, or the name of the tracked command.
+using TrackedChoice = std::variant<bool, std::string>;
+
+struct RunOptions : place::RunOptions {
+  std::map<std::string, std::string> env{};
+  Secret as_user_password{};
+  bool pty = false;
+  std::optional<Duration> timeout{};
+  std::optional<TrackedChoice> tracked{};
+};
+OPSHOST_DERIVED_RECORD(
+    RunOptions, place::RunOptions, "Options for running a command on a host",
+    (env, "environment variables to set. They are visible on the host's command line, so do not pass secrets"),
+    (as_user_password, "password for sudo, an ops.secret; sent over stdin"),
+    (pty, "allocate a terminal; stderr then arrives as stdout"),
+    (timeout,
+     "timeout; the command is then ended with everything it started. Default is the connection's, or 60s plus `grace`"),
+    (tracked,
+     "for `run`: the host keeps pid, output and exit code, so the command survives a lost connection, and a resume can "
+     "read its result. A name instead of true: a second run with the same name returns the result of the first. "
+     "Default is true in a step of a procedure, if the host has setsid and a place to write, and without `pty`. The "
+     "output stays on the host's disk until the result is recorded"))
+
+using place::CommandResult;
+
+struct StoppedCommand : place::StoppedCommand {
+  std::vector<std::string> not_killed{};
+};
+OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A command that was ended before it finished",
+                       (not_killed, "processes that could not be ended: \"pid 71 (java)\""))
+
+}  // namespace opshost::ssh

@@ -1,0 +1,41 @@
+#include "bindings/ssh/exec/sudo_dialog.hpp"
+
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/base/text/text.hpp"
+
+namespace opshost::ssh {
+
+namespace {
+
+constexpr std::size_t kMostSaid = 300;
+
+}  // namespace
+
+std::optional<std::string> SudoDialog::take(std::string_view bytes, const Channel& channel) {
+  said_.append(bytes);
+  if (const std::size_t at = said_.find(wanted_); at != std::string::npos) {
+    said_.erase(0, at + wanted_.size());
+    if (password_.empty()) throw refusal("sudo asks for a password: set as_user_password");
+    if (gave_password_) throw refusal("sudo rejects the password");
+    gave_password_ = true;
+    const std::string line = password_.reveal() + "\n";
+    // Fits completely: the window is new and large.
+    channel.session().note(libssh2_channel_write(channel.raw(), line.data(), line.size()));
+  }
+  const std::size_t at = said_.find(began_);
+  const std::size_t end = at == std::string::npos ? at : said_.find('\n', at);
+  if (end == std::string::npos) return std::nullopt;
+  return said_.substr(end + 1);
+}
+
+Error SudoDialog::ended() const {
+  const std::string said(trimmed(said_));
+  return refusal("sudo ended: " + one_line(said.empty() ? "it said nothing" : said, kMostSaid));
+}
+
+Error SudoDialog::refusal(const std::string& what) const {
+  return Error("ssh.as_user", connection_.name() + ": command: cannot become " + user_ + ": " + what)
+      .on(connection_.name());
+}
+
+}  // namespace opshost::ssh

@@ -1,0 +1,41 @@
+#pragma once
+// What sudo writes before a command starts as another user: it may ask for a password, or refuse.
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "bindings/ssh/exec/command_line.hpp"
+#include "bindings/ssh/transport/connection.hpp"
+
+namespace opshost::ssh {
+
+/// For a command whose line is from `command_line`, with `as_user`.
+class SudoDialog {
+ public:
+  /// The connection has to outlive it.
+  SudoDialog(const Connection& connection, std::string user, Secret password, const CommandToken& token)
+      : connection_(connection),
+        user_(std::move(user)),
+        password_(std::move(password)),
+        wanted_(token.password_wanted()),
+        began_(token.began()) {}
+
+  /// Takes bytes of stderr, and sends the password if sudo asks for it. Once the command has started, returns what the
+  /// command itself wrote; until then nullopt. Throws Error("ssh.as_user").
+  std::optional<std::string> take(std::string_view bytes, const Channel& channel);
+  /// The error if the channel ended before the command started.
+  [[nodiscard]] Error ended() const;
+
+ private:
+  [[nodiscard]] Error refusal(const std::string& what) const;
+
+  const Connection& connection_;
+  std::string user_;
+  Secret password_;
+  std::string wanted_;
+  std::string began_;
+  std::string said_;
+  bool gave_password_ = false;
+};
+
+}  // namespace opshost::ssh

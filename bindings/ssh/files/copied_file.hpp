@@ -1,0 +1,55 @@
+#pragma once
+// The file on this machine that `put` reads or `get` writes. Everything here blocks: it runs on the file thread.
+#include <openssl/evp.h>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "bindings/ssh/files/remote_stream.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
+
+namespace opshost::ssh {
+
+/// Permission bits that are copied. Without setuid, setgid and sticky: those have to be requested explicitly.
+inline constexpr std::uint32_t kCopiedMode = 0777;
+
+/// Throws Error("ssh.local_file"). Used by one thread at a time.
+class CopiedFile {
+ public:
+  /// `checksum`: compute the SHA-256 of what is read, or written.
+  static std::shared_ptr<CopiedFile> to_read(const std::string& path, bool checksum);
+  /// Writes a temporary file beside `path`. Follows links.
+  static std::shared_ptr<CopiedFile> to_write(const std::string& path, std::uint32_t mode, bool checksum);
+  ~CopiedFile();
+  CopiedFile(const CopiedFile&) = delete;
+  CopiedFile& operator=(const CopiedFile&) = delete;
+
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+  [[nodiscard]] std::uint32_t mode() const { return mode_; }
+  /// In lower-case digits; nullopt: no checksum was asked for. Call it once, at the end.
+  [[nodiscard]] std::optional<std::string> sha256() const;
+
+  /// Requests that write the next bytes on the host; none at the end of the file.
+  WriteRequests read(const WriteTarget& target);
+  void write(const std::vector<Piece>& pieces);
+  /// Replaces the target with the temporary file, once that is on disk.
+  void put_in_place();
+
+ private:
+  explicit CopiedFile(bool checksum);
+  void add_to_checksum(std::string_view bytes);
+
+  std::string path_;
+  std::string temporary_;  ///< empty: there is none, or it has replaced the target
+  Descriptor descriptor_;
+  std::uint64_t size_ = 0;
+  std::uint64_t at_ = 0;
+  std::uint32_t mode_ = 0644;
+  std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> sha_;
+};
+
+}  // namespace opshost::ssh

@@ -1,0 +1,69 @@
+#include "bindings/ssh/files/file_commands.hpp"
+
+#include <utility>
+
+#include "bindings/ssh/exec/command.hpp"
+#include "bindings/ssh/exec/command_line.hpp"
+#include "bindings/ssh/files/remote_file.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+
+namespace opshost::ssh {
+
+namespace {
+
+/// Opens the file with SFTP first, so that the usual errors apply: it does not exist, is a directory, or is not
+/// readable.
+Awaitable<void> check_readable(Call& call, std::shared_ptr<Connection> connection, std::string path,
+                               AccessOptions access) {
+  const auto client = co_await SftpClient::of(call, *connection, access);
+  co_await attributes_of_file(call, client, path);
+  const RemoteHandle handle = co_await open_file(call, client, path, sftp::kOpenRead, 0);
+}
+
+}  // namespace
+
+Awaitable<std::string> checksum(Call& call, std::shared_ptr<Connection> connection, std::string path,
+                                ChecksumOptions options) {
+  check_path(path);
+  co_await check_readable(call, connection, path, options);
+  const std::string program = place::name_of(options.algorithm) + "sum";
+  RunOptions how;
+  how.as_user = options.as_user;
+  how.as_user_password = options.as_user_password;
+  how.accept = AnyExitCode::any;
+  Command command{{program, "--", path}, {}};
+  const CommandResult result = co_await run_quietly(call, connection, std::move(command), std::move(how));
+  if (result.exit_code != 0) {
+    throw Error("ssh.checksum", connection->name() + ": " + program + " there gives none of " +
+                                    describe(Value(path), 300) + what_it_wrote(result.output, result.errors))
+        .on(connection->name());
+  }
+  // Use the last line: the login may print others before it.
+  const std::string_view lines = std::string_view(result.output).substr(0, result.output.find_last_not_of('\n') + 1);
+  co_return place::checksum_in(lines.substr(lines.rfind('\n') + 1));
+}
+
+Awaitable<std::string> make_temp(Call& call, std::shared_ptr<Connection> connection, TempOptions options) {
+  if (options.prefix.find('/') != std::string::npos || options.prefix.find('\0') != std::string::npos) {
+    throw Error("usage.argument", "prefix is " + describe(Value(options.prefix)) + "; it is the beginning of a name");
+  }
+  const std::string parent = options.parent.value_or("/tmp");
+  check_path(parent);
+  std::string path = (parent.ends_with('/') ? parent : parent + "/") + options.prefix + random_token();
+  const auto client = co_await SftpClient::of(call, *connection, options);
+  if (options.type == TempType::file) {
+    const RemoteHandle handle =
+        co_await open_file(call, client, path, sftp::kOpenWrite | sftp::kOpenCreate | sftp::kOpenExclusive, 0600);
+    co_return path;
+  }
+  sftp::Attributes attributes;
+  attributes.mode = 0700;
+  WireWriter body;
+  body.string(path);
+  attributes.write(body);
+  const sftp::Reply reply = co_await client->change(call, sftp::Request::mkdir, body.take());
+  throw_unless_ok(*client, "make a temporary directory", path, reply);
+  co_return path;
+}
+
+}  // namespace opshost::ssh

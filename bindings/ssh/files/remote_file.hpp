@@ -1,0 +1,99 @@
+#pragma once
+// Building blocks of the file operations.
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "bindings/common/accounts.hpp"
+#include "bindings/ssh/files/files.hpp"
+#include "bindings/ssh/files/sftp_client.hpp"
+
+namespace opshost::ssh {
+
+using place::file_type;
+using place::mode_text;
+using place::parse_mode;
+
+/// An open file or directory on the host. The destructor closes it without waiting.
+class RemoteHandle {
+ public:
+  RemoteHandle() = default;
+  RemoteHandle(std::shared_ptr<SftpClient> client, std::string handle)
+      : client_(std::move(client)), handle_(std::move(handle)) {}
+  RemoteHandle(RemoteHandle&& other) noexcept : client_(std::move(other.client_)), handle_(std::move(other.handle_)) {}
+  RemoteHandle& operator=(RemoteHandle&& other) noexcept {
+    std::swap(client_, other.client_);
+    std::swap(handle_, other.handle_);
+    return *this;
+  }
+  ~RemoteHandle();
+
+  [[nodiscard]] const std::string& text() const { return handle_; }
+  /// Closes the file and returns the result, which includes earlier write errors.
+  Awaitable<sftp::Reply> close(Call& call);
+
+ private:
+  std::shared_ptr<SftpClient> client_;
+  std::string handle_;
+};
+
+/// "cannot open /etc/x: ...", with the error code for the server's status.
+Error file_error(const SftpClient& client, const std::string& doing, const std::string& path, const sftp::Reply& reply);
+void throw_unless_ok(const SftpClient& client, const std::string& doing, const std::string& path,
+                     const sftp::Reply& reply);
+/// The same for a write. A "failure" may mean a full disk, so it asks the server. `place`: the file that was written.
+Awaitable<void> throw_unless_written(Call& call, std::shared_ptr<SftpClient> client, std::string path,
+                                     std::string place, sftp::Reply reply);
+
+Awaitable<RemoteHandle> open_file(Call& call, std::shared_ptr<SftpClient> client, std::string path, std::uint32_t flags,
+                                  std::uint32_t mode);
+/// nullopt: the path does not exist.
+Awaitable<std::optional<sftp::Attributes>> attributes_of(Call& call, std::shared_ptr<SftpClient> client,
+                                                         std::string path, bool follow);
+/// Like attributes_of, for a file that will be read. Throws Error("ssh.wrong_type") for other types: opening a named
+/// pipe could block the server, and with it every other request.
+Awaitable<std::optional<sftp::Attributes>> attributes_of_file(Call& call, std::shared_ptr<SftpClient> client,
+                                                              std::string path);
+/// The path with all links resolved.
+Awaitable<std::string> real_path(Call& call, std::shared_ptr<SftpClient> client, std::string path);
+
+/// Start of the names of temporary files for `name`, in the same directory.
+std::string temporary_prefix(const std::string& name);
+
+/// A temporary file beside `path` that replaces it when complete.
+class Replacement {
+ public:
+  /// `mode`: permissions; default is that of the existing file, or 0644. `owner`: the same, or the login.
+  static Awaitable<std::unique_ptr<Replacement>> begin(Call& call, std::shared_ptr<SftpClient> client, std::string path,
+                                                       std::optional<std::uint32_t> mode, place::Owner owner = {});
+  /// Deletes the temporary file, unless it has replaced the target.
+  ~Replacement();
+  Replacement(const Replacement&) = delete;
+  Replacement& operator=(const Replacement&) = delete;
+
+  [[nodiscard]] const std::string& handle() const { return handle_.text(); }
+  /// The temporary file's path.
+  [[nodiscard]] const std::string& temporary() const { return temporary_; }
+  /// Sets the mode and flushes to disk. Also throws earlier write errors, which the server reports on closing.
+  Awaitable<void> complete(Call& call);
+  Awaitable<void> put_in_place(Call& call);
+
+ private:
+  Replacement() = default;
+  /// Attributes of the temporary file.
+  Awaitable<sftp::Attributes> attributes(Call& call);
+  /// `doing`: names the operation in errors.
+  Awaitable<void> set(Call& call, std::string doing, sftp::Attributes attributes);
+
+  std::shared_ptr<SftpClient> client_;
+  std::string target_;
+  std::string temporary_;
+  RemoteHandle handle_;
+  std::uint32_t mode_ = 0;
+};
+
+void check_path(const std::string& path);
+/// "a directory", "not a regular file (fifo)"
+std::string words_for(FileType type);
+
+}  // namespace opshost::ssh

@@ -1,0 +1,273 @@
+#include <utility>
+
+#include "bindings/net/connect.hpp"
+#include "bindings/net/failure.hpp"
+#include "bindings/ssh/transport/library.hpp"
+#include "bindings/ssh/transport/opening.hpp"
+#include "bindings/ssh/transport/server_offer.hpp"
+#include "bindings/ssh/transport/wire.hpp"
+#include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/fiber/blocking.hpp"
+
+namespace opshost::ssh {
+
+namespace {
+
+constexpr std::size_t kShownBanner = 120;
+
+ConnectionFailure record_of(const Progress& progress) {
+  return {.host = progress.plan.host,
+          .port = progress.plan.port,
+          .user = progress.plan.user,
+          .stage = progress.stage,
+          .fingerprint = {},
+          .key_type = {},
+          .key = {}};
+}
+
+/// Types of the host's keys in known_hosts. If there is none for its port, those stored under the name alone.
+std::vector<std::string> known_types(const Plan& plan) {
+  std::vector<std::string> types;
+  std::vector<std::string> without_port;
+  for (const KnownKey& key : plan.known_keys) {
+    if (!key.revoked) (key.without_port ? without_port : types).push_back(key.type);
+  }
+  return types.empty() ? without_port : types;
+}
+
+Awaitable<std::shared_ptr<Transport>> connect(Call& call, const std::shared_ptr<net::Route>& route, const Plan& plan) {
+  // Pass the socket itself instead of a stream, so that libssh2 reads and writes without an extra layer.
+  if (route == net::direct_route()) {
+    auto socket = co_await net::connect_tcp(call, plan.host, plan.port, plan.connect_timeout);
+    co_return make_socket_transport(call.executor(), Descriptor(socket.release()));
+  }
+  auto stream = co_await route->open_tcp(call, plan.host, plan.port, plan.connect_timeout);
+  co_return make_stream_transport(std::move(stream));
+}
+
+/// The first line that a server sends, its identification.
+std::string first_line(const std::string& heard) {
+  return one_line(heard.substr(0, heard.find_first_of("\r\n")), kShownBanner);
+}
+
+Error turned_away(const Progress& progress) {
+  return progress
+      .failure("ssh.unreachable",
+               "it closed the connection before it identified itself: too many may be logging in at once "
+               "(MaxStartups), or it takes no connections from here")
+      .retryable();
+}
+
+Error handshake_error(const Progress& progress, const Session& session, long answer) {
+  const std::string heard(session.first_bytes());
+  if (heard.empty()) return turned_away(progress);
+  if (!heard.starts_with("SSH-")) {
+    const std::string said =
+        "it answers \"" + one_line(heard.substr(0, heard.find_last_not_of("\r\n") + 1), kShownBanner) + "\"";
+    if (heard.starts_with("Exceeded MaxStartups")) {
+      return progress
+          .failure("ssh.unreachable", said +
+                                          ": too many are logging in at once; try again, with a smaller "
+                                          "`parallel` or a larger MaxStartups there")
+          .retryable();
+    }
+    // OpenSSH since 9.8 sends this for both reasons.
+    if (heard.starts_with("Not allowed at this time")) {
+      return progress
+          .failure("ssh.unreachable",
+                   said +
+                       ": logins from here failed, and it keeps us out for a while (PerSourcePenalties there): correct "
+                       "the login, then try again later; or too many are logging in at once (MaxStartups there): take "
+                       "a smaller `parallel`")
+          .retryable();
+    }
+    return progress.failure("ssh.protocol", said + ", which is no SSH server: correct host and port");
+  }
+  if (session.was_cut()) {
+    return progress
+        .failure("ssh.unreachable", "the connection with " + first_line(heard) + " was cut: " + session.why_lost())
+        .retryable();
+  }
+  const auto types = known_types(progress.plan);
+  const bool no_common = answer == LIBSSH2_ERROR_KEX_FAILURE || answer == LIBSSH2_ERROR_METHOD_NOT_SUPPORTED;
+  const auto offer = server_offer(heard);
+  if (const std::string missing = offer ? missing_agreement(session, *offer) : ""; no_common && !missing.empty()) {
+    return progress.failure("ssh.protocol", "no agreement with " + first_line(heard) + ": " + missing);
+  }
+  if (no_common && !types.empty()) {
+    std::string list;
+    for (const std::string& type : types) list += (list.empty() ? "" : ", ") + type;
+    std::string message = "known_hosts has its key of type " + list + ", and it does not show that one to us";
+    if (!has_rsa_sha2() && list.find("ssh-rsa") != std::string::npos) {
+      message += " (" + library_name() + " checks RSA keys only in the old way, SHA-1)";
+    }
+    return progress.failure("ssh.protocol", message + "; let `opshost hosts scan` add its other keys");
+  }
+  std::string message = "no agreement with " + first_line(heard) + ": " + session.failure();
+  if (no_common && !has_rsa_sha2()) {
+    message += "; if it shows an RSA key only, it has to get an ed25519 or ecdsa key: " + library_name() +
+               " checks RSA keys only in the old way, SHA-1";
+  }
+  return progress.failure("ssh.protocol", message);
+}
+
+Error host_key_error(const Progress& progress, const HostKey& shown, const char* code, const std::string& message) {
+  ConnectionFailure record = record_of(progress);
+  record.fingerprint = shown.fingerprint;
+  record.key_type = shown.type;
+  record.key = base64(shown.key);
+  Error error = progress.failure(code, message);
+  error.set_detail(value_of(record));
+  return error;
+}
+
+std::string shown_key(const HostKey& key) { return key.type + " " + key.fingerprint; }
+
+/// True if known_hosts has this key; throws if it has another one or the key is revoked. `any_type`: also accept a key
+/// of a type that known_hosts lacks.
+bool is_known(const Progress& progress, const HostKey& shown, bool any_type) {
+  const Plan& plan = progress.plan;
+  const KnownKey* other = nullptr;
+  bool known = false;
+  bool known_without_port = false;
+  bool has_keys = false;
+  for (const KnownKey& key : plan.known_keys) {
+    const bool same = key.key == shown.key;
+    if (key.revoked && same) {
+      throw host_key_error(progress, shown, "ssh.host_key_changed",
+                           "it shows the key " + shown_key(shown) + ", which " + key.file + ":" +
+                               std::to_string(key.line) + " marks as revoked: do not connect; find out who answers");
+    }
+    if (key.revoked) continue;
+    // A different key under the name without the port may belong to another server on that host.
+    if (key.without_port) {
+      known_without_port = known_without_port || same;
+      continue;
+    }
+    has_keys = true;
+    known = known || same;
+    if (!same && key.type == shown.type) other = &key;
+  }
+  if (known || (other == nullptr && known_without_port)) return true;
+  if (other == nullptr && (any_type || !has_keys)) return false;
+  const std::string had = other == nullptr ? "other keys of it" : other->type + " " + fingerprint(other->key);
+  const std::string where =
+      other == nullptr ? plan.known_hosts_files.front() : other->file + ":" + std::to_string(other->line);
+  throw host_key_error(progress, shown, "ssh.host_key_changed",
+                       "its host key changed: it shows " + shown_key(shown) + ", " + where + " has " + had +
+                           ": someone may listen in. Ask who runs it; if it was reinstalled, delete that line");
+}
+
+/// Arguments for `opshost hosts scan` that select the same host.
+std::string scan_words(const Plan& plan) {
+  const std::string file = plan.own_known_hosts ? " --known-hosts " + plan.known_hosts_files.front() : std::string();
+  return known_name(plan.asked, plan.port) + file;
+}
+
+[[noreturn]] void throw_unknown(const Progress& progress, const HostKey& shown) {
+  std::string notes;
+  for (const std::string& note : progress.plan.known_hosts_notes) notes += (notes.empty() ? " (" : "; ") + note;
+  if (!notes.empty()) notes += ")";
+  throw host_key_error(progress, shown, "ssh.host_key_unknown",
+                       "its host key is unknown: " + shown_key(shown) + " is not in " +
+                           progress.plan.known_hosts_files.front() + notes +
+                           ". Compare it with what the host's console shows (ssh-keygen -lf "
+                           "/etc/ssh/ssh_host_*_key.pub), then store it: opshost hosts scan " +
+                           scan_words(progress.plan) + " --store, or host_key = \"accept-new\" for this connection");
+}
+
+bool is_pinned(const ConnectOptions& options) { return options.host_key && options.host_key->starts_with("SHA256:"); }
+
+Awaitable<void> check_host_key(Call& call, const ConnectOptions& options, const Session& session,
+                               const Progress& progress) {
+  const HostKey shown = host_key_of(session);
+  const Plan& plan = progress.plan;
+  const bool pinned = is_pinned(options);
+  const bool known = is_known(progress, shown, pinned);
+  if (pinned) {
+    if (shown.fingerprint == options.host_key) co_return;
+    throw host_key_error(progress, shown, "ssh.host_key_changed",
+                         "it shows the key " + shown_key(shown) + ", and host_key asks for " + *options.host_key +
+                             ": do not connect; find out who answers");
+  }
+  if (known) co_return;
+  if (!plan.stores_new_keys) throw_unknown(progress, shown);
+  auto store = [file = plan.new_keys_file, line = known_line(plan.known_as, shown.key)] {
+    LocalFiles::add_known_host(file, line);
+  };
+  std::optional<Error> failed;
+  try {
+    co_await call.blocking().run_file_work(call, std::move(store));
+  } catch (const Error& error) {
+    if (error.code() != "ssh.known_hosts") throw;
+    failed = Error(error.code(), progress.name() + ": " + stage_name(progress.stage) + ": " + error.message())
+                 .on(progress.name());
+  }
+  if (failed) throw Error(*failed);
+}
+
+}  // namespace
+
+Error Progress::failure(const std::string& code, const std::string& message) const {
+  return Error(code, name() + ": " + stage_name(stage) + ": " + message).on(name()).with(value_of(record_of(*this)));
+}
+
+HostKey host_key_of(const Session& session) {
+  std::size_t size = 0;
+  int type = 0;
+  const char* key = libssh2_session_hostkey(session.raw(), &size, &type);
+  HostKey shown;
+  if (key != nullptr) shown.key.assign(key, size);
+  shown.type = key_type(shown.key);
+  shown.fingerprint = fingerprint(shown.key);
+  return shown;
+}
+
+Awaitable<std::shared_ptr<Session>> exchange_keys(Call& call, std::shared_ptr<net::Route> route, Progress& progress,
+                                                  std::string preference) {
+  progress.stage = Stage::connect;
+  std::shared_ptr<Transport> transport;
+  std::optional<Error> unreachable;
+  try {
+    transport = co_await connect(call, route, progress.plan);
+  } catch (const net::Failure& failure) {
+    if (failure.obstacle() == net::Obstacle::cut && route == net::direct_route()) {
+      // The server accepted the connection and reset it at once.
+      progress.stage = Stage::key_exchange;
+      unreachable = turned_away(progress);
+    } else {
+      unreachable = progress.failure("ssh.unreachable", failure.message()).retryable();
+    }
+  }
+  if (unreachable) throw Error(*unreachable);
+
+  progress.stage = Stage::key_exchange;
+  auto session = std::make_shared<Session>(call.executor(), std::move(transport));
+  session->start();
+  libssh2_session_method_pref(session->raw(), LIBSSH2_METHOD_HOSTKEY, preference.c_str());
+  long answer = 0;
+  try {
+    answer = co_await session->repeat([&session]() -> long { return session->handshake(); }, &call.stop());
+  } catch (const Error& error) {
+    if (error.code() != "ssh.lost") throw;
+    answer = LIBSSH2_ERROR_SOCKET_DISCONNECT;
+  }
+  if (const auto offer = server_offer(session->first_bytes())) progress.host_keys = offer->host_keys;
+  if (answer != 0) throw handshake_error(progress, *session, answer);
+  session->forget_first_bytes();
+  co_return session;
+}
+
+Awaitable<std::shared_ptr<Session>> shake_hands(Call& call, const ConnectOptions& options,
+                                                std::shared_ptr<net::Route> route, Progress& progress) {
+  // A pinned fingerprint identifies the key, so any type may be requested.
+  const bool pinned = is_pinned(options);
+  std::string preference = host_key_preference(pinned ? std::vector<std::string>() : known_types(progress.plan));
+  auto session = co_await exchange_keys(call, std::move(route), progress, std::move(preference));
+  progress.stage = Stage::host_key;
+  co_await check_host_key(call, options, *session, progress);
+  co_return session;
+}
+
+}  // namespace opshost::ssh

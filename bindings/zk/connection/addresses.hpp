@@ -1,0 +1,39 @@
+#pragma once
+// Resolves the servers of an ensemble. The library gets only numeric addresses: its own name lookup would block the
+// loop. Servers behind an SSH connection are reached through an endpoint on this machine.
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "bindings/net/private_endpoint.hpp"
+#include "bindings/zk/connection/hosts.hpp"
+#include "host/runtime/fiber/call.hpp"
+
+namespace opshost::zk {
+
+struct Addresses {
+  /// "10.0.0.1:2181,::1:2181", the format that the library parses.
+  std::string text{};
+  struct Endpoint {
+    std::string server{};  ///< the server behind this endpoint
+    std::shared_ptr<net::PrivateEndpoint> opened{};
+  };
+  /// Key: the endpoint's own address, "127.0.0.1:41234". Empty without `via`. The endpoints have to live as long as the
+  /// library uses them.
+  std::map<std::string, Endpoint> endpoints{};
+
+  /// The server behind an address, as the script names it.
+  [[nodiscard]] std::string server_at(const std::string& address) const;
+  /// Why a server could not be reached. With `via` the route knows the reason; the library only saw a closed
+  /// connection.
+  [[nodiscard]] std::string failure_at(const std::string& address, const std::string& seen_by_library) const;
+};
+
+/// Skips names that cannot be resolved. Throws Error("zk.unreachable") if none can.
+Awaitable<Addresses> resolve_servers(Call& call, std::vector<HostPort> servers);
+/// Names are resolved at the far end of the route, when the library connects.
+Addresses endpoints_for(Call& call, const std::vector<HostPort>& servers, const std::shared_ptr<net::Route>& via,
+                        Duration connect_timeout);
+
+}  // namespace opshost::zk

@@ -1,0 +1,132 @@
+#include "host/cli/completion/sources.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "host/cli/check/script_kind.hpp"
+#include "host/cli/help/help.hpp"
+#include "host/runtime/journal/store/run_summary.hpp"
+#include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/natives/natives.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+/// A person looks for a recent run, and each one read takes time.
+constexpr std::size_t kMostRuns = 50;
+
+template <class Each>
+void for_each_run(const Offers& offers, Each each) {
+  std::size_t count = 0;
+  for (const auto& folder : journal::list_runs()) {
+    if (!folder.id.starts_with(offers.word()) && offers.word().starts_with("2")) continue;
+    if (++count > kMostRuns) return;
+    try {
+      if (const auto run = journal::read_summary(folder)) each(folder.id, *run);
+    } catch (const Error&) {
+      continue;  // a damaged one; `opshost runs` tells
+    }
+  }
+}
+
+}  // namespace
+
+void offer_runs(Offers& offers) {
+  offers.add("last", "the latest run");
+  std::vector<std::pair<std::string, std::string>> ended;
+  for_each_run(offers, [&](const std::string& id, const journal::RunSummary& run) {
+    auto about = run.start.text("procedure") + ", " + run.state;
+    if (run.unfinished) {
+      offers.add(id, about);
+    } else {
+      ended.emplace_back(id, std::move(about));
+    }
+  });
+  for (const auto& [id, about] : ended) offers.add(id, about);
+}
+
+void offer_states(Offers& offers) {
+  std::set<std::string> states{"unfinished"};
+  for_each_run(offers, [&](const std::string&, const journal::RunSummary& run) {
+    states.insert(run.state.substr(0, run.state.find(' ')));
+  });
+  for (const auto& state : states) offers.add(state, "");
+}
+
+void offer_hosts(const std::string& inventory, const Modules& modules, Offers& offers) {
+  if (inventory.empty()) {
+    std::set<std::string> hosts;
+    for_each_run(offers, [&](const std::string&, const journal::RunSummary& run) {
+      for (auto& host : journal::targets_of(run.start)) hosts.insert(std::move(host));
+    });
+    for (const auto& host : hosts) offers.add_to_list(host, "of an earlier run");
+    return;
+  }
+  const auto runtime = open_session({}, modules);
+  Value found;
+  const auto outcome = runtime->run_text(
+      "local inventory = require('ops.inventory').load(...)\n"
+      "return { hosts = inventory:names(), groups = inventory:groups() }",
+      "=[opshost] completion", {inventory},
+      [&found](lua_State* thread, int results) { found = lua::value_from_lua(thread, results); });
+  if (!outcome.returned) return;
+  const auto add_all = [&](const char* field, const std::string& mark, const char* about) {
+    const auto* list = found.field(field) == nullptr ? nullptr : found.field(field)->get_if<ValueList>();
+    if (list == nullptr) return;
+    for (const auto& name : *list) {
+      if (const auto* text = name.get_if<std::string>()) offers.add_to_list(mark + *text, about);
+    }
+  };
+  add_all("hosts", "", "host");
+  add_all("groups", "@", "group");
+}
+
+void offer_scripts(bool only_procedures, Offers& offers) {
+  const auto built_in = lua::built_in_scripts();
+  for (const auto& script : lua::list_scripts(lua::default_script_folders())) {
+    if (!script.name.starts_with(offers.word())) continue;
+    const auto known =
+        std::find_if(built_in.begin(), built_in.end(), [&](const auto& one) { return one.name == script.name; });
+    std::string text;
+    try {
+      text = script.path == "built in" ? std::string(known->text) : lua::read_script_file(script.path).text;
+    } catch (const Error&) {
+      continue;  // `run` says what is wrong with it
+    }
+    const auto kind = kind_of(text);
+    if (kind == ScriptKind::procedure || (kind == ScriptKind::script && !only_procedures))
+      offers.add(script.name, summary_of(text));
+  }
+}
+
+void offer_help(const Modules& modules, Offers& offers) {
+  Runtime runtime({}, modules);
+  const auto declared = runtime.declared_modules();
+  const docs::Catalog catalog(declared, {}, docs::builtin_topics());
+  auto names = catalog.names();
+  std::sort(names.begin(), names.end());
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  for (const auto& name : names) offers.add(name, "");
+}
+
+std::optional<ValueList> parameters_of(const std::string& script, const Modules& modules) {
+  const auto runtime = open_session({}, modules);
+  const auto source = find_named_script(script, *runtime);
+  if (kind_of(source.text) != ScriptKind::procedure) return std::nullopt;
+  runtime->vm().context().only_declares = true;
+  lua_State* state = runtime->vm().state();
+  int count = 0;
+  const bool is_ready =
+      lua::protect(state, [](lua_State* inner) { return lua::push_internal(inner, "procedure/flags"), 1; }, count);
+  if (!is_ready || !lua::load_chunk(state, source.text, source.chunk_name)) return std::nullopt;
+  lua_pushlstring(state, script.data(), script.size());
+  Value found;
+  (void)runtime->run_prepared(
+      2, [&found](lua_State* thread, int results) { found = lua::value_from_lua(thread, results); });
+  const auto* list = found.get_if<ValueList>();
+  return list == nullptr ? std::nullopt : std::optional(*list);
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,20 @@
+#pragma once
+// Where the values come from that a shell offers: journals, script libraries, the inventory, declarations.
+#include "host/cli/completion/offers.hpp"
+
+namespace opshost::cli {
+
+/// The latest runs, first those that can be resumed.
+void offer_runs(Offers& offers);
+void offer_states(Offers& offers);
+/// Hosts and groups of the inventory; without one, the hosts of earlier runs.
+void offer_hosts(const std::string& inventory, const Modules& modules, Offers& offers);
+/// Libraries that `run` takes. `only_procedures`: without plain scripts.
+void offer_scripts(bool only_procedures, Offers& offers);
+/// Modules, functions, errors and topics of `opshost help`.
+void offer_help(const Modules& modules, Offers& offers);
+
+/// The parameters of a procedure: {name, flag, kind, doc, choices}. nullopt: it is none, or cannot be loaded.
+std::optional<ValueList> parameters_of(const std::string& script, const Modules& modules);
+
+}  // namespace opshost::cli

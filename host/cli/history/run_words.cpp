@@ -1,0 +1,61 @@
+#include "host/cli/history/run_words.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <ctime>
+
+#include "host/runtime/base/time.hpp"
+
+namespace opshost::cli {
+
+std::int64_t millis_of(const std::string& time) {
+  std::tm parts{};
+  int millis = 0;
+  if (std::sscanf(time.c_str(), "%d-%d-%dT%d:%d:%d.%dZ", &parts.tm_year, &parts.tm_mon, &parts.tm_mday, &parts.tm_hour,
+                  &parts.tm_min, &parts.tm_sec, &millis) != 7) {
+    return 0;
+  }
+  parts.tm_year -= 1900;
+  parts.tm_mon -= 1;
+  return static_cast<std::int64_t>(::timegm(&parts)) * 1000 + millis;
+}
+
+std::string took(const std::string& from, const std::string& until) {
+  if (from.empty() || until.empty()) return {};
+  return humanize_duration(std::chrono::milliseconds(std::max<std::int64_t>(0, millis_of(until) - millis_of(from))));
+}
+
+std::string took(const journal::Step& step) {
+  return took(step.began_at, step.ended_at) + (step.spans_resume ? " including the wait for a resume" : "");
+}
+
+std::string kept_text(const journal::RunFolder& folder, const Value& field) {
+  try {
+    return describe(journal::whole_value(folder.path, field));
+  } catch (const Error& error) {
+    return "(" + error.message() + ")";
+  }
+}
+
+std::string error_text(const Value& error) {
+  const auto plain = journal::from_journal_form(error);
+  return text_field(plain, "message") + " [" + text_field(plain, "code") + "]";
+}
+
+bool is_script(const journal::History& history) {
+  return history.start() != nullptr && history.start()->flag("script");
+}
+
+bool is_typed(const journal::Record& record) {
+  return record.kind == "shell" || (record.kind == "intent" && record.text("step").empty());
+}
+
+std::string next_command(const journal::RunFolder& folder, const journal::History& history) {
+  if (!history.unfinished() || is_script(history)) return {};
+  const auto state = history.state();
+  const bool only_owes = state == "done" || state == "rolled_back";
+  return (only_owes ? "opshost cleanup " : "opshost resume ") + folder.id;
+}
+
+}  // namespace opshost::cli

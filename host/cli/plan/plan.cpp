@@ -1,0 +1,147 @@
+// opshost plan SCRIPT [ARGUMENT...]: makes the reads and lists the changes without making them.
+#include <unistd.h>
+
+#include "host/cli/check/script_check.hpp"
+#include "host/cli/commands.hpp"
+#include "host/cli/fleet/fleet_options.hpp"
+#include "host/cli/plan/page.hpp"
+#include "host/cli/plan/saved_plan.hpp"
+#include "host/cli/run/overlooked.hpp"
+#include "host/cli/run/procedure_run.hpp"
+#include "host/cli/scripts/describe.hpp"
+#include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/text/color.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/declare/convert.hpp"
+#include "host/runtime/terminal/output.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+struct PlanOptions {
+  std::optional<bool> page;         ///< --page or --details; nullopt: the page on a terminal
+  std::optional<std::string> file;  ///< --save FILE
+};
+
+/// `options` must outlive them.
+std::vector<Option> plan_options(PlanOptions& options) {
+  return standing(Behind::unless_flag, {{.name = "--details",
+                                         .value_name = "",
+                                         .doc = "show every call with its arguments and place, as off a terminal",
+                                         .set = [&options](const std::string&) { options.page = false; }},
+                                        {.name = "--page",
+                                         .value_name = "",
+                                         .doc = "show the page to sign, as on a terminal",
+                                         .set = [&options](const std::string&) { options.page = true; }},
+                                        {.name = "--save",
+                                         .value_name = "FILE",
+                                         .doc = "keep the plan for `run --as-planned FILE`",
+                                         .set = [&options](const std::string& file) { options.file = file; }}});
+}
+
+/// Shows one plan.
+class PlanView {
+ public:
+  PlanView(const SessionOptions& session, const PlanOptions& options, Runtime& runtime)
+      : session_(session), options_(options), runtime_(runtime), plan_(runtime.gate().plan) {}
+
+  /// Returns the exit code.
+  int show(const Outcome& outcome) {
+    const bool ends_unknown = !outcome.returned && outcome.error.code() == "plan.unknown";
+    if (ends_unknown) plan_.add_unknown("", outcome.error.message(), outcome.at);
+    if (!outcome.returned && !ends_unknown && outcome.error.code() != "exit") return show_failed(outcome);
+    standard_output().write(session_.json ? json_text(plan_.document()) + "\n" : text(false));
+    if (options_.file) save_plan_to(*options_.file, runtime_);
+    const bool nothing_to_do = plan_.changes().empty() && plan_.exact();
+    return static_cast<int>(nothing_to_do ? ExitCode::done : ExitCode::plan_has_changes);
+  }
+
+  /// Shows the changes before the error, then the error: a run would make these changes and then fail, too.
+  int show_failed(const Outcome& outcome) {
+    if (plan_.changes().empty()) {
+      report(outcome, session_, runtime_);
+    } else {
+      plan_.add_unknown("", "an error ended the plan", outcome.at);
+      if (!session_.json) standard_output().write(text(true));
+      report(outcome, session_, runtime_, *plan_.document().get_if<ValueMap>());
+    }
+    if (options_.file) say("The plan is not saved in " + *options_.file + ", because an error ended it.\n");
+    return outcome.exit_code;
+  }
+
+ private:
+  [[nodiscard]] std::string text(bool failed) const {
+    if (!options_.page.value_or(is_terminal(STDOUT_FILENO))) return plan_.text();
+    return page({.width = terminal_width(STDOUT_FILENO), .color = wants_color(STDOUT_FILENO), .failed = failed});
+  }
+  [[nodiscard]] std::string page(const gate::PageOptions& options) const { return gate::page_of(plan_, options); }
+
+  const SessionOptions& session_;
+  const PlanOptions& options_;
+  Runtime& runtime_;
+  gate::Plan& plan_;
+};
+
+int plan_script(const SessionOptions& session, const RunOptions& options, const PlanOptions& shown,
+                const Modules& modules, const std::vector<Option>& ours, std::vector<std::string> arguments) {
+  const auto runtime = open_session(session, modules);
+  runtime->begin_plan();
+  if (const auto failed = read_inventory(session, *runtime)) return *failed;
+  const auto name = arguments.front();
+  const auto script = find_named_script(name, *runtime);
+  if (const auto refused = refuse_mistakes(script, name, session, *runtime)) return *refused;
+  arguments.erase(arguments.begin());
+  runtime->gate().begin(about_script(name, arguments));
+  if (shown.file) runtime->gate().plan.keep();
+  ProcedureSlot procedure;
+  const auto outcome = runtime->run_text(script.text, script.chunk_name, arguments, procedure.keeper());
+  if (outcome.returned) check_returned(procedure, *runtime, script.chunk_name);
+  PlanView view(session, shown, *runtime);
+  if (!procedure.is_procedure()) {
+    const auto overlooked = outcome.returned ? overlooked_failures(*runtime) : std::nullopt;
+    return overlooked ? view.show_failed(*overlooked) : view.show(outcome);
+  }
+  take_options_behind(arguments, ours, session, *runtime, procedure, name);
+  if (shown.file) runtime->gate().plan.keep();
+  if (asks_for_help(*runtime, procedure, name, arguments))
+    return show_description(*runtime, procedure, name, script.text, session.json);
+  ValueList words(arguments.begin(), arguments.end());
+  return view.show(start_procedure(*runtime, procedure,
+                                   {{"mode", "plan"},
+                                    {"name", lasting_script_name(name)},
+                                    {"arguments", std::move(words)},
+                                    {"options", options_value(options)}})
+                       .outcome);
+}
+
+}  // namespace
+
+Command plan_command(const Modules& modules) {
+  auto session = std::make_shared<SessionOptions>();
+  auto options = std::make_shared<RunOptions>();
+  auto shown = std::make_shared<PlanOptions>();
+  Command command{.name = "plan",
+                  .summary = "show the changes of a procedure or script without making them",
+                  .arguments = "SCRIPT [ARGUMENT...]",
+                  .required_arguments = 1,
+                  .arguments_are_the_scripts = true,
+                  .options = session_options(session)};
+  for (auto& option : plan_options(*shown)) command.options.push_back(std::move(option));
+  for (auto& option : run_options_showing({"--yes", "--answers"}, options))
+    command.options.push_back(std::move(option));
+  // A plan takes the command line of the run.
+  for (auto& option : fleet_options(*options)) {
+    option.doc.clear();
+    command.options.push_back(std::move(option));
+  }
+  command.options.push_back(unchecked_option(session));
+  command.options.push_back(json_option(session, "the plan as JSON"));
+  command.run = [session, options, shown, modules, ours = command.options](const std::vector<std::string>& arguments) {
+    return plan_script(*session, *options, *shown, modules, ours, arguments);
+  };
+  return command;
+}
+
+}  // namespace opshost::cli

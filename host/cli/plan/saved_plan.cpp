@@ -1,0 +1,103 @@
+#include "host/cli/plan/saved_plan.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "host/cli/plan/page.hpp"
+#include "host/runtime/base/command.hpp"
+#include "host/runtime/base/os/replace_file.hpp"
+#include "host/runtime/declare/procedure.hpp"
+#include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/lua/unknown.hpp"
+#include "host/runtime/plan/saved_plan.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+constexpr std::string_view kAsPlanned = "--as-planned";
+
+}  // namespace
+
+Option as_planned_option(RunOptions& options) {
+  return {.name = std::string(kAsPlanned),
+          .value_name = "FILE",
+          .doc = "stop before the first change that is not in this plan (`plan --save`)",
+          .set = [&options](const std::string& file) { options.as_planned = std::filesystem::absolute(file).string(); },
+          .behind = Behind::unless_flag};
+}
+
+void take_saved_plan(std::vector<std::string>& words, RunOptions& options, const std::string& script_text) {
+  const auto word = std::find_if(words.begin(), words.end(), [](const std::string& candidate) {
+    return candidate == kAsPlanned || candidate.starts_with(std::string(kAsPlanned) + "=");
+  });
+  if (word == words.end()) return;
+  const bool has_value = word->size() > kAsPlanned.size();
+  const auto value = has_value ? word : std::next(word);
+  // A procedure's own parameter may have this name. A plain script must not run free because the file is missing or is
+  // no plan.
+  const bool may_be_procedure = script_text.find(".define") != std::string::npos;
+  if (value == words.end()) {
+    if (may_be_procedure) return;
+    throw Error("usage.option", "--as-planned needs a value: --as-planned FILE");
+  }
+  const auto file = has_value ? word->substr(kAsPlanned.size() + 1) : *value;
+  if (may_be_procedure && !gate::begins_as_plan(file)) return;
+  options.as_planned = std::filesystem::absolute(file).string();
+  words.erase(word, std::next(value));
+}
+
+namespace {
+
+ValueList loaded_files(const lua::Vm& vm) {
+  ValueList files;
+  for (const auto& file : lua::files_of(vm)) files.push_back(journal::file_fields(file));
+  return files;
+}
+
+void hold_to(std::shared_ptr<gate::SignedPlan> plan, Runtime& runtime) {
+  plan->compare_files([&vm = runtime.vm()] { return loaded_files(vm); });
+  runtime.gate().signed_plan = std::move(plan);
+}
+
+}  // namespace
+
+void hold_to_plan(const RunOptions& options, Runtime& runtime) {
+  if (options.as_planned && !runtime.gate().signed_plan) hold_to(gate::SignedPlan::read(*options.as_planned), runtime);
+}
+
+void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJournal& run) {
+  hold_to_plan(options, runtime);
+  const auto& given = runtime.gate().signed_plan;
+  const auto* known = run.history().plan();
+  if (known == nullptr || (given && given->sha256() != text_field(*known, "sha256"))) return;
+  auto plan = std::make_shared<gate::SignedPlan>(run.value_of(*known->field("document")), text_field(*known, "name"));
+  plan->resume(run.history());
+  hold_to(std::move(plan), runtime);
+}
+
+gate::About about_script(const std::string& name, const std::vector<std::string>& arguments) {
+  gate::About about{.procedure = name};
+  for (std::size_t i = 0; i < arguments.size(); ++i)
+    about.parameters.emplace_back("argument " + std::to_string(i + 1), arguments[i]);
+  return about;
+}
+
+void save_plan_to(const std::string& path, Runtime& runtime) {
+  const auto& plan = runtime.gate().plan;
+  const auto saved = gate::save_plan(plan, gate::page_of(plan, {.is_kept = true}),
+                                     lua::unknown_labels(runtime.vm().state()), loaded_files(runtime.vm()));
+  if (const int failed = replace_file(path, saved.text); failed != 0)
+    throw Error("usage.option", "--save: cannot write " + path + ": " + errno_text(failed));
+  std::string text = "The plan is saved. `opshost run --as-planned " + shell_word(path) +
+                     " ...` stops before the first change that is not in it.\n";
+  if (!saved.open.empty()) {
+    text += "Only the run will know these values, so every value fits there:\n";
+    for (const auto& open : saved.open) text += "  " + open + "\n";
+  }
+  if (!runtime.gate().plan.unknowns().empty())
+    text += "The plan ends early where it says \"unknown from here\": the run stops before the changes behind that.\n";
+  say(text);
+}
+
+}  // namespace opshost::cli

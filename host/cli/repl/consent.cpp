@@ -1,0 +1,53 @@
+#include "host/cli/repl/consent.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+#include "host/cli/ask.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+
+namespace opshost::cli {
+
+Awaitable<bool> LineConsent::ask(Call& call, std::string change) {
+  if (!answer_) changes_.push_back(std::move(change));
+  while (!answer_) {
+    if (call.stop().stopped()) throw Error("cancelled", "stopped before a person answered");
+    if (answered_) {
+      co_await answered_->wait(call);
+    } else {
+      co_await ask_person(call);
+    }
+  }
+  co_return *answer_;
+}
+
+/// If its call is stopped, one of the others asks again.
+Awaitable<void> LineConsent::ask_person(Call& call) {
+  answered_ = std::make_unique<Event>(call.executor());
+  std::exception_ptr failure;
+  try {
+    // The other items of a fan-out are about to begin, too.
+    co_await pause_for(call, std::chrono::milliseconds(20));
+    auto answer = confirm_in_loop(call, question());
+    answer_ = co_await std::move(answer);
+    changes_.clear();
+  } catch (const std::exception&) {
+    failure = std::current_exception();
+  }
+  const auto answered = std::exchange(answered_, nullptr);
+  answered->notify();
+  // Those who waited resume before the event is gone.
+  co_await asio::post(call.executor(), asio::use_awaitable);
+  if (failure) std::rethrow_exception(failure);
+}
+
+std::string LineConsent::question() const {
+  constexpr std::size_t kMostListed = 10;
+  std::string text = site_ + " is in production. This line begins to change it:\n";
+  for (std::size_t i = 0; i < std::min(changes_.size(), kMostListed); ++i) text += "  " + redact(changes_[i]) + "\n";
+  if (changes_.size() > kMostListed) text += "  and " + std::to_string(changes_.size() - kMostListed) + " more\n";
+  return text + "Go on with the whole line?";
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,274 @@
+#include "host/cli/repl/prompt.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <iostream>
+#include <string_view>
+#include <utility>
+
+#include "host/cli/ask.hpp"
+#include "host/cli/repl/lua.hpp"
+#include "host/cli/repl/prompt_source.hpp"
+#include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/text/text.hpp"
+#include "host/runtime/gate/consent.hpp"
+#include "host/runtime/log/error_output.hpp"
+#include "host/runtime/natives/natives.hpp"
+#include "host/runtime/terminal/output.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+/// "!df", ":save", "help docker": no Lua. A label of Lua begins with two colons.
+bool is_no_lua(std::string_view text) {
+  return text.starts_with('!') || (text.starts_with(':') && !text.starts_with("::")) || text.starts_with("help ");
+}
+
+Awaitable<bool> agree() { co_return true; }
+
+std::vector<StyledText> painted(std::string_view text) {
+  if (is_no_lua(text)) return {{.text = std::string(text)}};
+  return painted_source(text);
+}
+
+/// Puts an `end` or a bracket that closes a block below the line that opened it.
+std::string with_closing_line(std::string text) {
+  const auto last = text.rfind('\n');
+  const auto begin = last == std::string::npos ? last : text.find_first_not_of(' ', last + 1);
+  if (begin == std::string::npos) return text;
+  constexpr std::array<std::string_view, 6> kClosing{"end", "else", "until", ")", "}", "]"};
+  const auto line = std::string_view(text).substr(begin);
+  const bool closes = std::any_of(kClosing.begin(), kClosing.end(), [&](auto word) { return line.starts_with(word); });
+  const auto wanted = closes ? indentation(text) : std::nullopt;
+  const std::size_t blanks = begin - last - 1;
+  if (wanted && blanks > *wanted) text.erase(last + 1, blanks - *wanted);
+  return text;
+}
+
+/// "engine?", as in IPython.
+bool asks_about_name(std::string_view text) {
+  if (!text.ends_with('?')) return false;
+  text.remove_suffix(1);
+  return !text.empty() && std::all_of(text.begin(), text.end(), [](char letter) {
+    const char lower = lower_case(letter);
+    return (lower >= 'a' && lower <= 'z') || (lower >= '0' && lower <= '9') || letter == '_' || letter == '.' ||
+           letter == ':';
+  });
+}
+
+}  // namespace
+
+std::vector<std::string> ReplPrompt::names_of_words() {
+  std::vector<std::string> names;
+  for (const auto& word : words()) names.emplace_back(word.name);
+  return names;
+}
+
+ReplPrompt::ReplPrompt(const SessionOptions& options, Runtime& runtime, const std::string& what)
+    : options_(options),
+      runtime_(runtime),
+      site_(read_site(options, runtime_)),
+      name_(site_.name + (site_.name.empty() || what.empty() ? "" : " ") + what),
+      consent_(site_.name),
+      completion_(runtime_, site_.hosts, names_of_words()) {
+  runtime_.vm().use_one_environment();
+  prepare_variables();
+  runtime_.gate().confirm_destroy = [this](Call& call, const std::string& destroyed) {
+    if (!is_typed(call)) return agree();
+    const std::string place = site_.is_production ? " on " + site_.name + ", which is in production" : "";
+    return confirm_in_loop(call, "About to destroy" + place + ": " + destroyed + ". Go on?");
+  };
+  if (site_.is_production) {
+    gate::ask_before_changes([this](Call& call, std::string change) {
+      return is_typed(call) ? consent_.ask(call, std::move(change)) : agree();
+    });
+  }
+  if (is_terminal(STDERR_FILENO)) open_editor();
+}
+
+ReplPrompt::~ReplPrompt() {
+  gate::ask_before_changes(nullptr);
+  runtime_.gate().confirm_destroy = nullptr;
+}
+
+void ReplPrompt::prepare_variables() {
+  lua_State* state = runtime_.vm().state();
+  lua::push_internal(state, "prompt/session");
+  lua_getfield(state, -1, "prepare");
+  lua_remove(state, -2);
+  runtime_.vm().push_chunk_environment();
+  const auto outcome = runtime_.run_prepared(1);
+  if (!outcome.returned) throw Error(outcome.error);
+}
+
+void ReplPrompt::open_editor() {
+  editor_ = std::make_unique<LineEditor>(
+      STDIN_FILENO, STDERR_FILENO,
+      LineEditor::Hooks{
+          .wait = [this] { return wait_at_terminal(); },
+          .complete = [this](std::string_view text) { return completion_.complete(text); },
+          .show = [](std::string_view text) { standard_error().write(text); },
+          .enter = [this](std::string text, bool is_pasted) { return entered(std::move(text), is_pasted); },
+          .paint = painted});
+  for (const auto& entry : history_.earlier()) editor_->remember(entry);
+}
+
+void ReplPrompt::greet() { say("opshost; `help` explains, Tab completes, Ctrl-C stops a line, Ctrl-D ends\n"); }
+
+bool ReplPrompt::is_interrupted() const {
+  return runtime_.watchdog().interrupted_by() != 0 || runtime_.scheduler().stopped_now();
+}
+
+bool ReplPrompt::forget_interrupt() { return runtime_.watchdog().forget_interrupt(); }
+
+int ReplPrompt::run() {
+  greet();
+  if (site_.is_production) say(site_.name + " is in production: each line asks before it changes something.\n");
+  while (!end_) {
+    if (const auto entry = read_entry()) {
+      run_entry(*entry);
+    } else if (!forget_interrupt()) {
+      break;
+    }
+  }
+  history_.keep();
+  if (const int signal = runtime_.watchdog().interrupted_by(); signal != 0) return 128 + signal;
+  return end_.value_or(0);
+}
+
+// --- What is typed ---
+
+/// nullopt: the input ended, or Ctrl-C was pressed.
+std::optional<std::string> ReplPrompt::read_entry() {
+  const bool ends_in_line = is_terminal(STDOUT_FILENO) && standard_output().holds_back();
+  standard_output().release();
+  runtime_.watchdog().set_at_prompt(true);
+  const bool is_shown = wait_for_reader(runtime_.scheduler(), standard_output(), [this] { return is_interrupted(); });
+  if (ends_in_line || !is_shown) standard_error().write("\n");
+  auto entry = !is_shown ? std::nullopt : editor_ ? edit_entry() : read_plainly();
+  runtime_.watchdog().set_at_prompt(false);
+  return entry;
+}
+
+std::optional<std::string> ReplPrompt::edit_entry() {
+  const bool is_red = site_.is_production && wants_color(STDERR_FILENO);
+  const std::string mark = site_.is_production && !is_red ? " [production]" : "";
+  auto entry = editor_->read_line(name_ + mark + "> ", is_red ? Style::bad : Style::plain);
+  // Like in shells, what begins with a space is not kept in the history.
+  if (!entry || entry->empty() || entry->starts_with(' ')) return entry;
+  editor_->remember(*entry);
+  history_.add(*entry);
+  return entry;
+}
+
+std::optional<std::string> ReplPrompt::read_plainly() {
+  std::string entry;
+  do {
+    say(entry.empty() ? name_ + "> " : ">> ");
+    std::string line;
+    if (!wait_at_terminal() || !std::getline(std::cin, line)) {
+      say("\n");
+      return std::nullopt;
+    }
+    entry += (entry.empty() ? "" : "\n") + line;
+  } while (parts_of(entry).needs_more);
+  return entry;
+}
+
+/// False: Ctrl-C was pressed. Connections are kept alive meanwhile.
+bool ReplPrompt::wait_at_terminal() {
+  const auto come_back = [this] {
+    if (editor_) editor_->come_back();
+  };
+  wait_for_input(runtime_.scheduler(), STDIN_FILENO, come_back, [this] { return is_interrupted(); });
+  return !runtime_.scheduler().interrupted() && !is_interrupted();
+}
+
+LineEditor::Entered ReplPrompt::entered(std::string text, bool is_pasted) {
+  if (!is_pasted) text = with_closing_line(std::move(text));
+  if (!parts_of(text).needs_more) return {.text = std::move(text)};
+  text += '\n';
+  if (!is_pasted) text.append(indentation(text).value_or(0), ' ');
+  return {.text = std::move(text), .is_whole = false};
+}
+
+/// Pasted text may have many statements and expressions. Each is a part, as if it had been typed by itself.
+ReplPrompt::Parts ReplPrompt::parts_of(const std::string& entry) {
+  Parts parts;
+  std::string part;
+  for (std::size_t begin = 0; begin <= entry.size();) {
+    const auto end = std::min(entry.find('\n', begin), entry.size());
+    if (parts.needs_more) part += '\n';
+    part.append(entry, begin, end - begin);
+    parts.needs_more = !is_no_lua(part) && is_unfinished(runtime_, prompt_source(part)) && !ends_in_quotes(part);
+    if (!parts.needs_more) parts.texts.push_back(std::exchange(part, {}));
+    begin = end + 1;
+  }
+  if (parts.needs_more) parts.texts.push_back(std::move(part));
+  return parts;
+}
+
+// --- What runs it ---
+
+void ReplPrompt::run_entry(const std::string& entry) {
+  const auto parts = parts_of(entry).texts;
+  for (std::size_t i = 0; i < parts.size() && !end_; ++i) {
+    if (run_part(parts[i]) || i + 1 == parts.size()) continue;
+    const auto left =
+        static_cast<std::size_t>(std::count_if(parts.begin() + static_cast<std::ptrdiff_t>(i) + 1, parts.end(),
+                                               [](const std::string& part) { return !trimmed(part).empty(); }));
+    if (left > 0) say("The rest was not run, because this failed: " + std::to_string(left) + " more.\n");
+    return;
+  }
+}
+
+bool ReplPrompt::run_part(const std::string& part) {
+  const std::string text(trimmed(part));
+  if (text.empty()) return true;
+  if (text.starts_with('!')) return run_shell_line(text.substr(1));
+  if (text.starts_with(':') && !text.starts_with("::")) return run_word(text);
+  if (text == "help" || text.starts_with("help ")) return show_help(text.substr(4));
+  if (text.starts_with("help(") && text.ends_with(')')) return show_help(text.substr(5, text.size() - 6));
+  if (asks_about_name(text)) return show_help(text.substr(0, text.size() - 1));
+  if (text == "exit" || text == "quit") return quit({});
+  return run_lua(part);
+}
+
+bool ReplPrompt::quit(const std::string& /*argument*/) {
+  end_ = 0;
+  return true;
+}
+
+void ReplPrompt::end_unless_forgotten() {
+  if (!forget_interrupt()) end_ = 128 + runtime_.watchdog().interrupted_by();
+}
+
+/// `_` is the last value that was shown.
+void ReplPrompt::keep_last(lua_State* thread, int count) {
+  const int first = lua_gettop(thread) - count + 1;
+  if (count == 0 || lua_isnil(thread, first)) return;
+  lua_State* main = runtime_.vm().state();
+  runtime_.vm().push_chunk_environment();
+  lua_pushliteral(main, "_");
+  lua_pushvalue(thread, first);
+  lua_xmove(thread, main, 1);
+  lua_rawset(main, -3);
+  lua_pop(main, 1);
+}
+
+std::set<std::string> ReplPrompt::variables() {
+  std::set<std::string> names;
+  lua_State* state = runtime_.vm().state();
+  lua::push_internal(state, "prompt/session");
+  lua_getfield(state, -1, "variables");
+  for (lua_pushnil(state); lua_next(state, -2) != 0; lua_pop(state, 1)) {
+    if (lua_type(state, -2) == LUA_TSTRING) names.emplace(lua_tostring(state, -2));
+  }
+  lua_pop(state, 2);
+  return names;
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,104 @@
+#pragma once
+// The prompt of a terminal: Lua, lines for the shell ("!df -h"), commands of its own (":save FILE") and help.
+// repair_prompt.cpp has the one in the middle of a run.
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "host/cli/repl/completion.hpp"
+#include "host/cli/repl/consent.hpp"
+#include "host/cli/repl/editor/line_editor.hpp"
+#include "host/cli/repl/history.hpp"
+#include "host/cli/repl/script.hpp"
+#include "host/cli/repl/site.hpp"
+
+namespace opshost::cli {
+
+class ReplPrompt {
+ public:
+  /// `what`: stands in the prompt beside the site's name.
+  ReplPrompt(const SessionOptions& options, Runtime& runtime, const std::string& what = "");
+  virtual ~ReplPrompt();
+  ReplPrompt(const ReplPrompt&) = delete;
+  ReplPrompt& operator=(const ReplPrompt&) = delete;
+
+  /// Returns the exit code.
+  int run();
+  /// Ends it behind the current line.
+  void close() { end_ = 0; }
+
+ protected:
+  virtual void greet();
+  /// True after Ctrl-C, and if the process has to end.
+  [[nodiscard]] virtual bool is_interrupted() const;
+  /// The prompt goes on after Ctrl-C. False: it has to end.
+  virtual bool forget_interrupt();
+  /// False for calls that no line of this prompt makes.
+  [[nodiscard]] virtual bool is_typed(const Call& /*call*/) const { return true; }
+  /// Called before a line for the shell runs. False: it must not run, and the person was told why.
+  virtual bool admit_shell_line(const std::string& /*line*/) { return true; }
+
+ private:
+  /// A word that begins with a colon.
+  struct Word {
+    const char* name;
+    const char* argument;
+    const char* doc;
+    bool (ReplPrompt::*run)(const std::string& argument);
+  };
+  static const std::vector<Word>& words();
+  static std::vector<std::string> names_of_words();
+
+  void prepare_variables();
+  void open_editor();
+
+  // What is typed.
+  std::optional<std::string> read_entry();
+  std::optional<std::string> edit_entry();
+  std::optional<std::string> read_plainly();
+  bool wait_at_terminal();
+  LineEditor::Entered entered(std::string text, bool is_pasted);
+
+  /// The parts of an entry that run one after the other. The last one is unfinished if `needs_more`.
+  struct Parts {
+    std::vector<std::string> texts;
+    bool needs_more = false;
+  };
+  [[nodiscard]] Parts parts_of(const std::string& entry);
+
+  // What runs it. False: it failed.
+  void run_entry(const std::string& entry);
+  bool run_part(const std::string& part);
+  bool run_lua(const std::string& text);
+  bool run_shell_line(const std::string& line);
+  bool confirm_shell_line(const std::string& line);
+  bool run_word(const std::string& text);
+  bool show_help(const std::string& words);
+  bool show_variable(const std::string& name);
+  bool show_words(const std::string& argument);
+  bool quit(const std::string& argument);
+  bool save(const std::string& file);
+
+  void keep_last(lua_State* thread, int count);
+  void tell_failure(const Outcome& outcome, const std::string& text);
+  void tell_meant(const std::string& text, const std::string& field);
+  /// After Ctrl-C the session goes on; other signals and a second Ctrl-C end it.
+  void end_unless_forgotten();
+  [[nodiscard]] std::set<std::string> variables();
+
+  const SessionOptions& options_;
+  Runtime& runtime_;
+  Site site_;
+  std::string name_;
+  LineConsent consent_;
+  ReplCompletion completion_;
+  std::unique_ptr<LineEditor> editor_;  ///< nullptr: stderr leads elsewhere
+  ReplHistory history_;
+  ReplScript script_;
+  std::set<std::string> saved_;  ///< files that this session wrote
+  std::optional<int> end_;       ///< exit code of a line that ended the session
+};
+
+}  // namespace opshost::cli

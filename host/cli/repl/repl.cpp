@@ -1,0 +1,96 @@
+// opshost repl: runs lines of Lua, each at once. prompt.cpp has the prompt of a terminal.
+#include <unistd.h>
+
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "host/cli/ask.hpp"
+#include "host/cli/commands.hpp"
+#include "host/cli/help/help.hpp"
+#include "host/cli/repl/lua.hpp"
+#include "host/cli/repl/prompt.hpp"
+#include "host/cli/run/eval.hpp"
+#include "host/cli/run/print_values.hpp"
+#include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/terminal/output.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+/// Lines from a file or a pipe: plain Lua, help and the words that end it.
+class PipedRepl {
+ public:
+  PipedRepl(const SessionOptions& options, const Modules& modules)
+      : options_(options), runtime_(open_session(options, modules)) {
+    runtime_->vm().use_one_environment();
+    runtime_->gate().confirm_destroy = [](Call& call, const std::string& destroyed) {
+      return confirm_in_loop(call, "About to destroy: " + destroyed + ". Go on?");
+    };
+  }
+
+  int run() {
+    std::string pending;
+    for (std::string line; !end_ && std::getline(std::cin, line);) {
+      pending += (pending.empty() ? "" : "\n") + line;
+      if (!is_unfinished(*runtime_, pending)) execute(std::exchange(pending, {}));
+    }
+    if (!end_ && !pending.empty()) execute(pending);  // reports the syntax error
+    if (const int signal = runtime_->watchdog().interrupted_by(); signal != 0) return 128 + signal;
+    return end_.value_or(first_failure_);
+  }
+
+ private:
+  void execute(const std::string& text) {
+    if (text == "help" || text.starts_with("help ")) return try_help(text.substr(4));
+    if (text == "exit" || text == "quit") {
+      end_ = 0;
+      return;
+    }
+    const auto outcome = evaluate(*runtime_, text, kReplChunk, {}, print_values);
+    if (outcome.returned) return;
+    report(outcome, options_, *runtime_);
+    if (text.starts_with("local.")) say("`local` is a keyword of Lua: write `machine = require \"local\"` first.\n");
+    if (first_failure_ == 0) first_failure_ = outcome.exit_code;
+    if (outcome.error.code() == "exit" || outcome.error.code() == "interrupted") end_ = outcome.exit_code;
+  }
+
+  /// Loading all modules takes a moment, so Ctrl-C must work here, too.
+  void try_help(const std::string& rest) {
+    try {
+      auto words = words_of(rest);
+      const auto declared = runtime_->declared_modules();
+      if (words.size() == 1) words.front() = documented(*runtime_, declared, words.front());
+      const docs::Catalog catalog(declared, {}, docs::builtin_topics());
+      standard_output().write(docs::help(catalog, words, {.width = terminal_width(STDOUT_FILENO)}).text);
+    } catch (const Error& error) {
+      if (error.code() != "interrupted") throw;
+      end_ = 128 + runtime_->watchdog().interrupted_by();
+    }
+  }
+
+  const SessionOptions& options_;
+  std::unique_ptr<Runtime> runtime_;
+  int first_failure_ = 0;
+  std::optional<int> end_;  ///< exit code of a line that ended the session
+};
+
+}  // namespace
+
+Command repl_command(const Modules& modules) {
+  auto options = std::make_shared<SessionOptions>();
+  return {.name = "repl",
+          .summary = "run Lua interactively",
+          .arguments = "",
+          .options = session_options(options),
+          .run = [options, modules](const std::vector<std::string>&) {
+            if (!is_terminal(STDIN_FILENO)) return PipedRepl(*options, modules).run();
+            const auto runtime = open_session(*options, modules);
+            return ReplPrompt(*options, *runtime).run();
+          }};
+}
+
+}  // namespace opshost::cli

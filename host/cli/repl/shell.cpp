@@ -1,0 +1,124 @@
+#include "host/cli/repl/shell.hpp"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <array>
+#include <boost/asio/signal_set.hpp>
+#include <memory>
+
+#include "host/runtime/base/error.hpp"
+#include "host/runtime/base/os/exit_codes_kept.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+/// Lets this process take the terminal back while another one has it: the kernel would stop it otherwise.
+class TerminalTaker {
+ public:
+  TerminalTaker() {
+    sigset_t output;
+    sigemptyset(&output);
+    sigaddset(&output, SIGTTOU);
+    pthread_sigmask(SIG_BLOCK, &output, &before_);
+    tcgetattr(STDIN_FILENO, &mode_);
+  }
+  ~TerminalTaker() {
+    take();
+    pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+  }
+  TerminalTaker(const TerminalTaker&) = delete;
+  TerminalTaker& operator=(const TerminalTaker&) = delete;
+
+  void take() const {
+    tcsetpgrp(STDIN_FILENO, getpgrp());
+    tcsetattr(STDIN_FILENO, TCSADRAIN, &mode_);
+  }
+
+ private:
+  sigset_t before_{};
+  termios mode_{};
+};
+
+/// Starts the shell in a process group of its own, which gets the terminal before the shell runs. Returns the errno of
+/// a failure.
+int spawn_shell(const std::string& line, bool gets_terminal, pid_t& child) {
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  if (gets_terminal) posix_spawn_file_actions_addtcsetpgrp_np(&actions, STDIN_FILENO);
+  posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  sigset_t all;
+  sigfillset(&all);
+  sigset_t none;
+  sigemptyset(&none);
+  posix_spawnattr_setsigdefault(&attributes, &all);
+  posix_spawnattr_setsigmask(&attributes, &none);
+  posix_spawnattr_setpgroup(&attributes, 0);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
+
+  std::array<std::string, 3> words{"sh", "-c", line};
+  const std::array<char*, 4> arguments{words[0].data(), words[1].data(), words[2].data(), nullptr};
+  const int failure = posix_spawn(&child, "/bin/sh", &actions, &attributes, arguments.data(), environ);
+  posix_spawnattr_destroy(&attributes);
+  posix_spawn_file_actions_destroy(&actions);
+  return failure;
+}
+
+/// Programs expect a terminal that blocks. The loop's own waits change that, also for those who share the terminal.
+void make_blocking(int descriptor) {
+  const int flags = fcntl(descriptor, F_GETFL);
+  if (flags >= 0) fcntl(descriptor, F_SETFL, flags & ~O_NONBLOCK);
+}
+
+pid_t start_shell(const std::string& line) {
+  for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) make_blocking(descriptor);
+  keep_exit_codes();
+  pid_t child = 0;
+  // Without job control there is no terminal to give away.
+  const int failure = spawn_shell(line, true, child) == 0 ? 0 : spawn_shell(line, false, child);
+  if (failure != 0) throw Error("local.system", "cannot start /bin/sh: " + errno_text(failure));
+  return child;
+}
+
+/// Runs the loop until the child has ended or was stopped. Returns its wait status.
+int wait_for_news(fiber::Scheduler& scheduler, pid_t child) {
+  const auto is_told = std::make_shared<bool>(false);
+  int status = 0;
+  while (true) {
+    *is_told = false;
+    asio::signal_set signals(scheduler.io(), SIGCHLD);
+    signals.async_wait([is_told](const boost::system::error_code&, int) { *is_told = true; });
+    if (waitpid(child, &status, WNOHANG | WUNTRACED) != 0) return status;
+    scheduler.run_until([&] { return *is_told || scheduler.interrupted(); });
+    if (!scheduler.interrupted()) continue;
+    kill(-child, SIGHUP);  // this process has to end: SIGTERM, or the terminal is gone
+    return 0;
+  }
+}
+
+}  // namespace
+
+int run_in_shell(fiber::Scheduler& scheduler, const std::string& line) {
+  const TerminalTaker taker;
+  const pid_t child = start_shell(line);
+  int status = wait_for_news(scheduler, child);
+  while (WIFSTOPPED(status)) {
+    // Ctrl-Z stops opshost, too, as it would with a child in its own group. It goes on here.
+    taker.take();
+    kill(0, SIGTSTP);
+    tcsetpgrp(STDIN_FILENO, child);
+    kill(-child, SIGCONT);
+    status = wait_for_news(scheduler, child);
+  }
+  constexpr int kSignalled = 128;
+  return WIFSIGNALED(status) ? kSignalled + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,13 @@
+#pragma once
+#include <string>
+
+#include "host/runtime/fiber/scheduler.hpp"
+
+namespace opshost::cli {
+
+/// Runs a line with /bin/sh in the foreground of the terminal, so that Ctrl-C and Ctrl-Z are for the line alone.
+/// Connections are kept alive meanwhile. Returns the exit code, as a shell tells it: 128 + N after signal N. Throws
+/// Error("local.system") if no shell can be started.
+int run_in_shell(fiber::Scheduler& scheduler, const std::string& line);
+
+}  // namespace opshost::cli

@@ -1,0 +1,104 @@
+#include "host/cli/run/advice.hpp"
+
+#include <array>
+
+#include "host/runtime/lua/sandbox/globals.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+/// The advice for a failed command, if its message has no stderr to read. Empty: another advice, or it has.
+std::string without_stderr(const std::string& advice, std::string_view message) {
+  constexpr std::string_view kRead = "stderr in the message";
+  const auto has = [message](std::string_view words) { return message.find(words) != std::string_view::npos; };
+  const auto read = advice.find(kRead);
+  if (read == std::string::npos || has("; stderr: ")) return {};
+  const auto rest = advice.substr(read + kRead.size());
+  if (has("; nothing on stderr; stdout: ")) return advice.substr(0, read) + "stdout in the message" + rest;
+  return has("; it wrote nothing") ? "look up the exit code in the program's manual" + rest : "";
+}
+
+/// Drops "the message suggests a similar one" from the advice if the message suggests none. Replaces "then resume" if
+/// the message is that of a plan, which leaves no run to resume, or of a run that no resume can finish.
+std::string fitting(const std::string& advice, std::string_view message) {
+  if (auto other = without_stderr(advice, message); !other.empty()) return other;
+  const auto resume = advice.find(", then resume");
+  for (const std::string_view instead : {std::string_view(", then plan again"), kNeedsNewRun}) {
+    if (resume != std::string::npos && message.ends_with(instead)) return advice.substr(0, resume).append(instead);
+  }
+  const auto claim = advice.find("; the message suggests a similar one");
+  const bool shows =
+      message.find("did you mean") != std::string_view::npos || message.find("the nearest") != std::string_view::npos;
+  return shows ? advice : advice.substr(0, claim);
+}
+
+/// The name in `attempt to call field 'popen' (a nil value)`: popen. Empty: another kind of error.
+std::string_view nil_that_was_used(std::string_view message) {
+  constexpr std::string_view kEnd = "' (a nil value)";
+  if (message.find("attempt to ") == std::string_view::npos || !message.ends_with(kEnd)) return {};
+  message.remove_suffix(kEnd.size());
+  const auto quote = message.rfind('\'');
+  return quote == std::string_view::npos ? std::string_view() : message.substr(quote + 1);
+}
+
+/// Advice for a removed library function. Lua's message has only the name of the field, because missing fields of
+/// libraries are nil.
+std::string advice_about_removed(std::string_view message) {
+  const auto field = nil_that_was_used(message);
+  if (field.empty()) return {};
+  // A method can only belong to the string library: ("x"):dump().
+  const bool is_method = message.find("method '") != std::string_view::npos;
+  for (const auto& removed : removed_names()) {
+    const auto dot = removed.name.find('.');
+    if (dot == std::string_view::npos || removed.name.substr(dot + 1) != field) continue;
+    if (is_method && removed.name.substr(0, dot) != "string") continue;
+    return "scripts have no " + std::string(removed.name) + "; use " + std::string(removed.instead);
+  }
+  return {};
+}
+
+/// Advice for a method called on a plain table: the handles with that method, and how to get one.
+std::string advice_about_method(std::string_view message, Runtime& runtime) {
+  constexpr std::string_view kBegin = "attempt to call method '";
+  const auto begin = message.find(kBegin);
+  if (begin == std::string_view::npos) return {};
+  const auto name = nil_that_was_used(message);
+  std::string text;
+  for (const auto* module : runtime.modules().declared()) {
+    if (const auto handles = handles_with(*module, name); !handles.empty()) text += "; " + handles;
+  }
+  return text.empty() ? text : "`" + std::string(name) + "` is called on a value without methods" + text;
+}
+
+/// Advice for the use of a nil: Lua's message names the line, but not the cause.
+std::string advice_about_nil(std::string_view message) {
+  constexpr std::array<std::string_view, 2> kSigns{"a nil value", "nil with"};
+  const bool uses_nil = message.find("attempt to ") != std::string_view::npos &&
+                        std::any_of(kSigns.begin(), kSigns.end(), [&](std::string_view sign) {
+                          return message.find(sign) != std::string_view::npos;
+                        });
+  return uses_nil ? "check the named line for a misspelt or unset name; lists begin at [1]" : "";
+}
+
+}  // namespace
+
+std::string advice_for(const Error& error, Runtime& runtime) {
+  // If all items of a fan-out failed with the same error, its advice helps more.
+  if (error.code() == "group.failed" && error.cause() != nullptr) return advice_for(*error.cause(), runtime);
+  // The message already contains the advice.
+  if (error.code() == "script.undeclared" && error.message().find("; ") != std::string::npos) return {};
+  for (auto advice : {advice_about_method(error.message(), runtime), advice_about_removed(error.message()),
+                      advice_about_nil(error.message())}) {
+    if (!advice.empty()) return advice;
+  }
+  runtime.modules().find("ops");  // declares the errors that every script can raise
+  for (const auto* module : runtime.modules().declared()) {
+    for (const auto& declared : module->errors) {
+      if (declared.code == error.code()) return fitting(declared.advice, error.message());
+    }
+  }
+  return {};
+}
+
+}  // namespace opshost::cli

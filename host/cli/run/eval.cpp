@@ -1,0 +1,97 @@
+// opshost eval LUA [ARGUMENT...]: runs Lua from the command line.
+#include "host/cli/run/eval.hpp"
+
+#include <unistd.h>
+
+#include "host/cli/commands.hpp"
+#include "host/cli/run/overlooked.hpp"
+#include "host/cli/run/print_values.hpp"
+#include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/natives/natives.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+bool loads(lua_State* state, const std::string& text) {
+  const bool fine = luaL_loadbuffer(state, text.data(), text.size(), "=eval") == 0;
+  lua_pop(state, 1);
+  return fine;
+}
+
+/// Prints the results as JSON or for a terminal. They are on the stack of an ended fiber, and that needs a running one.
+class KeptValues {
+ public:
+  [[nodiscard]] OnReturn keeper() {
+    return [this](lua_State* thread, int count) {
+      count_ = count;
+      lua_createtable(thread, count, 0);
+      for (int i = 1; i <= count; ++i) {
+        lua_pushvalue(thread, i - count - 2);
+        lua_rawseti(thread, -2, i);
+      }
+      reference_ = luaL_ref(thread, LUA_REGISTRYINDEX);
+    };
+  }
+
+  Outcome print(Runtime& runtime) const {
+    lua_State* state = runtime.vm().state();
+    lua::push_internal(state, "printer");
+    lua_getfield(state, -1, "print_each");
+    lua_remove(state, -2);
+    lua_rawgeti(state, LUA_REGISTRYINDEX, reference_);
+    lua_pushinteger(state, count_);
+    return runtime.run_prepared(2);
+  }
+
+ private:
+  int reference_ = LUA_NOREF;
+  int count_ = 0;
+};
+
+Outcome evaluate_and_print(Runtime& runtime, const std::string& text, const std::vector<std::string>& arguments) {
+  KeptValues values;
+  auto outcome = evaluate(runtime, text, "=eval", arguments, values.keeper());
+  return outcome.returned ? values.print(runtime) : outcome;
+}
+
+}  // namespace
+
+Outcome evaluate(Runtime& runtime, const std::string& text, const std::string& chunk_name,
+                 const std::vector<std::string>& arguments, const OnReturn& on_return) {
+  lua_State* state = runtime.vm().state();
+  // Only expressions have a result to show.
+  if (!loads(state, "return " + text)) return runtime.run_text(text, chunk_name, arguments, on_return);
+  // Pass the expression as an argument: `return f()` would be a tail call, and an error in f would lose its position.
+  const std::string shown = "return (function(...) return ... end)(" + text;
+  for (const char* end : {")", "\n)"}) {  // the text may end in a comment
+    if (loads(state, shown + end)) return runtime.run_text(shown + end, chunk_name, arguments, on_return);
+  }
+  return runtime.run_text("return " + text, chunk_name, arguments, on_return);
+}
+
+Command eval_command(const Modules& modules) {
+  auto options = std::make_shared<SessionOptions>();
+  Command command{.name = "eval",
+                  .summary = "run Lua code and show its result",
+                  .arguments = "LUA [ARGUMENT...]",
+                  .required_arguments = 1,
+                  .arguments_are_the_scripts = true,
+                  .options = session_options(options)};
+  command.options.push_back(json_option(options, "write results as JSON, one a line, and errors, too"));
+  command.run = [options, modules](const std::vector<std::string>& arguments) {
+    const auto runtime = open_session(*options, modules);
+    if (const auto failed = read_inventory(*options, *runtime)) return *failed;
+    const std::vector<std::string> its_own(arguments.begin() + 1, arguments.end());
+    auto outcome = options->json || is_terminal(STDOUT_FILENO)
+                       ? evaluate_and_print(*runtime, arguments.front(), its_own)
+                       : evaluate(*runtime, arguments.front(), "=eval", its_own, print_values);
+    if (outcome.returned) outcome = overlooked_failures(*runtime).value_or(outcome);
+    if (outcome.returned) return 0;
+    report(outcome, *options, *runtime);
+    return outcome.exit_code;
+  };
+  return command;
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,332 @@
+#include "host/cli/run/failure_report.hpp"
+
+#include <unistd.h>
+
+#include "host/cli/history/run_words.hpp"
+#include "host/cli/run/advice.hpp"
+#include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/journal/change_text.hpp"
+#include "host/runtime/journal/doubt.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/log/log.hpp"
+#include "host/runtime/terminal/output.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+using journal::Change;
+using journal::History;
+using journal::RunJournal;
+using journal::Step;
+
+const std::string* text_in(const std::optional<Value>& value, std::string_view name) {
+  const auto* field = value ? value->field(name) : nullptr;
+  return field == nullptr ? nullptr : field->get_if<std::string>();
+}
+
+/// After a failed rollback the error has the texts of both failures.
+bool failed_with(const History& history, const Step& step, const Error& error) {
+  const auto* message = text_in(step.error, "message");
+  if (message == nullptr || message->empty()) return false;
+  return *message == error.message() || (history.rolling_back() && error.message().find(*message) != std::string::npos);
+}
+
+/// The step whose error ended the run. If the run was stopped, or failed in several places: the current step, or the
+/// last one that failed. nullptr: the failure was outside of all steps. Failed steps that a `try` or a budget of
+/// failures accepted do not count.
+const Step* step_at_fault(const History& history, const Error& error) {
+  const auto later = [](const Step& one, const Step* other) {
+    return other == nullptr || std::max(one.ended, one.begun) > std::max(other->ended, other->begun);
+  };
+  const bool in_many = error.code() == "group.failed" || error.code() == "procedure.tolerated";
+  const Step* failed = nullptr;
+  const Step* under_way = nullptr;
+  for (const auto& [path, step] : history.steps()) {
+    if (step.finished() || path.starts_with(journal::kCleanupStep)) continue;
+    if (journal::is_fleet(history) && journal::is_coordinator_step(path)) continue;
+    if (failed_with(history, step, error) && later(step, failed)) failed = &step;
+    if ((in_many || step.state != "failed") && later(step, under_way)) under_way = &step;
+  }
+  return failed != nullptr ? failed : under_way;
+}
+
+/// The step that failed first, if the rollback after it failed, too; nullptr: none.
+const Step* step_before_rollback(const History& history, const Error& error) {
+  const auto* at_fault = step_at_fault(history, error);
+  if (at_fault == nullptr || !at_fault->path.starts_with(journal::kUndoStep)) return nullptr;
+  for (const auto& [path, step] : history.steps()) {
+    const bool is_undo = path.starts_with(journal::kUndoStep);
+    if (!is_undo && step.state == "failed" && failed_with(history, step, error)) return &step;
+  }
+  return nullptr;
+}
+
+/// The last output of the change's command.
+std::string output_of(const Change& change) {
+  constexpr std::size_t kMost = 400;
+  const auto* detail = change.error ? change.error->field("detail") : nullptr;
+  const std::optional<Value> source = detail == nullptr ? change.result : std::optional<Value>(*detail);
+  for (const char* name : {"stderr", "errors", "stdout", "output"}) {
+    const auto* text = text_in(source, name);
+    if (text == nullptr || text->empty()) continue;
+    return text->size() > kMost ? "..." + text->substr(text->size() - kMost) : *text;
+  }
+  return {};
+}
+
+std::string indented(const std::string& text) {
+  std::string lines;
+  std::size_t begin = 0;
+  while (begin < text.size()) {
+    const auto end = std::min(text.find('\n', begin), text.size());
+    lines += "    " + printable(text.substr(begin, end - begin)) + "\n";
+    begin = end + 1;
+  }
+  return lines;
+}
+
+std::string step_text(const History& history, const Step& step) {
+  std::string text = "Step: " + step.path + (step.at.empty() ? "" : "  (" + step.at + ")") + "\n";
+  const Change* last = nullptr;
+  for (std::size_t i = 0; i < step.changes.size(); ++i) {
+    last = history.change(step.changes[i]);
+    text += "  " + call_text(*last) + ": " + last->state() +
+            (i < step.first_of_attempt ? " (in an earlier attempt)" : "") + "\n";
+  }
+  if (last == nullptr) text += "  it sent no change\n";
+  const auto output = last == nullptr ? std::string() : output_of(*last);
+  if (!output.empty()) text += "  last output:\n" + indented(output);
+  return text;
+}
+
+ValueList undone(const History& history) {
+  ValueList paths;
+  for (const auto& [path, step] : history.steps()) {
+    if (path.starts_with(journal::kUndoStep) && step.finished())
+      paths.emplace_back(path.substr(journal::kUndoStep.size()));
+  }
+  return paths;
+}
+
+/// Steps of a rolled-back run that sent a change and had no undo. A clean-up may have reverted some of them; that is
+/// not recorded.
+ValueList not_taken_back(const History& history) {
+  ValueList paths;
+  if (!history.rolled_back()) return paths;
+  for (const auto& [path, step] : history.steps()) {
+    const bool is_own = !path.starts_with(journal::kUndoStep) && !path.starts_with(journal::kCleanupStep) &&
+                        !(journal::is_fleet(history) && journal::is_coordinator_step(path));
+    const bool undone = history.steps().contains(std::string(journal::kUndoStep) + path);
+    if (is_own && !undone && history.changed(step)) paths.emplace_back(path);
+  }
+  return paths;
+}
+
+ValueList by_hand(const History& history) {
+  ValueList paths;
+  for (auto& path : history.done_by_hand()) paths.emplace_back(std::move(path));
+  return paths;
+}
+
+/// What a person changed at the prompt of a failed step, one line each. No rollback takes that back.
+std::string typed_remains(RunJournal& run) {
+  const auto& history = run.history();
+  std::string text;
+  if (!history.rolled_back()) return text;
+  for (const auto& record : journal::read_records(run.folder())) {
+    if (!is_typed(record)) continue;
+    if (record.kind == "shell") {
+      text += "  !" + printable(record.text("line")) + "\n";
+    } else if (const auto* change = history.change(record.count("id")); change != nullptr && change->sent()) {
+      text += "  " + call_text(*change) + "\n";
+    }
+  }
+  return text.empty() ? text : "What was typed at the repair prompt is not rolled back; undo it by hand:\n" + text;
+}
+
+std::string targets_text(const History& history) {
+  const auto* targets = history.start() == nullptr ? nullptr : history.start()->field("targets");
+  const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
+  std::string text;
+  if (list == nullptr) return text;
+  constexpr std::size_t kMostNamed = 20;
+  if (list->size() > kMostNamed) return " on " + std::to_string(list->size()) + " hosts";
+  for (const auto& target : *list) text += (text.empty() ? " on " : ", ") + *target.get_if<std::string>();
+  return text;
+}
+
+ValueList owed(const History& history) {
+  ValueList list;
+  for (const auto* cleanup : history.owed()) list.emplace_back(cleanup->path);
+  return list;
+}
+
+std::string names(const ValueList& list) {
+  std::string text;
+  for (const auto& name : list) text += (text.empty() ? "\"" : ", \"") + *name.get_if<std::string>() + "\"";
+  return text;
+}
+
+/// The error of each owed clean-up that was tried.
+std::string owed_text(const History& history) {
+  std::string text;
+  for (const auto* cleanup : history.owed()) {
+    const auto* message = text_in(cleanup->error, "message");
+    const auto* code = text_in(cleanup->error, "code");
+    if (message != nullptr && code != nullptr)
+      text += "  " + cleanup->path + ": " + printable(*message) + " [" + *code + "]\n";
+  }
+  return text;
+}
+
+std::string command(RunJournal& run) { return next_command(run.folder(), run.history()); }
+
+/// The host in a parameter whose name cannot be resolved; "": none.
+std::string unknown_target(const History& history, const Error& error) {
+  const auto* targets = history.start() == nullptr ? nullptr : history.start()->field("targets");
+  const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
+  if (list == nullptr) return {};
+  for (const auto& target : *list) {
+    const auto name = describe(target);
+    for (const char* words : {"the name ", "the question for "}) {
+      if (error.message().find(words + name) != std::string::npos) return name;
+    }
+  }
+  return {};
+}
+
+std::string run_text(RunJournal& run, const Error& error) {
+  const auto& history = run.history();
+  std::string text;
+  if (const auto list = undone(history); !list.empty()) text += "Undone: " + names(list) + "\n";
+  if (const auto list = not_taken_back(history); !list.empty()) text += "No `undo` ran for: " + names(list) + "\n";
+  if (const auto list = owed(history); !list.empty())
+    text += "Owed: the clean-up " + names(list) + "\n" + owed_text(history);
+  if (const auto list = by_hand(history); !list.empty()) text += "Done by hand: " + names(list) + "\n";
+  text += typed_remains(run);
+  const auto named = "The run " + run.folder().id + targets_text(history);
+  if (const auto lost = run.copy_failure(); lost && lost->code() == "journal.copy_taken")
+    return text + named + " goes on from its journal on " + run.copy_target() + ".\n";
+  const auto next = command(run);
+  if (history.rolled_back())
+    return text + named + " was rolled back." + (next.empty() ? "" : " Run what it owes: " + next) + "\n";
+  if (!history.unfinished()) return text + named + " has changed nothing; run it again when the cause is repaired.\n";
+  if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
+    return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
+  text += named + " is not finished. Go on with: " + next + "\n";
+  if (const auto* plan = history.plan())
+    text += "It stays held to the plan " + text_field(*plan, "name") + "; --as-planned gives it a new one.\n";
+  const auto unknown = unknown_target(history, error);
+  if (unknown.empty()) return text;
+  return text + "A resume keeps the hosts. If " + unknown + " is misspelt, abandon the run: opshost abandon " +
+         run.folder().id + " --reason TEXT\n";
+}
+
+Value change_document(const Change& change) {
+  return ValueMap{{"call", call_text(change)}, {"subject", change.subject}, {"state", change.state()}};
+}
+
+Value document(const Outcome& outcome, RunJournal& run, const std::string& advice) {
+  const auto& history = run.history();
+  auto fields = *journal::error_fields(outcome.error).get_if<ValueMap>();
+  fields.emplace_back("at", outcome.at);
+  fields.emplace_back("advice", advice);
+  fields.emplace_back("exit_code", outcome.exit_code);
+  ValueMap report{{"run", run.folder().id}, {"state", history.state()}, {"error", std::move(fields)}};
+  const auto* targets = history.start() == nullptr ? nullptr : history.start()->field("targets");
+  report.emplace_back("targets", targets == nullptr ? Value(ValueList()) : *targets);
+  if (const auto* step = step_at_fault(history, outcome.error)) {
+    ValueList changes;
+    for (const auto id : step->changes) changes.push_back(change_document(*history.change(id)));
+    const auto attempt = history.attempt_changes(*step);
+    ValueMap at_fault{{"path", step->path}, {"at", step->at}, {"changes", std::move(changes)}};
+    if (step->seen) at_fault.emplace_back("seen", *step->seen);
+    if (!attempt.empty()) at_fault.emplace_back("output", output_of(*attempt.back()));
+    report.emplace_back("step", std::move(at_fault));
+  }
+  report.emplace_back("undone", undone(history));
+  report.emplace_back("not_undone", not_taken_back(history));
+  report.emplace_back("by_hand", by_hand(history));
+  report.emplace_back("owed", owed(history));
+  report.emplace_back("command", command(run));
+  return report;
+}
+
+}  // namespace
+
+void report_end(RunJournal& run, const std::string& state, const Value& value, const SessionOptions& session,
+                const Error* overlooked) {
+  auto& history = run.history();
+  const auto list = owed(history);
+  if (session.json) {
+    ValueMap fields{{"run", run.folder().id},
+                    {"state", state},
+                    {"result", value},
+                    {"not_undone", not_taken_back(history)},
+                    {"by_hand", by_hand(history)},
+                    {"owed", list},
+                    {"command", list.empty() ? "" : command(run)}};
+    if (overlooked != nullptr) fields.emplace_back("error", journal::error_fields(*overlooked));
+    standard_output().write(json_text(fields) + "\n");
+  }
+  // For a person at the terminal: undone steps have no other output.
+  if (const auto taken = undone(history); state == "rolled_back" && !taken.empty())
+    log(Level::info, "the run " + run.folder().id + " is rolled back: " + names(taken));
+  if (const auto kept = not_taken_back(history); !kept.empty()) {
+    say("opshost: the run " + run.folder().id +
+        " is rolled back, but no `undo` ran for these steps. Their changes remain, unless a "
+        "clean-up reverted them: " +
+        names(kept) + "\n");
+  }
+  if (const auto hands = by_hand(history); history.rolled_back() && !hands.empty()) {
+    say("opshost: the run " + run.folder().id + " is rolled back, except for manual steps: " + names(hands) +
+        ". Undo them by hand\n");
+  }
+  if (const auto typed = typed_remains(run); !typed.empty()) say(typed);
+  // After a clean-up the run itself may wait for a resume. Pipes get what they always got.
+  if (list.empty() && history.unfinished() && is_terminal(STDERR_FILENO))
+    say("The run " + run.folder().id + " is not finished. Go on with: " + command(run) + "\n");
+  if (list.empty()) return;
+  say("opshost: the run " + run.folder().id + " is " + state + ", but owes the clean-up " + names(list) +
+      ". Run it with: opshost cleanup " + run.folder().id + "\n" + owed_text(history));
+}
+
+namespace {
+
+/// Other steps about which a resume may have to ask. Only for a person at the terminal.
+std::string doubts_text(const History& history, const Step* at_fault) {
+  constexpr std::size_t kMost = 10;
+  if (!is_terminal(STDERR_FILENO)) return {};
+  ValueList paths;
+  for (const auto& [path, step] : history.steps()) {
+    const bool is_own = path.starts_with(journal::kCleanupStep) || path.starts_with(journal::kUndoStep);
+    if (is_own || &step == at_fault || step.settled()) continue;
+    const bool is_asked = step.given_up ? journal::is_in_doubt(history, step)
+                                        : journal::verdict_of(history, step) == journal::Verdict::ask;
+    if (is_asked) paths.emplace_back(path);
+  }
+  if (paths.empty()) return {};
+  const auto count = paths.size();
+  paths.resize(std::min(count, kMost));
+  return "In doubt, too: " + names(paths) + (count > kMost ? " and " + std::to_string(count - kMost) + " more" : "") +
+         "\n";
+}
+
+}  // namespace
+
+void report_failure(const Outcome& outcome, RunJournal& run, const SessionOptions& session, Runtime& runtime) {
+  const auto advice = advice_for(outcome.error, runtime);
+  if (session.json) standard_output().write(json_text(document(outcome, run, advice)) + "\n");
+  report_text(outcome, session, runtime);
+  std::string text;
+  if (const auto* first = step_before_rollback(run.history(), outcome.error)) text += step_text(run.history(), *first);
+  const auto* step = step_at_fault(run.history(), outcome.error);
+  if (step != nullptr) text += step_text(run.history(), *step);
+  text += doubts_text(run.history(), step);
+  say(text + run_text(run, outcome.error));
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,161 @@
+// opshost journal-copy ID: receives the copy of a run's journal. `run --journal-copy` starts it over ssh.
+#include "host/cli/run/journal_copy.hpp"
+
+#include "host/cli/commands.hpp"
+#include "host/runtime/journal/copy/receiver.hpp"
+#include "host/runtime/journal/copy/sender.hpp"
+#include "host/runtime/journal/identity.hpp"
+#include "host/runtime/log/log.hpp"
+#include "host/runtime/terminal/prompt.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+using journal::CopySender;
+using journal::RunJournal;
+
+/// Not --yes: that one is given out of habit, for the questions of a procedure.
+void ask_for_take_over(const std::string& text, const RunOptions& options) {
+  if (options.take_over) return;
+  const auto answer = confirm(text + "\nIs that so?");
+  if (!answer)
+    throw Error("answer.needed", text + "\nThere is no terminal to confirm this; if it is so, add --take-over");
+  if (!*answer) throw Error("procedure.refused", "the run is not taken over; nothing was changed");
+}
+
+void record_end_of_copy(RunJournal& run, const char* state) {
+  run.append("copy", {{"state", state}, {"who", journal::identity()}}, journal::Room::none,
+             [](const std::optional<Error>&) {});
+  if (auto failure = run.flush()) throw Error(std::move(*failure));
+}
+
+void take_over_copy(RunJournal& run, const RunOptions& options) {
+  const auto& history = run.history();
+  const auto* uses = history.start()->field("uses");
+  const bool uses_local = uses != nullptr && uses->field("local") != nullptr;
+  ask_for_take_over("This is a copy of the journal of the run " + run.folder().id + ", last written at " +
+                        history.last_time() + " by opshost on " + history.machine() + ".\n" +
+                        (uses_local ? "The procedure uses `local`, which is this machine from now on.\n" : "") +
+                        "Changes could be made twice, unless that opshost has ended and the run has not gone on "
+                        "there without this copy.",
+                    options);
+  record_end_of_copy(run, "taken over");
+}
+
+void give_up_copy(RunJournal& run, const RunOptions& options) {
+  const auto target = run.history().journal_copy();
+  try {
+    CopySender(target, run.folder(), CopySender::Expect::existing).remove();
+  } catch (const Error& error) {
+    if (error.code() != "journal.copy_lost") throw;
+    ask_for_take_over(error.message() + "\nChanges could be made twice, unless nobody has resumed the run " +
+                          run.folder().id + " there, and nobody will.",
+                      options);
+    log(Level::warn, "a copy of the journal on " + target + " is out of date from now on; abandon the run " +
+                         run.folder().id + " there");
+  }
+  record_end_of_copy(run, "given up");
+}
+
+std::unique_ptr<CopySender> connect_new_copy(const RunJournal& run, const std::string& target) {
+  try {
+    return std::make_unique<CopySender>(target, run.folder(), CopySender::Expect::anything);
+  } catch (const Error& error) {
+    if (error.code() != "journal.copy_taken") throw;
+    // Not the usual advice to go on there: after a take-over that journal is the outdated one.
+    throw Error("usage.option",
+                target + " has another journal of the run " + run.folder().id +
+                    ", so it cannot keep a copy; name another machine, or resume without --journal-copy");
+  }
+}
+
+void warn_of_copy(const RunJournal& run, const Error& error) {
+  // Such a run is another one's to finish.
+  if (error.code() == "journal.copy_taken") return log(Level::warn, error.message());
+  log(Level::warn,
+      "the copy lacks the end of the run " + run.folder().id + ", so abandon the run there: " + error.message());
+}
+
+}  // namespace
+
+Option journal_copy_option(RunOptions& options) {
+  return {.name = "--journal-copy",
+          .value_name = "MACHINE",
+          .doc = "keep a second journal there, to resume from; none: no longer",
+          .set =
+              [&options](const std::string& target) {
+                if (target.empty() || target.starts_with('-') || target.starts_with(':')) {
+                  throw Error("usage.option",
+                              "--journal-copy takes MACHINE as ssh knows it, MACHINE:/path/of/opshost or none, got \"" +
+                                  target + "\"");
+                }
+                options.journal_copy = target == "none" ? "" : target;
+              },
+          .behind = Behind::unless_flag};
+}
+
+Option take_over_option(RunOptions& options) {
+  return {.name = "--take-over",
+          .value_name = "",
+          .doc = "confirm that the run does not go on from its other journal",
+          .set = [&options](const std::string&) { options.take_over = true; }};
+}
+
+std::shared_ptr<RunJournal> reopen_run(asio::io_context& io, const journal::RunFolder& folder) {
+  try {
+    return RunJournal::reopen(io, folder);
+  } catch (const Error& error) {
+    if (error.code() != "procedure.run_busy" || !journal::is_marked_as_copy(folder)) throw;
+    throw Error("procedure.run_busy", "this is a copy of the journal of the run " + folder.id +
+                                          ", and it is in use; if the run's machine is lost, the copy is free after a "
+                                          "minute");
+  }
+}
+
+void settle_journal_copy(RunJournal& run, const RunOptions& options) {
+  const auto& history = run.history();
+  if (journal::is_marked_as_copy(run.folder())) {
+    if (journal::is_copy(run.folder(), history)) take_over_copy(run, options);
+    journal::remove_copy_mark(run.folder());
+  }
+  const auto wanted = options.journal_copy.value_or(history.journal_copy());
+  if (wanted == history.journal_copy()) {
+    const auto expect = options.take_over ? CopySender::Expect::anything : CopySender::Expect::existing;
+    if (!wanted.empty()) run.keep_copy(std::make_unique<CopySender>(wanted, run.folder(), expect));
+    return;
+  }
+  // The new one first: a misspelt name must not cost the old copy.
+  auto copy = wanted.empty() ? nullptr : connect_new_copy(run, wanted);
+  if (!history.journal_copy().empty()) give_up_copy(run, options);
+  if (copy) run.keep_copy(std::move(copy));
+}
+
+void tell_copy_of_abandon(RunJournal& run) {
+  const auto target = run.history().journal_copy();
+  if (target.empty() || journal::is_marked_as_copy(run.folder())) return;
+  try {
+    run.keep_copy(std::make_unique<CopySender>(target, run.folder(), CopySender::Expect::existing));
+  } catch (const Error& error) {
+    return warn_of_copy(run, error);
+  }
+  if (auto failure = run.flush()) throw Error(std::move(*failure));
+  warn_if_copy_is_behind(run);
+}
+
+void warn_if_copy_is_behind(RunJournal& run) {
+  if (const auto failure = run.copy_failure(); failure && !run.history().unfinished()) warn_of_copy(run, *failure);
+}
+
+Command journal_copy_command(const Modules&) {
+  return {.name = "journal-copy",
+          .summary = "receive a journal; `run --journal-copy` starts this over ssh",
+          .arguments = "ID",
+          .required_arguments = 1,
+          .run = [](const std::vector<std::string>& arguments) {
+            journal::receive_copy(arguments.front());
+            return 0;
+          }};
+}
+
+}  // namespace opshost::cli

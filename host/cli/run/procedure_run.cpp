@@ -1,0 +1,358 @@
+#include "host/cli/run/procedure_run.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "host/cli/option_choices.hpp"
+#include "host/cli/repl/repair_prompt.hpp"
+#include "host/cli/run/failure_report.hpp"
+#include "host/cli/run/journal_copy.hpp"
+#include "host/cli/run/overlooked.hpp"
+#include "host/cli/run/run_screen.hpp"
+#include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/declare/convert.hpp"
+#include "host/runtime/declare/procedure.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/protect.hpp"
+#include "host/runtime/natives/natives.hpp"
+#include "host/runtime/terminal/output.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+std::string text_of(const std::string& path) {
+  const std::ifstream file(path, std::ios::binary);
+  if (!file) throw Error("usage.option", "--answers: cannot read " + path + ": " + errno_text(errno));
+  std::ostringstream text;
+  text << file.rdbuf();
+  return std::move(text).str();
+}
+
+/// Pushes NAME of stdlib/internal/procedure/main.lua; false: the error is pushed.
+bool push_entry(lua_State* state, const char* name) {
+  int count = 0;
+  return lua::protect(
+      state,
+      [name](lua_State* inner) {
+        lua::push_internal(inner, "procedure/main");
+        lua_getfield(inner, -1, name);
+        return 1;
+      },
+      count);
+}
+
+std::string state_of(const Outcome& outcome, const journal::History& history) {
+  if (history.rolled_back()) return "rolled_back";
+  if (history.rolling_back()) return "rollback failed";
+  switch (static_cast<ExitCode>(outcome.exit_code)) {
+    case ExitCode::refused:
+      return "refused";
+    case ExitCode::answer_needed:
+      return "waiting for an answer";
+    case ExitCode::deadline:
+      return "stopped at its deadline";
+    case ExitCode::hung_up:
+    case ExitCode::interrupted:
+    case ExitCode::terminated:
+      return "interrupted";
+    default:
+      return "failed";
+  }
+}
+
+struct Ending {
+  std::string state;
+  Value value;  ///< the result of `run`
+};
+
+/// The content of the last record. After `opshost cleanup` the run keeps its state.
+Ending ending_of(const Outcome& outcome, const Value& returned, const journal::History& history,
+                 const std::string& state_before) {
+  if (!outcome.returned) return {state_of(outcome, history), {}};
+  const auto state = text_field(returned, "state");
+  const auto* value = returned.field("value");
+  if (state != "settled") return {state, value == nullptr ? Value() : *value};
+  return {state_before == "running" ? "interrupted" : state_before, {}};
+}
+
+/// `error`: why the run failed, or what it overlooked; nullptr: neither.
+void write_ending(journal::RunJournal& run, const Error* error, const Ending& ending, int exit_code) {
+  ValueMap fields{{"state", ending.state}, {"exit_code", exit_code}};
+  if (!ending.value.is_null()) fields.emplace_back("value", run.keep(ending.value));
+  if (error != nullptr) fields.emplace_back("error", journal::to_journal_form(journal::error_fields(*error)));
+  ValueList owed;
+  for (const auto* cleanup : run.history().owed()) owed.emplace_back(cleanup->path);
+  if (!owed.empty()) fields.emplace_back("owed", std::move(owed));
+  fields.emplace_back("unfinished", run.history().unfinished_as(ending.state));
+  write_result(run, std::move(fields));
+  if (!run.history().unfinished()) run.locks().give_back();
+}
+
+int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, const std::string& state_before,
+           const SessionOptions& session) {
+  auto* run = runtime.vm().context().run;
+  if (run == nullptr) {
+    const auto overlooked = outcome.returned ? overlooked_failures(runtime) : std::nullopt;
+    const auto& end = overlooked ? *overlooked : outcome;
+    if (!end.returned) report(end, session, runtime);
+    return end.exit_code;
+  }
+  const auto ending = ending_of(outcome, returned, run->history(), state_before);
+  int exit_code = outcome.returned ? 0 : outcome.exit_code;
+  if (exit_code == 0 && !run->history().owed().empty()) exit_code = static_cast<int>(ExitCode::cleanup_owed);
+  // The coordinator of a fleet has no other way to learn of them.
+  const bool tells_overlooked = exit_code == 0 || (session.is_shard && outcome.returned);
+  const auto overlooked = tells_overlooked ? overlooked_failures(runtime) : std::nullopt;
+  if (overlooked) exit_code = overlooked->exit_code;
+  const auto* failure = overlooked ? &overlooked->error : outcome.returned ? nullptr : &outcome.error;
+  try {
+    write_ending(*run, failure, ending, exit_code);
+  } catch (const Error& error) {
+    say("opshost: the end of the run is not in its journal: " + error.message() + "\n");
+    if (exit_code == 0) exit_code = static_cast<int>(ExitCode::step_failed);
+  }
+  if (session.is_shard) return exit_code;
+  // No record follows, and people are told about hosts, not about pods.
+  if (journal::is_fleet(run->history())) run->history() = journal::history_with_shards(run->folder());
+  if (outcome.returned || run->history().rolled_back()) warn_if_copy_is_behind(*run);
+  if (outcome.returned) {
+    report_end(*run, ending.state, ending.value, session, overlooked ? &overlooked->error : nullptr);
+    if (overlooked) report_text(*overlooked, session, runtime);
+  } else {
+    report_failure(outcome, *run, session, runtime);
+  }
+  return exit_code;
+}
+
+}  // namespace
+
+std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
+  return standing(
+      Behind::always,
+      {
+          {.name = "--until",
+           .value_name = "HH:MM",
+           .doc = "begin no step after that time, and end by then",
+           .set = [options](const std::string& time) { options->until = time; }},
+          {.name = "--yes",
+           .value_name = "",
+           .doc = "answer every confirm with yes",
+           .set = [options](const std::string&) { options->yes = true; }},
+          {.name = "--answers",
+           .value_name = "FILE",
+           .doc = "answers to questions, JSON: {\"path\": \"answer\"}",
+           .set = [options](
+                      const std::string& file) { options->answers_file = std::filesystem::absolute(file).string(); }},
+          {.name = "--in-doubt",
+           .value_name = "WHAT",
+           .doc = "retry, skip or stop a step whose changes may have been made",
+           .set = [options](const std::string& answer) { options->in_doubt = checked_choice("--in-doubt", answer); }},
+      });
+}
+
+std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
+                                        const std::shared_ptr<RunOptions>& options) {
+  auto all = run_options(options);
+  for (auto& option : all) {
+    if (std::find(shown.begin(), shown.end(), option.name) == shown.end()) option.doc.clear();
+  }
+  return all;
+}
+
+std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options) {
+  return {{.name = "--reopened",
+           .value_name = "WHAT",
+           .doc = "retry, skip or stop a step that was done before a clean-up ran",
+           .set = [options](const std::string& answer) { options->reopened = checked_choice("--reopened", answer); }},
+          {.name = "--in-try",
+           .value_name = "WHAT",
+           .doc = "retry, skip or stop a step that failed in a ctx:try, and later ones",
+           .set = [options](const std::string& answer) { options->in_try = checked_choice("--in-try", answer); }}};
+}
+
+std::vector<Option> watching_options(RunOptions& options) {
+  return standing(
+      Behind::unless_flag,
+      {
+          {.name = "--on-failure",
+           .value_name = "WHAT",
+           .doc = "stop, ask, rollback, or repl: a prompt at the failed step",
+           .set = [&options](const std::string& what) { options.on_failure = checked_choice("--on-failure", what); }},
+          {.name = "--events",
+           .value_name = "FILE",
+           .doc = "write each event as a line of JSON to FILE (-: stdout)",
+           .set =
+               [&options](const std::string& file) {
+                 options.events_file = file == "-" ? file : std::filesystem::absolute(file).string();
+               }},
+          {.name = "--no-live",
+           .value_name = "",
+           .doc = "at a terminal: a line for each event, no live picture",
+           .set = [&options](const std::string&) { options.live = false; }},
+      });
+}
+
+namespace {
+
+/// Sets the `known` options and takes them out of the words. `with_value`: flags of the procedure that take one.
+void take_options(std::vector<std::string>& words, const std::vector<Option>& known,
+                  const std::vector<std::string>& with_value) {
+  std::vector<std::string> left;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const auto equals = words[i].find('=');
+    const auto option = std::find_if(known.begin(), known.end(), [&](const Option& candidate) {
+      return candidate.name == words[i].substr(0, equals);
+    });
+    // Younger options do not take away a value either.
+    const bool is_value = option != known.end() && option->behind == Behind::unless_flag && i > 0 &&
+                          std::ranges::find(with_value, words[i - 1]) != with_value.end();
+    if (option == known.end() || is_value) {
+      left.push_back(words[i]);
+    } else if (option->value_name.empty()) {
+      option->set({});
+    } else if (equals != std::string::npos) {
+      option->set(words[i].substr(equals + 1));
+    } else if (i + 1 < words.size()) {
+      option->set(words[++i]);
+    } else {
+      throw Error("usage.option", option->name + " needs a value: " + option->name + " " + option->value_name);
+    }
+  }
+  words = std::move(left);
+}
+
+/// Drops the options whose names are flags of the procedure. Returns those of its flags that take a value.
+std::vector<std::string> leave_its_flags(std::vector<Option>& options, Runtime& runtime, const ProcedureSlot& procedure,
+                                         const std::string& name) {
+  // The first name that a procedure gets stays, also in the journal.
+  const auto about = about_procedure(runtime, procedure, lasting_script_name(name));
+  const auto* params = about.field("params");
+  const auto* list = params == nullptr ? nullptr : params->get_if<ValueList>();
+  std::vector<std::string> with_value;
+  for (const auto& param : list == nullptr ? ValueList() : *list) {
+    const auto flag = text_field(param, "flag");
+    if (text_field(param, "kind") != "boolean") with_value.push_back(flag);
+    std::erase_if(options, [&flag](const Option& option) {
+      const bool is_its = option.name == flag || option.name == "--no-" + flag.substr(2);  // a boolean has both
+      return is_its && option.behind == Behind::unless_flag;
+    });
+  }
+  return with_value;
+}
+
+}  // namespace
+
+void take_options_behind(std::vector<std::string>& words, std::vector<Option> ours, const SessionOptions& session,
+                         Runtime& runtime, const ProcedureSlot& procedure, const std::string& name) {
+  std::erase_if(ours, [](const Option& option) { return option.behind == Behind::never; });
+  const bool has_younger = std::any_of(ours.begin(), ours.end(), [&words](const Option& option) {
+    return option.behind == Behind::unless_flag &&
+           std::any_of(words.begin(), words.end(),
+                       [&option](const std::string& word) { return word.substr(0, word.find('=')) == option.name; });
+  });
+  const auto with_value = has_younger ? leave_its_flags(ours, runtime, procedure, name) : std::vector<std::string>();
+  take_options(words, ours, with_value);
+  choose_inventory(session.inventory);
+}
+
+namespace {
+
+bool has_field(lua_State* thread, int table, const char* name, int type) {
+  lua_pushstring(thread, name);
+  lua_rawget(thread, table);
+  const bool has = lua_type(thread, -1) == type;
+  lua_pop(thread, 1);
+  return has;
+}
+
+}  // namespace
+
+std::function<void(lua_State*, int)> ProcedureSlot::keeper() {
+  return [this](lua_State* thread, int results) {
+    if (results < 1) return;
+    if (lua::is_procedure(thread, 1)) {
+      lua_pushvalue(thread, 1);
+      reference_ = luaL_ref(thread, LUA_REGISTRYINDEX);
+    } else if (lua_istable(thread, 1)) {
+      // Require `summary`, too: a module's table may have a function `run`.
+      is_undefined_ = has_field(thread, 1, "run", LUA_TFUNCTION) && has_field(thread, 1, "summary", LUA_TSTRING);
+    }
+  };
+}
+
+void check_returned(const ProcedureSlot& procedure, Runtime& runtime, const std::string& chunk_name) {
+  if (procedure.is_procedure()) return;
+  const auto file = chunk_name.substr(1);
+  if (procedure.is_undefined()) {
+    throw Error("usage.procedure", file + ": it returns a plain table with `run`, which is not executed; write " +
+                                       "`return procedure.define{...}`");
+  }
+  const auto position = lua::procedure_defined_at(runtime.vm().state());
+  if (!position.starts_with(file + ":")) return;  // none defined, or only in a library
+  throw Error("usage.procedure", position + ": the procedure defined here is not returned, so it does not run; write " +
+                                     "`return procedure.define{...}`");
+}
+
+std::string lasting_script_name(const std::string& name) {
+  std::error_code ignored;
+  return std::filesystem::exists(name, ignored) ? std::filesystem::absolute(name).lexically_normal().string() : name;
+}
+
+Value options_value(const RunOptions& options) {
+  ValueMap fields;
+  if (options.until) fields.emplace_back("until", *options.until);
+  if (options.yes) fields.emplace_back("yes", true);
+  if (options.answers_file) fields.emplace_back("answers", text_of(*options.answers_file));
+  if (options.in_doubt) fields.emplace_back("in_doubt", *options.in_doubt);
+  if (options.reopened) fields.emplace_back("reopened", *options.reopened);
+  if (options.in_try) fields.emplace_back("in_try", *options.in_try);
+  if (options.on_failure) fields.emplace_back("on_failure", *options.on_failure);
+  if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
+  if (options.as_planned) fields.emplace_back("as_planned", true);
+  if (options.edited) fields.emplace_back("edited", true);
+  if (!options.fleet.empty()) fields.emplace_back("fleet", options.fleet);
+  return fields;
+}
+
+ProcedureOutcome start_procedure(Runtime& runtime, const ProcedureSlot& procedure, const ValueMap& request) {
+  lua_State* state = runtime.vm().state();
+  if (!push_entry(state, "run")) throw lua::to_error(state, -1);
+  procedure.push(state);
+  lua::push_value(state, request);
+  Value returned;
+  auto outcome = runtime.run_prepared(
+      2, [&returned](lua_State* thread, int results) { returned = lua::value_from_lua(thread, results); });
+  return {std::move(outcome), std::move(returned)};
+}
+
+Value about_procedure(Runtime& runtime, const ProcedureSlot& procedure, const std::string& name) {
+  lua_State* state = runtime.vm().state();
+  if (!push_entry(state, "describe")) throw lua::to_error(state, -1);
+  procedure.push(state);
+  lua_pushlstring(state, name.data(), name.size());
+  Value about;
+  const auto outcome = runtime.run_prepared(
+      2, [&about](lua_State* thread, int results) { about = lua::value_from_lua(thread, results); });
+  if (!outcome.returned) throw Error(outcome.error);
+  return about;
+}
+
+int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap request, const RunOptions& options,
+                  const SessionOptions& session) {
+  request.emplace_back("options", options_value(options));
+  auto* run = runtime.vm().context().run;
+  const std::string state_before = run == nullptr ? "" : run->history().state();
+  const auto repair = options.on_failure == "repl" ? std::make_unique<RepairPrompt>(runtime, session) : nullptr;
+  RunScreen screen(runtime, options.live, options.events_file);
+  const auto [outcome, returned] = start_procedure(runtime, procedure, request);
+  screen.end();
+  return finish(runtime, outcome, returned, state_before, session);
+}
+
+}  // namespace opshost::cli

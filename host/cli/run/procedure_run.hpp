@@ -1,0 +1,86 @@
+#pragma once
+// Runs a procedure; shared by the commands run, resume, cleanup and plan.
+#include <string>
+#include <vector>
+
+#include "host/cli/session.hpp"
+
+namespace opshost::cli {
+
+/// Options of a run. They may stand before or after the procedure's name.
+struct RunOptions {
+  std::optional<std::string> until;         ///< --until 05:00
+  std::optional<std::string> answers_file;  ///< --answers FILE
+  std::optional<std::string> in_doubt;      ///< --in-doubt retry|skip|stop
+  std::optional<std::string> reopened;      ///< --reopened retry|skip|stop, of resume
+  std::optional<std::string> in_try;        ///< --in-try retry|skip|stop, of resume
+  bool yes = false;                         ///< --yes
+  bool edited = false;                      ///< --edited, of resume
+  bool live = true;                         ///< false: --no-live
+  std::optional<std::string> on_failure;    ///< --on-failure stop|ask|rollback|repl
+  std::optional<std::string> events_file;   ///< --events FILE
+  std::optional<std::string> as_planned;    ///< --as-planned FILE
+  std::optional<std::string> journal_copy;  ///< --journal-copy MACHINE; empty: none
+  bool take_over = false;                   ///< --take-over, of resume
+  ValueMap fleet;                           ///< --on and the other options of a fleet, by their names
+};
+
+/// --until, --yes, --answers, --in-doubt.
+std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options);
+/// The same for a command that takes the command lines of `run`: its help has only those of `shown`.
+std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
+                                        const std::shared_ptr<RunOptions>& options);
+
+/// --reopened and --in-try. Only `resume` has them: `run` would take their names away from parameters of procedures.
+std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options);
+
+/// --on-failure, --events and --no-live. `options` must outlive them.
+std::vector<Option> watching_options(RunOptions& options);
+
+/// Holds the procedure that a script's chunk returned, if it returned one.
+class ProcedureSlot {
+ public:
+  /// The callback for Runtime::run_text.
+  [[nodiscard]] std::function<void(lua_State*, int)> keeper();
+  [[nodiscard]] bool is_procedure() const { return reference_ != LUA_NOREF; }
+  /// True if the script returned the definition table without a call of procedure.define.
+  [[nodiscard]] bool is_undefined() const { return is_undefined_; }
+  /// Pushes the procedure.
+  void push(lua_State* state) const { lua_rawgeti(state, LUA_REGISTRYINDEX, reference_); }
+
+ private:
+  int reference_ = LUA_NOREF;
+  bool is_undefined_ = false;
+};
+
+/// Sets the options of opshost that stand behind the procedure's name, and takes them out of the words there. `ours`:
+/// all options of the command, which set `session`.
+void take_options_behind(std::vector<std::string>& words, std::vector<Option> ours, const SessionOptions& session,
+                         Runtime& runtime, const ProcedureSlot& procedure, const std::string& name);
+
+/// Throws Error("usage.procedure") if the script defines a procedure without returning it, or returns an undefined one:
+/// otherwise it would look like a script that did its work.
+void check_returned(const ProcedureSlot& procedure, Runtime& runtime, const std::string& chunk_name);
+
+/// The script's name in the journal: "/root/stop.lua" for a file, "ark.maintenance.stop" for a library.
+std::string lasting_script_name(const std::string& name);
+
+struct ProcedureOutcome {
+  Outcome outcome;
+  Value returned;  ///< {state, value}
+};
+
+/// Runs the procedure as `request` says (stdlib/internal/procedure/main.lua).
+ProcedureOutcome start_procedure(Runtime& runtime, const ProcedureSlot& procedure, const ValueMap& request);
+
+/// The data for `describe`: name, summary, source, uses, params.
+Value about_procedure(Runtime& runtime, const ProcedureSlot& procedure, const std::string& name);
+
+/// Runs the procedure, writes the last record of the run and reports its end. Returns the exit code.
+int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap request, const RunOptions& options,
+                  const SessionOptions& session);
+
+/// The request's field `options`. Throws Error("usage.option") for a file that cannot be read.
+Value options_value(const RunOptions& options);
+
+}  // namespace opshost::cli

@@ -1,0 +1,255 @@
+// opshost resume RUN and opshost cleanup RUN: continue a run from its journal.
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "host/cli/commands.hpp"
+#include "host/cli/fleet/fleet_options.hpp"
+#include "host/cli/plan/saved_plan.hpp"
+#include "host/cli/run/journal_copy.hpp"
+#include "host/cli/run/procedure_run.hpp"
+#include "host/runtime/base/exit_code_of.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/run_journal.hpp"
+#include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/journal/store/remove_runs.hpp"
+#include "host/runtime/journal/store/run_summary.hpp"
+#include "host/runtime/log/log.hpp"
+#include "host/runtime/terminal/prompt.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+using journal::History;
+
+/// Two runs may have worked on the same things. A run without recorded hosts may have worked anywhere.
+bool may_overlap(const std::vector<std::string>& own, const std::vector<std::string>& later) {
+  return own.empty() || later.empty() || std::ranges::any_of(later, [&own](const std::string& target) {
+           return std::find(own.begin(), own.end(), target) != own.end();
+         });
+}
+
+/// Throws if a later run changed something on the run's hosts, because an undo would overwrite its changes.
+void check_is_latest_of_its_targets(const History& history, const journal::RunFolder& folder) {
+  if (const auto removed = journal::latest_removed_run(); removed > folder.id) {
+    throw Error("procedure.refused", "runs up to " + removed +
+                                         " were deleted (`opshost runs --prune`), and one of them may have "
+                                         "made changes after the run " +
+                                         folder.id +
+                                         ", which an undo could overwrite; undo the "
+                                         "changes of " +
+                                         folder.id + " by hand");
+  }
+  const auto own = journal::targets_of(*history.start());
+  for (const auto& later : journal::list_runs()) {
+    if (later.id <= folder.id) return;
+    const auto summary = journal::read_summary(later);
+    if (!summary || summary->state == "rolled_back") continue;
+    if (!may_overlap(own, journal::targets_of(summary->start))) continue;
+    if (!journal::read_run(later).history.has_acted()) continue;
+    const bool can_be_rolled_back = summary->state != "abandoned" && !summary->start.flag("script");
+    throw Error("procedure.refused", "the run " + later.id + " (" + summary->state + ") made changes after the run " +
+                                         folder.id + ", and an undo could overwrite them; " +
+                                         (can_be_rolled_back ? "roll back that one first"
+                                                             : "undo the changes of " + folder.id + " by hand"));
+  }
+}
+
+Error nothing_to_resume(const journal::RunFolder& folder, const std::string& state) {
+  return {"procedure.nothing_to_do",
+          "the run " + folder.id + " is " + state + ", there is nothing to resume" + journal::open_run_hint()};
+}
+
+void check_can_be_taken_on(const History& history, const journal::RunFolder& folder, const std::string& mode) {
+  if (history.start() == nullptr) {
+    throw Error("procedure.nothing_to_do",
+                "the run " + folder.id + " was cut off before it began; nothing was done. Run the procedure again");
+  }
+  if (history.start()->flag("script")) {
+    throw Error("procedure.nothing_to_do", "the run " + folder.id +
+                                               " is of a plain script, which cannot be resumed. Run it again, "
+                                               "or make it a procedure (`opshost help procedures`)");
+  }
+  if (mode == "rollback" && history.state() == "done") return check_is_latest_of_its_targets(history, folder);
+  const bool over = history.abandoned() != nullptr || history.state() == "done" || history.state() == "rolled_back";
+  if (history.abandoned() != nullptr || (over && history.owed().empty()))
+    throw nothing_to_resume(folder, history.state());
+  if (over && mode != "cleanup") {
+    throw Error("procedure.nothing_to_do", "the run " + folder.id + " is " + history.state() +
+                                               ", but owes a clean-up; run it with `opshost cleanup " + folder.id +
+                                               "`");
+  }
+}
+
+/// Asks for a confirmation if files of the run were edited: they decide which steps follow.
+void check_edited(const std::vector<std::string>& edited, const RunOptions& options) {
+  if (edited.empty() || options.edited) return;
+  std::string text = "These files of the run were edited since it began:\n";
+  for (const auto& file : edited) text += "  " + file + "\n";
+  const auto answer = confirm(text + "Resume with the edited files?");
+  if (!answer) {
+    throw Error("answer.needed", text +
+                                     "There is no terminal to confirm this; check the "
+                                     "differences, then resume with --edited");
+  }
+  if (!*answer) throw Error("procedure.refused", "not resumed with edited files");
+}
+
+/// A resumed run keeps its original hosts, even if the inventory has changed.
+void take_on_hosts(journal::RunJournal& run, const InventoryChoice& given) {
+  const auto* began_with = run.history().start()->field("inventory");
+  const auto text = [&](std::string_view name) -> std::optional<std::string> {
+    const auto* field = began_with == nullptr ? nullptr : began_with->field(name);
+    const auto* value = field == nullptr ? nullptr : field->get_if<std::string>();
+    return value == nullptr ? std::nullopt : std::optional(*value);
+  };
+  const InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
+  const bool same_file = !given.file || (recorded.file && lasting_script_name(*given.file) == *recorded.file);
+  const bool same_limit = !given.file || given.limit == recorded.limit;
+  if (!same_file || !same_limit) {
+    throw Error("procedure.refused",
+                "the run " + run.folder().id + " began with " +
+                    (recorded.file ? "--inventory " + *recorded.file +
+                                         (recorded.limit ? " --limit '" + *recorded.limit + "'" : "")
+                                   : "no inventory") +
+                    " and keeps those hosts; omit --inventory and --limit, or begin a new run");
+  }
+  use_inventory(recorded);
+  if (recorded.file && !journal::is_unchanged(*recorded.file, text("sha256").value_or(""))) {
+    log(Level::warn,
+        "the inventory " + *recorded.file + " has changed since the run began; the run keeps its original hosts");
+  }
+}
+
+/// Changes to the folder in which the run began, for its relative paths.
+void go_to_folder_of(journal::RunJournal& run) {
+  const auto* began_in = run.history().start()->field("cwd");
+  if (began_in == nullptr) return;
+  const auto named = journal::from_journal_form(*began_in);
+  const auto* path = named.get_if<std::string>();
+  if (path == nullptr) return;
+  if (const char* state = std::getenv("OPSHOST_STATE"); state != nullptr && *state != '\0')
+    ::setenv("OPSHOST_STATE", std::filesystem::absolute(state).c_str(), 1);
+  std::error_code failed;
+  std::filesystem::current_path(*path, failed);
+  if (!failed) return;
+  throw Error("procedure.refused", "the run " + run.folder().id + " was begun in " + *path +
+                                       ", which cannot be entered (" + errno_text(failed.value()) +
+                                       "), and its relative paths refer to that folder; restore it, then resume");
+}
+
+Outcome refused(const Error& error) {
+  Outcome outcome;
+  outcome.error = error;
+  outcome.exit_code = exit_code_of(error);
+  return outcome;
+}
+
+int take_on(const std::string& name, const std::string& mode, const SessionOptions& session, const RunOptions& options,
+            Runtime& runtime) {
+  const auto folder = journal::find_run(name);
+  if (journal::is_given_up(folder)) throw nothing_to_resume(folder, "abandoned");
+  auto run = reopen_run(runtime.scheduler().io(), folder);
+  check_can_be_taken_on(run->history(), folder, mode);
+  take_on_hosts(*run, session.inventory);
+  const auto edited = journal::edited_files(run->history());
+  check_edited(edited, options);
+  go_to_folder_of(*run);
+  hold_to_plan(options, runtime, *run);
+  const auto script_name = run->history().start()->text("script");
+  const auto script = find_named_script(script_name, runtime);
+  ProcedureSlot procedure;
+  const auto loaded = runtime.run_text(script.text, script.chunk_name, {}, procedure.keeper());
+  if (!loaded.returned) {
+    report(loaded, session, runtime);
+    return loaded.exit_code;
+  }
+  if (!procedure.is_procedure()) {
+    throw Error("procedure.nothing_to_do", script_name + " is no longer a procedure; the run " + folder.id +
+                                               " cannot be resumed with it. Restore the file");
+  }
+  const auto* params = run->history().start()->field("params");
+  ValueMap request{{"mode", mode},
+                   {"name", run->history().start()->text("procedure")},
+                   {"params", params == nullptr ? Value(ValueMap()) : run->value_of(*params)}};
+  if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
+  if (!journal::is_fleet(run->history())) settle_journal_copy(*run, options);
+  runtime.gate().journal = run;
+  runtime.vm().context().run = run.get();
+  return run_procedure(runtime, procedure, std::move(request), options, session);
+}
+
+int take_on_or_report(const std::string& name, const std::string& mode, const SessionOptions& session,
+                      const RunOptions& options, const Modules& modules) {
+  const auto runtime = open_session(session, modules);
+  try {
+    return take_on(name, mode, session, options, *runtime);
+  } catch (const Error& error) {
+    if (error.code().starts_with("usage.")) throw;
+    (void)runtime->run_text("require 'ops.procedure'", "=[opshost] resume", {});  // declares the advice for this error
+    const auto outcome = refused(error);
+    report(outcome, session, *runtime);
+    return outcome.exit_code;
+  }
+}
+
+}  // namespace
+
+Command resume_command(const Modules& modules) {
+  auto session = std::make_shared<SessionOptions>();
+  auto options = std::make_shared<RunOptions>();
+  auto rollback = std::make_shared<bool>(false);
+  Command command{.name = "resume",
+                  .summary = "resume an interrupted or failed run",
+                  .arguments = "RUN",
+                  .required_arguments = 1,
+                  .options = session_options(session)};
+  for (auto& option : run_options(options)) command.options.push_back(std::move(option));
+  for (auto& option : reopened_options(options)) command.options.push_back(std::move(option));
+  command.options.push_back(as_planned_option(*options));
+  command.options.push_back({.name = "--edited",
+                             .value_name = "",
+                             .doc = "continue although files of the run were edited",
+                             .set = [options](const std::string&) { options->edited = true; }});
+  command.options.push_back(
+      {.name = "--rollback", .value_name = "", .doc = "undo the run's changes", .set = [rollback](const std::string&) {
+         *rollback = true;
+       }});
+  command.options.push_back(journal_copy_option(*options));
+  command.options.push_back(take_over_option(*options));
+  for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
+  for (auto& option : resumed_fleet_options(*options)) command.options.push_back(std::move(option));
+  command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
+  command.run = [=](const std::vector<std::string>& arguments) {
+    return take_on_or_report(arguments.front(), *rollback ? "rollback" : "resume", *session, *options, modules);
+  };
+  return command;
+}
+
+Command cleanup_command(const Modules& modules) {
+  auto session = std::make_shared<SessionOptions>();
+  auto options = std::make_shared<RunOptions>();
+  Command command{.name = "cleanup",
+                  .summary = "run only the owed clean-ups of a run",
+                  .arguments = "RUN",
+                  .required_arguments = 1,
+                  .options = session_options(session)};
+  command.options.push_back({.name = "--edited",
+                             .value_name = "",
+                             .doc = "continue although files of the run were edited",
+                             .set = [options](const std::string&) { options->edited = true; }});
+  command.options.push_back(as_planned_option(*options));
+  command.options.push_back(journal_copy_option(*options));
+  command.options.push_back(take_over_option(*options));
+  for (auto& option : watching_options(*options)) {
+    if (option.name != "--on-failure") command.options.push_back(std::move(option));
+  }
+  command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
+  command.run = [=](const std::vector<std::string>& arguments) {
+    return take_on_or_report(arguments.front(), "cleanup", *session, *options, modules);
+  };
+  return command;
+}
+
+}  // namespace opshost::cli

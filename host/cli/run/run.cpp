@@ -1,0 +1,140 @@
+// opshost run SCRIPT [ARGUMENT...]: a procedure, or a plain script.
+#include "host/cli/check/script_check.hpp"
+#include "host/cli/check/script_kind.hpp"
+#include "host/cli/commands.hpp"
+#include "host/cli/fleet/fleet_options.hpp"
+#include "host/cli/plan/saved_plan.hpp"
+#include "host/cli/run/journal_copy.hpp"
+#include "host/cli/run/overlooked.hpp"
+#include "host/cli/run/procedure_run.hpp"
+#include "host/cli/scripts/describe.hpp"
+#include "host/runtime/base/text/habits.hpp"
+#include "host/runtime/declare/procedure.hpp"
+#include "host/runtime/journal/script_journal.hpp"
+#include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/source/source_lexer.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+constexpr const char* kOnlyProcedures = "only the steps of a procedure run as a fleet";
+
+/// Ends a plain script. It cannot be resumed; its journal is only a record.
+int finish_script(const Outcome& outcome, journal::ScriptJournal& journal, const SessionOptions& session,
+                  Runtime& runtime, const std::optional<Outcome>& overlooked) {
+  const auto& ending = overlooked ? *overlooked : outcome;
+  if (auto* run = journal.run()) {
+    ValueMap fields{{"state", outcome.returned ? "done" : "failed"},
+                    {"exit_code", ending.exit_code},
+                    {"unfinished", !outcome.returned && journal.sent_any_change()}};
+    if (!ending.returned) fields.emplace_back("error", journal::to_journal_form(journal::error_fields(ending.error)));
+    write_result(*run, std::move(fields));
+  }
+  if (ending.returned) return 0;
+  report(ending, session, runtime);
+  return ending.exit_code;
+}
+
+/// False for a plain script without `...`, which cannot see its arguments.
+bool may_take_arguments(const std::string& text) {
+  SourceLexer lexer(text);
+  for (auto token = lexer.next(); token.kind != Token::Kind::end; token = lexer.next()) {
+    const bool defines = token.kind == Token::Kind::name && token.text == "define";
+    if (token.kind == Token::Kind::broken || token.is("...") || defines) return true;
+  }
+  return kind_of(text) != ScriptKind::script;
+}
+
+/// `run fix.lua --dry-run` must not make the changes, nor `--journal-copy` make them without a copy.
+void refuse_ignored_options(const std::string& name, const std::string& text, const std::vector<std::string>& words) {
+  const auto instead = habit_of_option("--dry-run");
+  for (const auto& word : words) {
+    const auto option = word.substr(0, word.find('='));
+    const bool is_copy = option == "--journal-copy";
+    const bool is_fleet = option == "--on";
+    if ((!is_copy && !is_fleet && habit_of_option(option) != instead) || may_take_arguments(text)) continue;
+    const std::string_view only = is_copy ? "only a procedure has a copy of its journal" : kOnlyProcedures;
+    throw Error("usage.option", name + " takes no arguments, so it would ignore " + word + " and make its changes; " +
+                                    std::string(is_copy || is_fleet ? only : instead));
+  }
+}
+
+int run_script(SessionOptions& session, RunOptions& options, const Modules& modules, const std::vector<Option>& ours,
+               std::vector<std::string> arguments) {
+  const auto runtime = open_session(session, modules);
+  if (const auto failed = read_inventory(session, *runtime)) return *failed;
+  const auto name = arguments.front();
+  const auto script = find_named_script(name, *runtime);
+  if (const auto refused = refuse_mistakes(script, name, session, *runtime)) return *refused;
+  arguments.erase(arguments.begin());
+  refuse_ignored_options(name, script.text, arguments);
+  take_saved_plan(arguments, options, script.text);
+  auto& vm = runtime->vm();
+  const auto journal = std::make_shared<journal::ScriptJournal>(runtime->scheduler().io(), lasting_script_name(name),
+                                                                arguments, [&vm] { return lua::files_of(vm); });
+  if (!options.journal_copy.value_or("").empty()) {
+    journal->refuse_changes(
+        Error("usage.option", "--journal-copy is for the steps of a procedure, and this change of " + name +
+                                  " is in none; nothing was sent"));
+  }
+  if (!options.fleet.empty()) {
+    journal->refuse_changes(Error("usage.option", std::string(kOnlyProcedures) + ", and this change of " + name +
+                                                      " is in none; nothing was sent"));
+  }
+  runtime->gate().journal = journal;
+  hold_to_plan(options, *runtime);
+  runtime->gate().begin(about_script(name, arguments));
+  ProcedureSlot procedure;
+  const auto outcome = runtime->run_text(script.text, script.chunk_name, arguments, procedure.keeper());
+  // Code of a procedure's file outside of `run` may have made changes, too.
+  const bool is_over = outcome.returned && !procedure.is_procedure();
+  const auto overlooked = is_over ? overlooked_failures(*runtime) : std::nullopt;
+  const int loaded = finish_script(outcome, *journal, session, *runtime, overlooked);
+  if (outcome.returned) check_returned(procedure, *runtime, script.chunk_name);
+  if (!procedure.is_procedure()) {
+    if (outcome.returned && (options.events_file || options.on_failure))
+      log(Level::warn, "--events and --on-failure are for procedures, and " + name + " is a plain script");
+    if (outcome.returned && !options.fleet.empty())
+      throw Error("usage.option", name + " is a plain script and has run on this machine; " + kOnlyProcedures);
+    return loaded;
+  }
+  runtime->gate().journal = nullptr;
+  take_options_behind(arguments, ours, session, *runtime, procedure, name);
+  hold_to_plan(options, *runtime);
+  if (asks_for_help(*runtime, procedure, name, arguments))
+    return show_description(*runtime, procedure, name, script.text, session.json);
+  ValueList words(arguments.begin(), arguments.end());
+  return run_procedure(*runtime, procedure,
+                       {{"mode", "run"},
+                        {"name", lasting_script_name(name)},
+                        {"script", lasting_script_name(name)},
+                        {"arguments", std::move(words)}},
+                       options, session);
+}
+
+}  // namespace
+
+Command run_command(const Modules& modules) {
+  auto session = std::make_shared<SessionOptions>();
+  auto options = std::make_shared<RunOptions>();
+  Command command{.name = "run",
+                  .summary = "run a procedure or a script",
+                  .arguments = "SCRIPT [ARGUMENT...]",
+                  .required_arguments = 1,
+                  .arguments_are_the_scripts = true,
+                  .options = session_options(session)};
+  for (auto& option : run_options(options)) command.options.push_back(std::move(option));
+  for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
+  command.options.push_back(as_planned_option(*options));
+  command.options.push_back(journal_copy_option(*options));
+  for (auto& option : fleet_options(*options)) command.options.push_back(std::move(option));
+  command.options.push_back(unchecked_option(session));
+  command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
+  command.run = [session, options, modules, ours = command.options](const std::vector<std::string>& arguments) {
+    return run_script(*session, *options, modules, ours, arguments);
+  };
+  return command;
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,41 @@
+#include "host/runtime/base/text/call_text.hpp"
+
+namespace opshost {
+
+namespace {
+
+/// Drops the outer subjects: "host h1 > engine tcp://h1:2376 > container web-1" becomes "container web-1 of engine
+/// tcp://h1:2376".
+std::string shown_subject(const std::string& subject) {
+  const auto last = subject.rfind(kWithin);
+  if (last == std::string::npos) return subject;
+  auto name = subject.substr(last + kWithin.size());
+  const auto before = subject.rfind(kWithin, last - 1);
+  if (before == std::string::npos) return name;
+  return name + " of " + subject.substr(before + kWithin.size(), last - before - kWithin.size());
+}
+
+constexpr std::size_t kShort = 80;
+
+std::string call_text_of(const std::string& function, const ValueList& arguments, const std::string& subject,
+                         std::size_t max_string) {
+  std::string text;
+  for (const auto& argument : arguments) text += (text.empty() ? "" : ", ") + describe(argument, max_string);
+  // A function's arguments name its subject, a method's do not.
+  const bool is_method = function.find(':') != std::string::npos;
+  return function + "(" + text + ")" + (is_method && !subject.empty() ? " on " + shown_subject(subject) : "");
+}
+
+}  // namespace
+
+std::string call_text(const std::string& function, const ValueList& arguments, const std::string& subject) {
+  return call_text_of(function, arguments, subject, kShort);
+}
+
+std::string whole_call_text(const std::string& function, const ValueList& arguments, const std::string& subject) {
+  // For files a plan also shows the diff, which tells more than the new text.
+  constexpr std::size_t kWhole = 2000;
+  return call_text_of(function, arguments, subject, function.ends_with("write_file") ? kShort : kWhole);
+}
+
+}  // namespace opshost

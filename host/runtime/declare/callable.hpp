@@ -1,0 +1,353 @@
+#pragma once
+// A declared function with its C++ implementation, and the entry of every call from Lua.
+#include <memory>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+#include "host/runtime/base/description.hpp"
+#include "host/runtime/declare/convert.hpp"
+#include "host/runtime/declare/handle.hpp"
+#include "host/runtime/declare/operation.hpp"
+#include "host/runtime/lua/context.hpp"
+
+namespace opshost::lua {
+
+class Callable : public FunctionInfo {
+ public:
+  Callable() = default;
+  Callable(const Callable&) = delete;
+  Callable& operator=(const Callable&) = delete;
+  virtual ~Callable() = default;
+
+  /// Runs the call: returns how many results were pushed, or kPark. Throws Error.
+  virtual int call(lua_State* state) = 0;
+};
+
+/// Pushes the Lua function for scripts. The Callable must outlive the VM. May raise (memory).
+void push_callable(lua_State* state, Callable& callable);
+/// The same, but the Lua function owns the Callable. May raise (memory).
+void push_owned_callable(lua_State* state, std::shared_ptr<Callable> callable);
+
+/// Thrown if the fiber was stopped before the call began.
+struct StoppedFiber : std::exception {};
+/// Thrown if a plan needs a value that only the run will have.
+struct PlanUnknown : std::exception {
+  explicit PlanUnknown(std::string label) : label(std::move(label)) {}
+  std::string label;
+};
+
+// These push an error value and return kRaise. The native function returns that, and its entry then calls lua_error: at
+// that point no C++ object is alive that lua_error would leak.
+int push_raised(lua_State* state, Error error, const FunctionInfo& info);
+int push_raised_stop(lua_State* state, const std::string& operation);
+int push_raised_unknown(lua_State* state, const PlanUnknown& unknown);
+
+/// Throws Error("usage.argument"), which names the argument, the place in it and the problem.
+[[noreturn]] void throw_wrong_argument(const FunctionInfo& info, int position, const Mismatch& mismatch);
+void check_argument_count(lua_State* state, const FunctionInfo& info, int given);
+
+/// The gate for a call that returns without waiting and only observes.
+void admit_at_once(lua_State* state, const Callable& callable);
+/// The gate for a waiting call. True: the call is a change in a plan, so it is listed and not sent.
+bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent);
+/// In a plan, a read with an unknown argument is not made: pushes an unknown as its result.
+int answer_with_unknown_argument(lua_State* state, const Callable& callable);
+/// Describes the call for the journal and plans. If the gate does nothing for the call, `intent` gets only the subject
+/// and arguments, for messages. `repeatable`: from the declaration or the call's options.
+void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable);
+
+/// The parameter and result types of a C++ function.
+template <class F>
+struct Signature;
+template <class R, class... Args>
+struct Signature<R (*)(Args...)> {
+  using Self = void;
+  using Result = R;
+  using Params = std::tuple<std::remove_cvref_t<Args>...>;
+  static constexpr bool takes_call = false;
+};
+template <class R, class... Args>
+struct Signature<R (*)(Call&, Args...)> : Signature<R (*)(Args...)> {
+  static constexpr bool takes_call = true;
+};
+template <class T, class R, class... Args>
+struct Signature<R (T::*)(Args...)> : Signature<R (*)(Args...)> {
+  using Self = T;
+};
+template <class T, class R, class... Args>
+struct Signature<R (T::*)(Args...) const> : Signature<R (T::*)(Args...)> {};
+template <class T, class R, class... Args>
+struct Signature<R (T::*)(Call&, Args...)> : Signature<R (*)(Call&, Args...)> {
+  using Self = T;
+};
+template <class T, class R, class... Args>
+struct Signature<R (T::*)(Call&, Args...) const> : Signature<R (T::*)(Call&, Args...)> {};
+
+/// A free function as a method. It gets the handle's object by value, because the script may close the handle while a
+/// call runs.
+template <class F>
+struct FreeMethod {
+  F function;
+};
+template <class T, class R, class... Args>
+struct Signature<FreeMethod<R (*)(std::shared_ptr<T>, Args...)>> : Signature<R (*)(Args...)> {
+  using Self = T;
+};
+template <class T, class R, class... Args>
+struct Signature<FreeMethod<R (*)(Call&, std::shared_ptr<T>, Args...)>> : Signature<R (*)(Call&, Args...)> {
+  using Self = T;
+};
+template <class F>
+auto as_method(F function) {
+  if constexpr (std::is_member_function_pointer_v<F>) {
+    return function;
+  } else {
+    return FreeMethod<F>{function};
+  }
+}
+
+template <class R>
+struct AwaitedResult {
+  using type = R;
+  static constexpr bool waits = false;
+};
+template <class R>
+struct AwaitedResult<Awaitable<R>> {
+  using type = R;
+  static constexpr bool waits = true;
+};
+
+/// A pointer to an option record; nullptr if the record is optional and absent.
+template <class T>
+const T* given(const T& param) {
+  return &param;
+}
+template <class T>
+const T* given(const std::optional<T>& param) {
+  return param ? &*param : nullptr;
+}
+
+/// Reserved field names: in any option record, `grace`, `timeout` and `repeatable` change how the host runs the call.
+template <class Params>
+Duration grace_of(const Params& params) {
+  Duration grace{};
+  std::apply(
+      [&](const auto&... param) {
+        (
+            [&] {
+              if constexpr (requires { Duration(given(param)->grace); }) {
+                if (given(param) != nullptr) grace += given(param)->grace;
+              }
+            }(),
+            ...);
+      },
+      params);
+  return grace;
+}
+/// The handle's default timeout, for calls without their own.
+template <class Self>
+std::optional<Duration> default_timeout_of(const Self& self) {
+  if constexpr (requires { self->default_timeout(); }) {
+    return self->default_timeout();
+  } else {
+    return std::nullopt;
+  }
+}
+template <class Params>
+std::optional<Duration> timeout_of(const FunctionInfo& info, std::optional<Duration> handles, const Params& params) {
+  std::optional<Duration> timeout = handles ? handles : info.timeout;
+  if (timeout) *timeout += grace_of(params);
+  std::apply(
+      [&](const auto&... param) {
+        (
+            [&] {
+              if constexpr (requires { std::optional<Duration>(given(param)->timeout); }) {
+                if (given(param) == nullptr) return;
+                if (const std::optional<Duration> wanted = given(param)->timeout) timeout = wanted;
+              }
+            }(),
+            ...);
+      },
+      params);
+  return timeout;
+}
+template <class Params>
+bool repeatable_of(const FunctionInfo& info, const Params& params) {
+  bool repeatable = info.repeatable;
+  std::apply(
+      [&](const auto&... param) {
+        (
+            [&] {
+              if constexpr (requires { bool(given(param)->repeatable); }) {
+                repeatable = repeatable || (given(param) != nullptr && given(param)->repeatable);
+              }
+            }(),
+            ...);
+      },
+      params);
+  return repeatable;
+}
+
+/// Calls the function with self, the Call where it takes one, and the decoded parameters.
+template <class F>
+struct Target {
+  using Sig = Signature<F>;
+  using Self = typename Sig::Self;
+  static constexpr bool is_method = !std::is_void_v<Self>;
+  using SelfPointer = std::conditional_t<is_method, std::shared_ptr<Self>, std::monostate>;
+
+  F function;
+  SelfPointer self{};
+  typename Sig::Params params{};
+
+  /// Reads self and params from the stack. False: one of them is a plan's unknown, and the others are valid.
+  bool read(lua_State* state, const FunctionInfo& info) {
+    const bool self_known = read_self(state, info);
+    check_argument_count(state, info, lua_gettop(state) - (is_method ? 1 : 0));
+    return read_params(state, info, std::make_index_sequence<std::tuple_size_v<typename Sig::Params>>()) && self_known;
+  }
+
+  template <class... MaybeCall>
+  decltype(auto) operator()(MaybeCall&... call) {
+    return std::apply(
+        [&](auto&... param) -> decltype(auto) {
+          if constexpr (!is_method) {
+            return function(call..., std::move(param)...);
+          } else if constexpr (std::is_member_function_pointer_v<F>) {
+            return ((*self).*function)(call..., std::move(param)...);
+          } else {
+            return function.function(call..., std::move(self), std::move(param)...);
+          }
+        },
+        params);
+  }
+
+ private:
+  bool read_self([[maybe_unused]] lua_State* state, [[maybe_unused]] const FunctionInfo& info) {
+    if constexpr (is_method) return read_one(state, info, 0, 1, self);
+    return true;
+  }
+  template <std::size_t... I>
+  bool read_params([[maybe_unused]] lua_State* state, [[maybe_unused]] const FunctionInfo& info,
+                   std::index_sequence<I...>) {
+    bool known = true;  // NOLINT(misc-const-correctness): without parameters it stays
+    ((known = read_one(state, info, static_cast<int>(I) + 1, static_cast<int>(I) + (is_method ? 2 : 1),
+                       std::get<I>(params)) &&
+              known),
+     ...);
+    return known;
+  }
+  /// `position` is the argument's number in messages; 0 is self.
+  template <class T>
+  static bool read_one(lua_State* state, const FunctionInfo& info, int position, int index, T& out) {
+    Mismatch mismatch;
+    if (Convert<T>::read(state, index, out, mismatch)) return true;
+    if (mismatch.plan_unknown) return false;
+    throw_wrong_argument(info, position, mismatch);
+  }
+};
+
+/// Pushes the result of a call. Specialised for streams, which need to know their call (stream.hpp).
+template <class T>
+struct PushResult {
+  static void push(lua_State* state, const T& value, const FunctionInfo&, std::optional<Duration>) {
+    lua::push<T>(state, value);
+  }
+};
+
+/// A function that returns without waiting. It can only observe: a change waits for its journal record.
+template <class F>
+class ImmediateCallable final : public Callable {
+ public:
+  explicit ImmediateCallable(F function) : function_(function) {}
+
+  int call(lua_State* state) override {
+    Target<F> target{function_};
+    const bool known = target.read(state, *this);
+    admit_at_once(state, *this);
+    if (!known) return answer_with_unknown_argument(state, *this);
+    using Result = typename Signature<F>::Result;
+    if constexpr (std::is_void_v<Result>) {
+      target();
+      return 0;
+    } else {
+      // If the result is a stream: the timeout of each step.
+      const auto step_timeout = timeout_of(*this, default_timeout_of(target.self), target.params);
+      PushResult<std::remove_cvref_t<Result>>::push(state, target(), *this, step_timeout);
+      return 1;
+    }
+  }
+
+ private:
+  F function_;
+};
+
+template <class F>
+class TypedOperation final : public Operation {
+ public:
+  using Result = typename AwaitedResult<typename Signature<F>::Result>::type;
+
+  TypedOperation(Context& context, const FunctionInfo& info, F function)
+      : Operation(context, info), info_(info), target_{function} {}
+  Target<F>& target() { return target_; }
+
+ protected:
+  Awaitable<void> execute() override {
+    if constexpr (std::is_void_v<Result>) {
+      co_await start();
+    } else {
+      result_.emplace(co_await start());
+    }
+  }
+  int push_results(lua_State* state) override {
+    if constexpr (std::is_void_v<Result>) {
+      return 0;
+    } else {
+      PushResult<Result>::push(state, *result_, info_, timeout());
+      return 1;
+    }
+  }
+
+ private:
+  auto start() {
+    if constexpr (Signature<F>::takes_call) {
+      Call& call = *this;
+      return target_(call);
+    } else {
+      return target_();
+    }
+  }
+
+  struct Nothing {};
+  const FunctionInfo& info_;
+  Target<F> target_;
+  std::optional<std::conditional_t<std::is_void_v<Result>, Nothing, Result>> result_;
+};
+
+/// A function that parks the calling fiber.
+template <class F>
+class WaitingCallable final : public Callable {
+ public:
+  explicit WaitingCallable(F function) : function_(function) {}
+
+  int call(lua_State* state) override {
+    const auto operation = std::make_shared<TypedOperation<F>>(context_of(state), *this, function_);
+    const bool known = operation->target().read(state, *this);
+    const auto& params = operation->target().params;
+    fill_intent(operation->intent(), state, *this, repeatable_of(*this, params));
+    if (is_only_planned(state, *this, operation->intent())) {
+      operation->begin_planned();
+      return kPark;
+    }
+    if (!known) return answer_with_unknown_argument(state, *this);
+    const auto handles = default_timeout_of(operation->target().self);
+    operation->begin(timeout_of(*this, handles, params), grace_of(params));
+    return kPark;
+  }
+
+ private:
+  F function_;
+};
+
+}  // namespace opshost::lua

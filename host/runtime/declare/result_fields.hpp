@@ -1,0 +1,18 @@
+#pragma once
+// Warns once when a script reads a misspelt field of a result. The field still reads as nil.
+#include <lua.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "host/runtime/base/type.hpp"
+
+namespace opshost::lua {
+
+/// The field that was probably meant: the nearest name, or the one that other tools call so ("rc").
+std::optional<std::string> meant_field(const Type& record, std::string_view name);
+
+/// Adds this warning to the table on top of the stack. May raise (memory).
+void watch_fields(lua_State* state, const Type& record);
+
+}  // namespace opshost::lua

@@ -1,0 +1,15 @@
+#pragma once
+// One change as one line of text, for reports, questions and `opshost show`.
+#include <string>
+
+#include "host/runtime/journal/history.hpp"
+
+namespace opshost::journal {
+
+/// The call with its whole command: `Container:exec("mysqladmin shutdown") on container db-1 of host a`.
+std::string call_text(const Change& change);
+
+/// The call, its state and its notes: `...: not confirmed, pid 4711`.
+std::string change_text(const Change& change);
+
+}  // namespace opshost::journal

@@ -1,0 +1,210 @@
+#pragma once
+// The state of a run, computed from its records: for a run in progress, a resume and `show`.
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "host/runtime/journal/journal.hpp"
+#include "host/runtime/journal/records.hpp"
+
+namespace opshost::journal {
+
+/// Journal keys of changes that run a command. `tracked` says how to query the command after a crash: {module, kind,
+/// ...}, with kind "run" or "job". `untracked` says why that is impossible.
+inline constexpr std::string_view kTracked = "tracked";
+inline constexpr std::string_view kUntracked = "untracked";
+
+struct Change {
+  ChangeId id = 0;
+  std::uint64_t record = 0;  ///< number of its intent record
+  std::string time;
+  std::string step;
+  std::string function;
+  std::string subject;
+  std::string at;
+  Value arguments;
+  bool repeatable = false;
+  std::string diff;         ///< of the text it changed; empty: none was recorded
+  std::size_t planned = 0;  ///< its number in the saved plan; 0: none
+  ValueMap notes;
+  bool answered = false;        ///< it has an outcome
+  std::optional<Value> error;   ///< of the outcome: {code, message, maybe_applied, ...}
+  std::optional<Value> result;  ///< of the outcome
+
+  /// True if it was sent, or may have been.
+  [[nodiscard]] bool sent() const;
+  /// nullptr: no such note.
+  [[nodiscard]] const Value* note(std::string_view key) const;
+  /// True if the command can be queried: its result is unknown, but its pid, output and exit code are stored where it
+  /// runs. A started job can always be queried.
+  [[nodiscard]] bool can_be_asked() const;
+  /// The address of the host that it changes, and the host's name, as far as `subject` has them.
+  [[nodiscard]] std::vector<std::string> hosts() const;
+  /// "sent", "not sent", "no answer", "may have been applied": for a person.
+  [[nodiscard]] std::string state() const;
+};
+
+struct Step {
+  std::string path;
+  std::uint64_t begun = 0;        ///< record
+  std::uint64_t first_begun = 0;  ///< the first `step` record
+  std::string began_at;           ///< its time
+  std::string ended_at;
+  bool spans_resume = false;  ///< a resume began between these two times
+  std::string at;
+  std::size_t attempts = 0;
+  std::vector<ChangeId> changes;     ///< of all attempts
+  std::size_t first_of_attempt = 0;  ///< index in `changes`: those from here on are the current attempt's
+  bool acted = false;
+  std::optional<Value> value;   ///< of `acted` or `end`, in journal form
+  std::string state = "begun";  ///< begun, failed, done, already, skipped
+  std::optional<Value> seen;
+  std::optional<Value> error;
+  std::string by;           ///< skipped: the person or the option that said so
+  std::uint64_t ended = 0;  ///< record
+  std::uint64_t kept = 0;   ///< record at which its group ended while it was reopened: it counts as begun there
+  bool reopened = false;    ///< a clean-up may have undone it
+  bool was_done = false;    ///< it was finished when it was reopened, and has not been attempted since
+  bool given_up = false;    ///< it was unfinished when a `try` around it ended, so the run went on without it
+  bool visited = false;     ///< reached in this process
+
+  [[nodiscard]] bool finished() const { return state == "done" || state == "already" || state == "skipped"; }
+  /// Finished and not reopened.
+  [[nodiscard]] bool settled() const { return finished() && !reopened; }
+};
+
+struct Cleanup {
+  std::string path;
+  std::string group;
+  std::uint64_t registered = 0;  ///< record
+  std::string state;             ///< registered, ran, failed
+  std::optional<Value> error;
+  [[nodiscard]] bool owed() const { return state != "ran"; }
+};
+
+struct Answer {
+  std::string kind;
+  std::string text;
+  Value value;
+  std::string by;
+  std::uint64_t record = 0;
+};
+
+class History {
+ public:
+  void apply(const Record& record);
+
+  /// Removes a change whose intent could not be written: it was not sent.
+  void forget_change(ChangeId id);
+
+  [[nodiscard]] const Record* start() const { return start_ ? &*start_ : nullptr; }
+  [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
+  [[nodiscard]] const std::string& last_time() const { return last_time_; }
+
+  Step* step(const std::string& path);
+  [[nodiscard]] const std::map<std::string, Step>& steps() const { return steps_; }
+  [[nodiscard]] const Change* change(ChangeId id) const;
+  [[nodiscard]] const std::map<ChangeId, Change>& changes() const { return changes_; }
+  [[nodiscard]] std::vector<const Change*> attempt_changes(const Step& step) const;
+  [[nodiscard]] bool changed(const Step& step) const;
+  [[nodiscard]] bool sent_any_change() const;
+  /// `manual` steps that a person did. Their effects are in no record of a change.
+  [[nodiscard]] std::vector<std::string> done_by_hand() const;
+  /// True if the run may have changed something: a change was or may have been sent, or a person did a manual step.
+  [[nodiscard]] bool has_acted() const;
+  /// A fact, try or require; nullptr: not recorded.
+  [[nodiscard]] const Record* recorded(const std::string& kind, const std::string& path) const;
+  [[nodiscard]] const std::map<std::string, Record>& recorded() const { return recorded_; }
+  [[nodiscard]] const Answer* answer(const std::string& path) const;
+  [[nodiscard]] const std::map<std::string, Answer>& answers() const { return answers_; }
+  /// False if a resume may ask again: since the answer no step of its group finished and no manual step was done.
+  [[nodiscard]] bool acted_upon(const std::string& path) const;
+  [[nodiscard]] const std::map<std::string, Cleanup>& cleanups() const { return cleanups_; }
+  [[nodiscard]] std::vector<const Cleanup*> owed() const;
+  [[nodiscard]] bool group_ended(const std::string& path) const { return groups_.contains(path); }
+  /// Finished steps of the group that this process did not reach.
+  [[nodiscard]] std::vector<std::string> unvisited(const std::string& group) const;
+  /// The steps of the group that a clean-up may have undone.
+  [[nodiscard]] std::vector<std::string> reopened(const std::string& group);
+  [[nodiscard]] const std::vector<Record>& logs() const { return logs_; }
+
+  /// The latest `result` record; nullptr: none, or the run was resumed since.
+  [[nodiscard]] const Record* result() const { return result_ ? &*result_ : nullptr; }
+  /// The machine that has the copy of this journal; empty: none.
+  [[nodiscard]] const std::string& journal_copy() const { return journal_copy_; }
+  /// The machine of the process that began or last continued the run.
+  [[nodiscard]] const std::string& machine() const { return machine_; }
+  [[nodiscard]] const Record* abandoned() const { return abandoned_ ? &*abandoned_ : nullptr; }
+  [[nodiscard]] bool rolling_back() const { return rolling_back_ && !rolled_back_; }
+  [[nodiscard]] bool rolled_back() const { return rolled_back_; }
+  /// running (or killed), done, failed, refused, interrupted, rolled_back, abandoned.
+  [[nodiscard]] std::string state() const;
+  /// True if the run needs a resume or a clean-up: it has acted and is neither done nor abandoned, or a clean-up is
+  /// owed.
+  [[nodiscard]] bool unfinished() const;
+  /// The same, if the run ended now in this state.
+  [[nodiscard]] bool unfinished_as(const std::string& state) const;
+  /// The hosts that the run has locked, and those that its changes name, each by name and by address.
+  [[nodiscard]] std::set<std::string> hosts() const;
+  /// The saved plan that the run is held to: {name, sha256, document}; nullptr: none.
+  [[nodiscard]] const Value* plan() const { return plan_ ? &*plan_ : nullptr; }
+  /// The numbers of the plan's changes that finished steps have sent, if the run was stopped because it left the plan;
+  /// else none: a resume may make up for steps that failed before later ones.
+  [[nodiscard]] std::vector<std::size_t> made_before_leaving_plan() const;
+  /// All Lua files of the run: {name, sha256, origin}.
+  [[nodiscard]] ValueList files() const;
+
+ private:
+  void apply_start(const Record& record);
+  void apply_session(const Record& record);
+  void apply_process(const Record& record);
+  void apply_step(const Record& record);
+  void apply_attempt(const Record& record);
+  void apply_intent(const Record& record);
+  void apply_note(const Record& record);
+  void apply_outcome(const Record& record);
+  void apply_acted(const Record& record);
+  void apply_end(const Record& record);
+  void apply_cleanup(const Record& record);
+  void apply_group(const Record& record);
+  void apply_try(const Record& record);
+  void apply_answer(const Record& record);
+  void reopen_after(const Cleanup& cleanup);
+  void for_each_within(const std::string& group, const std::function<void(Step&)>& each);
+
+  std::optional<Record> start_;
+  std::optional<Record> result_;
+  std::optional<Record> abandoned_;
+  std::map<std::string, Step> steps_;
+  std::map<ChangeId, Change> changes_;
+  std::map<std::string, Record> recorded_;  ///< by kind and path
+  std::map<std::string, Cleanup> cleanups_;
+  std::map<std::string, Answer> answers_;
+  std::map<std::string, std::uint64_t> groups_;
+  std::vector<Record> logs_;
+  std::set<std::string> later_targets_;  ///< locked after the start
+  ValueList files_;
+  std::optional<Value> plan_;
+  std::uint64_t planned_since_ = 0;  ///< the record that brought the plan
+  bool left_plan_ = false;
+  std::uint64_t last_session_ = 0;  ///< the record with which the last resume began
+  std::uint64_t last_number_ = 0;
+  std::string last_time_;
+  std::string journal_copy_;
+  std::string machine_;
+  bool rolling_back_ = false;
+  bool rolled_back_ = false;
+};
+
+/// True for the group's path and all paths in it; "" is the whole run.
+bool is_within(const std::string& path, const std::string& group);
+
+/// Prefixes of steps that the run adds itself.
+inline constexpr std::string_view kCleanupStep = "clean-up: ";
+inline constexpr std::string_view kUndoStep = "undo: ";
+
+}  // namespace opshost::journal

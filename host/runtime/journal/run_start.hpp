@@ -1,0 +1,30 @@
+#pragma once
+// Writes the first and the last record of a run, and the first record of each resume.
+#include "host/runtime/base/value.hpp"
+#include "host/runtime/journal/run_journal.hpp"
+
+namespace opshost::journal {
+
+/// A Lua file of the run.
+struct FileHash {
+  std::string name;
+  std::string sha256;
+  bool built_in = false;
+};
+
+Value file_fields(const FileHash& file);
+
+/// Writes `fields` (procedure, params, ...) with who, version and files. The record is durable on return, and also goes
+/// to syslog. Throws Error.
+void write_start(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files);
+void write_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files);
+/// Writes the last record of this process, also to syslog. `fields`: state, exit_code, value or error, owed.
+void write_result(RunJournal& run, ValueMap fields);
+
+/// True if the file exists and has that SHA-256.
+bool is_unchanged(const std::string& path, const std::string& sha256);
+
+/// Files of the run that have changed on disk: "/etc/opshost/scripts/a.lua (edited)".
+std::vector<std::string> edited_files(const History& history);
+
+}  // namespace opshost::journal

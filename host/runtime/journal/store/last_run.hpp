@@ -1,0 +1,25 @@
+#pragma once
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "host/runtime/journal/store/run_store.hpp"
+
+namespace opshost::journal {
+
+/// {state, result, facts} of the latest run of the procedure that sent a change. `target` selects runs on that host; ""
+/// means all. The run `except` is skipped. nullopt: none.
+std::optional<Value> last_run_of(const std::string& procedure, const std::string& target, const std::string& except);
+
+/// Tells which runs last_run_of() can answer with.
+class LastRuns {
+ public:
+  /// Ask about every run, latest first. Plain scripts, which have no facts and results, do not count.
+  bool has(const RunFolder& folder, const Record& start);
+
+ private:
+  std::set<std::pair<std::string, std::string>> known_;  ///< procedure and target
+};
+
+}  // namespace opshost::journal

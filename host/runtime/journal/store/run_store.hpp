@@ -1,0 +1,76 @@
+#pragma once
+// The folder of runs: /var/lib/opshost for root, else $XDG_STATE_HOME/opshost (~/.local/state/opshost). OPSHOST_STATE
+// overrides it. Folders have mode 0700, files 0600.
+//
+//   runs/20260301-050211-250/journal.jsonl, values/, lock
+//   targets/NAME        the run that holds the target; locked while a process works on it
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/journal/history.hpp"
+
+namespace opshost::journal {
+
+/// The state folder; created if missing. Throws Error("journal.not_writable").
+std::string state_folder();
+
+struct RunFolder {
+  std::string id;
+  std::string path;
+};
+
+/// Creates an empty folder for a new run.
+RunFolder new_run_folder();
+
+/// Finds a run by its id, the first or last part of an id, or "last". Throws Error("usage.run") with the nearest ids.
+RunFolder find_run(const std::string& name);
+
+/// Every run, latest first.
+std::vector<RunFolder> list_runs();
+
+/// A run as read from its journal.
+struct ReadRun {
+  History history;
+  std::uint64_t good_bytes = 0;  ///< length of the journal up to its last whole record
+  bool torn = false;             ///< the file ends in an incomplete record
+};
+
+/// Throws Error("journal.damaged") if a record before the last is incomplete, Error("journal.newer") if a newer opshost
+/// wrote a format unknown to this one, Error("journal.not_readable").
+ReadRun read_run(const RunFolder& folder);
+/// Throws Error("journal.newer") if the `start` or `session` record has a format that this opshost does not know.
+void refuse_newer(const RunFolder& folder, const Record& record);
+/// All records, unprocessed, for `show --json`.
+std::vector<Record> read_records(const RunFolder& folder);
+
+/// The first record, `start`, and the last one, without reading those between. nullopt: the record is incomplete. Both
+/// throw Error("journal.not_readable").
+std::optional<Record> read_first(const RunFolder& folder);
+std::optional<Record> read_last(const RunFolder& folder);
+
+/// True for the name of a file with a value: "values/3.json".
+bool is_value_name(std::string_view name);
+/// The text of a file in the run's folder. Throws Error("journal.not_readable").
+std::string read_run_file(const RunFolder& folder, const std::string& name);
+
+/// The value of a record's field, from the record or from its file in the run's folder. Throws Error("journal.damaged")
+/// if the file was altered.
+Value whole_value(const std::string& folder, const Value& field);
+
+/// Marks a run with an unreadable journal as abandoned, in a file beside the journal. Throws
+/// Error("journal.not_writable").
+void give_up(const RunFolder& folder, const Value& why);
+bool is_given_up(const RunFolder& folder);
+
+/// The run's state for people: "done", "killed while running".
+std::string state_text(const RunFolder& folder, const History& history);
+
+/// Locks a run for this process. nullopt: another process works on it.
+std::optional<Descriptor> lock_run(const RunFolder& folder);
+
+/// Creates `path` and missing parent folders with mode 0700. Throws Error("journal.not_writable").
+void make_private_folder(const std::string& path);
+
+}  // namespace opshost::journal

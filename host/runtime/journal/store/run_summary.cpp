@@ -1,0 +1,69 @@
+#include "host/runtime/journal/store/run_summary.hpp"
+
+namespace opshost::journal {
+
+namespace {
+
+/// True if the run has ended and needs no resume. The few others are read completely, which also detects damage.
+bool has_ended(const Record& last) {
+  if (last.kind != "result" || last.field("owed") != nullptr) return false;
+  return last.field("unfinished") != nullptr ? !last.flag("unfinished") : last.text("state") == "done";
+}
+
+RunSummary from_ends(Record start, const Record& last, const std::string& state) {
+  return {.start = std::move(start), .state = state, .unfinished = false, .owed = {}, .last_time = last.time};
+}
+
+std::optional<RunSummary> from_history(const RunFolder& folder) {
+  const auto read = read_run(folder);
+  const auto& history = read.history;
+  if (history.start() == nullptr) return std::nullopt;
+  RunSummary summary{.start = *history.start(),
+                     .state = state_text(folder, history),
+                     .unfinished = history.unfinished(),
+                     .owed = {},
+                     .last_time = history.last_time()};
+  for (const auto* cleanup : history.owed()) summary.owed.push_back(cleanup->path);
+  return summary;
+}
+
+}  // namespace
+
+std::optional<RunSummary> read_summary(const RunFolder& folder) {
+  auto start = read_first(folder);
+  if (start) refuse_newer(folder, *start);
+  const auto last = read_last(folder);
+  if (start && last && has_ended(*last)) return from_ends(std::move(*start), *last, last->text("state"));
+  try {
+    return from_history(folder);
+  } catch (const Error&) {
+    if (!start || !last || !is_given_up(folder)) throw;
+    return from_ends(std::move(*start), *last, "abandoned");
+  }
+}
+
+std::vector<std::string> targets_of(const Record& start) {
+  std::vector<std::string> targets;
+  const auto* field = start.field("targets");
+  const auto* list = field == nullptr ? nullptr : field->get_if<ValueList>();
+  if (list == nullptr) return targets;
+  for (const auto& target : *list) {
+    if (const auto* name = target.get_if<std::string>()) targets.push_back(*name);
+  }
+  return targets;
+}
+
+std::string open_run_hint() {
+  for (const auto& folder : list_runs()) {
+    try {
+      const auto summary = read_summary(folder);
+      if (summary && summary->unfinished && !summary->start.flag("script"))
+        return "; the latest that is not finished is " + folder.id;
+    } catch (const Error&) {
+      continue;  // a damaged run cannot be resumed
+    }
+  }
+  return {};
+}
+
+}  // namespace opshost::journal

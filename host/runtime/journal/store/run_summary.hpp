@@ -1,0 +1,30 @@
+#pragma once
+// Summaries for lists of runs, without reading whole journals.
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "host/runtime/journal/store/run_store.hpp"
+
+namespace opshost::journal {
+
+struct RunSummary {
+  Record start;
+  std::string state;              ///< see state_text
+  bool unfinished = false;        ///< see History::unfinished
+  std::vector<std::string> owed;  ///< paths of clean-ups
+  std::string last_time;          ///< of its last record
+};
+
+/// nullopt: the first record is incomplete. Reads only the first and the last record if the run ended and needs no
+/// resume; otherwise all records. Throws the same errors as read_run, except for a damaged run that was abandoned.
+std::optional<RunSummary> read_summary(const RunFolder& folder);
+
+/// The hosts of a run's parameters, from its `start` record. History::hosts has all.
+std::vector<std::string> targets_of(const Record& start);
+
+/// "; the latest that is not finished is RUN", or "". For messages only: "last" never selects that run by itself,
+/// because the user may have meant another.
+std::string open_run_hint();
+
+}  // namespace opshost::journal

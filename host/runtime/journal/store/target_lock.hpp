@@ -1,0 +1,33 @@
+#pragma once
+// Locks on targets: only one run at a time may work on a host, whatever its procedure. An unfinished run keeps its
+// lock.
+#include <set>
+#include <string>
+#include <vector>
+
+#include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/journal/store/run_store.hpp"
+
+namespace opshost::journal {
+
+class TargetLocks {
+ public:
+  /// Locks the target for the run `id`; false: the run has the lock already. Throws Error("procedure.target_busy") if
+  /// another process works on the target, Error("procedure.unfinished") if another run is unfinished there or owes a
+  /// clean-up.
+  bool take(const std::string& target, const std::string& id);
+  /// Makes the new locks survive a power cut. Call it before a change is sent to their targets.
+  void sync();
+  /// Releases all targets. Call it when the run has ended and owes no clean-up.
+  void give_back();
+
+ private:
+  std::set<std::string> targets_;
+  std::vector<Descriptor> files_;
+  std::size_t synced_ = 0;  ///< number of the first files that are durable
+};
+
+/// Releases the targets of an abandoned run.
+void release_targets(const std::vector<std::string>& targets, const std::string& id);
+
+}  // namespace opshost::journal

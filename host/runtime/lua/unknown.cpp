@@ -1,0 +1,143 @@
+#include "host/runtime/lua/unknown.hpp"
+
+#include <cstdlib>
+
+#include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/sandbox/sandbox.hpp"
+#include "host/runtime/lua/source/script_files.hpp"
+
+namespace opshost::lua {
+
+namespace {
+
+char library_key;
+
+/// Pushes the result of stdlib/internal/cdata.lua. Loads it on first use, with ffi, which only this file gets.
+void push_library(lua_State* state) {
+  lua_pushlightuserdata(state, &library_key);
+  lua_rawget(state, LUA_REGISTRYINDEX);
+  if (!lua_isnil(state, -1)) return;
+  lua_pop(state, 1);
+  const auto text = embedded_text("stdlib/opshost/cdata.lua");
+  if (luaL_loadbuffer(state, text.data(), text.size(), "=[opshost] cdata") != 0) lua_error(state);
+  push_natives(state);
+  lua_pushcfunction(state, luaopen_ffi);
+  lua_pushliteral(state, "ffi");
+  lua_call(state, 1, 1);
+  lua_call(state, 2, 1);
+  lua_pushlightuserdata(state, &library_key);
+  lua_pushvalue(state, -2);
+  lua_rawset(state, LUA_REGISTRYINDEX);
+}
+
+/// Calls a function of the library with the value at `index` and pushes its two results. Protected, because callers
+/// must not raise: false on an error.
+bool ask_library(lua_State* state, const char* function, int index) {
+  if (index < 0) index = lua_gettop(state) + index + 1;
+  lua_pushvalue(state, index);
+  const int value = lua_gettop(state);
+  int count = 0;
+  // protect() starts with an empty stack, so pass the value through the registry.
+  const int reference = luaL_ref(state, LUA_REGISTRYINDEX);
+  const bool fine = protect(
+      state,
+      [function, reference](lua_State* inner) {
+        push_library(inner);
+        lua_getfield(inner, -1, function);
+        lua_rawgeti(inner, LUA_REGISTRYINDEX, reference);
+        lua_call(inner, 1, 2);
+        return 2;
+      },
+      count);
+  luaL_unref(state, LUA_REGISTRYINDEX, reference);
+  if (fine && count == 2) return true;
+  lua_settop(state, value - 1);
+  return false;
+}
+
+void push_label(lua_State* state, const Type& type, const std::string& label) {
+  push_library(state);
+  lua_getfield(state, -1, "unknown");
+  // Only passed to native.unknown_field, which does not write.
+  lua_pushlightuserdata(state, const_cast<Type*>(&type));
+  lua_pushlstring(state, label.data(), label.size());
+  lua_call(state, 2, 1);
+  lua_remove(state, -2);
+}
+
+}  // namespace
+
+void push_unknown(lua_State* state, const Type& type, const std::string& label) {
+  if (type.kind == Kind::nothing) return lua_pushnil(state);
+  push_label(state, type, label);
+}
+
+const Type* unknown_type(lua_State* state, int index, std::string* label) {
+  if (lua_type(state, index) != kLuaCdata || !ask_library(state, "unknown_label", index)) return nullptr;
+  const bool unknown = lua_type(state, -2) == LUA_TSTRING;
+  if (unknown && label != nullptr) *label = lua_tostring(state, -2);
+  const auto* type = unknown ? static_cast<const Type*>(lua_touserdata(state, -1)) : nullptr;
+  lua_pop(state, 2);
+  return type;
+}
+
+bool can_be_unknown(const Type& type) { return type.kind != Kind::boolean && type.kind != Kind::optional; }
+
+void push_plan_unknown(lua_State* state, const std::string& label) {
+  push_stop(state, Error("plan.unknown", label + " is not known before the run"), 0);
+}
+
+bool is_unknown(lua_State* state, int index, std::string* label) {
+  return unknown_type(state, index, label) != nullptr;
+}
+
+std::vector<std::string> unknown_labels(lua_State* state) {
+  std::vector<std::string> labels;
+  int count = 0;
+  const bool fine = protect(
+      state,
+      [](lua_State* inner) {
+        push_library(inner);
+        lua_getfield(inner, -1, "labels");
+        return 1;
+      },
+      count);
+  if (!fine) {
+    lua_pop(state, 1);
+    return labels;
+  }
+  const int list = lua_gettop(state);
+  for (int i = 1; i <= static_cast<int>(lua_objlen(state, list)); ++i) {
+    lua_rawgeti(state, list, i);
+    if (const char* label = lua_tostring(state, -1)) labels.emplace_back(label);
+    lua_pop(state, 1);
+  }
+  lua_pop(state, 1);
+  return labels;
+}
+
+bool to_int64(lua_State* state, int index, bool& is_unsigned, std::uint64_t& bits) {
+  if (lua_type(state, index) != kLuaCdata || !ask_library(state, "int64_digits", index)) return false;
+  const bool known = lua_type(state, -2) == LUA_TSTRING;
+  if (known) {
+    is_unsigned = lua_toboolean(state, -1) != 0;
+    const char* digits = lua_tostring(state, -2);
+    bits = is_unsigned ? std::strtoull(digits, nullptr, 10)
+                       : static_cast<std::uint64_t>(std::strtoll(digits, nullptr, 10));
+  }
+  lua_pop(state, 2);
+  return known;
+}
+
+void push_int64(lua_State* state, bool is_unsigned, std::uint64_t bits) {
+  push_library(state);
+  lua_getfield(state, -1, "int64_from_digits");
+  const std::string digits = is_unsigned ? std::to_string(bits) : std::to_string(static_cast<std::int64_t>(bits));
+  lua_pushlstring(state, digits.data(), digits.size());
+  lua_pushboolean(state, is_unsigned ? 1 : 0);
+  lua_call(state, 2, 1);
+  lua_remove(state, -2);
+}
+
+}  // namespace opshost::lua

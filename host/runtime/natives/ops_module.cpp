@@ -1,0 +1,84 @@
+#include "host/runtime/natives/ops_module.hpp"
+
+#include "host/runtime/gate/touches_nothing.hpp"
+#include "host/runtime/lua/shell_line.hpp"
+
+namespace opshost::lua {
+
+namespace {
+
+std::shared_ptr<ShellLine> shell(std::string line) { return std::make_shared<ShellLine>(ShellLine{std::move(line)}); }
+
+}  // namespace
+
+void declare_ops(Module& module) {
+  module.subject(gate::kTouchesNothing);
+  module.type<ShellLine>("ShellLine", "A line a shell reads, accepted wherever a command is", &ShellLine::subject);
+  module.type<Secret>("Secret", "A value that only bindings can read; printed and logged as ***", &Secret::shown);
+  module.observe("shell", shell, {{"line", "the line as typed in a shell; /bin/sh -c runs it"}},
+                 "A command that needs a shell: pipes, globs, redirections",
+                 Returns{"use it in the place of a command's arguments"},
+                 Example{"local local_ = require \"local\"\n"
+                         "local ops = require \"ops\"\n"
+                         "print(local_.read(ops.shell \"printf 'b\\\\na\\\\n' | sort\").stdout)"});
+  module.error("closed", "the handle was closed by this script", "open it again, or close it later");
+  module.error("cancelled", "a sibling failed, or the group was left", "read the first error of the group");
+  module.error("interrupted", "Ctrl-C, SIGTERM or SIGHUP", "run it again, or resume it");
+  module.error("deadline.exceeded", "an enclosing ops.deadline, or the run's own limit, was reached",
+               "set a longer deadline, or check what it waited for");
+  module.error("plan.unknown", "a plan needed a value that only the run will have",
+               "no action needed; the plan shows where it ends");
+  module.error("usage.argument", "an argument has the wrong type or an unknown field", "correct the call");
+  module.error("usage.unknown_name", "a module or record has no such name",
+               "use the name the message suggests, or find it with: opshost help");
+  module.error("usage.unknown_method", "a handle has no such method",
+               "use the name the message suggests, or find it with: opshost help");
+  module.error("usage.read_only", "a script assigned to a field of a module or library",
+               "keep your own functions in a local table");
+  module.error("script.error", "the script raised an error, or has a mistake",
+               "correct the line that the message names");
+  module.error("script.undeclared", "an undeclared name was used", "write `local` before its first use");
+  module.error("script.syntax", "the file is not valid Lua",
+               "correct the line that the message names; `opshost check FILE` checks it again");
+  module.error("script.mistake", "the script was not started, because a check found mistakes in it",
+               "correct them, or run it unchanged with --unchecked before its name");
+  module.error("script.memory", "the script needs more memory than it may use", "raise the limit with --memory");
+  module.error("script.no_module", "require found no such module",
+               "use the name the message suggests, or find it with: opshost help");
+  module.error("script.not_readable", "the file cannot be run",
+               "correct its name, type or permissions, as the message says");
+  module.error("script.require_loop", "modules require each other in a circle",
+               "move the code that both need into a third module");
+  module.error("script.cannot_yield", "a coroutine yields inside a deadline, a clean-up or a step",
+               "end the block before the yield, or use ops.group, whose fibers wait by themselves");
+  module.error("script.cannot_wait", "a waiting call was made where Lua cannot be suspended",
+               "make the call before sorting or replacing");
+  module.error("script.coroutine_waits", "a coroutine was resumed while it waits in a call of another fiber",
+               "resume it from the fiber that runs it");
+  module.error("gate.observe_only", "a change was refused under --observe-only", "run it without the option");
+  module.error("gate.undeclared", "a procedure called a module in a way that its `uses` does not allow",
+               "add it to `uses`, if the procedure may do this");
+  module.error("gate.outside_step", "a procedure changed something outside of a step",
+               "put the change into a step's run");
+  module.error("gate.after_unrepeatable", "a change follows an unrepeatable one in the same step",
+               "use a step for each of them");
+  module.error("gate.not_repeatable", "a clean-up made a change that is not repeatable",
+               "set repeatable = true if sending it twice ends in the same state, or use another change");
+  module.error("gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",
+               "compare the change with the plan; to go on, save a new plan, and resume the run with --as-planned and "
+               "that one");
+  module.error("gate.not_confirmed", "the answer to the confirmation was no, so nothing was sent",
+               "run it again and answer yes");
+  module.error("answer.needed", "a question needs an answer, and there is no terminal",
+               "run it on a terminal, or give the answer as the message says");
+  module.error("stream.busy", "a stream is read by two fibers at once",
+               "read it in one fiber, or open a stream for each");
+  module.error("stream.failed", "a stream was read again after an error", "open a new stream");
+  module.error("host.thread_limit", "no thread could be started for a blocking call",
+               "lower `parallel`, or raise the limit on threads (ulimit -u)");
+  module.error("internal.exception", "a defect of opshost", "please report it, with the message");
+  module.error("internal.declaration", "a module of opshost has a wrong declaration",
+               "please report it, with the message");
+}
+
+}  // namespace opshost::lua

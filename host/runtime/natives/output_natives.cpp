@@ -1,0 +1,72 @@
+// Output and log for stdlib: print, io.write, ops.print, log.
+#include <array>
+
+#include "host/runtime/declare/operation.hpp"
+#include "host/runtime/fiber/output_drain.hpp"
+#include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/context.hpp"
+#include "host/runtime/natives/natives.hpp"
+#include "host/runtime/terminal/output_format.hpp"
+
+namespace opshost::lua {
+
+namespace {
+
+using fiber::OutputDrain;
+using fiber::Scheduler;
+
+bool may_wait(lua_State* state, Scheduler& scheduler) {
+  const auto* fiber = scheduler.current();
+  return fiber != nullptr && !fiber->must_stop() && lua_isyieldable(state) != 0;
+}
+
+// write(text): writes to stdout. Waits only if the buffer for a slow reader is full.
+int write(lua_State* state) {
+  const auto text = view_at(state, 1);
+  auto& drain = *static_cast<OutputDrain*>(lua_touserdata(state, lua_upvalueindex(1)));
+  auto& scheduler = *context_of(state).scheduler;
+  if (drain.offer(text) || !may_wait(state, scheduler)) {
+    lua_pushboolean(state, 1);
+    return 1;
+  }
+  return native_body(state, [&] {
+    const auto waiter = drain.wait();
+    scheduler.timers().set(*waiter, fiber::earlier_of(kNoDeadline, *scheduler.current()));
+    scheduler.park(waiter);
+    return kPark;
+  });
+}
+
+// warn(text): logs a warning
+int warn(lua_State* state) {
+  log(Level::warn, view_at(state, 1));
+  return 0;
+}
+
+// log(level, text); level is "debug", "info", "warn" or "error"
+int native_log(lua_State* state) {
+  static constexpr std::array<const char*, 5> kLevels{"debug", "info", "warn", "error", nullptr};
+  static_assert(static_cast<int>(Level::debug) == 0 && static_cast<int>(Level::error) == 3);
+  const auto level = static_cast<Level>(luaL_checkoption(state, 1, nullptr, kLevels.data()));
+  log(level, view_at(state, 2));
+  return 0;
+}
+
+// is_json_output() -> boolean
+int native_is_json_output(lua_State* state) {
+  lua_pushboolean(state, is_json_output() ? 1 : 0);
+  return 1;
+}
+
+}  // namespace
+
+void add_output_natives(lua_State* state) {
+  push_object<OutputDrain>(state, "opshost.output", *context_of(state).scheduler, standard_output());
+  lua_pushcclosure(state, write, 1);
+  lua_setfield(state, -2, "write");
+  set_native(state, "warn", warn);
+  set_native(state, "log", native_log);
+  set_native(state, "is_json_output", native_is_json_output);
+}
+
+}  // namespace opshost::lua

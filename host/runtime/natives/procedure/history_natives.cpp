@@ -1,0 +1,162 @@
+// The history of the current run, for procedures in stdlib.
+#include <algorithm>
+
+#include "host/runtime/journal/doubt.hpp"
+#include "host/runtime/journal/run_journal.hpp"
+#include "host/runtime/natives/declared.hpp"
+
+namespace opshost::lua {
+
+namespace {
+
+journal::History& history_of(const Context* context) { return context->run->history(); }
+
+/// The whole value of a record's field; null: the record has no such field.
+Value whole(const std::optional<Value>& field, const Context* context) {
+  return field ? context->run->value_of(*field) : Value();
+}
+
+std::optional<Fields> step_state(const std::string& path, const Context* context) {
+  auto& history = history_of(context);
+  auto* step = history.step(path);
+  if (step == nullptr) return std::nullopt;
+  step->visited = true;
+  return Fields{{"state", step->state},
+                {"began", step->began_at},
+                {"verdict", journal::verdict_name(journal::verdict_of(history, *step))},
+                {"finished", step->finished()},
+                {"settled", step->settled()},
+                {"reopened", step->reopened},
+                {"was_done", step->was_done},
+                {"given_up", step->given_up},
+                {"in_doubt", journal::is_in_doubt(history, *step)},
+                {"changed", history.changed(*step)},
+                {"may_repeat", journal::may_repeat(history, *step)},
+                {"acted", step->acted},
+                {"attempts", step->attempts},
+                {"ended", step->ended},
+                {"last_change", step->changes.empty() ? step->begun : history.change(step->changes.back())->record},
+                {"value", whole(step->value, context)},
+                {"seen", whole(step->seen, context)}};
+}
+
+std::string attempt_text(const std::string& path, const Context* context) {
+  auto& history = history_of(context);
+  const auto* step = history.step(path);
+  return step == nullptr ? std::string() : journal::changes_text(history, *step);
+}
+
+std::vector<std::string> also_in_doubt(const std::string& path, const Context* context) {
+  auto& history = history_of(context);
+  const auto* step = history.step(path);
+  return step == nullptr ? std::vector<std::string>() : journal::also_in_doubt(history, *step);
+}
+
+std::vector<Fields> tracked_changes(const std::string& path, const Context* context) {
+  std::vector<Fields> changes;
+  auto& history = history_of(context);
+  const auto* step = history.step(path);
+  if (step == nullptr) return changes;
+  for (const auto* change : history.attempt_changes(*step)) {
+    const auto* note = change->note(journal::kTracked);
+    changes.push_back({{"id", change->id},
+                       {"called", change->function},
+                       {"repeatable", change->repeatable},
+                       {"answered", change->answered},
+                       {"open", change->can_be_asked()},
+                       {"done", change->answered && !change->error},
+                       {"untracked", change->note(journal::kUntracked) != nullptr},
+                       {"note", note == nullptr ? Value() : whole(*note, context)}});
+  }
+  return changes;
+}
+
+std::vector<Fields> unanswered_changes(const Context* context) {
+  std::vector<Fields> changes;
+  for (const auto& [id, change] : history_of(context).changes()) {
+    const auto* step = history_of(context).step(change.step);
+    if (change.answered || (step != nullptr && step->finished())) continue;
+    changes.push_back({{"called", change.function},
+                       {"subject", change.subject},
+                       {"key", context->run->key_of(id)},
+                       {"arguments", whole(change.arguments, context)}});
+  }
+  return changes;
+}
+
+std::optional<Fields> recorded(const std::string& kind, const std::string& path, const Context* context) {
+  const auto* record = history_of(context).recorded(kind, path);
+  if (record == nullptr) return std::nullopt;
+  Fields fields{{"record", record->number}};
+  for (const auto& [name, value] : record->fields) fields.emplace(name, whole(value, context));
+  return fields;
+}
+
+std::optional<Fields> answer(const std::string& path, const Context* context) {
+  const auto* answer = history_of(context).answer(path);
+  if (answer == nullptr) return std::nullopt;
+  return Fields{{"value", whole(answer->value, context)}, {"acted_upon", history_of(context).acted_upon(path)}};
+}
+
+std::optional<std::string> cleanup_state(const std::string& path, const Context* context) {
+  const auto& cleanups = history_of(context).cleanups();
+  const auto found = cleanups.find(path);
+  return found == cleanups.end() ? std::nullopt : std::optional(found->second.state);
+}
+
+bool group_ended(const std::string& path, const Context* context) { return history_of(context).group_ended(path); }
+
+std::vector<std::string> unvisited(const std::string& path, const Context* context) {
+  return history_of(context).unvisited(path);
+}
+
+std::vector<std::string> reopened_within(const std::string& path, const Context* context) {
+  return history_of(context).reopened(path);
+}
+
+void visit_within(const std::string& group, const Context* context) {
+  auto& history = history_of(context);
+  for (const auto& path : history.unvisited(group)) history.step(path)->visited = true;
+}
+
+bool has_steps_within(const std::string& group, const Context* context) {
+  const auto& steps = history_of(context).steps();
+  const auto next = steps.lower_bound(group + "/");
+  return next != steps.end() && next->first.starts_with(group + "/");
+}
+
+std::size_t owed_count(const Context* context) { return history_of(context).owed().size(); }
+
+bool is_logged(const std::string& path, const std::string& text, const Context* context) {
+  const auto& logs = history_of(context).logs();
+  return std::any_of(logs.begin(), logs.end(), [&](const journal::Record& record) {
+    return record.text("path") == path && record.text("text") == text;
+  });
+}
+
+bool rolling_back(const Context* context) { return history_of(context).rolling_back(); }
+
+}  // namespace
+
+void declare_history_natives(Module& natives) {
+  natives.observe("step_state", step_state, {{"path"}}, "The state of a step; nil: it never began");
+  natives.observe("attempt_text", attempt_text, {{"path"}}, "The changes of a step's current attempt, one a line");
+  natives.observe("also_in_doubt", also_in_doubt, {{"path"}}, "Other steps for which the answer about this one holds");
+  natives.observe("tracked_changes", tracked_changes, {{"path"}},
+                  "The same changes, each with what is needed to query it after a crash");
+  natives.observe("unanswered_changes", unanswered_changes, {},
+                  "Changes in flight when a process of the run was killed, of steps that have not finished since");
+  natives.observe("recorded", recorded, {{"kind"}, {"path"}}, "The record of a fact, try or require");
+  natives.observe("answer", answer, {{"path"}}, "The recorded answer of a person");
+  natives.observe("cleanup_state", cleanup_state, {{"path"}}, "registered, failed or ran; nil: not registered");
+  natives.observe("group_ended", group_ended, {{"path"}}, "True if the group has ended");
+  natives.observe("unvisited", unvisited, {{"path"}}, "Finished steps of the group that this process did not reach");
+  natives.observe("reopened_within", reopened_within, {{"path"}}, "Steps of the group that a clean-up may have undone");
+  natives.observe("visit_within", visit_within, {{"path"}}, "Mark the steps of the group as reached");
+  natives.observe("has_steps_within", has_steps_within, {{"path"}}, "True if a step of the group has begun");
+  natives.observe("owed_count", owed_count, {}, "The number of owed clean-ups");
+  natives.observe("is_logged", is_logged, {{"path"}, {"text"}}, "True if an earlier process has logged this text");
+  natives.observe("rolling_back", rolling_back, {}, "True if the run began to roll back and has not finished");
+}
+
+}  // namespace opshost::lua

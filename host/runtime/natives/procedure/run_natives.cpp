@@ -1,0 +1,221 @@
+// The start, targets and parameters of a procedure's run, for procedures in stdlib.
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+
+#include "host/runtime/base/text/habits.hpp"
+#include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/base/text/names.hpp"
+#include "host/runtime/declare/normalize.hpp"
+#include "host/runtime/declare/procedure.hpp"
+#include "host/runtime/declare/type_text.hpp"
+#include "host/runtime/fiber/scheduler.hpp"
+#include "host/runtime/gate/gate.hpp"
+#include "host/runtime/journal/copy/sender.hpp"
+#include "host/runtime/journal/run_journal.hpp"
+#include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/journal/store/last_run.hpp"
+#include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/vm.hpp"
+#include "host/runtime/natives/declared.hpp"
+#include "host/runtime/natives/procedure/run_observer.hpp"
+
+namespace opshost::lua {
+
+namespace {
+
+char procedure_key;
+char defined_at_key;
+
+void begin_copy(journal::RunJournal& run, const std::string& target) {
+  try {
+    run.keep_copy(std::make_unique<journal::CopySender>(target, run.folder(), journal::CopySender::Expect::anything));
+  } catch (const Error& error) {
+    throw Error("journal.no_copy", "the run was not begun: " + error.message());
+  }
+}
+
+/// Locks the targets, and connects the copy of a new run's journal. If a new run cannot have both, removes its folder.
+void take_targets(journal::RunJournal& run, const std::vector<std::string>& targets, bool is_new,
+                  const std::optional<std::string>& copy) {
+  try {
+    for (const auto& target : targets) run.locks().take(target, run.folder().id);
+    run.locks().sync();
+    if (is_new && copy) begin_copy(run, *copy);
+  } catch (const Error&) {
+    std::error_code ignored;
+    if (is_new) {
+      run.locks().give_back();
+      std::filesystem::remove_all(run.folder().path, ignored);
+    }
+    throw;
+  }
+}
+
+// Leaves room for the names of all Lua files, which are in the same record.
+constexpr std::size_t kMostOfStartValue = 8UL * 1024;
+
+/// Adds a value that a resume needs, if it is given.
+void keep_field(journal::RunJournal& run, ValueMap& fields, const char* name, const RawValue& given) {
+  const auto value = value_from_lua(given.state, given.index);
+  if (!value.is_null()) fields.emplace_back(name, run.keep(value, kMostOfStartValue));
+}
+
+/// Adds the plan of --as-planned, so that a resume is held to it, too.
+void keep_plan(journal::RunJournal& run, ValueMap& fields, const gate::SignedPlan& plan) {
+  const auto* known = run.history().plan();
+  if (known != nullptr && text_field(*known, "sha256") == plan.sha256()) return;
+  fields.emplace_back("plan", ValueMap{{"name", plan.name()},
+                                       {"sha256", plan.sha256()},
+                                       {"document", run.keep(plan.document(), kMostOfStartValue)}});
+}
+
+void begin_run(const RawValue& about, const std::vector<std::string>& targets, const RawValue& params,
+               const RawValue& hosts, const std::optional<std::string>& copy) {
+  auto& context = context_of(about.state);
+  auto& vm = Vm::of(about.state);
+  // A shard has its journal before it begins.
+  const bool is_new = context.run == nullptr;
+  const bool taken_on = !is_new && context.run->history().start() != nullptr;
+  auto fields = *journal::to_journal_form(value_from_lua(about.state, about.index)).get_if<ValueMap>();
+  fields.emplace_back("targets", ValueList(targets.begin(), targets.end()));
+  auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
+                    : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);
+  take_targets(*run, targets, is_new, copy);
+  if (auto* observer = run_observer(about.state)) observer->follow(*run);
+  keep_field(*run, fields, "params", params);
+  keep_field(*run, fields, "hosts", hosts);
+  if (context.gate->signed_plan) keep_plan(*run, fields, *context.gate->signed_plan);
+  taken_on ? write_session(*run, std::move(fields), files_of(vm)) : write_start(*run, std::move(fields), files_of(vm));
+  context.gate->journal = run;
+  context.run = run.get();
+  vm.on_loaded([run = run.get()](const Vm::LoadedFile& file) {
+    run->append("file", *journal::file_fields({file.name, file.sha256, file.built_in}).get_if<ValueMap>());
+  });
+}
+
+void lock_targets(const std::vector<std::string>& names, const Context* context) {
+  if (names.empty()) return;
+  auto& run = *context->run;
+  try {
+    for (const auto& name : names) {
+      if (run.locks().take(name, run.folder().id)) run.append("target", {{"name", journal::to_journal_form(name)}});
+    }
+  } catch (const Error&) {
+    run.locks().sync();  // the script may catch the error, and change the hosts that it has got
+    throw;
+  }
+  run.locks().sync();
+}
+
+/// Gives the table the metatable by which is_procedure knows it.
+OnStack mark_procedure(const RawValue& table) {
+  lua_State* state = table.state;
+  lua_pushlightuserdata(state, &defined_at_key);
+  lua_pushstring(state, script_position(state).c_str());
+  lua_rawset(state, LUA_REGISTRYINDEX);
+  lua_pushvalue(state, table.index);
+  lua_pushlightuserdata(state, &procedure_key);
+  lua_rawget(state, LUA_REGISTRYINDEX);
+  if (lua_isnil(state, -1)) {
+    lua_pop(state, 1);
+    lua_createtable(state, 0, 1);
+    lua_pushliteral(state, "procedure");
+    lua_setfield(state, -2, "__metatable");
+    lua_pushlightuserdata(state, &procedure_key);
+    lua_pushvalue(state, -2);
+    lua_rawset(state, LUA_REGISTRYINDEX);
+  }
+  lua_setmetatable(state, -2);
+  return {};
+}
+
+bool is_marked_procedure(const RawValue& value) { return is_procedure(value.state, value.index); }
+
+std::optional<Value> last_run(const std::string& procedure, const std::optional<std::string>& target,
+                              const Context* context) {
+  return journal::last_run_of(procedure, target.value_or(""), context->run == nullptr ? "" : context->run->folder().id);
+}
+
+std::optional<double> seconds_until(const std::string& text) {
+  int hours = 0;
+  int minutes = 0;
+  int end = 0;
+  const bool read = std::sscanf(text.c_str(), "%2d:%2d%n", &hours, &minutes, &end) == 2;
+  if (!read || static_cast<std::size_t>(end) != text.size() || hours > 23 || minutes > 59 || hours < 0 || minutes < 0)
+    return std::nullopt;
+  const auto now = std::time(nullptr);
+  std::tm parts{};
+  ::localtime_r(&now, &parts);
+  parts.tm_hour = hours;
+  parts.tm_min = minutes;
+  parts.tm_sec = 0;
+  auto then = std::mktime(&parts);
+  if (then <= now) {
+    ++parts.tm_mday;
+    then = std::mktime(&parts);
+  }
+  return std::difftime(then, now);
+}
+
+std::optional<Value> json_value(const RawString& text) { return parse_json(text.text); }
+
+OnStack normalize(const std::string& type, const RawValue& value, const std::string& name) {
+  Mismatch mismatch;
+  if (push_normalized(value.state, value.index, type_from_text("ops.procedure", type), mismatch)) return {};
+  throw Error("usage.parameter", name + ": " + mismatch.text(name));
+}
+
+std::string nearest(const RawString& name, const std::vector<std::string>& names) {
+  return did_you_mean(name.text, names);
+}
+
+std::optional<std::string> habit(const std::string& option) {
+  const auto instead = habit_of_option(option);
+  return instead.empty() ? std::nullopt : std::optional<std::string>(instead);
+}
+
+}  // namespace
+
+bool is_procedure(lua_State* state, int index) {
+  if (lua_type(state, index) != LUA_TTABLE || lua_getmetatable(state, index) == 0) return false;
+  lua_pushlightuserdata(state, &procedure_key);
+  lua_rawget(state, LUA_REGISTRYINDEX);
+  const bool same = lua_rawequal(state, -1, -2) != 0;
+  lua_pop(state, 2);
+  return same;
+}
+
+std::string procedure_defined_at(lua_State* state) {
+  lua_pushlightuserdata(state, &defined_at_key);
+  lua_rawget(state, LUA_REGISTRYINDEX);
+  const char* position = lua_tostring(state, -1);
+  std::string text = position == nullptr ? "" : position;
+  lua_pop(state, 1);
+  return text;
+}
+
+std::vector<journal::FileHash> files_of(const Vm& vm) {
+  std::vector<journal::FileHash> files;
+  for (const auto& file : vm.loaded_files()) files.push_back({file.name, file.sha256, file.built_in});
+  return files;
+}
+
+void declare_run_natives(Module& natives) {
+  natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}},
+                  "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
+  natives.observe("lock_targets", lock_targets, {{"names"}}, "Lock further targets");
+  natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");
+  natives.observe("is_procedure", is_marked_procedure, {{"value"}}, "True for such a table");
+  natives.observe("last_run", last_run, {{"procedure"}, {"target"}},
+                  "{state, result, facts} of the latest run that sent a change, or nil");
+  natives.observe("seconds_until", seconds_until, {{"time"}},
+                  "The seconds until the local time \"05:00\" is next reached; nil: not a time of day");
+  natives.observe("parse_json", json_value, {{"text"}}, "The value of a JSON document, or nil");
+  natives.observe("normalize", normalize, {{"type"}, {"value"}, {"name"}},
+                  "The parameter's value in its normal form; raises if it has another type");
+  natives.observe("nearest", nearest, {{"name"}, {"names"}}, "`; did you mean \"x\"?`, or an empty text");
+  natives.observe("habit", habit, {{"option"}}, "What opshost has for an option of ansible or kubectl, or nil");
+}
+
+}  // namespace opshost::lua

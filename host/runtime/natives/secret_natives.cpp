@@ -1,0 +1,53 @@
+// Creates and blanks secrets, and knows them by their names, for stdlib.
+#include "host/runtime/base/secrets/credentials.hpp"
+#include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
+#include "host/runtime/natives/declared.hpp"
+#include "host/runtime/natives/secret_sources.hpp"
+
+namespace opshost::lua {
+
+namespace {
+
+/// A secret for a whole text, whose words are not redacted elsewhere.
+Secret hidden_text(std::string text, std::string origin) {
+  const UnregisteredSecrets scope;
+  return {std::move(text), std::move(origin)};
+}
+
+std::string redacted(const RawString& text) { return redact(text.text); }
+
+bool has_word_for_credentials(const RawString& text) { return speaks_of_credentials(text.text); }
+
+bool stand_near_credentials(const RawString& text, const std::vector<std::int64_t>& lines) {
+  return are_near_credentials(text.text, lines);
+}
+
+std::string line_for_journal(const RawString& line) { return recorded_line(line.text); }
+
+bool names_secret(const RawString& name) { return is_secret_name(name.text); }
+
+bool holds_secret(const RawString& name, const RawValue& value) {
+  return is_secret_field(name.text, value_from_lua(value.state, value.index));
+}
+
+}  // namespace
+
+void declare_secret_natives(Module& natives) {
+  // A script may have a secret before it loads the module `ops`, which declares the type.
+  handle_class<Secret>().subject = [](const void* secret) { return static_cast<const Secret*>(secret)->shown(); };
+  natives.observe("new_secret", make_secret, {{"value"}, {"origin"}}, "Create a secret; `origin` is shown instead");
+  natives.observe("hidden_text", hidden_text, {{"text"}, {"origin"}},
+                  "Create a secret for a whole text, whose words are not redacted elsewhere");
+  natives.observe("redact", redacted, {{"text"}}, "The text with *** in place of secrets");
+  natives.observe("speaks_of_credentials", has_word_for_credentials, {{"text"}},
+                  "True for a path or a line with a word for credentials");
+  natives.observe("are_near_credentials", stand_near_credentials, {{"text"}, {"lines"}},
+                  "True if one of the text's lines may belong to credentials");
+  natives.observe("recorded_line", line_for_journal, {{"line"}}, "The line, or *** if it looks like a secret");
+  natives.observe("is_secret_name", names_secret, {{"name"}}, "True for the name of a field that holds a secret");
+  natives.observe("is_secret_field", holds_secret, {{"name"}, {"value"}},
+                  "True if the field is a secret, by its name, and not a reference");
+}
+
+}  // namespace opshost::lua

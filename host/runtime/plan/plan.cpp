@@ -1,0 +1,286 @@
+#include "host/runtime/plan/plan.hpp"
+
+#include <algorithm>
+
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/gate/scope.hpp"
+#include "host/runtime/gate/shown_call.hpp"
+#include "host/runtime/plan/texts_of_run.hpp"
+
+namespace opshost::gate {
+
+namespace {
+
+std::string count(std::size_t number, const std::string& noun) {
+  return std::to_string(number) + " " + noun + (number == 1 ? "" : "s");
+}
+
+std::string indented(std::string_view text, const std::string& indent) {
+  std::string lines;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    lines.append(indent).append(printable(text.substr(0, end))) += '\n';
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return lines;
+}
+
+std::string at_end(const std::string& at) { return at.empty() ? "" : "  (" + at + ")"; }
+
+ValueList printed_arguments(const Plan::Change& change) {
+  return change.sensitive ? hidden_arguments(change.arguments, change.path) : change.arguments;
+}
+
+bool same_read(const Plan::StaleRead& one, const Plan::StaleRead& other) {
+  return one.change == other.change && one.function == other.function && one.subject == other.subject &&
+         one.arguments == other.arguments && one.at == other.at && one.step == other.step &&
+         one.in_look == other.in_look;
+}
+
+}  // namespace
+
+const Words& Plan::Change::words() const {
+  const Words* words = &says;
+  // Of nested functions the outermost one says best what its only change is for.
+  for (const auto* call = caller.get(); call != nullptr && call->changes == 1; call = call->outer.get()) {
+    words = &call->words;
+  }
+  return *words;
+}
+
+std::size_t Plan::add_change(const FunctionInfo& function, const journal::Intent& intent, bool unless_so,
+                             const std::shared_ptr<WordsOfCaller>& caller) {
+  const auto number = changes_.size() + 1;
+  for (auto* outer = caller.get(); outer != nullptr; outer = outer->outer.get()) ++outer->changes;
+  lines_.push_back({Line::Kind::change, changes_.size()});
+  changes_.push_back({.number = number,
+                      .function = function.qualified(),
+                      .effect = function.effect,
+                      .subject = intent.subject,
+                      .arguments = intent.arguments,
+                      .at = intent.at,
+                      .step = intent.step,
+                      .unless_so = unless_so,
+                      .place = place_of(function, intent.subject, intent.path),
+                      .path = intent.path,
+                      .sensitive = intent.sensitive,
+                      .compared = intent.compared,
+                      .says = words_of(function, intent.sensitive ? ValueList() : intent.arguments, intent.subject),
+                      .caller = caller,
+                      .comes_after = order_.add(number),
+                      .differing = std::exchange(differing_next_, {})});
+  return number;
+}
+
+void Plan::note_differing(std::string text) {
+  auto& known = is_distinct(text) ? differing_ : differing_next_;
+  // Loops that wait ask for the time again and again.
+  if (known.empty() || known.back() != text) known.push_back(std::move(text));
+}
+
+void Plan::add_remark(std::string path, std::string text, std::size_t behind, RemarkKind kind) {
+  lines_.push_back({Line::Kind::remark, remarks_.size()});
+  if (behind != 0) text += std::to_string(behind);
+  remarks_.push_back({std::move(path), std::move(text), changes_.size(), behind, kind});
+}
+
+void Plan::add_question(Question question, std::string remark) {
+  add_remark(question.path, std::move(remark), 0,
+             question.kind == "manual" ? RemarkKind::by_hand : RemarkKind::question);
+  questions_.push_back(std::move(question));
+}
+
+void Plan::add_unknown(std::string path, std::string because, std::string at) {
+  lines_.push_back({Line::Kind::unknown, unknowns_.size()});
+  unknowns_.push_back({std::move(path), std::move(because), std::move(at)});
+}
+
+std::size_t Plan::add_read(const FunctionInfo& function, const journal::Intent& intent, const Scope* scope) {
+  const auto place = place_of(function, intent.subject, intent.path);
+  const bool in_look = scope != nullptr && scope->read_only;
+  if (scope != nullptr && scope->look) scope->look->add(place);
+  const auto change = first_change_concerning(place);
+  if (change == 0) return 0;
+  if (scope != nullptr && scope->look) scope->look->note_stale(change);
+  StaleRead read{.change = change,
+                 .function = function.qualified(),
+                 .subject = intent.subject,
+                 .arguments = intent.sensitive ? hidden_arguments(intent.arguments, intent.path) : intent.arguments,
+                 .at = intent.at,
+                 .step = intent.step,
+                 .in_look = in_look};
+  if (!in_look && intent.step.empty()) rely_on(change);
+  const bool known = std::any_of(stale_reads_.begin(), stale_reads_.end(),
+                                 [&read](const StaleRead& earlier) { return same_read(earlier, read); });
+  if (known) return change;
+  if (!in_look) lines_.push_back({Line::Kind::read, stale_reads_.size()});
+  stale_reads_.push_back(std::move(read));
+  return change;
+}
+
+std::size_t Plan::first_change_concerning(const Place& read) const {
+  const auto found = std::find_if(changes_.begin(), changes_.end(),
+                                  [&read](const Change& change) { return concerns(change.place, read); });
+  return found == changes_.end() ? 0 : found->number;
+}
+
+bool Plan::may_alter_file(const std::string& file) const {
+  const auto place = place_of(FunctionInfo(), std::string(kThisMachine), file);
+  return std::any_of(changes_.begin(), changes_.end(), [&place](const Change& change) {
+    return change.subject.starts_with(kThisMachine) && concerns(change.place, place);
+  });
+}
+
+std::size_t Plan::first_change_behind(const Look& look) const {
+  std::size_t first = relies_on_;
+  for (const auto& read : look.reads) {
+    const auto change = first_change_concerning(read);
+    if (change != 0 && (first == 0 || change < first)) first = change;
+  }
+  return first;
+}
+
+std::size_t Plan::keep(std::shared_ptr<const Look> look) {
+  kept_looks_.push_back(std::move(look));
+  return kept_looks_.size() - 1;
+}
+
+void Plan::rely_on(std::size_t change) {
+  if (change != 0 && (relies_on_ == 0 || change < relies_on_)) relies_on_ = change;
+}
+
+/// Builds the text: one line for each entry, indented below its step.
+class Plan::Text {
+ public:
+  void add(const Change& change) {
+    const auto indent = begin(change.step);
+    text_ += indent + std::to_string(change.number) + ". " + (change.effect == Effect::destroy ? "destroy " : "") +
+             whole_call_text(change.function, printed_arguments(change), change.subject) +
+             (change.unless_so ? ", unless already done by then" : "") + at_end(change.at) + "\n" +
+             indented(change.diff, indent + "   ");
+  }
+  void add(const Remark& remark) {
+    text_ += remark.path + ": " + remark.text + "\n";
+    path_ = remark.path;
+  }
+  void add(const StaleRead& read) {
+    text_ += begin(read.step) + "as read before change " + std::to_string(read.change) + ": " +
+             call_text(read.function, read.arguments, read.subject) + at_end(read.at) + "\n";
+  }
+  void add(const Unknown& unknown) {
+    text_ += begin(unknown.path) + "unknown from here, because " + unknown.because + at_end(unknown.at) + "\n";
+  }
+  [[nodiscard]] const std::string& text() const { return text_; }
+
+ private:
+  /// Returns the indent.
+  std::string begin(const std::string& path) {
+    if (path != path_ && !path.empty()) text_ += path + ":\n";
+    path_ = path;
+    return path.empty() ? "" : "  ";
+  }
+
+  std::string text_;
+  std::string path_;
+};
+
+std::string Plan::text() const {
+  Text lines;
+  for (const auto& line : lines_) {
+    switch (line.kind) {
+      case Line::Kind::change:
+        lines.add(changes_[line.index]);
+        break;
+      case Line::Kind::remark:
+        lines.add(remarks_[line.index]);
+        break;
+      case Line::Kind::read:
+        lines.add(stale_reads_[line.index]);
+        break;
+      case Line::Kind::unknown:
+        lines.add(unknowns_[line.index]);
+        break;
+    }
+  }
+  return lines.text() + conclusion() + "\n";
+}
+
+std::string Plan::conclusion() const {
+  return (changes_.empty() ? "no changes" : count(changes_.size(), "change")) +
+         (exact() ? "; the plan is exact"
+                  : "; the plan is not exact: " + count(unknowns_.size(), "unknown") + ", " +
+                        count(stale_reads_.size(), "read") + " a change may alter");
+}
+
+namespace {
+
+ValueMap about_fields(const About& about) {
+  ValueMap parameters;
+  for (const auto& [flag, value] : about.parameters) parameters.emplace_back(flag, value);
+  ValueMap fields{{"procedure", about.procedure}, {"summary", about.summary}};
+  if (!about.source.empty()) fields.emplace_back("source", about.source);
+  fields.emplace_back("parameters", std::move(parameters));
+  return fields;
+}
+
+ValueList question_documents(const std::vector<Plan::Question>& questions) {
+  ValueList documents;
+  for (const auto& question : questions) {
+    ValueMap fields{{"path", question.path}, {"kind", question.kind}, {"text", question.text}};
+    if (!question.answer.empty()) {
+      fields.emplace_back("answer", question.answer);
+      fields.emplace_back("by", question.by.empty() ? "assumed" : question.by);
+    }
+    documents.emplace_back(std::move(fields));
+  }
+  return documents;
+}
+
+}  // namespace
+
+Value Plan::document() const {
+  ValueList changes;
+  for (const auto& change : changes_) {
+    changes.emplace_back(ValueMap{{"number", static_cast<std::int64_t>(change.number)},
+                                  {"function", change.function},
+                                  {"effect", effect_name(change.effect)},
+                                  {"subject", change.subject},
+                                  {"arguments", printed_arguments(change)},
+                                  {"at", change.at}});
+    auto& fields = *changes.back().get_if<ValueMap>();
+    if (!change.step.empty()) fields.emplace_back("step", change.step);
+    if (change.unless_so) fields.emplace_back("unless_so", true);
+    if (!change.diff.empty()) fields.emplace_back("diff", change.diff);
+    if (!about_.is_script) fields.emplace_back("says", change.words().text);
+  }
+  ValueList remarks;
+  for (const auto& remark : remarks_) {
+    remarks.emplace_back(ValueMap{
+        {"path", remark.path}, {"text", remark.text}, {"after_change", static_cast<std::int64_t>(remark.after)}});
+  }
+  ValueList reads;
+  for (const auto& read : stale_reads_) {
+    reads.emplace_back(ValueMap{{"before_change", static_cast<std::int64_t>(read.change)},
+                                {"function", read.function},
+                                {"arguments", read.arguments},
+                                {"at", read.at}});
+    if (!read.step.empty()) reads.back().get_if<ValueMap>()->emplace_back("step", read.step);
+  }
+  ValueList unknowns;
+  for (const auto& unknown : unknowns_) {
+    unknowns.emplace_back(ValueMap{{"because", unknown.because}, {"at", unknown.at}});
+    if (!unknown.path.empty()) unknowns.back().get_if<ValueMap>()->emplace_back("path", unknown.path);
+  }
+  ValueMap document{{"changes", std::move(changes)},
+                    {"stale_reads", std::move(reads)},
+                    {"unknowns", std::move(unknowns)},
+                    {"exact", exact()}};
+  if (!remarks_.empty()) document.emplace_back("remarks", std::move(remarks));
+  if (!about_.is_script) {
+    for (auto& field : about_fields(about_)) document.push_back(std::move(field));
+    document.emplace_back("questions", question_documents(questions_));
+  }
+  return document;
+}
+
+}  // namespace opshost::gate

@@ -1,0 +1,168 @@
+#include "host/runtime/plan/saved_plan.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <map>
+
+#include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/secrets/credentials.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/secrets/without_credentials.hpp"
+#include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/journal/records.hpp"
+#include "host/runtime/plan/planned_form.hpp"
+#include "host/runtime/plan/signed_form.hpp"
+
+namespace opshost::gate {
+
+namespace {
+
+std::string safe_line(const std::string& text) { return without_credentials(redact(text)); }
+
+ValueList lines_of(std::string_view text) {
+  ValueList lines;
+  while (!text.empty()) {
+    const auto end = std::min(text.find('\n'), text.size());
+    lines.emplace_back(std::string(text.substr(0, end)));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return lines;
+}
+
+class Saver {
+ public:
+  Saver(const Plan& plan, const std::vector<std::string>& unknowns) : plan_(plan), texts_(unknowns, plan.differing()) {}
+
+  ValueList changes() {
+    ValueList documents;
+    for (const auto& change : plan_.changes()) documents.emplace_back(document_of(change));
+    return documents;
+  }
+
+  /// The steps that may do more than the plan has: an undo, and a clean-up. A plan sees only the way on which all goes
+  /// well, and what a clean-up has to put back depends on where the run fails.
+  [[nodiscard]] ValueList steps() const {
+    ValueList documents;
+    for (const auto& [path, step] : plan_.steps()) {
+      ValueMap fields{{"path", journal::bytes_form(redact(path))}};
+      if (step.can_be_undone) fields.emplace_back("undo", true);
+      if (step.is_cleanup) fields.emplace_back("open", true);
+      if (fields.size() > 1) documents.emplace_back(std::move(fields));
+    }
+    return documents;
+  }
+
+  [[nodiscard]] ValueList questions() const {
+    ValueList documents;
+    for (const auto& question : plan_.questions()) {
+      ValueMap fields{{"path", redact(question.path)}, {"kind", question.kind}, {"text", safe_line(question.text)}};
+      if (!question.answer.empty()) {
+        fields.emplace_back("answer", safe_line(question.answer));
+        fields.emplace_back("by", question.by.empty() ? "assumed" : question.by);
+      }
+      documents.emplace_back(std::move(fields));
+    }
+    return documents;
+  }
+
+  [[nodiscard]] std::vector<std::string> take_open() && { return std::move(open_); }
+
+ private:
+  ValueMap document_of(const Plan::Change& change) {
+    PlannedForm form(texts_, change.differing, change.sensitive);
+    const auto& [subject, content, file, sha256] = change.compared;
+    const auto& where = subject.empty() ? change.subject : subject;
+    // The address of a web hook is a secret by itself.
+    const bool is_secret_address = where.starts_with("web server") && recorded_line(where) != where;
+    ValueMap fields{{"number", static_cast<std::int64_t>(change.number)},
+                    {"says", safe_line(change.words().text)},
+                    {"function", change.function},
+                    {"effect", effect_name(change.effect)},
+                    {"subject", is_secret_address ? form.document(where) : form.name(where)}};
+    // A place that only the run knows is named after an argument, which tells the same.
+    const bool is_known_path = texts_.find_in(change.path, change.differing).names.empty();
+    if (!change.path.empty() && is_known_path && !is_secret_address)
+      fields.emplace_back("path", journal::bytes_form(signed_path(change.subject, change.path)));
+    fields.emplace_back("arguments", form.arguments(change.function, change.arguments));
+    if (!content.empty()) fields.emplace_back("content", form.document(content));
+    if (!file.empty()) fields.emplace_back("file", sha256.empty() ? form.unknown("content of " + file) : Value(sha256));
+    if (!change.step.empty()) fields.emplace_back("step", journal::bytes_form(redact(change.step)));
+    fields.emplace_back("at", change.at);
+    if (change.unless_so) fields.emplace_back("unless_so", true);
+    add_order(fields, change);
+    for (const auto& name : form.open()) open_.push_back("change " + std::to_string(change.number) + ": " + name);
+    return fields;
+  }
+
+  /// Behind a fan-out, each change of the next one comes after the same ones.
+  void add_order(ValueMap& fields, const Plan::Change& change) {
+    const auto [first, is_new] = first_behind_.emplace(change.comes_after, change.number);
+    if (!is_new) {
+      fields.emplace_back("beside", static_cast<std::int64_t>(first->second));
+      return;
+    }
+    ValueList before;
+    for (const auto number : *change.comes_after) before.emplace_back(static_cast<std::int64_t>(number));
+    fields.emplace_back("comes_after", std::move(before));
+  }
+
+  const Plan& plan_;
+  TextsOfRun texts_;
+  std::map<ChangeNumbers, std::size_t> first_behind_;  ///< list of `comes_after` -> the first change that has it
+  std::vector<std::string> open_;
+};
+
+/// One element of a list a line, so that two plans can be compared with `diff`.
+std::string file_text(const ValueMap& fields) {
+  std::string text = "{";
+  for (const auto& [name, value] : fields) {
+    text += (text.size() == 1 ? "\n  " : ",\n  ") + json_text(name) + ": ";
+    const auto* list = value.get_if<ValueList>();
+    if (list == nullptr || list->empty()) {
+      text += json_text(value);
+      continue;
+    }
+    std::string elements;
+    for (const auto& element : *list) elements += (elements.empty() ? "" : ",") + ("\n    " + json_text(element));
+    text += "[" + elements + "\n  ]";
+  }
+  return text + "\n}\n";
+}
+
+}  // namespace
+
+bool begins_as_plan(const std::string& path) {
+  std::string beginning(64, '\0');
+  std::ifstream file(path, std::ios::binary);
+  file.read(beginning.data(), static_cast<std::streamsize>(beginning.size()));
+  return beginning.find(kPlanFormatName) != std::string::npos;
+}
+
+SavedPlan save_plan(const Plan& plan, const std::string& page, const std::vector<std::string>& unknowns,
+                    const ValueList& files) {
+  Saver saver(plan, unknowns);
+  const auto& about = plan.about();
+  ValueMap parameters;
+  for (auto& [flag, value] : signed_parameters(about))
+    parameters.emplace_back(flag, journal::bytes_form(std::move(value)));
+  std::error_code ignored;
+  ValueMap fields{
+      {"format", kPlanFormatName}, {"version", kPlanFormat}, {"procedure", journal::bytes_form(about.procedure)}};
+  if (!about.is_script) fields.emplace_back("summary", about.summary);
+  fields.emplace_back("parameters", std::move(parameters));
+  fields.emplace_back("folder", journal::bytes_form(std::filesystem::current_path(ignored).string()));
+  fields.emplace_back("files", files);
+  fields.emplace_back("page", lines_of(page));
+  fields.emplace_back("changes", saver.changes());
+  fields.emplace_back("steps", saver.steps());
+  fields.emplace_back("questions", saver.questions());
+  fields.emplace_back("exact", plan.exact());
+  // As it reads back: 2.0 becomes 2.
+  const auto document = parse_json(json_text(Value(fields)));
+  fields.emplace_back(kPlanDigest, sha256_hex(json_text(document.value_or(Value()))));
+  return {.text = file_text(fields), .open = std::move(saver).take_open()};
+}
+
+}  // namespace opshost::gate

@@ -1,0 +1,31 @@
+#pragma once
+// The file of `opshost plan --save`, by which `run --as-planned` knows what was signed (signed_plan.hpp).
+// docs/saved-plan.md describes its format.
+#include <string>
+#include <vector>
+
+#include "host/runtime/plan/plan.hpp"
+
+namespace opshost::gate {
+
+/// Version of the format. Increase it with every change that an older opshost would misread.
+inline constexpr std::int64_t kPlanFormat = 1;
+inline constexpr const char* kPlanFormatName = "opshost plan";
+/// The field with the SHA-256 of all others.
+inline constexpr const char* kPlanDigest = "sha256";
+
+/// True if the file is one, or the rest of one.
+bool begins_as_plan(const std::string& path);
+
+struct SavedPlan {
+  std::string text{};  ///< of the file, without secrets
+  /// What fits everything in the run: "change 3: stdout of change 1".
+  std::vector<std::string> open{};
+};
+
+/// `page`: the plan for a person to read; it must not show secrets.
+/// `unknowns`: the names of all unknown values of the plan. `files`: the Lua files that it has loaded, as in a journal.
+SavedPlan save_plan(const Plan& plan, const std::string& page, const std::vector<std::string>& unknowns,
+                    const ValueList& files);
+
+}  // namespace opshost::gate

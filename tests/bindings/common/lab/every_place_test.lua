@@ -1,0 +1,155 @@
+-- Commands and files work in the same way on this machine, on a host and in a container.
+local docker_lab = require "bindings.docker.lab.support"
+local machine = require "local"
+local ops = require "ops"
+local ssh_lab = require "bindings.ssh.lab.support"
+local t = require "testing"
+local test = t.test
+
+-- A place with the functions of the module `local`, whatever it is.
+local function functions_of(handle, names)
+  return setmetatable({}, { __index = function(_, verb)
+    local method = (names or {})[verb] or verb
+    return function(...) return handle[method](handle, ...) end
+  end })
+end
+
+-- Calls fn(place, folder, binding) for each place. The folder is empty, and belongs to the user of the place.
+local function everywhere(fn)
+  fn(machine, machine.temp(), "local")
+  local host = ssh_lab.connect()
+  fn(functions_of(host), ssh_lab.folder(host), "ssh")
+  docker_lab.with_container({}, function(container)
+    container:mkdir("/tmp/folder")
+    fn(functions_of(container, { delete = "delete_path" }), "/tmp/folder", "docker")
+  end)
+end
+
+test("a program gets its input, variables and directory, and tells what it wrote", function()
+  everywhere(function(place, folder)
+    local lines = {}
+    local result = place.read(ops.shell "cat; echo \"$A\"; pwd; echo error >&2; exit 3", {
+      stdin = "in\n", env = { A = "a b" }, cwd = folder, accept = { 3 },
+      on_line = function(line, stream) if stream == "stdout" then lines[#lines + 1] = line end end,
+    })
+    t.equal({ result.exit_code, result.stdout, result.stderr }, { 3, "in\na b\n" .. folder .. "\n", "error\n" })
+    t.equal({ result.stdout_dropped, result.stderr_dropped, lines }, { 0, 0, { "in", "a b", folder } })
+    t.truthy(result.duration > 0, result.duration)
+    result = place.run({ "echo", "hello" }, { max_output = 3, repeatable = true })
+    t.equal({ result.stdout, result.stdout_dropped }, { "lo\n", 3 })
+  end)
+end)
+
+test("a secret can be the input", function()
+  local secret = ops.secret.command({ "printf", "every-place-secret" })
+  everywhere(function(place, _, binding)
+    t.equal(place.read({ "sh", "-c", "wc -c" }, { stdin = secret }).stdout:match("%d+"), "18")
+    local function count()
+      return place.read(ops.shell "echo \"$PASSWORD\" | wc -c", { env = { PASSWORD = secret } })
+    end
+    -- Everybody on a host can read the variables in its command line.
+    if binding == "ssh" then t.raises("usage.argument", nil, count) else t.equal(count().stdout:match("%d+"), "19") end
+  end)
+end)
+
+test("a file has the same fields, and the same numbers in them", function()
+  everywhere(function(place, folder)
+    local path = folder .. "/file"
+    local before = os.time()
+    place.write_file(path, "12345", { mode = "0640" })
+    place.run({ "ln", "-s", "file", folder .. "/link" })
+    for _, info in ipairs { place.stat(path), place.exists(path), place.list(folder)[1] } do
+      t.equal({ info.path, info.name, info.type, info.size, info.mode, info.target },
+        { path, "file", "file", 5, "0640", nil })
+      t.truthy(math.abs(info.modified - before) < 100, info.modified)
+    end
+    local listed = place.list(folder)[1]
+    local owner = place.read({ "stat", "-c", "%u %g %U", path }).stdout
+    t.equal(("%d %d %s\n"):format(listed.uid, listed.gid, listed.owner or owner:match("%S+\n"):sub(1, -2)), owner)
+    t.equal(place.stat(folder .. "/link").type, "file")
+    t.truthy(place.stat(folder .. "/link", { follow = false }).target:find("file$"))
+    t.equal(place.list(folder)[2].target, "file")
+    t.equal(place.exists(folder .. "/no"), nil)
+  end)
+end)
+
+test("a list selects by name, goes down, and has a limit", function()
+  everywhere(function(place, folder, binding)
+    place.write_file(folder .. "/a/b/deep.log", "x", { parents = true })
+    place.write_file(folder .. "/top.log", "x")
+    place.write_file(folder .. "/top.txt", "x")
+    local function names(options)
+      local found = {}
+      for i, entry in ipairs(place.list(folder, options)) do found[i] = entry.name end
+      return found
+    end
+    t.equal(names(), { "a", "top.log", "top.txt" })
+    t.equal(names { match = "*.log" }, { "top.log" })
+    t.equal(names { match = "top.[tx]*" }, { "top.txt" })
+    t.equal(names { recursive = true }, { "a", "a/b", "a/b/deep.log", "top.log", "top.txt" })
+    t.equal(names { recursive = true, match = "*.log" }, { "a/b/deep.log", "top.log" })
+    t.raises(binding .. ".too_large", nil, function() names { max_entries = 2 } end)
+  end)
+end)
+
+test("owner and group are names or numbers", function()
+  everywhere(function(place, folder, binding)
+    local own = place.read({ "sh", "-c", "id -un; id -gn; id -u; id -g" }).stdout
+    local user, group, uid, gid = own:match("(%S+)\n(%S+)\n(%S+)\n(%S+)\n")
+    local path = folder .. "/owned"
+    place.write_file(path, "x", { owner = user, group = group })
+    place.write_file(path, "y", { owner = uid, group = gid })
+    place.mkdir(folder .. "/made", { owner = user, group = gid, mode = "0750" })
+    t.equal(place.read({ "stat", "-c", "%u %g %a", path, folder .. "/made" }).stdout,
+      ("%s %s 644\n%s %s 750\n"):format(uid, gid, uid, gid))
+    t.raises(binding .. ".user_unknown", nil, function() place.write_file(path, "z", { owner = "no-such-user" }) end)
+    t.raises(binding .. ".user_unknown", nil, function() place.mkdir(path .. "-2", { group = "no-such-group" }) end)
+    t.equal({ place.read_file(path), place.exists(path .. "-2") }, { "y", nil })
+  end)
+end)
+
+test("a directory keeps its content and its mode", function()
+  everywhere(function(place, folder, binding)
+    place.mkdir(folder .. "/d/e", { parents = true, mode = "0700" })
+    place.write_file(folder .. "/d/e/file", "x")
+    place.mkdir(folder .. "/d/e")
+    t.equal({ place.stat(folder .. "/d").mode, place.stat(folder .. "/d/e").mode }, { "0755", "0700" })
+    place.mkdir(folder .. "/d/e", { mode = "0711" })
+    t.equal({ place.stat(folder .. "/d/e").mode, place.read_file(folder .. "/d/e/file") },
+      { binding == "docker" and "0700" or "0711", "x" })
+  end)
+end)
+
+test("checksum, chmod, edit and delete", function()
+  everywhere(function(place, folder, binding)
+    local path = folder .. "/file"
+    place.write_file(path, "abc")
+    t.equal({ place.checksum(path, { algorithm = "md5" }), place.checksum(path) },
+      { "900150983cd24fb0d6963f7d28e17f72", "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad" })
+    place.chmod(path, "0600")
+    local result = place.edit(path, function(text) return text .. "d\n" end, { backup = ".old" })
+    t.equal({ result.changed, place.read_file(path), place.read_file(path .. ".old") }, { true, "abcd\n", "abc" })
+    t.equal({ place.stat(path).mode, place.stat(path .. ".old").mode }, { "0600", "0600" })
+    t.equal(place.edit(path, function(text) return text end), { changed = false })
+    place.delete(path)
+    t.equal(place.exists(path), nil)
+    t.raises("usage.argument", 'mode is "rwx"; write it in octal, as chmod takes it: "0644"',
+      function() place.write_file(path, "", { mode = "rwx" }) end)
+    t.raises(binding .. ".not_found", nil, function() place.read_file(path) end)
+  end)
+end)
+
+test("old names work as before", function()
+  everywhere(function(place, folder, binding)
+    place.write_file(folder .. "/file", "x")
+    local info = place.stat(folder .. "/file")
+    if binding ~= "docker" then
+      t.equal(info.mtime, info.modified)
+    else
+      t.truthy(info.mtime:find("^%d%d%d%d%-%d%d%-%d%dT"), info.mtime)
+      t.equal(place.read(ops.shell "test -t 1 && echo terminal", { tty = true }).stdout, "terminal\r\n")
+      place.write_file(folder .. "/owned", "x", { uid = 12, gid = 34 })
+      t.equal(place.read({ "stat", "-c", "%u %g", folder .. "/owned" }).stdout, "12 34\n")
+    end
+  end)
+end)

@@ -1,0 +1,142 @@
+-- Certificates and FIDO keys: libssh2 can log in with some of them; of the others it is said, and the login goes on.
+local lab = require "bindings.ssh.lab.support"
+local machine = require "local"
+local ops = require "ops"
+local ssh = require "ssh"
+local t = require "testing"
+local test = t.test
+
+local rest = ("Host *\n  User keyonly\n  Port %s\n  UserKnownHostsFile %s\n"):format(lab.env "LAB_SSH_PORT",
+  lab.env "LAB_SSH_KNOWN_HOSTS")
+local takes = "; it takes publickey,password,keyboard-interactive; not tried: "
+local no_certificate = ": " .. lab.library() .. " cannot log in with certificates other than ecdsa ones"
+local no_fido = ": " .. lab.library() .. " cannot log in with FIDO keys"
+
+local folder = machine.temp()
+local function make_key(name, type)
+  machine.run { "ssh-keygen", "-q", "-t", type, "-C", name, "-N", "", "-f", folder .. "/" .. name }
+end
+
+-- Keys that no server knows, with certificates of an authority.
+make_key("authority", "ed25519")
+for _, type in ipairs { "ed25519", "ecdsa", "rsa" } do
+  make_key(type, type)
+  machine.run { "ssh-keygen", "-q", "-s", folder .. "/authority", "-I", type, "-n", "keyonly",
+    folder .. "/" .. type .. ".pub" }
+end
+
+--- Runs fn while the lab's users trust the authority.
+local function trusted(fn)
+  local file = lab.key "authorized_keys"
+  local before = machine.read_file(file)
+  machine.write_file(file, before .. "cert-authority " .. machine.read_file(folder .. "/authority.pub"))
+  local ok, failure = pcall(fn)
+  machine.write_file(file, before)
+  if not ok then error(failure, 0) end
+end
+
+local function login(host, options)
+  local all = { host = host }
+  for name, value in pairs(options or {}) do all[name] = value end
+  local connected = ssh.connect(all)
+  local user = connected:read({ "id", "-un" }).stdout
+  connected:close()  -- the next one logs in again
+  return user
+end
+
+--- The login that ssh has with the same configuration.
+local function login_of_ssh(host)
+  return machine.read({ "ssh", "-F", os.getenv "HOME" .. "/.ssh/config", "-o", "BatchMode=yes", host, "id", "-un" },
+    { accept = "any" }).stdout
+end
+
+test("an ecdsa certificate logs in: beside its key, named, and with the key in the agent", function()
+  machine.run { "cp", folder .. "/ecdsa-cert.pub", folder .. "/elsewhere" }
+  machine.run { "cp", folder .. "/ecdsa", folder .. "/bare" }
+  trusted(function()
+    lab.with_agent({ { folder .. "/bare" } }, function(agent)
+      for number, lines in ipairs {
+        "IdentityFile " .. folder .. "/ecdsa",
+        "IdentityFile " .. folder .. "/bare\nCertificateFile " .. folder .. "/elsewhere",
+        "CertificateFile " .. folder .. "/elsewhere\nIdentityAgent " .. agent,
+      } do
+        lab.with_config(lines .. "\n" .. rest, function()
+          t.equal({ number, login_of_ssh "127.9.0.50" }, { number, "keyonly\n" })
+          t.equal({ number, login "127.9.0.50" }, { number, "keyonly\n" })
+        end)
+      end
+    end)
+    lab.with_agent({ { folder .. "/ecdsa" } }, function(agent)
+      t.equal(lab.connect_bare({ host = "127.9.0.50", user = "keyonly", agent = agent }):alive(), true)
+    end)
+  end)
+end)
+
+test("other certificates are named, and the next key logs in", function()
+  trusted(function()
+    for number, type in ipairs { "ed25519", "rsa" } do
+      local file, host = folder .. "/" .. type, "127.9.0." .. 60 + number
+      lab.with_config("IdentityFile " .. file .. "\nIdentityAgent none\n" .. rest, function()
+        t.equal(login_of_ssh(host), "keyonly\n")
+        local failure = t.raises("ssh.auth", nil, function() login(host) end)
+        t.truthy(failure.message:find(takes .. file .. "-cert.pub" .. no_certificate, 1, true), failure.message)
+      end)
+      lab.with_config("IdentityFile " .. file .. "\nIdentityFile " .. lab.env "LAB_SSH_KEY" .. "\n" .. rest, function()
+        t.equal(login(host), "keyonly\n")
+      end)
+    end
+    lab.with_agent({ { folder .. "/ed25519" } }, function(agent)
+      t.raises("ssh.auth", "keyonly@127.9.0.51:12222: auth: the server refused agent key ed25519 (ssh-ed25519)" .. takes
+        .. "agent key ed25519 (ssh-ed25519-cert-v01@openssh.com)" .. no_certificate, function()
+        lab.connect_bare({ host = "127.9.0.51", user = "keyonly", agent = agent }):alive()
+      end)
+    end)
+  end)
+end)
+
+local function text(value) return ("\0\0\0" .. string.char(#value)) .. value end
+
+--- The public half of a key whose private one is in a token; any 32 bytes will do.
+local function write_fido_key()
+  local key = text "sk-ssh-ed25519@openssh.com" .. text(("k"):rep(32)) .. text "ssh:"
+  local encoded = machine.read({ "base64", "-w0" }, { stdin = key }).stdout
+  machine.write_file(folder .. "/id_sk.pub", "sk-ssh-ed25519@openssh.com " .. encoded .. " token\n")
+  return folder .. "/id_sk"
+end
+
+--- Calls fn(agent, touched) with an agent that has it and these keys.
+local function with_token(keys, fn)
+  local file, socket, log = write_fido_key(), machine.temp() .. "/token", machine.temp() .. "/log"
+  lab.with_agent(keys, function(other)
+    local pid = machine.run({ "python3", ops.args[1]:match "^(.*/)" .. "token_agent.py", socket, other, file .. ".pub",
+      log }).stdout:match "%d+"
+    local ok, failure = pcall(fn, socket, function() return machine.exists(log) ~= nil end)
+    machine.run { "kill", pid }
+    if not ok then error(failure, 0) end
+  end)
+end
+
+test("a FIDO key is named, nobody has to touch its token, and the next way logs in", function()
+  local file = write_fido_key()
+  local advice = no_fido .. "; make one for it with ssh-keygen -t ed25519"
+  with_token({ { lab.env "LAB_SSH_KEY" } }, function(agent, touched)
+    local lines = "IdentityAgent " .. agent .. "\nIdentityFile " .. file .. "\n" .. rest
+    lab.with_config(lines, function()
+      t.equal(login "127.9.0.52", "keyonly\n")
+    end)
+    lab.with_config("IdentitiesOnly yes\n" .. lines, function()
+      t.raises("ssh.auth", "keyonly@127.9.0.52:12222: auth: there was nothing to log in with" .. takes .. file
+        .. advice, function() login "127.9.0.52" end)
+      t.raises("ssh.key", "keyonly@127.9.0.52:12222: config: key " .. file .. advice,
+        function() login("127.9.0.52", { key = file }) end)
+    end)
+    t.equal(touched(), false)
+  end)
+  with_token({}, function(agent, touched)
+    t.raises("ssh.auth", "keyonly@127.9.0.52:12222: auth: there was nothing to log in with" .. takes
+      .. "agent key token (sk-ssh-ed25519@openssh.com)" .. no_fido, function()
+      lab.connect_bare({ host = "127.9.0.52", user = "keyonly", agent = agent }):alive()
+    end)
+    t.equal(touched(), false)
+  end)
+end)

@@ -1,0 +1,141 @@
+#!/usr/bin/env bash
+# Runs that opshost cf2f6ff left behind, in journals of format 1, are shown, taken on, rolled back and cleaned up; a
+# journal of a format yet to come is refused, and left as it is.
+#
+# journals_of_format_1/ has the folders of four runs of move_database.lua by that version, as they were: `finished`; `killed`
+# after the step "move"; `in_doubt`, killed while "announce" ran; `failed`, begun without the file "ready", and so owing
+# its clean-up. All of them were made in /mnt, which their journals name; here it is a folder of this test's own.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+
+if [[ -z ${IN_NAMESPACE:-} ]]; then
+  if ! unshare --mount true 2>"$TMPDIR/reason"; then
+    echo "skipped: no private mount namespace here: $(cat "$TMPDIR/reason")"
+    exit 77
+  fi
+  IN_NAMESPACE=1 exec unshare --mount bash "$0"
+fi
+mount -t tmpfs tmpfs /mnt
+export OPSHOST_STATE=/mnt/state
+
+journals=$OPSHOST_SOURCE/tests/cli/history/journals_of_format_1
+
+# left NAME: the run as it was left.
+left() {
+  cd /
+  find /mnt -mindepth 1 -delete
+  cp -r "$journals/$1/work" "$journals/$1/state" "$journals/move_database.lua" /mnt
+  run_folder=$(printf '%s\n' /mnt/state/runs/*)
+  # The same in all four of them, and so kept once.
+  install -D -m 600 "$journals/clients.json" "$run_folder/values/1.json"
+  touch "$run_folder/lock"
+  cd /mnt/work
+}
+# world "address mode told mail": what is in the files, and how many mails were sent.
+world() { same files "$1" "$(cat address) $(cat mode) $(cat told 2>/dev/null || echo -) $(grep -c . mail || true)"; }
+state_is() {
+  run runs
+  exits 0 "listed"
+  holds "as $1" grep -q " $1 " "$TMPDIR/stdout"
+  run show last
+  exits 0 "shown"
+  holds "as $1" grep -q "^state      $1" "$TMPDIR/stdout"
+}
+
+left finished
+state_is "done"
+run resume last
+exits 5 "nothing is left of one that is done"
+run run ../move_database.lua --host db1 --to db-newer --answers <(echo '{"window": "yes"}')
+exits 0 "its database is free"
+
+left killed
+state_is "killed while running"
+run run ../move_database.lua --host db1 --to db-newer
+exits 5 "its database is not free"
+run resume last
+exits 0 "resumed"
+world "db-new normal 35000 1"
+
+left killed
+run resume --rollback last
+exits 0 "rolled back"
+world "db-old normal - 0"
+left killed
+run cleanup last
+exits 0 "cleaned up"
+world "db-new normal - 0"
+run abandon last --reason "moved by hand"
+exits 0 "abandoned"
+
+left in_doubt
+state_is "killed while running"
+run resume last
+exits 3 "nobody can tell whether the mail was sent"
+world "db-new normal - 1"
+run resume --in-doubt skip last
+exits 0 "it was"
+world "db-new normal 35000 1"
+
+left in_doubt
+run resume --rollback last
+exits 0 "rolled back"
+world "db-old normal - 2"
+
+left failed
+state_is failed
+run cleanup last
+exits 6 "its clean-up fails as it did"
+touch ready
+run cleanup last
+exits 0 "and is put back when that is repaired"
+world "db-new normal - 1"
+run resume last
+exits 0 "then it is resumed"
+world "db-new normal 35000 1"
+
+# A later opshost's journal.
+left killed
+journal=$run_folder/journal.jsonl
+python3 - "$journal" <<'PYTHON'
+import re, sys
+
+def crc32c(data):
+    crc = 0xFFFFFFFF
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
+    return crc ^ 0xFFFFFFFF
+
+first, rest = open(sys.argv[1], "rb").read().split(b"\n", 1)
+body = first[:first.rindex(b',"crc":')].replace(b'"version":"0.1.0"', b'"format":1000,"version":"12.0.0"')
+assert b'"format":1000' in body
+open(sys.argv[1], "wb").write(body + b',"crc":"%08x"}\n' % crc32c(body) + rest)
+PYTHON
+cp -a /mnt "$TMPDIR/before"
+id=$(basename "$run_folder")
+refusal="the journal of the run $id has format 1000, written by opshost 12.0.0, and this is opshost VERSION, which reads formats up to N; nothing was changed. Resume it with opshost 12.0.0 or newer"
+# refused CODE TEXT WORDS...
+refused() {
+  run "${@:3}"
+  exits "$1" "a newer opshost's run: ${*:3}"
+  sed -i "s/this is opshost [^ ,]*/this is opshost VERSION/; s/formats up to [0-9]*/formats up to N/" "$TMPDIR/stderr"
+  same stderr "$2" "$(seen_stderr)"
+}
+refused 1 "opshost: $refusal" show last
+refused 1 "opshost: $refusal" abandon last --reason x
+refused 1 "opshost: $refusal" report last page.html
+for words in "resume last" "resume --rollback last" "cleanup last" "run ../move_database.lua --host db1 --to db-newer"; do
+  # shellcheck disable=SC2086  # several words
+  refused 5 "opshost: $refusal [journal.newer]
+What to do: resume the run with that version of opshost, or a newer one." $words
+done
+run runs
+exits 0 "the runs are listed"
+holds "the one that cannot be read is named" grep -q "the run $id has format 1000" "$TMPDIR/stderr"
+refused 0 "HH:MM:SS warning: $refusal" runs --prune 2200-01-01 --yes
+prints "no runs to delete"
+holds "all is as it was" diff -r "$TMPDIR/before" /mnt
+
+finish

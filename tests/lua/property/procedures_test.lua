@@ -1,6 +1,0 @@
--- Random procedures, planned, run, killed, failed and repaired, resumed and rolled back: property.properties says what
--- has to hold of each.
-local search = require "property.search"
-local t = require "testing"
-
-t.test("200 random procedures", function() search.test(1, 200) end)

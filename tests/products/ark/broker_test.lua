@@ -1,0 +1,112 @@
+-- Recoveries of message brokers, on hosts that are made up.
+local broker_group = require "ark.recovery.broker_group"
+local broker_store = require "ark.recovery.broker_store"
+local fake_site = require "products.ark.fake_site"
+local remake = require "ark.recovery.remake"
+local t = require "testing"
+local test = t.test
+
+local BROKER = "task_7_g0_middleware-mq-deploy-broker_mq_1"
+
+test("a broker is not restarted because no name server can be asked", function()
+  local name_server = { name = "task_7_g0_middleware-mq-deploy-namesrv_mq_1", status = "running", answers = {} }
+  local world = fake_site.world(fake_site.machine { name = "h1", containers = {
+    { name = BROKER, status = "running", address = "10.0.1.33" }, name_server } })
+  local ctx = fake_site.ctx()
+  fake_site.component("broker").recover(ctx, world, { name = BROKER, address = "10.0.1.33", labels = {} })
+  t.equal({ world.machine.did, ctx.said },
+    { {}, { "log " .. BROKER .. " on h1 is well: no probe, but no name server can be asked for it" } })
+end)
+
+-- Replaces a broker that is gone, while an earlier recovery has left a new one. `peer`: the name of the other broker,
+-- if that runs. Returns what was asked and what was done.
+local function replace(has_store, peer)
+  local scripts = { ["/s/h1/a.sh"] = ("docker run -d --name %s --ip 10.0.1.33 mq:1"):format(BROKER) }
+  local function on_host(words)
+    if words:find("docker cp", 1, true) then return { exit_code = has_store and 0 or 1, stdout = "", stderr = "" } end
+    return { exit_code = 1, stdout = "", stderr = "" }
+  end
+  local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
+    containers = { { name = BROKER .. ".new", status = "created" } },
+    answers = fake_site.run_scripts(scripts, on_host) })
+  local find, container_of, fetch = broker_group.find, broker_group.container_of, broker_store.fetch
+  broker_group.find = function() return { cluster = "c", name = "a", role = "primary", peer = "10.0.1.34" } end
+  broker_group.container_of = function() return peer and { host = "h1", name = peer } or nil end
+  broker_store.fetch = function() return "/copy" end
+  local broker, asked = fake_site.component("broker"), nil
+  local ctx, container = fake_site.ctx(), { name = BROKER, address = "10.0.1.33", is_gone = true, labels = {} }
+  function ctx.choose(_, _, question)
+    asked = question.text
+    return "go on"
+  end
+  local ok, failure = pcall(remake.make, ctx, world, container, 60, {
+    prepare = function() return broker.prepare(ctx, world, container) end,
+    restore = function(...) broker.restore(ctx, world, container, ...) end,
+  })
+  broker_group.find, broker_group.container_of, broker_store.fetch = find, container_of, fetch
+  if not ok then error(failure, 0) end
+  return asked, world.machine.did
+end
+
+test("a new broker that was never finished is not deleted if it has the only copy of the messages", function()
+  local asked, did = replace(true)
+  t.equal(did, { ("rename %s.new %s"):format(BROKER, BROKER) })
+  t.equal(asked, "The broker 10.0.1.33 is the primary of the group c/a. Its store comes from a copy in the new "
+    .. "container that an earlier recovery has not finished, because no other broker of the group runs any more, and "
+    .. "so messages may be lost: all that the copy lacks, which may have been broken off. Go on?")
+end)
+
+test("and it is kept beside the new one if another broker of the group runs, which may have less", function()
+  local asked, did = replace(true, "peer")
+  t.truthy(asked:find("What an earlier recovery had copied is kept in a container beside the new one. Go on?", 1, true))
+  t.equal({ (did[1]:gsub("%x+$", "ID")), did[2] }, { ("rename %s.new %s.new.old-ID"):format(BROKER, BROKER),
+    ("create %s.new"):format(BROKER) })
+end)
+
+test("one without messages is deleted", function()
+  local asked, did = replace(false)
+  t.equal({ did[1], did[2] }, { ("delete %s.new"):format(BROKER), ("create %s.new"):format(BROKER) })
+  t.truthy(asked:find("ALL messages of the group", 1, true))
+end)
+
+-- ZooKeeper -----------------------------------------------------------------------------------------------------------
+
+-- ark.recovery.broker_group with a ZooKeeper that serves those who ask through `ways`: {[ssh of a host] = true}.
+local function groups_with(ways)
+  local used = {}
+  local fakes = { zk = {
+    ensemble = function(_, options)
+      local mode = ways[options.via or "here"] and "leader" or "unreachable"
+      return { servers = { { mode = "unreachable" }, { mode = mode } } }
+    end,
+    connect = function(options)
+      used[#used + 1] = options
+      return { walk = function() return function() end end }
+    end,
+  } }
+  local kept = {}
+  for _, name in ipairs { "zk", "ark.ensembles", "ark.recovery.zookeepers", "ark.recovery.broker_group" } do
+    kept[name], package.loaded[name] = package.loaded[name], fakes[name]
+  end
+  local groups = require "ark.recovery.broker_group"
+  for name, module in pairs(kept) do package.loaded[name] = module end
+  return groups, used
+end
+
+test("ZooKeeper is asked from where it can be reached: this machine, or a host", function()
+  local server = { name = "task_7_g0_zk_middleWare_1", status = "running", address = "10.0.1.21" }
+  local h1 = fake_site.machine { name = "h1", containers = { server } }
+  local h2 = fake_site.machine { name = "h2" }
+  local world = fake_site.world(h1, h2)
+  for _, via in ipairs { h2.ssh, "here" } do
+    local groups, used = groups_with { [via] = true }
+    t.equal({ groups.find(world, "10.0.1.33") }, { nil, "no group in ZooKeeper has the broker 10.0.1.33" })
+    t.equal({ used[1].hosts, used[1].via == h2.ssh }, { { "10.0.1.21:2188" }, via == h2.ssh })
+  end
+  local groups, used = groups_with { here = true }
+  local is_whole = groups.watch(world, "10.0.1.33")
+  t.equal({ { is_whole() }, { is_whole() }, #used }, { { false, "no group has 10.0.1.33" },
+    { false, "no group has 10.0.1.33" }, 1 })
+  t.equal({ groups_with({}).find(world, "10.0.1.33") }, { nil, "nobody knows the group of the broker 10.0.1.33: no "
+    .. "ZooKeeper of the middleware serves, neither from h1, h2 nor from this machine: 10.0.1.21:2188" })
+end)

@@ -1,0 +1,45 @@
+-- A task for virtual machines: its containers have the addresses and ports of their hosts.
+local fake = require "products.ark.fake_site"
+local run_scripts = require "ark.run_scripts"
+local t = require "testing"
+local task = require "ark.deployment.task"
+local virtual_mode = require "ark.deployment.virtual_mode"
+local test = t.test
+
+local HOSTS = { { name = "h1", address = "10.0.0.1" }, { name = "h2", address = "10.0.0.2" } }
+
+local function script(name, options, host)
+  local spec = run_scripts.parse(("docker run --name=%s %s image"):format(name, options))
+  local one = run_scripts.container({ name = name, spec = spec }, host)
+  one.spec = spec
+  return one
+end
+
+test("the words for the mode", function()
+  for _, mode in ipairs { "virtual", "VM", "虚拟机模式" } do t.equal(virtual_mode.is_meant(mode), true) end
+  for _, mode in ipairs { "physical", "物理机模式" } do t.equal(virtual_mode.is_meant(mode), false) end
+end)
+
+test("a requested address chooses the host, and what needs a network of its own is told", function()
+  local scripts = { script("a", "--net=host -e RequestedIP=10.0.0.2"), script("b", "--net=vlan7 --ip=10.0.1.9"),
+    script("c", "--net=host -e RequestedIP=10.0.0.3"), script("d", "--net=host -e RequestedIP=10.0.0.2", "h1"),
+    script("a", "--net=host") }
+  t.equal(virtual_mode.bind(scripts, HOSTS), { "b: on virtual machines it needs --net=host, and no --ip",
+    "c: no host of the inventory has its address 10.0.0.3",
+    "d: its address 10.0.0.2 is not that of h1, in whose folder it is", "a: two run scripts make it" })
+  t.equal(scripts[1].host, "h2")
+end)
+
+test("a virtual machine has room for one control database", function()
+  local world = { of = { h1 = HOSTS[1], h2 = HOSTS[2] }, scripts = {} }
+  local function add(name)
+    table.insert(world.scripts, script("task_7_g0_" .. name, "--net=host"))
+    task.assign(world.scripts, (task.places(world.scripts, HOSTS, {})))
+    return select(2, pcall(virtual_mode.give_addresses, fake.ctx(), world))
+  end
+  t.equal(add "ark-metadb_ark_1", nil)
+  t.equal(add "ark-metadb_ark_2", nil)
+  t.equal({ world.scripts[1].address, world.scripts[2].address }, { "10.0.0.1", "10.0.0.2" })
+  t.equal(add("dbpaas-metadb_dbpaas_1").message:match("\n  (.*)"),
+    "task_7_g0_ark-metadb_ark_1 and task_7_g0_dbpaas-metadb_dbpaas_1 on h1")
+end)

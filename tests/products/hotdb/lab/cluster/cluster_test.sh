@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# A cluster of three is upgraded node by node: planned first, then run, and run again without a change.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
+source "$OPSHOST_SOURCE/tests/products/hotdb/lab/cluster.sh"
+
+before="hotdb1 MASTER ON 2.5.3
+hotdb2 BACKUP ON 2.5.3
+hotdb3 BACKUP ON 2.5.3"
+same "the cluster" "$before" "$(members)"
+
+upgrade=(--package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)")
+procedure plan upgrade.cluster "${upgrade[@]}"
+exits 10 "a plan"
+same "the page to sign" "$(cat "$OPSHOST_SOURCE/tests/products/hotdb/lab/cluster/cluster_page.txt")" "$(page_of "$TMPDIR/stdout")"
+same "the cluster after the plan" "$before" "$(members)"
+same "the balancer after the plan" "" "$(balancer)"
+
+procedure run upgrade.cluster "${upgrade[@]}"
+exits 0 "the upgrade"
+same "the cluster after it" "hotdb1 BACKUP ON 2.5.4
+hotdb2 MASTER ON 2.5.4
+hotdb3 BACKUP ON 2.5.4" "$(members)"
+same "the balancer" "out hotdb2 $LAB_HOTDB2:3323
+back hotdb2 $LAB_HOTDB2:3323
+out hotdb3 $LAB_HOTDB3:3323
+back hotdb3 $LAB_HOTDB3:3323
+out hotdb1 $LAB_HOTDB1:3323
+back hotdb1 $LAB_HOTDB1:3323" "$(balancer)"
+
+procedure run upgrade.cluster "${upgrade[@]}"
+exits 0 "the upgrade once more"
+prints "all nodes have version 2.5.4-20200320-linux already"
+same "its changes" 0 "$(changes_of last)"
+finish

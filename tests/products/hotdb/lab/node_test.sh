@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# A single compute node of the lab's HotDB site is upgraded: planned first, then run, and run again without a change. An
+# upgrade whose new version does not start brings the old one back, with its config database as before.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
+
+server_xml=/usr/local/hotdb/hotdb-server/conf/server.xml
+make_single hotdb1 hotdb2
+# The site has changed two settings, one of them like the new version. The lab's Java 8 is at another path.
+on hotdb1 "sed -i 's/\"processors\">16/\"processors\">24/; s/\"heartbeatPeriod\">2/\"heartbeatPeriod\">7/' $server_xml"
+use_java_of_lab
+echo '{ "conf/server.xml: heartbeatPeriod on hotdb1": "live" }' >answers.json
+
+config_state() { on hotdb1 'mariadb-dump --skip-comments --databases hotdb_config' | sha256sum; }
+folders() { on hotdb1 'ls /usr/local/hotdb' | paste -sd ' '; }
+
+# --- a new version that does not start --------------------------------------------------------------------------------
+
+"$LAB_COMMAND" break hotdb licence hotdb1 >/dev/null
+config_state >before.txt
+procedure run upgrade.node --target hotdb1 --package "$(package 2.5.6)" --sql "$(sql_file 2.5.4),$(sql_file 2.5.6)"
+exits 2 "an upgrade whose new version does not start"
+holds "it says why" grep -qF 'the licence allows 16 data nodes, and there are 22' "$TMPDIR/stderr"
+same "the node after it" "MASTER ON 2.5.3" "$(node hotdb1)"
+same "the config database after it" "$(cat before.txt)" "$(config_state)"
+same "the folders after it" "hotdb-server hotdb-server_failed" "$(folders)"
+"$LAB_COMMAND" mend hotdb licence >/dev/null
+
+# --- an upgrade --------------------------------------------------------------------------------------------------------
+
+upgrade=(--target hotdb1 --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)")
+procedure plan upgrade.node "${upgrade[@]}"
+exits 10 "a plan"
+same "the page to sign" "$(cat "$OPSHOST_SOURCE/tests/products/hotdb/lab/node_page.txt")" "$(page_of "$TMPDIR/stdout")"
+same "the node after the plan" "MASTER ON 2.5.3" "$(node hotdb1)"
+
+mv answers.json later.json
+procedure run upgrade.node "${upgrade[@]}"
+exits 3 "a setting that the site and the new version have changed, and nobody decides"
+mv later.json answers.json
+procedure run upgrade.node "${upgrade[@]}"
+exits 0 "the upgrade"
+same "the node" "MASTER ON 2.5.4" "$(node hotdb1)"
+same "the site's own settings" 2 "$(on hotdb1 "grep -c -e 'processors\">24' -e 'heartbeatPeriod\">7' $server_xml")"
+same "its NDB SQL" ndbsql/ndbsql "$(on hotdb1 'readlink /usr/local/hotdb/hotdb-server/ndbsql_bin')"
+same "files of another owner" "" "$(on hotdb1 'find /usr/local/hotdb/hotdb-server ! -user hotdb')"
+same "the schema on the other config database" 2.5.4 "$(config_sql hotdb2 'SELECT MAX(version) FROM hotdb_schema_version')"
+
+procedure run upgrade.node "${upgrade[@]}"
+exits 0 "the upgrade once more"
+prints "hotdb1 has version 2.5.4-20200320 already"
+same "its changes" 0 "$(changes_of last)"
+
+# --- a version with a licence of its own ---------------------------------------------------------------------------
+
+"$LAB_COMMAND" break hotdb licence hotdb1 >/dev/null
+printf 'nodes=64\ndays=0\n' >licence
+procedure run upgrade.node --target hotdb1 --package "$(package 2.5.6)" --sql "$(sql_file 2.5.6)" --licence licence
+exits 0 "an upgrade with a bought licence"
+same "the node with it" "MASTER ON 2.5.6" "$(node hotdb1)"
+finish

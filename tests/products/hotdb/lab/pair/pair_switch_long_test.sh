@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# A switch that fails ends where it began: the old primary serves again. A client notices it once. With the cause repaired,
+# the pair switches.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
+
+"$LAB_COMMAND" break hotdb online-fails hotdb2 >/dev/null
+begin_writer
+procedure run pair.switch --nodes "hotdb1,hotdb2"
+end_writer
+exits 2 "a switch to a node that does not open its port"
+holds "it says what to do" grep -qF 'hotdb2 did not take over, and hotdb1 serves again; remove the cause, abandon this run, and switch again' "$TMPDIR/stderr"
+same "the pair after it" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
+same "confirmed rows of a client" "$confirmed" "$(written)"
+"$LAB_COMMAND" mend hotdb online-fails >/dev/null
+
+"$OPSHOST" abandon last --reason "its cause is repaired" >/dev/null
+procedure run pair.switch --nodes "hotdb1,hotdb2"
+exits 0 "a switch"
+same "the pair" "hotdb2 BACKUP OFF 2.5.3 MASTER ON 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
+finish

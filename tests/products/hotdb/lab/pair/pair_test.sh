@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Both nodes of the lab's pair are upgraded while a client writes through the virtual address: it loses its connection
+# once, and no confirmed row. Then nothing is left to do.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
+
+upgrade=(--nodes "hotdb1,hotdb2" --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)")
+begin_writer
+procedure run upgrade.pair "${upgrade[@]}"
+exits 0 "the upgrade"
+end_writer
+same "the pair" "hotdb2 BACKUP OFF 2.5.4 MASTER ON 2.5.4" "$(holder) $(node hotdb1) $(node hotdb2)"
+same "lost connections of the client" 1 "$losses"
+holds "for less than 20 s ($longest s)" test "$longest" -lt 20
+same "its confirmed rows" "$confirmed" "$(written)"
+
+procedure run upgrade.pair "${upgrade[@]}"
+exits 0 "the upgrade once more"
+prints "hotdb2 and hotdb1 have version 2.5.4-20200320-linux already"
+same "its changes" 0 "$(changes_of last)"
+procedure run pair.rebuild --nodes "hotdb1,hotdb2"
+exits 0 "a rebuild of a pair that is well"
+prints "the pair is well: hotdb2 serves, and hotdb1 can take over"
+finish
