@@ -1,9 +1,11 @@
-# The name under which the runtime finds a source file. A binding's Lua lies beside its C++, and is loaded like stdlib's:
-#   bindings/zk/lua/init.lua -> stdlib/zk.lua      bindings/zk/lua/locking.lua -> stdlib/opshost/zk/locking.lua
+# The name under which the runtime finds a source file. `require` reaches stdlib/ and scripts/, but never internal/.
+#   bindings/zk/lua/init.lua     -> stdlib/zk.lua
+#   bindings/zk/lua/locking.lua  -> internal/zk/locking.lua
+#   stdlib/internal/diff.lua     -> internal/diff.lua
 function(opshost_embedded_name out file)
   string(REGEX REPLACE "^bindings/([^/]+)/lua/init\\.lua$" "stdlib/\\1.lua" file "${file}")
-  string(REGEX REPLACE "^bindings/([^/]+)/lua/(.*)" "stdlib/internal/\\1/\\2" file "${file}")
-  string(REGEX REPLACE "^stdlib/internal/(.*)" "stdlib/opshost/\\1" file "${file}")
+  string(REGEX REPLACE "^bindings/([^/]+)/lua/(.*)" "internal/\\1/\\2" file "${file}")
+  string(REGEX REPLACE "^stdlib/internal/(.*)" "internal/\\1" file "${file}")
   set(${out} "${file}" PARENT_SCOPE)
 endfunction()
 

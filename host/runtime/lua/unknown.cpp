@@ -19,7 +19,7 @@ void push_library(lua_State* state) {
   lua_rawget(state, LUA_REGISTRYINDEX);
   if (!lua_isnil(state, -1)) return;
   lua_pop(state, 1);
-  const auto text = embedded_text("stdlib/opshost/cdata.lua");
+  const auto text = embedded_text("internal/cdata.lua");
   if (luaL_loadbuffer(state, text.data(), text.size(), "=[opshost] cdata") != 0) lua_error(state);
   push_natives(state);
   lua_pushcfunction(state, luaopen_ffi);

@@ -88,7 +88,7 @@ void Vm::run_prelude(AddNatives add_natives) {
   push_null(state_);
   lua_setfield(state_, natives, "null");
 
-  const auto prelude = embedded_text("stdlib/opshost/prelude.lua");
+  const auto prelude = embedded_text("internal/prelude.lua");
   if (luaL_loadbuffer(state_, prelude.data(), prelude.size(), "=[opshost] prelude") != 0) lua_error(state_);
   lua_pushvalue(state_, natives);
   lua_pushvalue(state_, globals);

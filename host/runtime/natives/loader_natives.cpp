@@ -97,8 +97,7 @@ int push_own_module(lua_State* state, const std::string& name) {
 
 int push_module_by_name(lua_State* state, const std::string& name) {
   auto& vm = Vm::of(state);
-  const bool internal = name.starts_with("opshost.");
-  if (!internal && (ModuleList::of(state).find(name) != nullptr || !embedded_text(stdlib_path(name)).empty())) {
+  if (ModuleList::of(state).find(name) != nullptr || !embedded_text(stdlib_path(name)).empty()) {
     return push_own_module(state, name);
   }
   if (const auto source = find_script(name, search_folders(vm))) return push_script(state, *source);
@@ -136,13 +135,13 @@ int c_stack_is_short_native(lua_State* state) {
   return 1;
 }
 
-// internal(name) -> the result of stdlib/internal/NAME.lua, which is called once with the natives
+// internal(name) -> the result of the embedded file internal/NAME.lua, which is called once with the natives
 int internal(lua_State* state) {
   const char* name = luaL_checkstring(state, 1);
   lua_pushfstring(state, "opshost/%s", name);
   lua_rawget(state, lua_upvalueindex(1));
   if (!lua_isnil(state, -1)) return 1;
-  const auto text = embedded_text(std::string("stdlib/opshost/") + name + ".lua");
+  const auto text = embedded_text(std::string("internal/") + name + ".lua");
   lua_pushfstring(state, "%s %s", kInternalChunk, name);
   if (luaL_loadbuffer(state, text.data(), text.size(), lua_tostring(state, -1)) != 0) return lua_error(state);
   push_natives(state);

@@ -1,12 +1,12 @@
 #pragma once
-// The Lua files built into the binary: stdlib/ and scripts/.
+// The Lua files built into the binary: stdlib/, scripts/ and bindings/*/lua/.
 #include <span>
 #include <string_view>
 
 namespace opshost {
 
 struct EmbeddedFile {
-  std::string_view path;  ///< from the project's root: "stdlib/ops.lua"
+  std::string_view path;  ///< "stdlib/ops.lua", "internal/zk/locking.lua": see cmake/EmbedLua.cmake
   std::string_view text;
 };
 

@@ -153,7 +153,7 @@ std::vector<std::string> stdlib_modules() {
   constexpr std::string_view kFolder = "stdlib/";
   std::vector<std::string> names;
   for (const auto& file : embedded_files()) {
-    if (!file.path.starts_with(kFolder) || file.path.starts_with("stdlib/opshost/")) continue;
+    if (!file.path.starts_with(kFolder)) continue;
     names.push_back(as_module(std::string(file.path.substr(kFolder.size()))));
   }
   return names;
