@@ -3,6 +3,7 @@
 #include "bindings/data/inventory/inventory.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/text/wildcard.hpp"
 
 namespace opshost::data::inventory {
 
@@ -11,30 +12,6 @@ namespace {
 using Set = std::vector<bool>;
 
 bool is_glob(std::string_view text) { return text.find_first_of("*?") != std::string_view::npos; }
-
-/// "*" matches any text, "?" any character. Backtracks only to the last star, so it stays fast.
-bool fits(std::string_view name, std::string_view glob) {
-  std::size_t n = 0;
-  std::size_t g = 0;
-  std::size_t star = std::string_view::npos;
-  std::size_t resume = 0;
-  while (n < name.size()) {
-    if (g < glob.size() && glob[g] == '*') {
-      star = g++;
-      resume = n;
-    } else if (g < glob.size() && (glob[g] == '?' || glob[g] == name[n])) {
-      ++n;
-      ++g;
-    } else if (star != std::string_view::npos) {
-      g = star + 1;
-      n = ++resume;
-    } else {
-      return false;
-    }
-  }
-  while (g < glob.size() && glob[g] == '*') ++g;
-  return g == glob.size();
-}
 
 void add_group(const Model& model, std::size_t number, Set& hosts, Set& seen) {
   if (seen[number]) return;
@@ -116,7 +93,7 @@ class Selection {
       bool some = false;
       if (is_glob(name)) {
         for (std::size_t i = 0; i < model_.groups().size(); ++i) {
-          if (!fits(model_.groups()[i].name, name)) continue;
+          if (!matches_wildcard(name, model_.groups()[i].name)) continue;
           add_group(model_, i, hosts);
           some = true;
         }
@@ -136,7 +113,7 @@ class Selection {
       bool some = false;
       if (is_glob(name)) {
         for (std::size_t i = 0; i < model_.hosts().size(); ++i) {
-          if (!fits(model_.hosts()[i].name, name)) continue;
+          if (!matches_wildcard(name, model_.hosts()[i].name)) continue;
           hosts[i] = true;
           some = true;
         }

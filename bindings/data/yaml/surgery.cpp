@@ -4,8 +4,8 @@
 
 #include "bindings/data/yaml/value.hpp"
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/json_string.hpp"
 #include "host/runtime/base/text/utf8.hpp"
-#include "host/runtime/json/text_writer.hpp"
 
 namespace opshost::data::yaml {
 
@@ -268,7 +268,7 @@ class Surgeon {
     const auto* text = value.get_if<std::string>();
     if (text == nullptr || old.kind != NodeKind::scalar) return scalar_text(value, in_flow);
     std::string json;
-    json::append_string(json, *text);
+    append_json_bytes(json, *text);
     const bool needs_escapes = json.find('\\') != std::string::npos || !is_utf8(*text);
     if (old.style == Style::double_quoted && !needs_escapes) return json;
     if (old.style == Style::single_quoted && !needs_escapes && text->find('\'') == std::string::npos) {

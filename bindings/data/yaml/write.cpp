@@ -5,9 +5,9 @@
 
 #include "bindings/data/yaml/value.hpp"
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/json_string.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
-#include "host/runtime/json/text_writer.hpp"
 
 namespace opshost::data::yaml {
 
@@ -90,7 +90,7 @@ std::string quoted(const std::string& text, bool in_flow) {
   if (is_simple && text.find('\'') == std::string::npos) return "'" + text + "'";
   // JSON escapes are valid in YAML.
   std::string json;
-  json::append_string(json, text);
+  append_json_bytes(json, text);
   return json;
 }
 

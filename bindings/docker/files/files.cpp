@@ -1,8 +1,6 @@
 #include "bindings/docker/files/files.hpp"
 
 #include <chrono>
-#include <cstdlib>
-#include <ctime>
 
 #include "bindings/common/accounts.hpp"
 #include "bindings/docker/errors.hpp"
@@ -11,6 +9,7 @@
 #include "bindings/docker/files/tar.hpp"
 #include "bindings/docker/parsed.hpp"
 #include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/json/record.hpp"
 
@@ -48,23 +47,6 @@ std::uint32_t permissions_of(std::uint32_t go_mode) {
   if ((go_mode & kSetgid) != 0) mode |= 02000U;
   if ((go_mode & kSticky) != 0) mode |= 01000U;
   return mode;
-}
-
-/// "2026-03-01T05:02:11.25+08:00" in seconds since 1970; 0: another format.
-double seconds_of(const std::string& time) {
-  struct tm parts = {};
-  const char* rest = strptime(time.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr) return 0;
-  auto seconds = static_cast<double>(timegm(&parts));
-  if (*rest == '.') {
-    char* end = nullptr;
-    seconds += std::strtod(rest, &end);
-    rest = end;
-  }
-  struct tm zone = {};
-  if ((*rest != '+' && *rest != '-') || strptime(rest + 1, "%H:%M", &zone) == nullptr) return seconds;
-  const double ahead = zone.tm_hour * 3600.0 + zone.tm_min * 60.0;
-  return *rest == '+' ? seconds - ahead : seconds + ahead;
 }
 
 FileType type_of_mode(std::uint32_t mode) {
@@ -171,7 +153,7 @@ FileInfo info_of(const PathStat& stat, const std::string& path) {
   info.type = type_of_mode(stat.mode);
   info.size = stat.size;
   info.mode = place::mode_text(permissions_of(stat.mode));
-  info.modified = seconds_of(stat.mtime);
+  info.modified = parse_timestamp(stat.mtime).value_or(0);
   info.mtime = stat.mtime;
   if (info.type == FileType::link) info.target = stat.link_target;
   return info;

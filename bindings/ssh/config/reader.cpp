@@ -10,6 +10,7 @@
 #include "bindings/ssh/config/wildcard.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/base/text/wildcard.hpp"
 
 namespace opshost::ssh {
 
@@ -135,7 +136,7 @@ bool ConfigReader::matches_host_line(const std::vector<std::string>& patterns) c
   bool matched = false;
   for (const std::string& pattern : patterns) {
     const bool excludes = pattern.starts_with('!');
-    if (!matches_pattern(excludes ? pattern.substr(1) : pattern, host)) continue;
+    if (!matches_wildcard(excludes ? pattern.substr(1) : pattern, host)) continue;
     if (excludes) return false;
     matched = true;
   }

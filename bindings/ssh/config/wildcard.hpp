@@ -5,8 +5,6 @@
 
 namespace opshost::ssh {
 
-/// `*` and `?`; case-sensitive. To ignore case, pass both in lower case.
-bool matches_pattern(std::string_view pattern, std::string_view text);
 /// Comma-separated patterns. A matching pattern with `!` excludes, whatever the others say.
 bool matches_list(std::string_view patterns, std::string_view text);
 /// The same for host names, ignoring case.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "host/runtime/terminal/display_width.hpp"
+
 namespace opshost::docs {
 namespace {
 
@@ -41,11 +43,6 @@ Block block_of(std::string_view line) {
 
 }  // namespace
 
-std::size_t text_width(std::string_view text) {
-  return static_cast<std::size_t>(std::count_if(
-      text.begin(), text.end(), [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U; }));
-}
-
 std::vector<std::string> wrap(std::string_view text, std::size_t width) {
   std::vector<std::string> lines;
   std::string line;
@@ -53,7 +50,8 @@ std::vector<std::string> wrap(std::string_view text, std::size_t width) {
     const std::size_t end = std::min(text.find_first_of(" \n\t", at), text.size());
     const std::string_view word = text.substr(at, end - at);
     at = end;
-    if (!line.empty() && text_width(line) + 1 + text_width(word) > width) lines.push_back(std::exchange(line, {}));
+    if (!line.empty() && display_width(line) + 1 + display_width(word) > width)
+      lines.push_back(std::exchange(line, {}));
     if (!line.empty()) line += ' ';
     line += word;
   }
@@ -138,9 +136,9 @@ void Page::rows(const std::vector<Row>& rows) {
   std::size_t name_width = 0;
   std::size_t type_width = 0;
   for (const Row& row : rows) {
-    const std::size_t name = 2 * row.level + text_width(row.name);
+    const std::size_t name = 2 * row.level + display_width(row.name);
     if (name <= kWidestName) name_width = std::max(name_width, name);
-    if (text_width(row.type) <= kWidestType) type_width = std::max(type_width, text_width(row.type));
+    if (display_width(row.type) <= kWidestType) type_width = std::max(type_width, display_width(row.type));
   }
   for (const Row& each : rows) row(each, name_width, type_width);
 }
@@ -154,11 +152,11 @@ void Page::row(const Row& row, std::size_t name_width, std::size_t type_width) {
   if (below) text_at = indent.size() + 4;
 
   std::string head = indent + painted(Tone::name, row.name);
-  std::size_t head_width = indent.size() + text_width(row.name);
+  std::size_t head_width = indent.size() + display_width(row.name);
   if (!row.type.empty()) {
-    const std::size_t gap = std::max(own_width, text_width(row.name)) - text_width(row.name) + kColumnGap;
+    const std::size_t gap = std::max(own_width, display_width(row.name)) - display_width(row.name) + kColumnGap;
     head += blanks(gap) + painted(Tone::type, row.type);
-    head_width += gap + text_width(row.type);
+    head_width += gap + display_width(row.type);
   }
   std::vector<std::string> texts = wrap(row.text, style_.width - text_at);
   std::size_t next = 0;

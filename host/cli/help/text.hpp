@@ -16,9 +16,6 @@ struct TextStyle {
   std::function<std::string(Tone, std::string_view)> paint{};
 };
 
-/// Width in columns, counted in code points: wrong for wide and combining characters.
-std::size_t text_width(std::string_view text);
-
 /// Wraps `text` to lines of at most `width` columns; a longer word gets its own line.
 std::vector<std::string> wrap(std::string_view text, std::size_t width);
 

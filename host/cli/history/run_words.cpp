@@ -2,24 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
-#include <ctime>
+#include <cmath>
 
 #include "host/runtime/base/time.hpp"
+#include "host/runtime/base/timestamp.hpp"
 
 namespace opshost::cli {
 
-std::int64_t millis_of(const std::string& time) {
-  std::tm parts{};
-  int millis = 0;
-  if (std::sscanf(time.c_str(), "%d-%d-%dT%d:%d:%d.%dZ", &parts.tm_year, &parts.tm_mon, &parts.tm_mday, &parts.tm_hour,
-                  &parts.tm_min, &parts.tm_sec, &millis) != 7) {
-    return 0;
-  }
-  parts.tm_year -= 1900;
-  parts.tm_mon -= 1;
-  return static_cast<std::int64_t>(::timegm(&parts)) * 1000 + millis;
-}
+std::int64_t millis_of(const std::string& time) { return std::llround(parse_timestamp(time).value_or(0) * 1000); }
 
 std::string took(const std::string& from, const std::string& until) {
   if (from.empty() || until.empty()) return {};

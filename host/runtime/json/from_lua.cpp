@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/base/text/json_string.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/callable.hpp"
 #include "host/runtime/json/text_writer.hpp"
@@ -80,7 +81,7 @@ class Writer {
   }
 
   void string(std::string_view text) {
-    if (is_plain(text)) return append_plain(json_, text);
+    if (is_plain_json_string(text)) return append_plain_json_string(json_, text);
     if (options_.bytes == Bytes::refuse) {
       const std::size_t bad = find_ill_formed(text);
       if (bad != std::string_view::npos) {
@@ -88,7 +89,7 @@ class Writer {
                " of the text is not UTF-8, which JSON requires; bytes = " + "\"raw\" writes it unchanged");
       }
     }
-    append_string(json_, text);
+    append_json_bytes(json_, text);
   }
 
   void number(double number) {

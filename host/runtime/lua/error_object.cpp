@@ -144,11 +144,6 @@ void push_stop(lua_State* state, const Error& error, std::uint64_t scope) {
   lua_rawset(state, -3);
 }
 
-void push_script_error(lua_State* state, const std::string& message) {
-  push_error(state, Error("script.error", message));
-  locate_error(state);
-}
-
 bool is_stop(lua_State* state, int index) { return has_metatable(state, index, &stop_key); }
 
 bool is_error(lua_State* state, int index) { return has_metatable(state, index, &error_key) || is_stop(state, index); }

@@ -19,8 +19,6 @@ void install_errors(lua_State* state);
 void push_error(lua_State* state, const Error& error);
 /// `scope` is the id of the ops.deadline block that turns this stop into an ordinary error; 0: none.
 void push_stop(lua_State* state, const Error& error, std::uint64_t scope);
-/// An error in the script itself: code "script.error", at the innermost script line of `state`.
-void push_script_error(lua_State* state, const std::string& message);
 
 bool is_error(lua_State* state, int index);  ///< an error object of either kind
 bool is_stop(lua_State* state, int index);

@@ -6,6 +6,7 @@
 
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/markers.hpp"
 #include "host/runtime/lua/unknown.hpp"

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 
 namespace opshost {
 
@@ -13,9 +12,5 @@ std::string humanize_size(std::uint64_t bytes);
 /// Local time with the difference to UTC, so that times of several hosts can be compared: "2026-03-01 13:02:11+08",
 /// "2026-03-01 05:02:11Z". `seconds` count from 1970. nullopt: no time has that number.
 std::optional<std::string> humanize_time(double seconds);
-
-/// Seconds since 1970 of a time as engines and Kubernetes write it: "2026-03-01T05:02:11.123Z". nullopt for other
-/// texts.
-std::optional<double> parse_timestamp(std::string_view text);
 
 }  // namespace opshost

@@ -1,6 +1,9 @@
 #include "host/runtime/base/text/json_string.hpp"
 
+#include <algorithm>
 #include <array>
+#include <cstdint>
+#include <cstring>
 
 #include "host/runtime/base/text/utf8.hpp"
 
@@ -8,57 +11,110 @@ namespace opshost {
 
 namespace {
 
-constexpr char32_t kReplacement = 0xFFFD;
+constexpr std::string_view kHex = "0123456789abcdef";
 
-void append_control(std::string& json, unsigned char c) {
-  constexpr std::string_view kControls = "\b\f\n\r\t";
-  constexpr std::string_view kLetters = "bfnrt";
-  constexpr std::string_view kHex = "0123456789abcdef";
-  const auto known = kControls.find(static_cast<char>(c));
-  if (known != std::string_view::npos) {
-    json.append("\\").append(1, kLetters[known]);
-  } else {
-    json.append("\\u00").append(1, kHex[c >> 4U]).append(1, kHex[c & 0xFU]);
-  }
+/// The character after the backslash. 0: no escape needed; 'u': \u with the code.
+constexpr std::array<char, 256> make_escapes() {
+  std::array<char, 256> escapes{};
+  for (std::size_t i = 0; i < 0x20; ++i) escapes[i] = 'u';
+  escapes['"'] = '"';
+  escapes['\\'] = '\\';
+  escapes['\b'] = 'b';
+  escapes['\f'] = 'f';
+  escapes['\n'] = 'n';
+  escapes['\r'] = 'r';
+  escapes['\t'] = 't';
+  escapes[0x7f] = 'u';
+  return escapes;
+}
+constexpr std::array<char, 256> kEscapes = make_escapes();
+
+// Checks eight bytes at once; the highest bit of each shows the result ("Bit Twiddling Hacks", haszero and hasless).
+constexpr std::uint64_t kEach = 0x0101010101010101U;
+constexpr std::uint64_t kHighest = 0x80 * kEach;
+
+std::uint64_t eight_at(const char* bytes) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  return word;
+}
+constexpr std::uint64_t any_below(std::uint64_t word, unsigned char limit) {
+  return (word - limit * kEach) & ~word & kHighest;
+}
+constexpr std::uint64_t any_equal(std::uint64_t word, unsigned char byte) {
+  return any_below(word ^ (byte * kEach), 1);
 }
 
-/// The characters that need no escape.
-constexpr std::array<bool, 256> kPlain = [] {
-  std::array<bool, 256> plain{};
-  for (std::size_t c = 0x20; c < 0x80; ++c) plain[c] = c != '"' && c != '\\';
-  return plain;
-}();
+bool any_to_escape(std::uint64_t word) {
+  return (any_below(word, 0x20) | any_equal(word, '"') | any_equal(word, '\\') | any_equal(word, 0x7f)) != 0;
+}
 
-/// Length of the prefix that needs no escape; usually the whole text.
-std::size_t plain_length(std::string_view text) {
-  std::size_t length = 0;
-  while (length < text.size() && kPlain[static_cast<unsigned char>(text[length])]) ++length;
-  return length;
+/// The offset of the first byte from `begin` on that needs an escape; the text's size: none.
+std::size_t find_to_escape(std::string_view text, std::size_t begin) {
+  while (begin + 8 <= text.size() && !any_to_escape(eight_at(text.data() + begin))) begin += 8;
+  while (begin < text.size() && kEscapes[static_cast<unsigned char>(text[begin])] == 0) ++begin;
+  return begin;
+}
+
+void append_escaped(std::string& json, std::string_view text, bool escape_delete) {
+  json += '"';
+  std::size_t plain = 0;  // everything before it is written
+  for (std::size_t i = find_to_escape(text, 0); i < text.size(); i = find_to_escape(text, plain)) {
+    const auto byte = static_cast<unsigned char>(text[i]);
+    json.append(text, plain, i - plain);
+    plain = i + 1;
+    if (byte == 0x7f && !escape_delete) {
+      json += text[i];
+      continue;
+    }
+    json += '\\';
+    json += kEscapes[byte];
+    if (kEscapes[byte] == 'u') {
+      json += "00";
+      json += kHex[byte >> 4U];
+      json += kHex[byte & 0xFU];
+    }
+  }
+  json.append(text, plain);
+  json += '"';
+}
+
+std::string with_replacement_characters(std::string_view text) {
+  std::string valid;
+  for (auto bad = find_ill_formed(text); bad != std::string_view::npos; bad = find_ill_formed(text)) {
+    valid.append(text.substr(0, bad)).append("\uFFFD");
+    text.remove_prefix(bad + 1);
+  }
+  return valid.append(text);
 }
 
 }  // namespace
 
-void append_json_string(std::string& json, std::string_view text) {
-  json += '"';
-  while (true) {
-    const auto plain = plain_length(text);
-    json.append(text.substr(0, plain));
-    text.remove_prefix(plain);
-    if (text.empty()) break;
-    const char c = text.front();
-    const auto code_point = decode_utf8(text);
-    if (!code_point) {
-      append_utf8(json, kReplacement);
-    } else if (c == '"' || c == '\\') {
-      json.append("\\").append(1, c);
-    } else if (code_point->value < 0x20) {
-      append_control(json, static_cast<unsigned char>(c));
-    } else {
-      json.append(text.substr(0, code_point->length));
-    }
-    text.remove_prefix(code_point ? code_point->length : 1);
+bool is_plain_json_string(std::string_view text) {
+  const auto needs_care = [](std::uint64_t word) { return (word & kHighest) != 0 || any_to_escape(word); };
+  if (text.size() < 8) {
+    return std::all_of(text.begin(), text.end(),
+                       [](char c) { return c >= 0 && kEscapes[static_cast<unsigned char>(c)] == 0; });
   }
-  json += '"';
+  const std::size_t last = text.size() - 8;
+  for (std::size_t i = 0; i < last; i += 8) {
+    if (needs_care(eight_at(text.data() + i))) return false;
+  }
+  return !needs_care(eight_at(text.data() + last));
 }
+
+void append_plain_json_string(std::string& json, std::string_view text) {
+  const std::size_t begin = json.size();
+  json.append(text.size() + 2, '"');
+  std::memcpy(json.data() + begin + 1, text.data(), text.size());
+}
+
+void append_json_string(std::string& json, std::string_view text) {
+  if (is_plain_json_string(text)) return append_plain_json_string(json, text);
+  if (is_utf8(text)) return append_escaped(json, text, false);
+  append_escaped(json, with_replacement_characters(text), false);
+}
+
+void append_json_bytes(std::string& json, std::string_view text) { append_escaped(json, text, true); }
 
 }  // namespace opshost

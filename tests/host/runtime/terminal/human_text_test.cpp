@@ -5,6 +5,7 @@
 #include <ctime>
 #include <string>
 
+#include "host/runtime/base/timestamp.hpp"
 #include "tests/host/support/pseudo_terminal.hpp"
 
 using namespace opshost;

@@ -4,6 +4,7 @@
 #include "bindings/ssh/auth/private_key.hpp"
 #include "bindings/ssh/config/wildcard.hpp"
 #include "bindings/ssh/transport/wire.hpp"
+#include "host/runtime/base/text/wildcard.hpp"
 #include "tests/bindings/ssh/lab/client/support.hpp"
 
 namespace opshost::ssh::test {
@@ -79,8 +80,8 @@ TEST_CASE("known_hosts: the keys of a host come in the order of their lines, eac
 
 TEST_CASE("patterns with many stars take no time") {
   CHECK(matches_host_list("*.Example.*", "db.EXAMPLE.com"));
-  CHECK(!matches_pattern("db?", "db"));
-  CHECK(!matches_pattern(std::string("*a*a*a*a*a*a*a*a*a*a*a*a") + "b", std::string(5000, 'a')));
+  CHECK(!matches_wildcard("db?", "db"));
+  CHECK(!matches_wildcard(std::string("*a*a*a*a*a*a*a*a*a*a*a*a") + "b", std::string(5000, 'a')));
 }
 
 }  // namespace opshost::ssh::test
