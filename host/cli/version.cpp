@@ -5,6 +5,7 @@
 #include <openssl/crypto.h>
 #include <rapidjson/rapidjson.h>
 #include <spdlog/version.h>
+#include <utf8proc.h>
 #include <CLI/Version.hpp>
 
 #include <boost/version.hpp>
@@ -48,6 +49,7 @@ std::vector<Library> host_libraries() {
       {"libedit", [] { return std::to_string(LIBEDIT_MAJOR) + "." + std::to_string(LIBEDIT_MINOR); }},
       {"RapidJSON", [] { return std::string(RAPIDJSON_VERSION_STRING); }},
       {"spdlog", [] { return dotted(SPDLOG_VER_MAJOR, SPDLOG_VER_MINOR, SPDLOG_VER_PATCH); }},
+      {"utf8proc", [] { return std::string(utf8proc_version()); }},
   };
 }
 

@@ -1,27 +1,22 @@
 #include "host/runtime/terminal/display_width.hpp"
 
-#include <algorithm>
+#include <utf8proc.h>
 
 #include "host/runtime/base/text/utf8.hpp"
-#include "host/runtime/terminal/width_table.hpp"
 
 namespace opshost {
 
 namespace {
 
-template <std::size_t Count>
-bool contains(const std::array<CodePointRange, Count>& ranges, char32_t value) {
-  const auto range = std::lower_bound(ranges.begin(), ranges.end(), value,
-                                      [](const CodePointRange& r, char32_t wanted) { return r.last < wanted; });
-  return range != ranges.end() && value >= range->first;
-}
-
+/// Not the C library's wcwidth: that needs a locale, which minimal systems such as jump hosts lack.
 std::size_t columns_of(char32_t value) {
-  constexpr char32_t kFirstCombining = 0x300;
-  if (value < 0x20 || (value >= 0x7F && value < 0xA0)) return 0;
-  if (value < kFirstCombining) return 1;
-  if (contains(kZeroWidth, value)) return 0;
-  return contains(kWide, value) ? 2 : 1;
+  // The vowels and final consonants of Hangul join the letter before them, which has the width of the whole syllable.
+  if ((value >= 0x1160 && value <= 0x11FF) || (value >= 0xD7B0 && value <= 0xD7FF)) return 0;
+  const auto code_point = static_cast<utf8proc_int32_t>(value);
+  const int columns = utf8proc_charwidth(code_point);
+  // utf8proc gives spacing marks, such as Indic vowel signs, no width. Terminals give them a column.
+  if (columns == 0 && utf8proc_category(code_point) == UTF8PROC_CATEGORY_MC) return 1;
+  return static_cast<std::size_t>(columns);
 }
 
 /// Length of the colour sequence at the front; 0: none.

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "host/runtime/base/text/utf8.hpp"
-#include "host/runtime/terminal/width_table.hpp"
 
 namespace {
 
@@ -29,6 +28,7 @@ TEST_CASE("display_width counts columns, not bytes") {
   CHECK(display_width("\u1112\u1161\u11ab") == 2);  // one Hangul syllable out of three parts
   CHECK(display_width("a\u200bb\u200d") == 2);
   CHECK(display_width("𠀀") == 2);
+  CHECK(display_width("\u0915\u093e") == 2);  // a Devanagari letter and a spacing vowel sign
 }
 
 TEST_CASE("display_width of bytes that are no UTF-8 is one each") {
@@ -43,17 +43,10 @@ TEST_CASE("display_width passes over colours") {
   CHECK(display_width("\x1b[31") == 3);
 }
 
-TEST_CASE("the tables of widths are sorted and apart") {
-  const auto check = [](const auto& ranges) {
-    char32_t last = 0;
-    for (const auto& range : ranges) {
-      REQUIRE(range.first > last);
-      REQUIRE(range.last >= range.first);
-      last = range.last;
-    }
-  };
-  check(opshost::kWide);
-  check(opshost::kZeroWidth);
+TEST_CASE("display_width: control characters take no column, a soft hyphen and private characters one") {
+  CHECK(display_width("\t\x7f\u0085") == 0);
+  CHECK(display_width("\u00ad") == 1);
+  CHECK(display_width("\ue000") == 1);
 }
 
 TEST_CASE("shorten cuts at characters and says so") {
