@@ -40,6 +40,8 @@ nothing_remains() {
 }
 for signal in INT TERM HUP KILL; do
   for moment in 'A small web service' 'Now the run' 'opshost resume'; do
+    # Emptied here: the redirection below happens in the child, possibly after the text of the previous round was read.
+    : >out
     "${WITH_SIGINT[@]}" setsid tree/tools/try >out 2>&1 &
     session=$!
     wait_until grep -qF "$moment" out

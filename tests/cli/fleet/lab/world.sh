@@ -71,6 +71,7 @@ hide() {
 
 # begin WORDS...: opshost in the background. ends: waits for it, for `exits`.
 begin() {
+  : >"$TMPDIR/stdout" 2>"$TMPDIR/stderr"  # before the caller can find the output of the previous command
   "${WITH_SIGINT[@]}" "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" &
   coordinator=$!
 }

@@ -48,6 +48,7 @@ events_of() {
     grep --line-buffered -Ev '^(exec_create|exec_die|top|resize)'
 }
 watch() {
+  : >"$2"  # before engine_tells can find the events of an earlier watch
   events_of "$1" >"$2" 2>/dev/null &
   watchers+=($!)
   # It listens once it reports what happens now.

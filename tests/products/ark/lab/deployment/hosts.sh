@@ -111,6 +111,7 @@ state_of() {
 
 # start_ntp ADDRESS OFFSET: see ntp_server.py.
 start_ntp() {
+  : >"ntp.$1"
   setpriv --pdeathsig KILL python3 "$OPSHOST_SOURCE/tests/products/ark/lab/deployment/ntp_server.py" "$@" >"ntp.$1" &
   host_processes+=($!)
   wait_until test -s "ntp.$1"
@@ -118,6 +119,7 @@ start_ntp() {
 
 # start_smtp ADDRESS: see smtp_server.py.
 start_smtp() {
+  : >"smtp.$1"
   setpriv --pdeathsig KILL python3 "$OPSHOST_SOURCE/tests/products/ark/lab/deployment/smtp_server.py" "$1" >"smtp.$1" &
   host_processes+=($!)
   wait_until test -s "smtp.$1"
