@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The README's procedure is what it prints: every "$ command" in it is run, in order, in one empty folder.
+# The README and the tour show real output: every "$ command" in them is run, in order, in one empty folder.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state
@@ -15,7 +15,7 @@ block() { awk -v fence="\`\`\`$1" '$0 == fence { inside = 1; next } inside && /^
 commands() {
   awk '/^```/ { inside = !inside; first = inside; shown = 0; next }
        inside && first { shown = /^\$ /; first = 0 }
-       inside && shown' "$README"
+       inside && shown' "$README" "$OPSHOST_SOURCE/docs/tour.md"
 }
 hide_ids() { sed -E 's/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g'; }
 
@@ -27,5 +27,6 @@ while IFS= read -r line; do
   [[ $line != '$ '* ]] || bash -c "${line#\$ }" 2>&1 || true
 done < <(grep '^\$ ' shown) >seen
 holds "commands were found" test "$(grep -c '^\$ opshost ' shown)" -ge 4
-same "what the README shows" "$(hide_ids <shown)" "$(hide_ids <seen)"
+holds "the README has at most 900 words" test "$(wc -w <"$README")" -le 900
+same "what they show" "$(hide_ids <shown)" "$(hide_ids <seen)"
 finish
