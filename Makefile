@@ -2,22 +2,24 @@
 #   make            the release build: build/release/opshost
 #   make try        shows in seconds what opshost does, on this machine alone; no root
 #   make install    installs it below PREFIX (/usr/local), or in DESTDIR for a package of your own
-#   make test       what a change has to pass: g++ and sanitizers, lint, every suite but the long ones
+#   make test       for any user: every test that needs no real server, and the quick lints
+#   make test-lab   as root: the tests with real servers and whole sites; AddressSanitizer
+#   make lint       the quick lints, clang-tidy on changed C++ files, the type check of new Lua files
 #   make ci-full    all that, and clang with ThreadSanitizer, clang-tidy, fuzzing, the static build, the long tests
-#   make lint       the checks that need no test run          make format    lets clang-format-19 have its way
+#   make format     formats the C++ files with clang-format-19
 #   make generate   docs/reference, from the declarations
 #   make bench      opshost beside what it replaces           make static    one file that runs anywhere
 #   make package    as root: the release in build/packages: a static file as .tar.gz, .deb and .rpm
 #   make demo       as root: a site of real servers on this machine, one host of it stopped and brought back
 # JOB=ssh lets `make bench` run that job alone; docs/performance.md has the others.
 # JOBS=n limits what runs at once (default: one a core). PACKAGES=no installs nothing.
-# TEST_AGAIN=yes lets `make test` also run the sites that passed here and whose Lua, tests and lab are unchanged.
+# CI=true makes a skipped test or check a failure.
 JOBS ?= $(shell nproc)
-export JOBS
+export JOBS PACKAGES
 PREFIX ?= /usr/local
 ARCH ?= amd64
 
-.PHONY: release try install package dev test ci-full lint format generate bench static demo clean \
+.PHONY: release try install package dev test test-lab ci-full lint format generate bench static demo clean \
   packages-build packages-test packages-lint packages-bench packages-full packages-package
 
 release: packages-build
@@ -40,12 +42,16 @@ dev: packages-test
 test: packages-test
 	tools/test
 
+test-lab:
+	tools/test-lab
+
 ci-full: packages-full
 	tools/ci-full
 
 lint: packages-lint
-	tools/build release
+	tools/build release opshost
 	tools/run-tests release:lint
+	tools/type-check
 	tools/tidy --changed
 
 format: packages-test
@@ -73,11 +79,11 @@ else
 packages-build:
 	@tools/install-packages packages.txt:build
 packages-test:
-	@tools/install-packages packages.txt:build packages.txt:test tests/lab/packages
+	@tools/install-packages packages.txt:build packages.txt:test
 packages-lint: packages-test
 	@tools/install-packages packages.txt:lint
 packages-bench: packages-test
-	@tools/install-packages packages.txt:bench
+	@tools/install-packages packages.txt:bench tests/lab/packages
 packages-package:
 	@tools/install-packages packages.txt:package
 packages-full:

@@ -1,7 +1,8 @@
 # Creates ctest tests from the files below tests/. A test's name is the path of its file: stdlib.ops.text. Its labels come from
 # its top folder, the lab and the file's name.
-# `make ci-full` runs each test in every build. `make test` runs it in one: the preset "test" builds nothing, and takes the
-# programs from the optimised and the sanitized build (opshost_is_sanitized), so that their tests share labs and cores.
+# `make test` runs those without servers in the release build, `make ci-full` all of them in every build. `make test-lab`
+# uses the preset "test-lab", which builds nothing. It takes the programs from the optimised and the sanitized build
+# (opshost_is_sanitized, label "sanitized"), so that their tests share labs and cores.
 # Labels by lab: "servers": runs in a lab. "site" and the site's name: the lab has a whole site; never under ThreadSanitizer.
 # "version": repeated with another version of the servers.
 # Words in the file's name: "spin": spins in Lua on purpose; not under ThreadSanitizer, which delays the interrupting
@@ -29,7 +30,7 @@ elseif(TARGET opshost)
   set(OPSHOST_TESTED "$<TARGET_FILE:opshost>")
 endif()
 
-# Whether the preset "test" runs a file's test with AddressSanitizer. It finds errors of C++ code. So these are the tests
+# Whether the preset "test-lab" runs a file's test with AddressSanitizer. It finds errors of C++ code. So these are the tests
 # of the host and the bindings that are written in C++ or Lua. Repetitions with other versions of the servers run optimised.
 function(opshost_is_sanitized out file)
   file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}/tests" "${file}")
@@ -80,7 +81,7 @@ set(OPSHOST_IN_LAB "${CMAKE_SOURCE_DIR}/tests/support/in_lab")
 # The first use of a lab on a machine also creates its images.
 set(OPSHOST_LAB_TIMEOUT 1800)
 set(OPSHOST_GROUPS_WITH_TWO_LABS net-ssh docker-net-ssh hotdb)
-# Labs that only long tests use. Without that label `make test` would start them, and create their images, for nothing.
+# Labs that only long tests use. Without that label `make test-lab` would start them, and create their images, for nothing.
 set(OPSHOST_LONG_LABS lab.bare)
 
 # The lines of lab_groups for a test file, as a list; empty: none.
@@ -177,6 +178,9 @@ function(opshost_add_test out file)
   else()
     add_test(NAME ${name} COMMAND "${OPSHOST_IN_TEMP_DIR}" ${command})
   endif()
+  if(sanitized)
+    set_property(TEST ${name} APPEND PROPERTY LABELS sanitized)
+  endif()
   file(STRINGS "${file}" one_version LIMIT_COUNT 3 REGEX "opshost: one version")
   if(one_version OR file MATCHES "(long|descriptors)[^/]*$")
     set(lines "")
@@ -212,7 +216,9 @@ function(opshost_cpp_tests suite)
     set(program "$<TARGET_FILE:${target}>")
     add_executable(${target} ${helpers} "${CMAKE_SOURCE_DIR}/tests/support/doctest_main.cpp")
     target_link_libraries(${target} PRIVATE opshost_bindings opshost_host opshost::doctest)
-    opshost_precompile(${target})
+    # Optimising the code of tests takes longer than running it.
+    target_compile_options(${target} PRIVATE -O0 -U_FORTIFY_SOURCE)
+    opshost_precompile(${target} host_tests)
     opshost_unite(${target})
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}")
   endif()
@@ -302,15 +308,14 @@ function(opshost_source_checks)
   opshost_lab_tests()
 endfunction()
 
-# tests/lab/tests/*.sh: tests of the lab, in separate labs. `make test` skips those that passed on this machine with the
-# same lab. Long ones measure how long the lab takes, so they run alone.
+# tests/lab/tests/*.sh: tests of the lab, in separate labs. Long ones measure how long the lab takes, so they run alone.
 function(opshost_lab_tests)
   file(GLOB tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/lab/tests/*.sh")
   list(FILTER tests EXCLUDE REGEX "/lib\\.sh$")
   foreach(file IN LISTS tests)
     get_filename_component(stem "${file}" NAME_WE)
     get_filename_component(file "${file}" NAME)
-    add_test(NAME lab.itself.${stem} COMMAND "${CMAKE_SOURCE_DIR}/tests/lab/tests/run" --unless-passed ${file})
+    add_test(NAME lab.itself.${stem} COMMAND "${CMAKE_SOURCE_DIR}/tests/lab/tests/run" ${file})
     opshost_label_tests(lab.itself.${stem} itself "${file}")
     # Only one at a time, and not while a site starts: other labs start too slowly beside them.
     set_tests_properties(lab.itself.${stem} PROPERTIES TIMEOUT ${OPSHOST_LAB_TIMEOUT} COST ${OPSHOST_COST_OF_LAB}

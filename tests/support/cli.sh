@@ -22,6 +22,18 @@ readonly WITH_SIGINT=(env --default-signal=INT)
 # Longer than anything here takes, so that what hangs is killed and reported.
 readonly LIMIT=60
 
+# Starts the test again in a mount namespace of its own, where it may mount. An ordinary user is root in a user namespace.
+enter_mount_namespace() {
+  [[ -z ${IN_NAMESPACE:-} ]] || return 0
+  local unshare=(unshare --mount)
+  ((EUID == 0)) || unshare+=(--map-root-user)
+  if ! "${unshare[@]}" true 2>"$TMPDIR/reason"; then
+    echo "skipped: no private mount namespace here: $(cat "$TMPDIR/reason")"
+    exit 77
+  fi
+  IN_NAMESPACE=1 exec "${unshare[@]}" bash "$0"
+}
+
 run_at_most() {
   status=0
   timeout --kill-after=5 "$1" "$OPSHOST" "${@:2}" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?

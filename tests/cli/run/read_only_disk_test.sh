@@ -3,13 +3,7 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
-if [[ -z ${IN_NAMESPACE:-} ]]; then
-  if ! unshare --mount true 2>"$TMPDIR/reason"; then
-    echo "skipped: no private mount namespace here: $(cat "$TMPDIR/reason")"
-    exit 77
-  fi
-  IN_NAMESPACE=1 exec unshare --mount bash "$0"
-fi
+enter_mount_namespace
 
 mkdir disk
 mount -t tmpfs tmpfs disk

@@ -30,6 +30,10 @@ check_says "exec without a lab" 1 "lab: the lab '$LAB_NAME' is not up (start it 
 check_says "status without a lab" 1 "lab: '$LAB_NAME' is not up" status
 check_says "down without a lab" 0 "lab: '$LAB_NAME' is not up" down
 check_says "a command that is not there" 1 "lab: there is no command 'freze' (lab help prints them all)" freze
+check_says "check of groups that can run" 0 "lab: this machine can run the lab with: net ssh" check net ssh
+output=$(setpriv --reuid=65534 --regid=65534 --clear-groups env HOME=/tmp "$LAB" check ssh 2>&1) && code=0 || code=$?
+check "check without root: exit code 77, with the reason" test "$code $output" = \
+  "77 lab: SKIPPED: the lab cannot run here: it needs root (namespaces, mounts, cgroups); this is nobody"
 as_nobody() { setpriv --reuid=65534 --regid=65534 --clear-groups env HOME=/tmp "$LAB" up ssh 2>&1; }
 output=$(as_nobody) && code=0 || code=$?
 check "a user who is not root: exit code 77" test "$code" = 77
