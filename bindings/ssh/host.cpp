@@ -12,7 +12,7 @@ namespace opshost::ssh {
 
 namespace {
 
-constexpr Duration kSignOfLife = std::chrono::seconds(5);
+constexpr Duration kAliveTimeout = std::chrono::seconds(5);
 
 std::string place_of(const std::string& via, const std::string& host, std::uint16_t port) {
   return "port " + std::to_string(port) + " of " + host + ", asked for through " + via;
@@ -35,7 +35,7 @@ net::Failure tcp_failure(const std::string& via, const std::string& host, std::u
 
 /// True if the host soon opens or refuses a channel.
 Awaitable<bool> answers(Call& call, std::shared_ptr<Session> session) {
-  const net::CallWithTimeout limited(call, kSignOfLife);
+  const net::CallWithTimeout limited(call, kAliveTimeout);
   try {
     const OpenedChannel opened = co_await session->open_channel(ChannelTarget(), limited.call().stop());
     if (auto* const* channel = std::get_if<LIBSSH2_CHANNEL*>(&opened)) session->dispose(*channel);

@@ -13,7 +13,7 @@ namespace {
 /// Maximum number of passes over a tree to which others keep adding nodes.
 constexpr int kMostRounds = 10;
 /// Maximum number of deletions in flight.
-constexpr std::size_t kAhead = 256;
+constexpr std::size_t kDeletesInFlight = 256;
 
 /// All nodes below `path`, parents before their children.
 Awaitable<std::vector<std::string>> below(Call& call, SessionPtr session, std::string path) {
@@ -52,7 +52,7 @@ class Deletions {
   };
 
   void send(Call& call) {
-    while (under_way_.size() < kAhead && !left_.empty()) {
+    while (under_way_.size() < kDeletesInFlight && !left_.empty()) {
       Deletion deletion{std::move(left_.back()), std::make_shared<Reply>(call.executor()), session_->connection()};
       left_.pop_back();
       const auto full = full_path(*session_, deletion.path);

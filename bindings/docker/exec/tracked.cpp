@@ -8,7 +8,7 @@ namespace opshost::docker {
 
 namespace {
 
-constexpr Duration kBetweenLooks = std::chrono::milliseconds(500);
+constexpr Duration kTrackedPollInterval = std::chrono::milliseconds(500);
 /// Shown to the operator, who then decides about the change; the journal's note is shown beside it.
 constexpr const char* kForgotten = "the engine has forgotten it: it ended minutes ago, or its container stopped";
 
@@ -74,7 +74,7 @@ Awaitable<TrackedAnswer> ask_tracked(Call& call, TrackedNote note, AskOptions op
     }
     if (!status->running) co_return answer_of(note, *status);
     call.saw(shown(note) + " still runs");
-    co_await pause_for(call, kBetweenLooks);
+    co_await pause_for(call, kTrackedPollInterval);
     if (call.stop().stopped()) {
       throw Error("wait.timeout",
                   "waited " + format_duration(options.timeout) + " for " + shown(note) + ", which still runs")

@@ -15,8 +15,6 @@ namespace {
 
 using namespace sftp;
 
-std::string path_body(const std::string& path) { return WireWriter().string(path).take(); }
-
 std::string last_part(const std::string& path) {
   const std::size_t end = path.find_last_not_of('/');
   if (end == std::string::npos) return "/";

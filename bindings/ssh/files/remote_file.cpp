@@ -44,8 +44,6 @@ FileFailure record_of(const std::string& path, const Reply& reply) {
   return {.path = path, .status = static_cast<std::uint32_t>(reply.status()), .said = reply.message()};
 }
 
-std::string path_body(const std::string& path) { return WireWriter().string(path).take(); }
-
 void refuse_unless_file(const SftpClient& client, const std::string& path, const Attributes& attributes) {
   const FileType type = attributes.mode ? file_type(*attributes.mode) : FileType::file;
   if (type == FileType::file) return;

@@ -7,12 +7,16 @@
 #include "bindings/common/accounts.hpp"
 #include "bindings/ssh/files/files.hpp"
 #include "bindings/ssh/files/sftp_client.hpp"
+#include "bindings/ssh/transport/wire.hpp"
 
 namespace opshost::ssh {
 
 using place::file_type;
 using place::mode_text;
 using place::parse_mode;
+
+/// The body of an SFTP request that has only a path.
+inline std::string path_body(const std::string& path) { return WireWriter().string(path).take(); }
 
 /// An open file or directory on the host. The destructor closes it without waiting.
 class RemoteHandle {

@@ -16,7 +16,7 @@ namespace {
 using namespace sftp;
 
 /// Content that is written here at a time.
-constexpr std::size_t kBlock = 1024U * 1024U;
+constexpr std::size_t kTransferBlock = 1024U * 1024U;
 /// Only copies larger than this search for leftovers: smaller ones are hardly ever interrupted.
 constexpr std::uint64_t kMayLeave = 1024U * 1024U;
 constexpr std::uint32_t kMostLooked = 10'000;
@@ -128,7 +128,7 @@ Awaitable<std::uint64_t> receive_content(Call& call, std::shared_ptr<CopiedFile>
   std::uint64_t received = 0;
   for (bool more = true; more;) {
     std::vector<Piece> block;
-    for (std::size_t size = 0; more && size < kBlock;) {
+    for (std::size_t size = 0; more && size < kTransferBlock;) {
       Piece piece = co_await reader.next(call);
       more = piece.size > 0;
       size += piece.size;

@@ -9,7 +9,7 @@ namespace opshost::zk {
 
 namespace {
 
-[[noreturn]] void refuse(std::string_view text, const std::string& why) {
+[[noreturn]] void refuse_hosts(std::string_view text, const std::string& why) {
   throw Error("usage.argument", "hosts: " + describe(Value(std::string(text))) + " " + why);
 }
 
@@ -17,34 +17,36 @@ std::uint16_t parse_port(std::string_view whole, std::string_view digits) {
   std::uint16_t port = 0;
   const auto* end = digits.data() + digits.size();
   const auto [rest, failure] = std::from_chars(digits.data(), end, port);
-  if (failure != std::errc() || rest != end || port == 0) refuse(whole, "has no port from 1 to 65535 after its \":\"");
+  if (failure != std::errc() || rest != end || port == 0)
+    refuse_hosts(whole, "has no port from 1 to 65535 after its \":\"");
   return port;
 }
 
 void check_host(std::string_view whole, std::string_view host) {
-  if (host.empty()) refuse(whole, "names no server");
+  if (host.empty()) refuse_hosts(whole, "names no server");
   const auto is_odd = [](unsigned char c) { return c <= ' ' || c == 0x7f || c == '[' || c == ']'; };
-  if (std::any_of(host.begin(), host.end(), is_odd)) refuse(whole, "has a character in it that no host's name has");
+  if (std::any_of(host.begin(), host.end(), is_odd))
+    refuse_hosts(whole, "has a character in it that no host's name has");
 }
 
 HostPort parse_bracketed(std::string_view text) {
   const auto bracket = text.find(']');
-  if (bracket == std::string_view::npos) refuse(text, "has a \"[\" without its \"]\"");
+  if (bracket == std::string_view::npos) refuse_hosts(text, "has a \"[\" without its \"]\"");
   HostPort server{.host = std::string(text.substr(1, bracket - 1))};
   const auto rest = text.substr(bracket + 1);
   if (rest.empty()) return server;
-  if (rest.front() != ':') refuse(text, "has something else than \":\" and a port after its \"]\"");
+  if (rest.front() != ':') refuse_hosts(text, "has something else than \":\" and a port after its \"]\"");
   server.port = parse_port(text, rest.substr(1));
   return server;
 }
 
 HostPort parse_server(std::string_view text) {
-  if (text.find('/') != std::string_view::npos) refuse(text, "contains a path; use chroot = \"/...\" for that");
+  if (text.find('/') != std::string_view::npos) refuse_hosts(text, "contains a path; use chroot = \"/...\" for that");
   if (text.starts_with('[')) return parse_bracketed(text);
   const auto colon = text.find(':');
   if (colon == std::string_view::npos) return {.host = std::string(text)};
   if (text.find(':', colon + 1) != std::string_view::npos) return {.host = std::string(text)};  // a bare IPv6 address
-  if (colon == 0) refuse(text, "has no host before its \":\"");
+  if (colon == 0) refuse_hosts(text, "has no host before its \":\"");
   return {.host = std::string(text.substr(0, colon)), .port = parse_port(text, text.substr(colon + 1))};
 }
 

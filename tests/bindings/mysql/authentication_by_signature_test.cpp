@@ -17,7 +17,7 @@ namespace opshost::mysql {
 
 namespace {
 
-const std::string kNonce = "01234567890123456789012345678901";
+const std::string kLongNonce = "01234567890123456789012345678901";
 
 // The interface takes unsigned bytes.
 const unsigned char* bytes(std::string_view text) { return reinterpret_cast<const unsigned char*>(text.data()); }
@@ -53,24 +53,24 @@ TEST_CASE("ed25519: the password itself signs the server's nonce") {
   for (const User& user : std::array{User{"foo", "vubFBzIrapbfHct1/J72dnUryz5VS7lA6XHH8sIx4TI"},
                                      User{"foobar", "qv2mG6HWCuy32Slb5xhV4THStewNz2VINVPbgk+XAJ8"},
                                      User{"foo bar", "Y5fV74JAVRMOK2cdnUsYS+WW9sXaaL/o+6WGKOgqnzc"}}) {
-    const auto seen = authenticate("client_ed25519", {kNonce}, {.password = user.password});
+    const auto seen = authenticate("client_ed25519", {kLongNonce}, {.password = user.password});
     CHECK(seen.result == CR_OK);
     REQUIRE(seen.heard.size() == 1);
-    CHECK(is_signed(kNonce, seen.heard[0], user.public_key));
-    CHECK_FALSE(is_signed(kNonce + "x", seen.heard[0], user.public_key));
+    CHECK(is_signed(kLongNonce, seen.heard[0], user.public_key));
+    CHECK_FALSE(is_signed(kLongNonce + "x", seen.heard[0], user.public_key));
   }
 }
 
 TEST_CASE("parsec: a key from the password and the user's salt signs the server's nonce and ours") {
   const std::string salt = std::string("P\0", 2) + from_base64("lhXyNv1cIxpB8EnTxR7ON7S7");
-  const auto seen = authenticate("parsec", {kNonce, salt}, {.password = "MyPassword123!"});
+  const auto seen = authenticate("parsec", {kLongNonce, salt}, {.password = "MyPassword123!"});
   CHECK(seen.result == CR_OK);
   REQUIRE(seen.heard.size() == 2);
   CHECK(seen.heard[0].empty());
   REQUIRE(seen.heard[1].size() == 32 + 64);
   const std::string ours = seen.heard[1].substr(0, 32);
-  CHECK(is_signed(kNonce + ours, seen.heard[1].substr(32), "1l3rWRW1/jw45yrvYXB8eh02wzk7lcJcz4CMcWw2b+8"));
-  const auto again = authenticate("parsec", {kNonce, salt}, {.password = "MyPassword123!"});
+  CHECK(is_signed(kLongNonce + ours, seen.heard[1].substr(32), "1l3rWRW1/jw45yrvYXB8eh02wzk7lcJcz4CMcWw2b+8"));
+  const auto again = authenticate("parsec", {kLongNonce, salt}, {.password = "MyPassword123!"});
   CHECK(again.heard[1].substr(0, 32) != ours);
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("what cannot be signed is told") {
   CHECK(authenticate("client_ed25519", {"short"}, {}).error == no_nonce);
   CHECK(authenticate("parsec", {"short"}, {}).error == no_nonce);
   // Of a connection that ends the library itself says why.
-  for (const std::deque<std::string>& says : {std::deque<std::string>{}, {kNonce}}) {
+  for (const std::deque<std::string>& says : {std::deque<std::string>{}, {kLongNonce}}) {
     const auto seen = authenticate("parsec", says, {});
     CHECK(seen.result == CR_ERROR);
     CHECK(seen.error.empty());
@@ -87,7 +87,7 @@ TEST_CASE("what cannot be signed is told") {
   const std::string unknown = "the server asks for a key that is derived in a way we do not know";
   const std::string salt(18, 's');
   for (const std::string& derivation : {std::string("Q\0", 2) + salt, "P\4" + salt, std::string("P\0", 2)}) {
-    const auto seen = authenticate("parsec", {kNonce, derivation}, {});
+    const auto seen = authenticate("parsec", {kLongNonce, derivation}, {});
     CHECK(seen.result == CR_ERROR);
     CHECK(seen.heard.size() == 1);
     CHECK(seen.error == unknown);

@@ -25,7 +25,7 @@ Awaitable<void> wait_for(asio::steady_timer& timer, int& begun, std::shared_ptr<
   *held += 1;
 }
 
-struct Loop {
+struct LauncherLoop {
   asio::io_context io{1};
   asio::steady_timer never{io, opshost::TimePoint::max()};
   Launcher launcher{io};
@@ -37,7 +37,7 @@ struct Loop {
 }  // namespace
 
 TEST_CASE("the first work begins in the loop's next turn, what follows at once") {
-  Loop loop;
+  LauncherLoop loop;
   bool first = false;
   loop.launcher.start(set_flag(first));
   CHECK_FALSE(first);
@@ -52,7 +52,7 @@ TEST_CASE("the first work begins in the loop's next turn, what follows at once")
 }
 
 TEST_CASE("work that waits does not hold up other work") {
-  Loop loop;
+  LauncherLoop loop;
   int begun = 0;
   const auto held = std::make_shared<int>(0);
   for (int i = 0; i < 1000; ++i) loop.launcher.start(wait_for(loop.never, begun, held));
@@ -69,7 +69,7 @@ TEST_CASE("work that waits does not hold up other work") {
 }
 
 TEST_CASE("work that has ended is freed at once, not when other work comes") {
-  Loop loop;
+  LauncherLoop loop;
   int begun = 0;
   const auto held = std::make_shared<int>(0);
   loop.launcher.start(wait_for(loop.never, begun, held));
@@ -84,7 +84,7 @@ TEST_CASE("a loop that goes down frees work in progress and coroutines without a
   const auto held = std::make_shared<int>(0);
   int begun = 0;
   {
-    Loop loop;
+    LauncherLoop loop;
     bool ended = false;
     loop.launcher.start(set_flag(ended));
     loop.run();
