@@ -74,8 +74,7 @@ start_bare_machine() {
   rm -rf "${MACHINE_DIR:?}/$machine"
   seed=$(new_seed "$machine")
   mkdir -p "$seed/etc/docker" "$seed/etc/systemd/system"
-  printf '{\n  "cgroup-parent": "/opshost-lab-%s/inner-%s",\n  "userland-proxy": false\n}\n' "$LAB_NAME" "$machine" \
-    >"$seed/etc/docker/daemon.json"
+  printf '{\n  "userland-proxy": false\n}\n' >"$seed/etc/docker/daemon.json"
   seed_first_boot "$seed" "$machine"
   seed_time_service "$seed"
   clone_engine "$(artefact ark-packages)/engine" "$MACHINE_DIR/$machine/docker" "$MACHINE_LAYERS"
@@ -88,7 +87,7 @@ start_bare_machine() {
     done
     options+=(-v "$MACHINE_DIR/$machine/images:$BARE_IMAGES")
   fi
-  start_machine "$machine" ark "${ARK_ADDRESS[$machine]}" -v /sys/fs/cgroup:/sys/fs/cgroup:rw \
+  start_machine "$machine" ark "${ARK_ADDRESS[$machine]}" \
     -v "$MACHINE_DIR/$machine/docker:/data/docker" -v "$MACHINE_DIR/$machine/volumes:/var/docker/volumes" \
     -v "$(artefact machine-engine)/data/overlay2:$MACHINE_LAYERS:ro" "${options[@]}"
   await_machine "$machine"

@@ -10,6 +10,7 @@ DOCKER_ARTEFACT=
 
 group_summary() { echo "Docker engine: Unix socket, 127.0.0.1:$DOCKER_TLS_PORT with client certificates; network $DOCKER_NET $DOCKER_SUBNET; images lab/busybox:1, lab/host:1"; }
 group_after() { :; }
+group_obstacle() { engine_obstacle; }
 group_artefacts() { echo engine pki; }
 group_serves() { echo "docker: Docker $(docker_in "$LAB_DIR/docker" version --format '{{.Server.Version}}')"; }
 

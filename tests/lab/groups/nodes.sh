@@ -57,7 +57,7 @@ start_node() {
   cp -a "$(artefact mysql-datadir)/data" "$MACHINE_DIR/$name/mysql"
   # The ids of mysql in the image, not on this machine.
   chown -R "$(mysql_ids_of_machine)" "$MACHINE_DIR/$name/mysql"
-  start_machine "$name" "$NODES_NET" "${NODE_ADDRESS[$name]}" "${PLAIN_MACHINE[@]}" -v "$MACHINE_DIR/$name/mysql:/var/lib/mysql"
+  start_machine "$name" "$NODES_NET" "${NODE_ADDRESS[$name]}" -v "$MACHINE_DIR/$name/mysql:/var/lib/mysql"
   await_machine "$name"
 }
 

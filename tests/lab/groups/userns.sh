@@ -9,6 +9,7 @@ source "$LAB_SOURCE/lib/images.sh"
 
 group_summary() { echo "Docker engine with --userns-remap: Unix socket; image lab/busybox:1"; }
 group_after() { :; }
+group_obstacle() { engine_obstacle; }
 group_artefacts() { :; }
 group_serves() { echo "docker: Docker $(docker_in "$LAB_DIR/userns" version --format '{{.Server.Version}}')"; }
 

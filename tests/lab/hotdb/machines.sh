@@ -36,7 +36,7 @@ start_hotdb_machine() {
   seed_mariadb "$machine" "$seed"
   seed_programs "$seed"
   mkdir -p "$HOTDB_DIR/faults/$machine"
-  start_machine "$machine" "$HOTDB_NET" "${HOTDB_ADDRESS[$machine]}" "${PLAIN_MACHINE[@]}" \
+  start_machine "$machine" "$HOTDB_NET" "${HOTDB_ADDRESS[$machine]}" \
     -v "$MACHINE_DIR/$machine/mysql:/var/lib/mysql" -v "$HOTDB_DIR/faults/$machine:/opt/lab/faults:ro" \
     -v "$HOTDB_DIR/packages:/opt/lab/packages:ro" -v "$HOTDB_DIR/sql:/opt/lab/sql:ro"
   await_machine "$machine"

@@ -50,10 +50,35 @@ world_obstacle() {
   fi
 }
 
+# Why a container engine cannot start containers here; empty: it can.
+engine_obstacle() {
+  local top=/sys/fs/cgroup
+  [[ $(stat -fc %T "$top") == cgroup2fs ]] || return 0
+  if [[ ! -w $top ]]; then
+    echo "its containers need cgroups, and $top is read-only"
+  # cgroup v2 allows no processes in a cgroup that enables controllers for its children. Only the real root cgroup is
+  # exempt, which has no cgroup.type. The root of a cgroup namespace, as in a container, is not exempt.
+  elif [[ -e $top/cgroup.type && -n $(<"$top/cgroup.controllers") && -n $(<"$top/cgroup.procs") ]]; then
+    echo "its containers need cgroup controllers, which cannot be enabled while $top has processes" \
+      "(move them to a child cgroup)"
+  fi
+}
+
+# missing_controllers: prints, on one line, the controllers for resource limits that cgroup v2 lacks here.
+missing_controllers() {
+  local available controller missing=()
+  [[ $(stat -fc %T /sys/fs/cgroup) == cgroup2fs ]] || return 0
+  available=$(</sys/fs/cgroup/cgroup.controllers)
+  for controller in cpu cpuset memory pids; do
+    [[ " $available " == *" $controller "* ]] || missing+=("$controller")
+  done
+  echo "${missing[*]}"
+}
+
 # Why machines with systemd cannot run here; empty: they can.
 machine_obstacle() {
-  [[ $(stat -fc %T /sys/fs/cgroup) != cgroup2fs ]] ||
-    echo "its machines run systemd on cgroup v1, and this machine has only v2 (boot it with systemd.unified_cgroup_hierarchy=0)"
+  local error
+  error=$(unshare --cgroup true 2>&1) || echo "its machines need cgroup namespaces ($error)"
 }
 
 # pause LOOKS: the pause before the next look at what is waited for, after so many. It grows from 50 ms to half a second: each

@@ -37,7 +37,7 @@ enable_unit() {
 }
 
 # seed_engine NAME SEED ADDRESS: adds an engine with the site's images, on the usual socket and on TCP with client
-# certificates. Its cgroups have names of their own, because it shares the host's tree.
+# certificates.
 seed_engine() {
   local name=$1 seed=$2 address=$3 pki
   pki=$(artefact pki)
@@ -46,7 +46,6 @@ seed_engine() {
   cp "$NO_SECCOMP_PROFILE" "$seed/etc/docker/seccomp.json"
   cat >"$seed/etc/docker/daemon.json" <<CONF
 {
-  "cgroup-parent": "/opshost-lab-$LAB_NAME/inner-$name",
   "userland-proxy": false,
   "seccomp-profile": "/etc/docker/seccomp.json",
   "tlsverify": true,
@@ -66,6 +65,16 @@ CONF
   clone_engine "$(artefact machine-engine)/data" "$MACHINE_DIR/$name/docker" "$MACHINE_LAYERS"
 }
 
+# PID 1 of a machine. A machine has its own cgroup namespace, so its systemd and its engine see only the container's
+# cgroup, as their root. Never mount the host's /sys/fs/cgroup there: systemd would manage the host's tree.
+# Docker mounts the cgroups of an unprivileged container read-only. "bind" changes only this mount, not the superblock,
+# which the host shares. On cgroup v2, systemd moves itself to init.scope before it enables controllers, as the "no
+# internal processes" rule requires.
+MACHINE_INIT='
+  hierarchies=$(findmnt --noheadings --list --types cgroup,cgroup2 --output TARGET)
+  for hierarchy in $hierarchies; do mount -o remount,bind,rw "$hierarchy"; done
+  exec /lib/systemd/systemd'
+
 # start_machine NAME NETWORK ADDRESS OPTION...: starts a machine from its seed. The options are those of docker run.
 start_machine() {
   local name=$1 network=$2 address=$3
@@ -73,14 +82,14 @@ start_machine() {
   lab_docker create --name "$name" --hostname "$name" --label "$LAB_MACHINE_LABEL" --network "$network" --ip "$address" \
     --cap-add SYS_ADMIN --cap-add NET_ADMIN --cap-add NET_RAW --cap-add SYS_PTRACE \
     --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined \
-    --tmpfs /run --tmpfs /run/lock --tmpfs /tmp --stop-signal SIGRTMIN+3 "$@" lab/machine:1
+    --tmpfs /run --tmpfs /run/lock --tmpfs /tmp --stop-signal SIGRTMIN+3 --cgroupns private \
+    "$@" lab/machine:1 sh -ec "$MACHINE_INIT"
   tar -C "$MACHINE_DIR/$name/seed" --numeric-owner -c . | lab_docker cp - "$name:/"
   lab_docker start "$name"
 }
 
-PLAIN_MACHINE=(-v /sys/fs/cgroup:/sys/fs/cgroup:ro)
 docker_machine_options() {
-  printf '%s\n' -v /sys/fs/cgroup:/sys/fs/cgroup:rw -v "$MACHINE_DIR/$1/docker:/var/lib/docker" \
+  printf '%s\n' -v "$MACHINE_DIR/$1/docker:/var/lib/docker" \
     -v "$(artefact machine-engine)/data/overlay2:$MACHINE_LAYERS:ro"
 }
 

@@ -114,6 +114,9 @@ machine_state() {
   awk '{ print $5 }' /proc/self/mountinfo | grep -E '^/(run|etc|sys|proc|var|root)(/|$)' | sort
   echo "cgroups of no lab:"
   find /sys/fs/cgroup -maxdepth 2 -type d ! -name 'opshost-lab-*' | sort
+  echo "cgroup hierarchies and their mount options:"
+  cut -f1,2 /proc/cgroups
+  findmnt --noheadings --list --submounts --output TARGET,OPTIONS /sys/fs/cgroup
   echo "users:"
   sha256sum /etc/passwd /etc/shadow /etc/group /etc/hosts /etc/resolv.conf
   echo "engine:"

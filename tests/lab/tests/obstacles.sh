@@ -43,20 +43,22 @@ missing_packages() {
 }
 check "packages are missing" missing_packages
 
+# As in an unprivileged container. A mount in the initial cgroup namespace would reset the options of the host's cgroup2.
 # shellcheck disable=SC2317
-cgroup_v2() {
+read_only_cgroups() {
   on_such_a_machine '
     umount -R /sys/fs/cgroup
-    mount -t cgroup2 none /sys/fs/cgroup
+    unshare --cgroup mount -t cgroup2 none /sys/fs/cgroup
+    mount -o remount,bind,ro /sys/fs/cgroup
     code=0
-    said=$("$1" up net nodes 2>&1) || code=$?
+    said=$("$1" up net docker 2>&1) || code=$?
     "$1" exec true
     "$1" down
     echo "exit code $code: $said"
     [[ $code == 77 ]]
-    grep -xF "lab: SKIPPED nodes: its machines run systemd on cgroup v1, and this machine has only v2 (boot it with systemd.unified_cgroup_hierarchy=0)" <<<"$said"'
+    grep -xF "lab: SKIPPED docker: its containers need cgroups, and /sys/fs/cgroup is read-only" <<<"$said"'
 }
-check "cgroup v2: the machines are skipped with the reason" cgroup_v2
+check "read-only cgroups: the engine is skipped with the reason" read_only_cgroups
 
 # A timeout of zero: servers in Java are never ready that fast.
 up net
