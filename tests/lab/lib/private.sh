@@ -39,6 +39,9 @@ private_engine_folders() {
     mkdir -m 0711 /opt/containerd
   fi
   private_folder /opt/containerd 0711
+  # An engine that detects AppArmor, which Debian's kernel enables, loads a profile that would stay in the host's kernel.
+  # Without the package apparmor it cannot, and then refuses to start containers.
+  [[ ! -d /sys/kernel/security/apparmor ]] || private_folder /sys/kernel/security
 }
 
 # is_below FOLDER PATH
