@@ -1,18 +1,37 @@
-# A node for the group `k8s34` that runs pods, as `k8s-node`: a kubelet of 1.34 on containerd. The engine of the group docker
+# A node for the group `k8s34` that runs pods: a kubelet of 1.34 on containerd. The engine of the group docker
 # only gives its bridge and its images.
 
-# shellcheck source=k8s-node.sh
-source "$LAB_SOURCE/groups/k8s-node.sh"
+# shellcheck source=k8s34.sh
+source "$LAB_SOURCE/groups/k8s34.sh"
+# shellcheck source=../k8s/node.sh
+source "$LAB_SOURCE/k8s/node.sh"
 
-K8S_ARTEFACT="conda-kubernetes"
 CONTAINERD_SOCKET=$LAB_DIR/k8s/containerd.sock
 KUBELET_RUNTIME_OPTIONS=(--container-runtime-endpoint "unix://$CONTAINERD_SOCKET")
 # Else containerd makes the cgroups of pods outside those of the lab, where they would stay.
 KUBELET_SETTINGS=("cgroupsPerQOS: true" "cgroupRoot: /opshost-lab-$LAB_NAME")
 
-group_summary() { echo "node 'worker' of the cluster of k8s34, which runs pods with containerd"; }
+group_summary() { echo "node 'worker' of Kubernetes 1.34, which runs pods with containerd"; }
 group_after() { echo docker k8s34; }
 group_artefacts() { echo "$K8S_ARTEFACT" k8s-pki suite-bookworm-cni; }
+
+# The kubelet writes to /var/lib/kubelet whatever its --root-dir is, and containerd to /var/lib/cni. Neither may exist as a
+# mount point, so this replaces all of /var/lib in the caller's mount namespace, and keeps only the lab's own folders.
+private_var_lib() {
+  local new used
+  new=$(mktemp -d /run/var-lib.XXXXXX)
+  mount -t tmpfs -o mode=0755 none "$new"
+  for used in "$LAB_SOURCE" "$LAB_CACHE" "$LAB_DIR"; do
+    used=$(realpath "$used")
+    [[ $used != /var/lib/* ]] || mount --mkdir --rbind "$used" "$new/${used#/var/lib/}"
+  done
+  mount --no-mtab --move "$new" /var/lib
+}
+isolate_kubelet() { private_var_lib; }
+run_containerd() {
+  private_var_lib
+  exec containerd "$@"
+}
 
 pod_ctr() { ctr --address "$CONTAINERD_SOCKET" --namespace k8s.io "$@"; }
 
@@ -21,13 +40,14 @@ containerd_conf() {
   cat <<CONF
 version = 2
 root = "$LAB_DISK/containerd/root"
-state = "/run/containerd-k8s"
+state = "$LAB_DISK/containerd/state"
 [grpc]
 address = "$CONTAINERD_SOCKET"
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "$K8S_PAUSE_IMAGE"
 restrict_oom_score_adj = true
 disable_apparmor = true
+netns_mounts_under_state_dir = true
 disable_hugetlb_controller = true
 [plugins."io.containerd.grpc.v1.cri".cni]
 bin_dir = "$(artefact suite-bookworm-cni)/usr/lib/cni"
@@ -41,11 +61,14 @@ start_runtime() {
     mkdir -p "$controller/opshost-lab-$LAB_NAME"
   done
   make_disk containerd 1g "$LAB_DISK/containerd"
+  # A restarted containerd gets a new mount namespace, and must still see the mounts of the running pods.
+  mount --make-shared "$LAB_DISK/containerd"
   mkdir "$dir/cni"
   jq -n --arg addresses "$dir/cni/addresses" '{cniVersion: "0.4.0", name: "pods", plugins: [{type: "bridge", bridge: "pods0",
     isGateway: true, ipam: {type: "host-local", subnet: "10.245.0.0/24", dataDir: $addresses}}]}' >"$dir/cni/pods.conflist"
   containerd_conf >"$dir/containerd.toml"
-  start_daemon k8s-containerd containerd --config "$dir/containerd.toml"
+  start_daemon k8s-containerd unshare --mount --propagation unchanged bash "$LAB_SOURCE/lib/group.sh" "${group:?}" \
+    run_containerd --config "$dir/containerd.toml"
   wait_ready k8s-containerd pod_ctr version
   docker_in "$LAB_DIR/docker" save "$K8S_PAUSE_IMAGE" lab/busybox:1 | pod_ctr images import -
 }

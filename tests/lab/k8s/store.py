@@ -6,6 +6,7 @@
                    deletes objects that were not there then, and restores those that were changed or deleted. It takes a
                    moment, where the API needs many seconds, and no finalizer or webhook is in its way.
                    PREFIX limits it to objects whose keys begin with it
+  put KEY          stores the object that stdin has as JSON, without the validation of the API server
   compact          forgets old versions: the API server answers 410 to a list that goes on from one
   rename-cluster   gives kube-system another uid, as if this were another cluster
 """
@@ -93,14 +94,16 @@ def rename_cluster(store: Store) -> None:
     store.write({KUBE_SYSTEM: encode(value.replace(uid[0], str(uuid.uuid4()).encode()))})
 
 
-def main(address: str, command: str, file: str = "", prefix: str = PREFIX) -> None:
+def main(address: str, command: str, target: str = "", prefix: str = PREFIX) -> None:
     store = Store(address)
     if command == "save":
-        saved = json.loads(Path(file).read_text()) if Path(file).exists() else {}
+        saved = json.loads(Path(target).read_text()) if Path(target).exists() else {}
         present = {key: value for key, value in store.read()[0].items() if key.startswith(prefix)}
-        Path(file).write_text(json.dumps(saved | present))
+        Path(target).write_text(json.dumps(saved | present))
     elif command == "restore":
-        restore(store, json.loads(Path(file).read_text()), prefix)
+        restore(store, json.loads(Path(target).read_text()), prefix)
+    elif command == "put":
+        store.write({target: encode(sys.stdin.buffer.read())})
     elif command == "compact":
         store.call("compaction", {"revision": store.read()[1], "physical": True})
     elif command == "rename-cluster":

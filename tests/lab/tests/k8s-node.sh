@@ -11,7 +11,7 @@ kubelet_traces() {
   find /var/lib /usr/libexec /etc -maxdepth 1 '(' -name '*kube*' -o -name dockershim -o -name cni ')'
 }
 
-prepared suite-bookworm-kubernetes k8s-pki engine pki
+prepared "$("$TESTS/../k8s/default-artefact")" k8s-pki engine pki
 STATE_BEFORE=$(machine_state)
 traces_before=$(kubelet_traces)
 up k8s-node
@@ -44,6 +44,10 @@ check_k "secrets are mounted into pods" 'k exec web -- test -s /var/run/secrets/
 check_k "mend: no pod, no container, and the node is ready" '
   d run -d --name left "$LAB_K8S_IMAGE" sleep 1000
   $LAB_COMMAND mend
+  if [[ $LAB_K8S_VERSION != v1.20.* ]]; then
+    tasks=$(ctr --address "$LAB_DIR/k8s/containerd.sock" --namespace k8s.io tasks list)
+    [[ $tasks != *RUNNING* ]]
+  fi
   [[ -z $(d ps -aq) && -z $(k get pods -A -o name) ]]
   k wait --for condition=Ready "node/$LAB_K8S_WORKER" --timeout 30s'
 check "lab down" "$LAB" down

@@ -5,7 +5,7 @@ set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 trap '"$LAB" down >/dev/null' EXIT
 
-prepared suite-bookworm-kubernetes k8s-pki
+prepared "$("$TESTS/../k8s/default-artefact")" k8s-pki
 began=$EPOCHREALTIME
 up k8s
 check_within 30 "$began" "the cluster is up"
