@@ -55,11 +55,26 @@ conf_dir = "$LAB_DIR/k8s/cni"
 CONF
 }
 
-start_runtime() {
-  local dir=$LAB_DIR/k8s controller
-  for controller in $(findmnt --noheadings --list --types cgroup --output TARGET); do
-    mkdir -p "$controller/opshost-lab-$LAB_NAME"
+# The kubelet refuses to start unless its cgroupRoot exists. On cgroup v2 it must also have each controller that the kubelet
+# uses and the kernel offers, so its parent has to enable them. They are enabled for its own children too: then systemd
+# cannot disable them in the parent.
+make_cgroup_root() {
+  local top=/sys/fs/cgroup name=opshost-lab-$LAB_NAME hierarchy controller
+  if ! has_only_cgroup_v2; then
+    for hierarchy in $(findmnt --noheadings --list --types cgroup --output TARGET); do mkdir -p "$hierarchy/$name"; done
+    return
+  fi
+  mkdir -p "$top/$name"
+  for controller in cpu cpuset hugetlb memory pids; do
+    has_controller "$controller" || continue
+    echo "+$controller" >"$top/cgroup.subtree_control"
+    echo "+$controller" >"$top/$name/cgroup.subtree_control"
   done
+}
+
+start_runtime() {
+  local dir=$LAB_DIR/k8s
+  make_cgroup_root
   make_disk containerd 1g "$LAB_DISK/containerd"
   # A restarted containerd gets a new mount namespace, and must still see the mounts of the running pods.
   mount --make-shared "$LAB_DISK/containerd"

@@ -11,8 +11,15 @@ source "$LAB_SOURCE/lib/docker.sh"
 # shellcheck source=../lib/images.sh
 source "$LAB_SOURCE/lib/images.sh"
 
+has_only_cgroup_v2() { [[ $(stat -fc %T /sys/fs/cgroup) == cgroup2fs ]]; }
+has_controller() { grep -qw "$1" /sys/fs/cgroup/cgroup.controllers; }
+
+# Without these the node gets ready, but no pod starts: the kubelet and runc write cpu.weight, memory.max and pids.max.
 group_obstacle() {
-  [[ $(stat -fc %T /sys/fs/cgroup) != cgroup2fs ]] || echo "its kubelet needs cgroup v1, and this machine has only v2"
+  local controller missing=()
+  has_only_cgroup_v2 || return 0
+  for controller in cpu memory pids; do has_controller "$controller" || missing+=("$controller"); done
+  ((${#missing[@]} == 0)) || echo "its kubelet needs cgroup v2 controllers that this machine lacks: ${missing[*]}"
 }
 unset -f group_serves group_break
 

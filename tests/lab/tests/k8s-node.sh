@@ -12,6 +12,24 @@ kubelet_traces() {
 }
 
 prepared "$("$TESTS/../k8s/default-artefact")" k8s-pki engine pki
+
+# obstacle_with CONTROLLERS: the group's obstacle on a machine that has only cgroup v2, with these controllers. Without a
+# cgroup namespace, the mount would reset the options of the machine's own hierarchy.
+obstacle_with() {
+  unshare --mount --cgroup --propagation private bash -euo pipefail -c '
+    umount -R /sys/fs/cgroup
+    mount -t cgroup2 none /sys/fs/cgroup
+    mount -t tmpfs none /run
+    echo "$2" >/run/controllers
+    mount --bind /run/controllers /sys/fs/cgroup/cgroup.controllers
+    bash "$1/../lib/group.sh" k8s-node group_obstacle' obstacle_with "$TESTS" "$1"
+}
+obstacle=$(obstacle_with "cpuset io memory")
+check "cgroup v2: missing controllers are named" \
+  test "$obstacle" = "its kubelet needs cgroup v2 controllers that this machine lacks: cpu pids"
+obstacle=$(obstacle_with "cpuset cpu io memory hugetlb pids rdma misc")
+check "cgroup v2: no obstacle with the controllers of Debian 12" test -z "$obstacle"
+
 STATE_BEFORE=$(machine_state)
 traces_before=$(kubelet_traces)
 up k8s-node
