@@ -50,7 +50,7 @@ CONF
 }
 
 start_tianqing_machine() {
-  local machine=$1 seed options=("${PLAIN_MACHINE[@]}")
+  local machine=$1 seed options=()
   seed=$(new_seed "$machine")
   mkdir -p "$seed/opt/lab/tianqing" "$seed/root/.kube"
   cp -r "$LAB_SOURCE/tianqing/on-machine/." "$LAB_SOURCE/tianqing/standins" "$seed/opt/lab/tianqing/"
