@@ -21,7 +21,7 @@ Settings from_file(const std::string& lines, ConnectOptions options = {}) {
   return settings_from(options);
 }
 
-std::string refusal_of(const std::string& lines) {
+std::string settings_refusal(const std::string& lines) {
   try {
     from_file(lines);
   } catch (const Error& error) {
@@ -65,18 +65,18 @@ TEST_CASE("what an option file says of TLS is done, or refused") {
   CHECK(own.tls->key == "/k.pem");
 
   const std::string file = "mysql.defaults_file: the option file \"options.cnf\" has ";
-  CHECK(refusal_of("ssl-mode = PREFERRED\n") ==
+  CHECK(settings_refusal("ssl-mode = PREFERRED\n") ==
         file + "ssl-mode = PREFERRED, which goes on unencrypted where the server has no TLS; say REQUIRED or DISABLED");
-  CHECK(refusal_of("ssl-mode = SOME\n") ==
+  CHECK(settings_refusal("ssl-mode = SOME\n") ==
         file + "ssl-mode = SOME, which is none of DISABLED, REQUIRED, VERIFY_CA, VERIFY_IDENTITY");
-  CHECK(refusal_of("ssl = maybe\n") == file + "ssl = maybe, which is neither 1 nor 0");
-  CHECK(refusal_of("ssl-cipher = AES\n") ==
+  CHECK(settings_refusal("ssl = maybe\n") == file + "ssl = maybe, which is neither 1 nor 0");
+  CHECK(settings_refusal("ssl-cipher = AES\n") ==
         file + "ssl-cipher, which we do not know; say `tls` to connect() in its place");
   CHECK(
-      refusal_of("ssl-ca = /ca.pem\nskip-ssl\n") ==
+      settings_refusal("ssl-ca = /ca.pem\nskip-ssl\n") ==
       "mysql.defaults_file: the option file \"options.cnf\" turns TLS off and has options for it; take out the one or "
       "the other");
-  CHECK(refusal_of("ssl-cert = /c.pem\n") ==
+  CHECK(settings_refusal("ssl-cert = /c.pem\n") ==
         "usage.argument: `tls`: a certificate and its key go together: give both `cert` and `key`");
 }
 
@@ -108,7 +108,7 @@ TEST_CASE("character set, time and key of an option file") {
   CHECK(said.charset == "utf8");
   CHECK(said.connect_timeout == std::chrono::seconds(1));
   CHECK_FALSE(said.get_server_public_key);
-  CHECK(refusal_of("connect-timeout = soon\n") ==
+  CHECK(settings_refusal("connect-timeout = soon\n") ==
         "mysql.defaults_file: the option file has the connect-timeout \"soon\", which is not a number of seconds");
 }
 
