@@ -175,7 +175,6 @@ test("webhooks that refuse, warn, or keep the server from a dry run", function()
     local failure = t.raises("k8s.invalid", nil, function() cluster:apply(labelled "refuses") end)
     t.equal(failure.maybe_applied, false)
     t.equal(cluster:apply(labelled "warns")[1].action, "created")
-    if support.minor >= 22 then return end  -- no webhook may have side effects there
     local made = cluster:apply(labelled "side-effects")[1]
     t.equal({ made.action, made.diff }, { "created" })
     t.equal(cluster:apply(labelled "side-effects")[1].action, "configured")
