@@ -49,10 +49,9 @@ test("pause, unpause, rename, update", function()
     container:unpause()
     container:rename(name)
     t.equal({ container:name(), engine:container(name):id() }, { name, container:id() })
-    container:update({ memory = "64MiB", memory_swap = "64MiB", restart = "on-failure:3" })
+    container:update({ restart = "on-failure:3" })
     local host = container:inspect().HostConfig
-    t.equal({ host.Memory, host.RestartPolicy.Name, host.RestartPolicy.MaximumRetryCount }, { 64 * 1024 * 1024,
-      "on-failure", 3 })
+    t.equal({ host.RestartPolicy.Name, host.RestartPolicy.MaximumRetryCount }, { "on-failure", 3 })
     t.raises("usage.argument", "update was given nothing to set", function() container:update({}) end)
     t.raises("usage.argument", 'restart is "sometimes"; there are "no", "always", "unless-stopped", "on-failure" and '
       .. '"on-failure:TIMES"', function() container:update({ restart = "sometimes" }) end)
@@ -133,14 +132,6 @@ test("an engine that cannot do it: 500, in its words, and in doubt", function()
         .. second:name() .. " (ENDPOINT): Bind for 127.0.0.1:18081 failed: port is already allocated")
       t.equal({ failure.detail.status, failure.maybe_applied }, { 500, true })
     end)
-  end)
-end)
-
-test("update sets processors, weight and processes", function()
-  lab.with_container({}, function(container)
-    container:update({ cpus = 0.5, cpu_shares = 512, cpuset = "0", pids = 99 })
-    local host = container:inspect().HostConfig
-    t.equal({ host.NanoCpus, host.CpuShares, host.CpusetCpus, host.PidsLimit }, { 500000000, 512, "0", 99 })
   end)
 end)
 

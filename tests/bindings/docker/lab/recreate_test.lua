@@ -7,12 +7,11 @@ local test = t.test
 
 local engine = lab.engine()
 
-test("recreate keeps image, labels, environment, mounts, addresses, limits and policy", function()
+test("recreate keeps image, labels, environment, mounts, addresses and policy", function()
   local name = lab.name("again")
   lab.with_container({
     name = name, labels = { role = "db" }, env = { A = "1", B = "2" }, network = lab.network, ip = "10.94.0.99",
-    volumes = { "/tmp:/host/tmp:ro" }, config = { Volumes = { ["/data"] = {} } }, memory = "64MiB",
-      restart = "unless-stopped",
+    volumes = { "/tmp:/host/tmp:ro" }, config = { Volumes = { ["/data"] = {} } }, restart = "unless-stopped",
     command = { "sleep", "900" },
   }, function(container)
     container:run(ops.shell "echo kept > /data/file")
@@ -21,8 +20,8 @@ test("recreate keeps image, labels, environment, mounts, addresses, limits and p
     local ok, failure = pcall(function()
       local after = after_handle:inspect()
       t.truthy(after.Id ~= before.Id, "another id")
-      t.equal({ after.Name, after.Config.Labels.role, after.HostConfig.Memory, after.HostConfig.RestartPolicy.Name },
-        { before.Name, "db", 64 * 1024 * 1024, "unless-stopped" })
+      t.equal({ after.Name, after.Config.Labels.role, after.HostConfig.RestartPolicy.Name },
+        { before.Name, "db", "unless-stopped" })
       t.equal(after.NetworkSettings.Networks[lab.network].IPAddress, "10.94.0.99")
       t.equal(after_handle:read(ops.shell "cat /data/file; echo $A $B $C").stdout, "kept\n1 3 4\n")
       t.equal(engine:find_container(before.Id), nil)

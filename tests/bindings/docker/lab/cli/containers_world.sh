@@ -3,6 +3,10 @@
 # tests/support/kill_points.sh. The engine goes on with what it was told and a resume finds out. In the end the same
 # containers are there in the same state, and none of them was created, started, ended or deleted more often than in a
 # run nobody disturbed.
+if [[ $LAB_MISSING_CONTROLLERS == *pids* ]]; then
+  echo "skipped: this machine lacks the cgroup controller pids"
+  exit 77
+fi
 procedure=$OPSHOST_SOURCE/tests/bindings/docker/lab/cli/procedures/every_construct.lua
 answers=$PWD/answers.json
 echo '{}' >"$answers"

@@ -63,8 +63,11 @@ test("the life of a container", function()
     container:restart({ grace = 0 })
     local name = lab.name("renamed")
     container:rename(name)
-    container:update({ memory = "64MiB", memory_swap = "64MiB" })
-    t.equal({ container:name(), container:inspect().HostConfig.Memory }, { name, 64 * 1024 * 1024 })
+    t.equal(container:name(), name)
+    if os.getenv "LAB_MISSING_CONTROLLERS" == "" then
+      container:update({ memory = "64MiB", memory_swap = "64MiB" })
+      t.equal(container:inspect().HostConfig.Memory, 64 * 1024 * 1024)
+    end
     container:kill({ signal = "SIGKILL" })
     t.equal(container:wait_exited({ timeout = "20s" }).exit_code, 137)
   end)
