@@ -49,14 +49,14 @@ struct Outcome {
   std::string error{};
 };
 
-struct ServerAddress {
+struct LoginSettings {
   bool private_connection = false;
   bool take_public_key = false;
   std::string password = "secret";
 };
 
 /// Lets the method `name` speak with a server that `says` that.
-inline Outcome authenticate(std::string_view name, std::deque<std::string> says, const ServerAddress& way) {
+inline Outcome authenticate(std::string_view name, std::deque<std::string> says, const LoginSettings& way) {
   std::string password = way.password;
   MARIADB_PVIO pvio{};
   MYSQL mysql{};

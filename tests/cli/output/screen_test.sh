@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# What a person sees of values on a terminal, at 80 and at 200 columns. tests/cli/screens has each screen to the letter;
+# What a person sees of values on a terminal, at 80 and at 200 columns. tests/cli/output/screens has each screen to the letter;
 # SCREENS=write makes those files again: look at each of them then.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export TERM=xterm NO_COLOR=1 TZ=Asia/Shanghai OPSHOST_STATE=$PWD/state
-screens=$OPSHOST_SOURCE/tests/cli/screens
+screens=$OPSHOST_SOURCE/tests/cli/output/screens
 
 # shown COLUMNS COMMAND...: on a terminal of that width and 30 lines.
 shown() {
