@@ -140,7 +140,10 @@ local _, err = ops.try(function()
   ops.deadline("20ms", function() ops.sleep("1h") end)
 end, { "deadline.exceeded" })
 print(err.code)]],
-  run = waiting.deadline,
+  run = function(time, fn, ...)
+    if native.frame() == 0 then return waiting.deadline(time, fn, ...) end
+    return native.internal("procedure/frame").enclosed({ seconds = time }, waiting.deadline, time, fn, ...)
+  end,
 }
 
 module.fn { "wait_until",

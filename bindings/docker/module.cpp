@@ -1,3 +1,4 @@
+#include "bindings/common/argument_checks.hpp"
 #include "bindings/docker/container/create.hpp"
 #include "bindings/docker/container/list.hpp"
 #include "bindings/docker/container/logs.hpp"
@@ -11,6 +12,7 @@
 #include "bindings/docker/exec/exec.hpp"
 #include "bindings/docker/exec/tracked.hpp"
 #include "bindings/docker/files/file_commands.hpp"
+#include "bindings/docker/files/files.hpp"
 #include "bindings/net/named_error.hpp"
 #include "host/cli/binding.hpp"
 #include "host/runtime/json/to_lua.hpp"
@@ -43,6 +45,13 @@ Awaitable<std::optional<std::shared_ptr<T>>> if_found(Call& call, std::shared_pt
   co_return found;
 }
 
+Awaitable<void> write_text(Call& call, std::shared_ptr<Container> container, std::string path, net::SecretText content,
+                           WriteFileOptions options) {
+  auto writing =
+      container->write_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options));
+  co_await std::move(writing);
+}
+
 void declare_engine(Module& module) {
   module.type<Connection>("Engine", "A Docker engine", &Connection::subject)
       .observe("alive", engine_alive, {}, "Check whether the engine answers",
@@ -61,7 +70,7 @@ void declare_engine(Module& module) {
       .change("create", create_container, {{"options", "settings of the new container"}},
               "Create a container without starting it",
               Says{"create a container[ {name}] from {image}[, to run {command}][, with the mounts {volumes}]"},
-              Raises{"docker.not_found", "docker.conflict"}, kReaches, Returns{"the container"})
+              Raises{"docker.not_found", "docker.conflict"}, kReaches, Returns{"the container"}, Checks{&check_create})
       .observe("find_exec", find_exec, {{"id", "the exec_id of a program run in a container"}},
                "Read the state of a program that was run in a container", kReaches,
                Returns{"nil if the engine has no record of it any more: some minutes after its end, and after the end "
@@ -111,7 +120,7 @@ void declare_container(Module& module) {
               Says{"change settings of the container {self}[, restart policy {restart}][, memory {memory}][, memory "
                    "and swap {memory_swap}][, processors {cpus}][, processor shares {cpu_shares}][, on processors "
                    "{cpuset}][, processes {pids}]"},
-              Repeatable{}, kNamed, kReaches)
+              Repeatable{}, kNamed, kReaches, Checks{&check_update})
       .destroy("delete", &Container::delete_container, {{"options", "whether to kill it, and to delete its volumes"}},
                "Delete it with all its data, except in mounts",
                Says{"delete the container {self}[force?, also if it runs][volumes?, with its volumes]"}, kNamed,
@@ -139,7 +148,7 @@ void declare_container(Module& module) {
       .change("run", &Container::run, {{"command", "the program and its arguments"}, {"options", "options of the run"}},
               "Run a program in it that changes something; a plan only shows it",
               Says{"run {command} in the container {self}[ as {as_user}][ in {cwd}]"}, kRuns, kNamed, kReaches,
-              Returns{"its result"}, Reach::anything)
+              Returns{"its result"}, Reach::anything, Checks{&check_command})
       .observe("read_file", &Container::read_file, {{"path", "the file"}, {"options", "size limit"}},
                "Read a whole file in it", kFiles, kNamed, kReaches, Returns{"its bytes"}, TouchesPath{1})
       .observe("stat", &Container::stat,
@@ -148,15 +157,15 @@ void declare_container(Module& module) {
       .observe("exists", &Container::exists, {{"path", "the file, directory or link"}},
                "Read the status of a path in it that may not exist", kNamed, Raises{"docker.in_memory"}, kReaches,
                Returns{"nil if it does not exist"}, TouchesPath{1})
-      .change("write_file", &Container::write_file,
+      .change("write_file", write_text,
               {{"path", "the file"}, {"content", "the new content"}, {"options", "mode, owner, group, parents"}},
               "Replace a file's content in it. Not atomic: the engine deletes the old file and then writes the new one",
               Says{"write {path} in the container {self}"}, Repeatable{}, kFiles, kOwned, kNamed,
-              Raises{"docker.conflict"}, kReaches, TouchesPath{1})
+              Raises{"docker.conflict"}, kReaches, TouchesPath{1}, place::checks_path_and_mode(check_path))
       .change("mkdir", &Container::mkdir, {{"path", "the directory"}, {"options", "mode, owner, group, parents"}},
               "Create a directory in it; one that exists stays as it is",
               Says{"create the directory {path} in the container {self}"}, Repeatable{}, kFiles, kOwned, kNamed,
-              kReaches, TouchesPath{1})
+              kReaches, TouchesPath{1}, place::checks_path_and_mode(check_path))
       .observe("list", &Container::list, {{"path", "the directory"}, {"options", "what to list"}},
                "List a directory in it, sorted by name; needs a running container with sh and stat", kPrograms, kNamed,
                kReaches, TouchesPath{1})
@@ -167,12 +176,12 @@ void declare_container(Module& module) {
               {{"path", "the file or directory"}, {"mode", "permissions in octal: \"0644\""}},
               "Change the permissions of a path in it; needs a running container with chmod",
               Says{"set the mode of {path} in the container {self} to {mode}"}, Repeatable{}, kPrograms, kNamed,
-              kReaches, TouchesPath{1})
+              kReaches, TouchesPath{1}, place::checks_path_and_mode(check_path))
       .destroy("delete_path", &Container::delete_path,
                {{"path", "the file, link or directory"}, {"options", "recursive or not"}},
                "Delete a file, link or directory in it; needs a running container with rm",
                Says{"delete {path} in the container {self}[recursive?, with everything in it]"}, kPrograms, kNamed,
-               kReaches, TouchesPath{1});
+               kReaches, TouchesPath{1}, place::checks_path_and_mode(check_path_to_delete));
 }
 
 void declare_image(Module& module) {

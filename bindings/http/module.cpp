@@ -12,30 +12,30 @@ namespace {
 
 using namespace lua;
 
-Awaitable<Response> get(Call& call, std::string url, RequestOptions options) {
+Awaitable<Response> get(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "GET", .url = std::move(url), .observes = true}, std::move(options));
 }
-Awaitable<Response> head(Call& call, std::string url, RequestOptions options) {
+Awaitable<Response> head(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "HEAD", .url = std::move(url), .observes = true}, std::move(options));
 }
-Awaitable<Response> post(Call& call, std::string url, RequestOptions options) {
+Awaitable<Response> post(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "POST", .url = std::move(url), .observes = false}, std::move(options));
 }
-Awaitable<Response> put(Call& call, std::string url, RequestOptions options) {
+Awaitable<Response> put(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "PUT", .url = std::move(url), .observes = false}, std::move(options));
 }
-Awaitable<Response> patch(Call& call, std::string url, RequestOptions options) {
+Awaitable<Response> patch(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "PATCH", .url = std::move(url), .observes = false}, std::move(options));
 }
-Awaitable<Response> delete_resource(Call& call, std::string url, RequestOptions options) {
+Awaitable<Response> delete_resource(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "DELETE", .url = std::move(url), .observes = false}, std::move(options));
 }
-Awaitable<json::Document> get_json(Call& call, std::string url, RequestOptions options) {
+Awaitable<json::Document> get_json(Call& call, net::SecretText url, RequestOptions options) {
   options.headers.try_emplace("Accept", "application/json");
   auto response = co_await get(call, url, std::move(options));
   co_return json::Document{.text = std::move(response.body), .nulls = json::Nulls::keep, .target = response.url};
 }
-Awaitable<Stream<std::string>> chunks(Call& call, std::string url, RequestOptions options) {
+Awaitable<Stream<std::string>> chunks(Call& call, net::SecretText url, RequestOptions options) {
   return ask_in_chunks(call, {.method = "GET", .url = std::move(url), .observes = true}, std::move(options));
 }
 
@@ -56,26 +56,37 @@ void declare(Module& module) {
       "\"http.*\" })\n"
       "print(err.code)");
   module
-      .observe("get", get, {{"url", "the address"}, {"options", "headers, certificates, proxy"}}, "Fetch a document",
-               kRaises, Returns{"the answer"})
-      .observe("head", head, {{"url", "the address"}, {"options", "headers, certificates, proxy"}},
+      .observe("get", get,
+               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
+               "Fetch a document", kRaises, Returns{"the answer"})
+      .observe("head", head,
+               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
                "Fetch only the status and headers of a document", kRaises, Returns{"the answer, with an empty body"})
-      .observe("get_json", get_json, {{"url", "the address"}, {"options", "headers, certificates, proxy"}},
+      .observe("get_json", get_json,
+               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
                "Fetch a JSON document", kRaises, Raises{"data.syntax"}, Returns{"its content, with null as ops.null"})
-      .observe("chunks", chunks, {{"url", "the address"}, {"options", "headers, certificates, proxy"}},
+      .observe("chunks", chunks,
+               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
                "Fetch a document in pieces, for documents of any size", kRaises)
-      .change("post", post, {{"url", "the address"}, {"options", "body, headers, certificates, proxy"}},
-              "Send something", Says{"post to {url}[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
-              Touches{"web server", 1}, Returns{"the answer"}, Reach::anything)
-      .change("put", put, {{"url", "the address"}, {"options", "body, headers, certificates, proxy"}},
-              "Create or replace a document", Says{"put a document to {url}[: {json}]"}, SendsFile{2, "body_file"},
-              kRaises, Touches{"web server", 1}, Returns{"the answer"}, Reach::anything)
-      .change("patch", patch, {{"url", "the address"}, {"options", "body, headers, certificates, proxy"}},
-              "Change something", Says{"change {url} (PATCH)[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
-              Touches{"web server", 1}, Returns{"the answer"}, Reach::anything)
-      .destroy("delete", delete_resource, {{"url", "the address"}, {"options", "headers, certificates, proxy"}},
+      .change(
+          "post", post,
+          {{"url", "the address; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
+          "Send something", Says{"post to {url}[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
+          Touches{"web server", 1}, Returns{"the answer"}, Reach::anything, Checks{&check_request})
+      .change(
+          "put", put,
+          {{"url", "the address; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
+          "Create or replace a document", Says{"put a document to {url}[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
+          Touches{"web server", 1}, Returns{"the answer"}, Reach::anything, Checks{&check_request})
+      .change(
+          "patch", patch,
+          {{"url", "the address; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
+          "Change something", Says{"change {url} (PATCH)[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
+          Touches{"web server", 1}, Returns{"the answer"}, Reach::anything, Checks{&check_request})
+      .destroy("delete", delete_resource,
+               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
                "Delete something", Says{"delete {url}"}, kRaises, Touches{"web server", 1}, Returns{"the answer"},
-               Reach::anything);
+               Reach::anything, Checks{&check_request});
   module.error<Response>("http.status", "the server answered with a status that `accept` does not list",
                          "read the server's answer in the message; add the status to `accept` if it is expected");
   module.error("http.unreachable", "no connection to the server", "check that the server runs, and its host and port");

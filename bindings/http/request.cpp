@@ -9,6 +9,7 @@
 #include "bindings/net/http/file_body.hpp"
 #include "bindings/net/named_error.hpp"
 #include "host/runtime/base/build_info.hpp"
+#include "host/runtime/base/secrets/revealed.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -90,10 +91,24 @@ net::HttpHeaders headers_of(const RequestOptions& options, const Url& url, bool 
   return headers;
 }
 
+/// The error for a secret address does not quote it.
+Url parsed(const net::SecretText& text) {
+  if (!net::is_secret(text)) return parse_url(net::reveal(text));
+  try {
+    auto url = parse_url(net::reveal(text));
+    net::request_head({.method = "GET", .target = url.target}, "server");
+    return url;
+  } catch (const Error&) {
+    throw Error("usage.argument",
+                "the secret (" + std::get<Secret>(text).origin() +
+                    ") is not a valid http:// or https:// address; check it for blanks and line breaks");
+  }
+}
+
 class Exchange {
  public:
   Exchange(Call& call, Request request, const RequestOptions& options)
-      : call_(call), request_(std::move(request)), options_(options), url_(parse_url(request_.url)), first_(url_) {
+      : call_(call), request_(std::move(request)), options_(options), url_(parsed(request_.url)), first_(url_) {
     check(options_);
   }
 
@@ -107,13 +122,13 @@ class Exchange {
       const bool follows = options_.follow && request_.observes && is_redirect(answer->status()) && location != nullptr;
       if (!follows) co_return answer;
       if (redirects == kMostRedirects) {
-        throw Error("http.redirect",
-                    first_.text() + " redirects more than ten times, last to " + describe(Value(*location)))
+        throw Error("http.redirect", shown(first_) + " redirects more than ten times, last to " +
+                                         (net::is_secret(request_.url) ? "***" : describe(Value(*location))))
             .on(url_.origin());
       }
       auto next = resolve_url(url_, *location);
       if (url_.secure && !next.secure) {
-        throw Error("http.redirect", url_.text() + " redirects from https to plain " + next.text() +
+        throw Error("http.redirect", shown(url_) + " redirects from https to plain " + shown(next) +
                                          ": ask that one, if it is what you want")
             .on(url_.origin());
       }
@@ -141,14 +156,14 @@ class Exchange {
       auto& known = response.headers[lower_case(name)];
       known += (known.empty() ? "" : ", ") + value;
     }
-    response.url = url_.text();
+    response.url = shown(url_);
     return response;
   }
 
   void throw_unless_accepted(const Response& response) const {
     if (accepts(options_, response.status)) return;
     std::string message =
-        request_.method + " " + url_.text() + " was answered with status " + std::to_string(response.status);
+        request_.method + " " + shown(url_) + " was answered with status " + std::to_string(response.status);
     if (!response.reason.empty()) message += " " + one_line(response.reason, 80);
     if (!response.body.empty()) message += ": " + one_line(response.body, kShownBody);
     throw Error("http.status", message)
@@ -159,12 +174,16 @@ class Exchange {
   }
 
  private:
+  [[nodiscard]] std::string shown(const Url& url) const {
+    return net::is_secret(request_.url) ? url.origin() + "/***" : url.text();
+  }
+
   Awaitable<std::unique_ptr<net::HttpAnswer>> send_once(bool lasts) {
     std::optional<Error> failed;
     try {
       auto request = co_await http_request(lasts);
       if (!request_.observes && url_.secure && !options_.verify) call_.note("unverified", url_.origin());
-      call_.saw(request_.method + " " + url_.text() + " was not answered yet");
+      call_.saw(request_.method + " " + shown(url_) + " was not answered yet");
       const auto client = client_for(call_, url_, options_);
       auto answer = co_await client->send(call_, std::move(request));
       co_return answer;
@@ -185,7 +204,7 @@ class Exchange {
       request.headers.emplace_back("Proxy-Authorization", basic_auth(proxy->user_info));
     }
     if (options_.body) request.body = net::reveal(*options_.body);
-    if (has_json(options_)) request.body = json_text(options_.json);
+    if (has_json(options_)) request.body = json_text(revealed(options_.json));
     if (options_.body_file) {
       const auto file = co_await net::open_file_body(call_, *options_.body_file);
       request.body_source = file.next;
@@ -215,6 +234,13 @@ Awaitable<std::optional<std::string>> next_chunk(Call& call, std::shared_ptr<net
 }
 
 }  // namespace
+
+void check_request(const net::SecretText& url, const RequestOptions& options) {
+  const auto address = parsed(url);
+  check(options);
+  net::request_head({.method = "POST", .target = address.target, .headers = headers_of(options, address, true)},
+                    "server");
+}
 
 Awaitable<Response> ask(Call& call, Request request, RequestOptions options) {
   Exchange exchange(call, std::move(request), options);

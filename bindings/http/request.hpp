@@ -79,9 +79,12 @@ OPSHOST_RECORD(Response, "The answer of a web server", (status, "the status code
 
 struct Request {
   std::string method;
-  std::string url;
+  net::SecretText url;  ///< of a secret one, messages and the answer show only the server
   bool observes;
 };
+
+/// Throws Error("usage.argument") for what `ask` refuses before it connects.
+void check_request(const net::SecretText& url, const RequestOptions& options);
 
 /// Throws Error with code http.status (detail: Response), http.unreachable, http.connection_lost, http.tls,
 /// http.tls_file, http.protocol, http.too_large, http.redirect, http.file, usage.argument.

@@ -91,13 +91,26 @@ std::string code_of(std::int64_t status, const StatusDocument& said) {
   return status < 500 ? "k8s.invalid" : code_of_failure(said);
 }
 
+/// A server that cannot decode a patch quotes the whole patched object, as JSON or as a Go map.
+void hide_quoted_object(std::string& message) {
+  const auto begin = std::min(message.find('{'), message.find("map["));
+  if (begin == std::string::npos) return;
+  // The reason follows the quoted object. If it cannot be found, everything may be part of the object.
+  const auto end = message.rfind(message[begin] == '{' ? "}\": " : "]\": ");
+  message.replace(begin, end == std::string::npos || end < begin ? std::string::npos : end + 1 - begin, "***");
+}
+
 /// Webhooks are asked before anything is stored.
 bool is_before_storage(const StatusDocument& said) { return says(said, "failed calling webhook"); }
 
 }  // namespace
 
 Error refusal(std::int64_t status, std::string_view body, const RefusedRequest& request, const std::string& cluster) {
-  const auto said = read_status(body);
+  auto said = read_status(body);
+  if (request.text.find("/secrets") != std::string::npos) {
+    hide_quoted_object(said.message);
+    for (auto& cause : said.details.causes) hide_quoted_object(cause.message);
+  }
   const std::string code = code_of(status, said);
   const Refusal detail{.status = status,
                        .reason = said.reason,

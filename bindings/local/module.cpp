@@ -1,3 +1,5 @@
+#include "bindings/common/argument_checks.hpp"
+#include "bindings/local/files/file_work.hpp"
 #include "bindings/local/files/files.hpp"
 #include "bindings/local/port.hpp"
 #include "bindings/local/process/process.hpp"
@@ -11,6 +13,15 @@ namespace {
 using namespace lua;
 
 // Returns nothing: a plan could not know whether the directory existed.
+Awaitable<void> write_text(Call& call, std::string path, net::SecretText content, WriteFileOptions options) {
+  return write_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options));
+}
+
+void check_path_to_delete(const std::string& path) {
+  check_path(path);
+  check_last_part(path);
+}
+
 Awaitable<void> mkdir(Call& call, std::string path, MkdirOptions options) {
   co_await make_directory(call, std::move(path), std::move(options));
 }
@@ -45,7 +56,7 @@ void declare_commands(Module& module) {
                         "local folder = machine.temp()\n"
                         "machine.run({\"touch\", folder .. \"/ready\"})\n"
                         "machine.run({\"sh\", \"-c\", \"exit 3\"}, { accept = { 0, 3 } })"},
-                Reach::anything);
+                Reach::anything, Checks{&check_command});
 }
 
 void declare_reading(Module& module) {
@@ -73,19 +84,22 @@ void declare_reading(Module& module) {
 }
 
 void declare_writing(Module& module) {
-  module.change("write_file", write_file,
+  module.change("write_file", write_text,
                 {{"path", "the file"}, {"content", "the new content"}, {"options", "mode, owner, group, parents"}},
                 "Replace a file's content atomically: readers see the old or the new content", Says{"write {path}"},
-                Repeatable{}, kWritesFiles, Raises{"local.user_unknown"}, Touches{"this machine", 1});
+                Repeatable{}, kWritesFiles, Raises{"local.user_unknown"}, Touches{"this machine", 1},
+                place::checks_path_and_mode(check_file_path));
   module.change("mkdir", mkdir, {{"path", "the directory"}, {"options", "mode, owner, group, parents"}},
                 "Create a directory, if it does not exist", Says{"create the directory {path}"}, Repeatable{},
-                kWritesFiles, Raises{"local.user_unknown"}, Touches{"this machine", 1});
+                kWritesFiles, Raises{"local.user_unknown"}, Touches{"this machine", 1},
+                place::checks_path_and_mode(check_path));
   module.change("chmod", change_mode, {{"path", "the file or directory"}, {"mode", "\"0644\""}},
                 "Set the permissions of a path", Says{"set the mode of {path} to {mode}"}, Repeatable{}, kWritesFiles,
-                Touches{"this machine", 1});
+                Touches{"this machine", 1}, place::checks_path_and_mode(check_path));
   module.destroy("delete", delete_file, {{"path", "the file, link or directory"}, {"options", "recursive or not"}},
                  "Delete a file or directory, if it exists", Says{"delete {path}[recursive?, with everything in it]"},
-                 Repeatable{}, kWritesFiles, Raises{"local.not_empty", "local.refused"}, Touches{"this machine", 1});
+                 Repeatable{}, kWritesFiles, Raises{"local.not_empty", "local.refused"}, Touches{"this machine", 1},
+                 place::checks_path_and_mode(check_path_to_delete));
 }
 
 void declare_for_resumes(Module& module) {

@@ -10,6 +10,7 @@
 
 #include "bindings/mysql/connection/connector.hpp"
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/base/secrets/revealed.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::mysql {
@@ -30,10 +31,10 @@ void check_values(const ValueList& values) {
   for (std::size_t i = 0; i < values.size(); ++i) {
     const Value& value = values[i];
     const bool fits = value.get_if<ValueList>() == nullptr && value.get_if<ValueMap>() == nullptr &&
-                      value.get_if<Opaque>() == nullptr;
+                      (value.get_if<Opaque>() == nullptr || secret_in(value) != nullptr);
     if (!fits) {
       throw Error("usage.argument", "value " + std::to_string(i + 1) + " is " + describe(value) +
-                                        ": a statement takes strings, numbers, booleans and ops.null");
+                                        ": a statement takes strings, numbers, booleans, secrets and ops.null");
     }
   }
 }

@@ -14,7 +14,7 @@ class PreparedStatement;
 
 namespace opshost::mysql {
 
-/// Throws usage.argument for a value that cannot be bound: a table, a function, a secret.
+/// Throws usage.argument for a value that cannot be bound: a table, a function, a handle.
 void check_values(const ValueList& values);
 
 /// One letter per value: the type it is sent as. Strings are sent as text in the connection's character set. With

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "bindings/mysql/bind.hpp"
+#include "host/runtime/base/secrets/revealed.hpp"
 
 namespace opshost::mysql {
 
@@ -25,7 +26,8 @@ std::vector<std::string> columns_of(const std::vector<InsertRow>& rows) {
 std::size_t size_of(const InsertRow& row) {
   std::size_t size = 0;
   for (const auto& [name, value] : row) {
-    const auto* text = value.get_if<std::string>();
+    const auto* secret = secret_in(value);
+    const auto* text = secret != nullptr ? &secret->reveal() : value.get_if<std::string>();
     size += text == nullptr ? 8 : text->size();
   }
   return size;
@@ -51,7 +53,7 @@ class Inserter {
       statement += one_;
       for (const auto& column : columns_) {
         const auto value = row->find(column);
-        values.push_back(value == row->end() ? Value() : value->second);
+        values.push_back(value == row->end() ? Value() : revealed(value->second));
       }
     }
     ExecuteOutcome outcome = link_.execute_repeated(statement, values);
@@ -116,10 +118,11 @@ void check_row(const InsertRow& row, std::size_t number) {
   if (row.empty()) throw Error("usage.argument", "row " + std::to_string(number) + " has no columns");
   for (const auto& [name, value] : row) {
     if (value.get_if<ValueList>() == nullptr && value.get_if<ValueMap>() == nullptr &&
-        value.get_if<Opaque>() == nullptr)
+        (value.get_if<Opaque>() == nullptr || secret_in(value) != nullptr))
       continue;
     throw Error("usage.argument", "row " + std::to_string(number) + ", column " + describe(Value(name)) + ", is " +
-                                      describe(value) + ": a column takes strings, numbers, booleans and ops.null");
+                                      describe(value) +
+                                      ": a column takes strings, numbers, booleans, secrets and ops.null");
   }
 }
 
@@ -136,6 +139,14 @@ std::string quoted_table(const std::string& name) {
   const auto dot = name.find('.');
   if (dot == std::string::npos) return quoted_part(name);
   return quoted_part(name.substr(0, dot)) + "." + quoted_part(name.substr(dot + 1));
+}
+
+void check_insert(const std::string& table, const std::vector<InsertRow>& rows, const InsertOptions&) {
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    check_row(rows[i], i + 1);
+    quoted_table(table);
+    for (const auto& [name, value] : rows[i]) quoted_part(name);
+  }
 }
 
 Awaitable<InsertResult> insert_rows(Call& call, PauseCondition lease, std::string table, std::vector<InsertRow> rows,

@@ -41,4 +41,7 @@ void check_row(const InsertRow& row, std::size_t number);
 Awaitable<InsertResult> insert_rows(Call& call, PauseCondition lease, std::string table, std::vector<InsertRow> rows,
                                     InsertOptions options);
 
+/// Throws usage.argument for what `insert_rows` cannot send.
+void check_insert(const std::string& table, const std::vector<InsertRow>& rows, const InsertOptions& options);
+
 }  // namespace opshost::mysql

@@ -36,11 +36,16 @@ void declare_query(HandleBuilder<T>& type) {
 
 template <class T>
 void declare_execute(HandleBuilder<T>& type) {
-  type.change(
-      "execute", &T::execute,
-      {{"sql", "one statement"}, {"values", "one value for each ? in it"}, {"options", "options of the statement"}},
-      "Execute a statement that changes data", Says{"execute {sql}[ with {values}]"}, kConnects, kRuns, kChanges,
-      Reach::anything);
+  type.change("execute", &T::execute,
+              {{"sql", "one statement"},
+               {"values", "one value for each ? in it, also in CHANGE MASTER and IDENTIFIED BY; may be secrets"},
+               {"options", "options of the statement"}},
+              "Execute a statement that changes data", Says{"execute {sql}[ with {values}]"}, kConnects, kRuns,
+              kChanges, Reach::anything,
+              Checks{[](const std::string& statement, const std::optional<ValueList>& values, const auto&) {
+                check_statement(statement);
+                checked(values);
+              }});
 }
 
 void declare_database(Module& module) {
@@ -55,7 +60,7 @@ void declare_database(Module& module) {
                {"rows", "rows as tables with the column names as keys; a missing column becomes NULL"},
                {"options", "options of the insert"}},
               "Insert many rows, in one transaction", Says{"insert rows into {table}"}, kConnects, kRuns, kChanges,
-              Reach::anything)
+              Reach::anything, Checks{&check_insert})
       .change("script", &Database::script,
               {{"source", "the SQL text, or {file = PATH}"}, {"options", "options of the script"}},
               "Run statements in order, up to the first error; in one transaction if they only change rows",

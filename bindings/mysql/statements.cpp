@@ -5,6 +5,7 @@
 #include "bindings/mysql/bind.hpp"
 #include "bindings/mysql/errors.hpp"
 #include "bindings/mysql/syntax/statement.hpp"
+#include "host/runtime/base/secrets/revealed.hpp"
 
 namespace opshost::mysql {
 
@@ -47,6 +48,13 @@ Fetched fetched_from(FirstRows first, PauseCondition lease) {
   return fetched;
 }
 
+ValueList with_secrets_revealed(ValueList values) {
+  for (auto& value : values) {
+    if (secret_in(value) != nullptr) value = revealed(value);
+  }
+  return values;
+}
+
 FirstRows next_rows(Link& link) {
   FirstRows next{.columns = link.columns(), .rows = {}, .more = false};
   next.more = link.fetch(kBatchBytes, next.rows);
@@ -87,7 +95,7 @@ Awaitable<Fetched> open_query(Call& call, PauseCondition lease, std::string stat
     detail::throw_if_stopped(call, *lease);
     first.columns = lease->columns();
   } else {
-    auto work = [statement = std::move(statement), values = std::move(values)](Link& link) {
+    auto work = [statement = std::move(statement), values = with_secrets_revealed(std::move(values))](Link& link) {
       link.begin_query(statement, values);
       return next_rows(link);
     };
@@ -115,7 +123,7 @@ void close_cursor(const std::shared_ptr<Cursor>& cursor) { cursor->close(); }
 
 Awaitable<ExecuteResult> execute_on(Call& call, PauseCondition lease, std::string statement, ValueList values,
                                     const ExecuteOptions& options) {
-  auto work = [statement = std::move(statement), values = std::move(values),
+  auto work = [statement = std::move(statement), values = with_secrets_revealed(std::move(values)),
                most = static_cast<std::size_t>(options.max_result.bytes)](Link& link) {
     return link.execute(statement, values, most);
   };

@@ -1,6 +1,7 @@
 #pragma once
 // A text or a secret: the value of a header or variable, or input for a program.
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "host/runtime/base/secrets/secret.hpp"
@@ -15,6 +16,11 @@ inline bool is_secret(const SecretText& text) { return std::holds_alternative<Se
 inline const std::string& reveal(const SecretText& text) {
   const auto* secret = std::get_if<Secret>(&text);
   return secret != nullptr ? secret->reveal() : std::get<std::string>(text);
+}
+
+/// The same without a copy of a plain text, which may be large.
+inline std::string take_revealed(SecretText text) {
+  return is_secret(text) ? reveal(text) : std::move(std::get<std::string>(text));
 }
 
 }  // namespace opshost::net

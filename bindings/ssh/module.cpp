@@ -1,11 +1,15 @@
 #include <libssh2.h>
 
+#include "bindings/common/argument_checks.hpp"
 #include "bindings/ssh/config/look_up.hpp"
 #include "bindings/ssh/errors.hpp"
+#include "bindings/ssh/exec/command_line.hpp"
+#include "bindings/ssh/exec/job_answer.hpp"
 #include "bindings/ssh/exec/tracked.hpp"
 #include "bindings/ssh/files/file_commands.hpp"
 #include "bindings/ssh/files/files.hpp"
 #include "bindings/ssh/files/leftovers.hpp"
+#include "bindings/ssh/files/remote_file.hpp"
 #include "bindings/ssh/host.hpp"
 #include "bindings/ssh/hosts_command.hpp"
 #include "host/cli/binding.hpp"
@@ -57,33 +61,50 @@ void declare_reading(HandleBuilder<Host>& host) {
       Raises{"ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{1});
 }
 
+Awaitable<void> write_text(Call& call, std::shared_ptr<Connection> connection, std::string path,
+                           net::SecretText content, WriteFileOptions options) {
+  return write_file(call, std::move(connection), std::move(path), net::take_revealed(std::move(content)),
+                    std::move(options));
+}
+
+void check_put(const std::string&, const std::string& path, const TransferOptions& options) {
+  check_path(path);
+  if (options.mode) parse_mode(*options.mode);
+}
+
+void check_job(const std::string& name, const Command& command, const JobOptions& options) {
+  check_command(command, run_options_of(options));
+  const JobQuestion checks_name("start", name);
+}
+
 void declare_writing(HandleBuilder<Host>& host) {
-  host.change("write_file", write_file,
+  host.change("write_file", write_text,
               {{"path", "the file"}, {"content", "the new content"}, {"options", "mode, owner, group, parents"}},
               "Replace a file's content atomically: readers see the old or the new content",
               Says{"write {path}[ as {as_user}]"}, Repeatable{}, kConnecting, kFiles, kAsUser,
-              Raises{"ssh.no_space", "ssh.user_unknown"}, TouchesPath{1});
+              Raises{"ssh.no_space", "ssh.user_unknown"}, TouchesPath{1}, place::checks_path_and_mode(check_path));
   host.change(
       "put", put_file,
       {{"local_path", "the local file"}, {"path", "the target on the host"}, {"options", "options of the copy"}},
       "Copy a file from this machine to the host; the target is replaced atomically",
       Says{"copy {local_path} to {path}[ as {as_user}]"}, SendsFile{1}, Repeatable{}, kConnecting, kFiles, kAsUser,
-      Raises{"ssh.no_space", "ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{2});
+      Raises{"ssh.no_space", "ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{2}, Checks{&check_put});
   host.change("mkdir", make_directory, {{"path", "the directory"}, {"options", "mode, owner, group, parents"}},
               "Create a directory, if it does not exist", Says{"create the directory {path}[ as {as_user}]"},
-              Repeatable{}, kConnecting, kFiles, kAsUser, Raises{"ssh.user_unknown"}, TouchesPath{1});
+              Repeatable{}, kConnecting, kFiles, kAsUser, Raises{"ssh.user_unknown"}, TouchesPath{1},
+              place::checks_path_and_mode(check_path));
   host.change("temp", make_temp, {{"options", "type, prefix and location"}},
               "Create a temporary directory or file with an unused name; it is not deleted automatically",
               Says{"create a temporary directory or file"}, Repeatable{}, kConnecting, kFiles, kAsUser,
-              Returns{"its path"});
+              Returns{"its path"}, Checks{&check_temp_options});
   host.change("chmod", change_mode,
               {{"path", "the file or directory"}, {"mode", "\"0644\""}, {"options", "whose permissions to use"}},
               "Set the permissions of a path", Says{"set the mode of {path} to {mode}[ as {as_user}]"}, Repeatable{},
-              kConnecting, kFiles, kAsUser, TouchesPath{1});
+              kConnecting, kFiles, kAsUser, TouchesPath{1}, place::checks_path_and_mode(check_path));
   host.destroy("delete", delete_path, {{"path", "the file, link or directory"}, {"options", "recursive or not"}},
                "Delete a file or directory, if it exists",
                Says{"delete {path}[recursive?, with everything in it][ as {as_user}]"}, Repeatable{}, kConnecting,
-               kFiles, kAsUser, Raises{"ssh.not_empty"}, TouchesPath{1});
+               kFiles, kAsUser, Raises{"ssh.not_empty"}, TouchesPath{1}, place::checks_path_and_mode(check_path));
 }
 
 void declare_forwards(Module& module, HandleBuilder<Host>& host) {
@@ -106,7 +127,7 @@ void declare_jobs(Module& module, HandleBuilder<Host>& host) {
                {"options", "options of the job"}},
               "Start a command that continues without the connection; if a job with this name exists, return that one",
               Says{"start the job {name}: {command}[ as {as_user}][ in {cwd}]"}, kConnecting, Raises{"ssh.job_unknown"},
-              Returns{"the job"}, Reach::anything);
+              Returns{"the job"}, Reach::anything, Checks{&check_job});
   host.observe("job", job_named,
                {{"name", "the name that it was started with"}, {"options", "the user that it belongs to"}},
                "Get a job of this host by its name; nothing is sent yet");
@@ -143,10 +164,14 @@ void declare_host(Module& module) {
                {{"command", "the program and its arguments"}, {"options", "options of the command"}},
                "Run a command that only reads; a plan runs it too", kConnecting, kRunning, Returns{"its result"},
                Reach::anything)
-      .change(
-          "run", run_for_script, {{"command", "the program and its arguments"}, {"options", "options of the command"}},
-          "Run a command that changes something; a plan only shows it", Says{"run {command}[ as {as_user}][ in {cwd}]"},
-          kConnecting, kRunning, Returns{"its result"}, Reach::anything);
+      .change("run", run_for_script,
+              {{"command", "the program and its arguments"}, {"options", "options of the command"}},
+              "Run a command that changes something; a plan only shows it",
+              Says{"run {command}[ as {as_user}][ in {cwd}]"}, kConnecting, kRunning, Returns{"its result"},
+              Reach::anything, Checks{[](const Command& command, const RunOptions& options) {
+                check_command(command, options);
+                (void)command_line(command, options, CommandToken());
+              }});
   declare_reading(host);
   declare_writing(host);
   declare_jobs(module, host);

@@ -6,6 +6,8 @@
 #include "bindings/zk/four_letters.hpp"
 #include "bindings/zk/lock.hpp"
 #include "bindings/zk/parts.hpp"
+#include "bindings/zk/path.hpp"
+#include "bindings/zk/permissions.hpp"
 #include "bindings/zk/transaction.hpp"
 #include "host/cli/binding.hpp"
 
@@ -29,6 +31,18 @@ Awaitable<void> ensure_open_path(Call& call, SessionPtr session, std::string pat
 }
 Awaitable<void> sync_path(Call& call, SessionPtr session, std::optional<std::string> path) {
   return sync(call, std::move(session), std::move(path).value_or("/"));
+}
+
+constexpr Checks kChecksPath{[](const std::string& path, const auto&...) { check_path(path); }};
+
+void check_set_acl(const std::string& path, const Acl& acl, const SetOptions&) {
+  check_path(path);
+  const LibraryAcl checks_entries(acl);
+}
+
+void check_create(const std::string& path, const std::optional<std::string>&, const CreateOptions& options) {
+  check_path(path, options.sequential);
+  const LibraryAcl checks_entries(options.acl);
 }
 
 void declare_reading(HandleBuilder<Session>& client) {
@@ -56,27 +70,29 @@ void declare_writing(HandleBuilder<Session>& client) {
   client
       .change("set", set_node, {{"path", "the node"}, {"data", "the new data"}, {"options", "a version to require"}},
               "Set a node's data", Says{"set the node {path} to {data}"}, Repeatable{}, kWrites,
-              Raises{"zk.bad_version", "zk.too_large"}, kAnyRaises, TouchesPath{1})
+              Raises{"zk.bad_version", "zk.too_large"}, kAnyRaises, TouchesPath{1}, kChecksPath)
       .change("set_acl", set_acl,
               {{"path", "the node"}, {"acl", "the new access list"}, {"options", "a version to require"}},
               "Set a node's access list", Says{"set the access list of the node {path}"}, Repeatable{}, kWrites,
-              Raises{"zk.bad_version", "zk.invalid_acl"}, kAnyRaises, TouchesPath{1})
+              Raises{"zk.bad_version", "zk.invalid_acl"}, kAnyRaises, TouchesPath{1}, Checks{&check_set_acl})
       .change("create", create,
               {{"path", "the node"}, {"data", "the data; default empty"}, {"options", "the kind of node"}},
               "Create a node", Says{"create the node {path}[ with {data}]"}, kWrites,
               Raises{"zk.exists", "zk.ephemeral_parent", "zk.invalid_acl", "zk.too_large"}, kAnyRaises,
-              Returns{"its path; for a sequential node with the digits that the server appended"}, TouchesPath{1})
+              Returns{"its path; for a sequential node with the digits that the server appended"}, TouchesPath{1},
+              Checks{&check_create})
       .change("ensure_path", ensure_open_path, {{"path", "the node"}},
               "Create a node and the missing nodes above it, all of them empty",
               Says{"create the node {path} and those above it, if missing"}, Repeatable{}, kWrites, kAnyRaises,
-              TouchesPath{1})
+              TouchesPath{1}, kChecksPath)
       .change("transaction", run_transaction, {{"steps", "the steps, in order"}, {"options", "the timeout"}},
               "Create, set, delete and check several nodes: all of them or none", kWrites,
-              Raises{"zk.transaction", "zk.too_large"}, kAnyRaises, Returns{"one result for each step"})
+              Raises{"zk.transaction", "zk.too_large"}, kAnyRaises, Returns{"one result for each step"},
+              Checks{[](const auto& steps, const auto&) { check_transaction(steps); }})
       .destroy("delete", delete_as_asked, {{"path", "the node"}, {"options", "a version to require; recursive or not"}},
                "Delete a node; no error if it does not exist, unless `version` is given",
                Says{"delete the node {path}[recursive?, with everything below it]"}, Repeatable{}, kWrites,
-               Raises{"zk.bad_version", "zk.not_empty"}, kAnyRaises, TouchesPath{1});
+               Raises{"zk.bad_version", "zk.not_empty"}, kAnyRaises, TouchesPath{1}, kChecksPath);
 }
 
 void declare_client(Module& module) {

@@ -80,6 +80,8 @@ std::vector<std::string> server_names(const Hosts& hosts) {
   return names;
 }
 
+SessionPtr spare_client(const SessionPtr& client) { return std::make_shared<Session>(client->options()); }
+
 }  // namespace
 
 void declare_parts(Module& module) {
@@ -109,6 +111,8 @@ void declare_parts(Module& module) {
   module.observe("lock_leave", lock_leave, {{"place"}, {"options"}}, "Release the place", Hidden{});
   module.observe("lock_node", lock_node, {{"place"}}, "Name the place's node", Hidden{});
   module.observe("lock_token", lock_token, {{"place"}}, "Tell the fencing token", Hidden{});
+  module.observe("spare_client", spare_client, {{"client"}},
+                 "Make a session with the same options, opened on first use", Hidden{});
   module.observe("lock_owner", default_owner, {}, "Name this process as other clients see it", Hidden{});
   module.observe("server_names", server_names, {{"hosts"}}, "Split a list of servers", Hidden{});
 }

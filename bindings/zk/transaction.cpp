@@ -66,10 +66,9 @@ class LibrarySteps {
 std::string name_of_kind(StepKind kind) { return *value_of(kind).get_if<std::string>(); }
 
 void check_steps(const Session& session, const std::vector<TransactionStep>& steps) {
-  if (steps.empty()) throw Error("usage.argument", "the transaction has no step");
+  check_transaction(steps);
   std::size_t bytes = 0;
   for (const auto& step : steps) {
-    check_path(step.path, step.op == StepKind::create && step.sequential);
     constexpr std::size_t kHead = 64;
     bytes += session.chroot().size() + step.path.size() + step.data.size() + kHead;
   }
@@ -95,6 +94,14 @@ Error step_error(const Session& session, const std::vector<TransactionStep>& ste
 }
 
 }  // namespace
+
+void check_transaction(const std::vector<TransactionStep>& steps) {
+  if (steps.empty()) throw Error("usage.argument", "the transaction has no step");
+  for (const auto& step : steps) {
+    check_path(step.path, step.op == StepKind::create && step.sequential);
+    if (step.op == StepKind::create) (void)LibraryAcl(step.acl);
+  }
+}
 
 Awaitable<std::vector<StepResult>> run_transaction(Call& call, SessionPtr session, std::vector<TransactionStep> steps,
                                                    TransactionOptions /*options*/) {

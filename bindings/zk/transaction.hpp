@@ -55,4 +55,7 @@ OPSHOST_RECORD(FailedStep, "The step of a transaction that failed", (step, "its 
 Awaitable<std::vector<StepResult>> run_transaction(Call& call, SessionPtr session, std::vector<TransactionStep> steps,
                                                    TransactionOptions options = {});
 
+/// Throws Error("usage.argument").
+void check_transaction(const std::vector<TransactionStep>& steps);
+
 }  // namespace opshost::zk

@@ -39,10 +39,15 @@ function chosen.record()
   local path, limit = native.chosen_inventory(), native.chosen_limit()
   if not path then return nil end
   local hosts = chosen.hosts()
-  return { file = native.absolute_path(path), limit = limit, sha256 = with_local_reads(machine.checksum, path) }, hosts
+  local unsafe = refused_variables.unsafe_texts()
+  return { file = native.absolute_path(path), limit = limit, sha256 = with_local_reads(machine.checksum, path),
+    unsafe = unsafe[1] and unsafe or nil }, hosts
 end
 
 --- A shard of a fleet gets the hosts from its coordinator, and has no file.
-function chosen.give(record, hosts) given = { record = record, hosts = refused_variables.prepare(hosts) } end
+function chosen.give(record, hosts)
+  native.internal("ansible_templates").allow(record and record.unsafe)
+  given = { record = record, hosts = refused_variables.prepare(hosts) }
+end
 
 return chosen

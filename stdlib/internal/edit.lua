@@ -77,9 +77,11 @@ end
 function edit.apply(at, path, change, options)
   local before = place.call(at, "read_file", path, access(options))
   local after = change(before)
-  if type(after) ~= "string" then not_text(after) end
-  if after == before then return { changed = false } end
-  local diff, kept = diffs(at, path, options, before, after)
+  local secret_text = native.reveal(after)
+  if type(after) ~= "string" and not secret_text then not_text(after) end
+  if (secret_text or after) == before then return { changed = false } end
+  local diff, kept = path .. ": the new text is a secret\n", nil
+  if not secret_text then diff, kept = diffs(at, path, options, before, after) end
   if options.backup then
     local info = place.call(at, "stat", path, access(options))
     native.push_scope { sensitive = options.sensitive }
@@ -119,7 +121,7 @@ function edit.declaration(module, more, own_options)
   local spec = { "edit",
     params = {
       { "path", "string", "the file" },
-      { "change", "function", "called as change(text), returns the new text" },
+      { "change", "function", "called as change(text), returns the new text, or a secret with it" },
       { "options", "EditOptions?", "backup and other options" },
     },
     returns = "EditResult",

@@ -2,6 +2,8 @@
 -- a variable raises an error with the reason; other variables of the host are not affected.
 local native = ...
 
+local ansible_templates = native.internal("ansible_templates")
+
 local raw_error = error
 
 local refused_variables = {}
@@ -32,10 +34,18 @@ local function warn_of_encrypted(host)
   end
 end
 
+--- The texts with `!unsafe` in the inventories that this process has read: Ansible does not fill them in either.
+function refused_variables.unsafe_texts()
+  native.globals.require("ops.inventory")
+  return native.hidden("ops.inventory").unsafe_texts()
+end
+
 --- Prepares a result of an inventory: a host, a group, a list of hosts, or nil.
 function refused_variables.prepare(given)
   if type(given) ~= "table" then return given end
+  ansible_templates.allow(refused_variables.unsafe_texts())
   for _, owner in ipairs(given.vars and { given } or given) do
+    ansible_templates.refuse_in_changes(owner)
     if owner.refused then guarded(owner) end
     if owner.encrypted then warn_of_encrypted(owner) end
   end

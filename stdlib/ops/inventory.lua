@@ -70,4 +70,16 @@ module.fn { "hosts",
   run = function() return native.internal("chosen_inventory").hosts() end,
 }
 
+module.fn { "raw",
+  params = { { "text", "string", "a text with `{{ ... }}` or `{% ... %}`" } },
+  returns = "string",
+  returns_doc = "the same text",
+  doc = "Allow changes to contain the Ansible templates in this text. Otherwise a change with a template from a"
+    .. " variable is refused",
+  run = function(text)
+    native.internal("ansible_templates").allow(text)
+    return text
+  end,
+}
+
 return module.seal()

@@ -12,6 +12,8 @@ local exports = module.exports
 
 module.error("secret.command", "the command for a secret failed or timed out",
   "run the command by hand and repair it")
+module.error("secret.placeholder", "a change contains the placeholder of a secret instead of its value",
+  "pass the secret itself, or build the text with ops.secret.format")
 module.error("secret.reference", "a text is not a reference to a secret",
   "write env:NAME, file:PATH, command:PROGRAM ARGUMENT... or input")
 
@@ -80,6 +82,26 @@ module.fn { "hide",
   returns = "secret",
   doc = "Hide a text as a whole; its words are still shown elsewhere",
   run = function(text) return native.hidden_text(text, "a hidden text") end,
+}
+
+module.fn { "format",
+  params = { { "format", "string", "as for string.format" }, { "values", "any", "texts, numbers and secrets" } },
+  variadic = true,
+  returns = "secret",
+  doc = "Build a text from secrets that stays secret: for a file, a URL, a header or a variable",
+  example = [[
+local ops = require "ops"
+local password = ops.secret.command({ "printf", "hunter2-example" })
+local text = ops.secret.format("user=%s\npassword=%s\n", "shop", password)
+require("local").write_file("app.conf", text, { mode = "0600" })]],
+  run = function(format, ...)
+    local values = { ... }
+    for i = 1, select("#", ...) do values[i] = native.reveal(values[i]) or values[i] end
+    local ok, text = raw_pcall(native.libraries.string.format, format, unpack(values, 1, select("#", ...)))
+    if ok then return native.hidden_text(text, "a formatted text") end
+    if native.is_stop(text) then error(text, 0) end
+    error(native.new_error("usage.argument", "ops.secret.format: " .. native.to_error(text).message), 0)
+  end,
 }
 
 module.fn { "from",

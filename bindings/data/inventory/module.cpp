@@ -1,6 +1,7 @@
 #include "bindings/data/inventory/module.hpp"
 
 #include "bindings/data/inventory/inventory.hpp"
+#include "bindings/data/inventory/readers.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/document_error.hpp"
 
@@ -38,6 +39,9 @@ void declare_errors(Module& module) {
       "correct the name, or define the group; the message suggests a similar one if there is one");
   module.error<DocumentPlace>("inventory.value", "a connection detail has an invalid value",
                               "write a value of the kind that the message expects");
+  module.observe(
+      "unsafe_texts", [] { return std::vector<std::string>(unsafe_templates().begin(), unsafe_templates().end()); }, {},
+      "The templates that are marked with !unsafe", Hidden{});
   module.error<DocumentPlace>("inventory.template",
                               "the value is a template, \"{{ ... }}\", which only Ansible can fill in",
                               "write the value itself, or a reference to the secret");
@@ -66,7 +70,9 @@ void declare(Module& module) {
       "Ansible can fill in or open (`{{ templates }}`, its vault) is an error for the host that needs it, and for no "
       "other. An encrypted file that has readable ones beside it, as `group_vars/db/vault.yml` has, is passed over "
       "with "
-      "a warning. Other variables keep their templates as text.\n\n"
+      "a warning. Other variables keep their templates as text, and a change that contains one is refused, unless it "
+      "is "
+      "marked with `!unsafe` or `ops.inventory.raw`.\n\n"
       "Variables are true and false as Ansible has them (`no` in YAML, `False` in INI files). Digits in quotes stay a "
       "text, and so do those with a leading zero.\n\n"
       "Every `connect` takes a host of an inventory, alone or as its `host` (`hosts` of zk): `ssh.connect(host)`, "

@@ -1,5 +1,8 @@
 #pragma once
 // Readers for Ansible's two inventory formats.
+#include <set>
+#include <string>
+
 #include "bindings/data/inventory/model.hpp"
 
 namespace opshost::data::inventory {
@@ -8,6 +11,9 @@ namespace opshost::data::inventory {
 Opaque encrypted_value();
 /// True if the value contains such a placeholder.
 bool has_encrypted(const Value& value);
+
+/// The templates with the tag !unsafe in all YAML that this process has read. Only for the loop's thread.
+std::set<std::string>& unsafe_templates();
 
 /// Both parse the model's own text. They throw Error: data.* for invalid YAML, inventory.* for an invalid inventory.
 void read_yaml(Model& model);

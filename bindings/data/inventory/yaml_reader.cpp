@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "bindings/data/inventory/readers.hpp"
+#include "bindings/data/inventory/ssh_arguments.hpp"
 #include "bindings/data/yaml/value.hpp"
 
 namespace opshost::data::inventory {
@@ -27,7 +28,10 @@ bool has_bare_exponent(std::string_view number) {
 /// Like Ansible's YAML 1.1 reader: yes, no, on and off are booleans too.
 Value scalar_of_ansible(const yaml::Tree& tree, const Node& node) {
   if (node.tag == "!vault" || node.tag == "!vault-encrypted") return encrypted_value();
-  if (node.tag == "!unsafe") return node.text;
+  if (node.tag == "!unsafe") {
+    if (is_template(node.text)) unsafe_templates().insert(node.text);
+    return node.text;
+  }
   if (node.style != yaml::Style::plain || !node.tag.empty()) return yaml::scalar_value(tree, node);
   if (is_any(node.text, {"yes", "Yes", "YES", "on", "On", "ON"})) return true;
   if (is_any(node.text, {"no", "No", "NO", "off", "Off", "OFF"})) return false;
@@ -175,6 +179,11 @@ bool has_encrypted(const Value& value) {
     return std::any_of(map->begin(), map->end(), [](const auto& field) { return has_encrypted(field.second); });
   }
   return value.get_if<Opaque>() != nullptr;
+}
+
+std::set<std::string>& unsafe_templates() {
+  static std::set<std::string> templates;
+  return templates;
 }
 
 void read_yaml(Model& model) {

@@ -51,4 +51,7 @@ OPSHOST_RECORD(UpdateOptions, "Settings of a container to change; the others sta
 /// Converts "on-failure:5" to the engine's format. Throws usage.argument.
 Value restart_policy(const std::string& text);
 
+/// Throws Error("usage.argument").
+void check_update(const UpdateOptions& options);
+
 }  // namespace opshost::docker

@@ -117,7 +117,16 @@ Awaitable<void> Container::check_cpus(Call& call, int version) {
   co_await engine_->needs_version(call, kCpusInUpdateSince, "cpus of a container that was made with cpus");
 }
 
+void check_update(const UpdateOptions& options) {
+  if (options.restart) restart_policy(*options.restart);
+  if (!options.restart && !options.memory && !options.memory_swap && !options.cpus && !options.cpu_shares &&
+      !options.cpuset && !options.pids) {
+    throw Error("usage.argument", "update was given nothing to set");
+  }
+}
+
 Awaitable<void> Container::update(Call& call, UpdateOptions options) {
+  check_update(options);
   ValueMap body;
   if (options.restart) body.emplace_back("RestartPolicy", restart_policy(*options.restart));
   if (options.memory) body.emplace_back("Memory", options.memory->bytes);
@@ -131,7 +140,6 @@ Awaitable<void> Container::update(Call& call, UpdateOptions options) {
   if (options.cpuset) body.emplace_back("CpusetCpus", *options.cpuset);
   if (options.pids) co_await engine_->needs_version(call, kPidsUpdateSince, "pids");
   if (options.pids) body.emplace_back("PidsLimit", *options.pids);
-  if (body.empty()) throw Error("usage.argument", "update was given nothing to set");
   co_await act(call, "/update", json_text(Value(std::move(body))));
 }
 

@@ -5,6 +5,7 @@
 #include "bindings/docker/engine/images.hpp"
 #include "bindings/docker/parsed.hpp"
 #include "bindings/docker/short_id.hpp"
+#include "host/runtime/base/secrets/revealed.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/json/record.hpp"
 
@@ -88,7 +89,7 @@ Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engin
   if (name) target += "?name=" + net::percent_encoded(*name);
   std::optional<Error> failed;
   try {
-    const auto answer = co_await engine->post(call, target, json_text(body));
+    const auto answer = co_await engine->post(call, target, json_text(revealed(body)));
     co_return parsed(engine->name(), [&] { return json::read<Created>(answer).id; });
   } catch (const Error& error) {
     failed = error;
@@ -99,6 +100,8 @@ Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engin
   if (no_image && image_name != nullptr) failed = co_await image_not_found(call, engine, *image_name, *failed);
   throw *failed;
 }
+
+void check_create(const CreateOptions& options) { (void)config_of(options, kCpusSince); }
 
 Awaitable<std::shared_ptr<Container>> create_container(Call& call, std::shared_ptr<Connection> engine,
                                                        CreateOptions options) {

@@ -58,4 +58,7 @@ Awaitable<std::shared_ptr<Container>> create_container(Call& call, std::shared_p
 Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engine, Value body,
                                    std::optional<std::string> name);
 
+/// Throws Error("usage.argument") for options that no engine accepts.
+void check_create(const CreateOptions& options);
+
 }  // namespace opshost::docker

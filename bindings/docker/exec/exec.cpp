@@ -36,24 +36,6 @@ constexpr std::string_view kEndOfInput = "\x04\x04";
 
 bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
 
-void check(const Command& command, const RunOptions& options) {
-  const auto refuse = [](const std::string& what) { throw Error("usage.argument", what); };
-  if (command.argv.empty() || command.argv.front().empty()) {
-    refuse("the command is empty: give a program, as in {\"uname\", \"-a\"}");
-  }
-  for (std::size_t i = 0; i < command.argv.size(); ++i) {
-    if (has_nul(command.argv[i])) {
-      refuse("word " + std::to_string(i + 1) + " of the command has a NUL byte, which cannot be passed to a program");
-    }
-  }
-  for (const auto& [name, value] : options.env) {
-    if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
-      refuse("env: " + describe(Value(name)) + " is no name of a variable");
-    }
-    if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
-  }
-}
-
 std::string new_mark() {
   std::random_device random;
   std::string mark;
@@ -351,8 +333,26 @@ class Run {
 
 }  // namespace
 
+void check_command(const Command& command, const RunOptions& options) {
+  const auto refuse = [](const std::string& what) { throw Error("usage.argument", what); };
+  if (command.argv.empty() || command.argv.front().empty()) {
+    refuse("the command is empty: give a program, as in {\"uname\", \"-a\"}");
+  }
+  for (std::size_t i = 0; i < command.argv.size(); ++i) {
+    if (has_nul(command.argv[i])) {
+      refuse("word " + std::to_string(i + 1) + " of the command has a NUL byte, which cannot be passed to a program");
+    }
+  }
+  for (const auto& [name, value] : options.env) {
+    if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
+      refuse("env: " + describe(Value(name)) + " is no name of a variable");
+    }
+    if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
+  }
+}
+
 Awaitable<CommandResult> Container::run(Call& call, Command command, RunOptions options) {
-  check(command, options);
+  check_command(command, options);
   options.pty = options.pty || options.tty;
   Run run(call, shared_from_this(), command, options);
   auto result = co_await run.run();

@@ -63,4 +63,7 @@ OPSHOST_RECORD(ExecStatus, "The engine's record of a program run in a container"
 /// also when the container ends or the engine restarts.
 Awaitable<std::optional<ExecStatus>> find_exec(Call& call, std::shared_ptr<Connection> engine, std::string id);
 
+/// Throws Error("usage.argument") for what no program can be started with.
+void check_command(const Command& command, const RunOptions& options);
+
 }  // namespace opshost::docker

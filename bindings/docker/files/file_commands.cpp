@@ -170,11 +170,15 @@ Awaitable<void> Container::chmod(Call& call, std::string path, std::string mode)
   co_await run_on(call, *this, std::move(argv), std::move(path));
 }
 
-Awaitable<void> Container::delete_path(Call& call, std::string path, DeletePathOptions options) {
+void check_path_to_delete(const std::string& path) {
   check_path(path);
   if (path.find_first_not_of('/') == std::string::npos) {
     throw Error("usage.argument", "path is " + describe(Value(path)) + ", all there is in the container");
   }
+}
+
+Awaitable<void> Container::delete_path(Call& call, std::string path, DeletePathOptions options) {
+  check_path_to_delete(path);
   const bool unseen = co_await is_in_memory(call, *this, path);
   bool is_directory = false;
   if (!unseen) {

@@ -49,4 +49,7 @@ Awaitable<bool> is_empty_file(Call& call, Container& container, std::string path
 /// "\"/etc/x\" does not exist in container web-1"
 Error no_such_path(const Container& container, const std::string& path);
 
+/// check_path, and refuses the root directory.
+void check_path_to_delete(const std::string& path);
+
 }  // namespace opshost::docker

@@ -187,6 +187,8 @@ std::string make_one_temp(const TempOptions& options) {
   throw file_error("create a temporary place in", parent, error);
 }
 
+}  // namespace
+
 void check_last_part(const std::string& path) {
   const std::string name = name_of(path);
   if (name == "." || name == "..") {
@@ -194,8 +196,6 @@ void check_last_part(const std::string& path) {
                 "the path " + quoted_path(path) + " ends in \"" + name + "\": name what is to be deleted");
   }
 }
-
-}  // namespace
 
 Awaitable<bool> make_directory(Call& call, std::string path, MkdirOptions options) {
   check_path(path);

@@ -76,4 +76,9 @@ class OwnerNames {
 
 FileInfo describe_file(const std::string& path, const std::string& name, const struct stat& info, OwnerNames& names);
 
+/// Throws Error("usage.argument") for a path to delete that ends in "." or "..".
+void check_last_part(const std::string& path);
+/// Throws Error("usage.argument") for a path that no file can have.
+void check_file_path(const std::string& path);
+
 }  // namespace opshost::local

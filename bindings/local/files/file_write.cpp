@@ -151,11 +151,16 @@ void write_whole(const WritePlan& plan, const StopFlag& flag) {
 
 }  // namespace
 
+void check_file_path(const std::string& path) {
+  check_path(path);
+  if (path.ends_with('/'))
+    throw Error("usage.argument", "the path " + quoted_path(path) + " names a directory, not a file");
+}
+
 Awaitable<void> write_file(Call& call, std::string path, std::string content, WriteFileOptions options) {
   check_path(path);
   if (options.mode) place::parse_mode(*options.mode);
-  if (path.ends_with('/'))
-    throw Error("usage.argument", "the path " + quoted_path(path) + " names a directory, not a file");
+  check_file_path(path);
   auto work = [plan = WritePlan{std::move(path), std::move(content), std::move(options), call.change_key()}](
                   const StopFlag& flag) { write_whole(plan, flag); };
   co_await on_file_thread(call, std::move(work));

@@ -29,31 +29,6 @@ constexpr std::string_view kDefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/s
 
 bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
 
-void check(const Command& command, const RunOptions& options) {
-  if (command.argv.empty() || command.argv.front().empty()) {
-    refuse_argument("the command is empty: give a program, as in {\"uname\", \"-a\"}");
-  }
-  for (std::size_t i = 0; i < command.argv.size(); ++i) {
-    if (has_nul(command.argv[i])) {
-      refuse_argument("word " + std::to_string(i + 1) +
-                      " of the command has a NUL byte, which cannot be passed to a program");
-    }
-  }
-  for (const auto& [name, value] : options.env) {
-    if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
-      refuse_argument("env: " + describe(Value(name)) + " is no name of a variable");
-    }
-    if (has_nul(net::reveal(value)))
-      refuse_argument("env." + name + " has a NUL byte, which cannot be passed to a program");
-  }
-  if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
-    refuse_argument("cwd is " + describe(Value(*options.cwd)) + ", which is no path");
-  }
-  if (options.as_user && (options.as_user->empty() || has_nul(*options.as_user))) {
-    refuse_argument("as_user is " + describe(Value(*options.as_user)) + ", which is not a valid user name");
-  }
-}
-
 std::map<std::string, std::string> environment_for(const RunOptions& options, const std::optional<Account>& account) {
   std::map<std::string, std::string> variables;
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
@@ -236,8 +211,33 @@ std::string last_seen(const StoppedCommand& stopped) {
 
 }  // namespace
 
+void check_command(const Command& command, const RunOptions& options) {
+  if (command.argv.empty() || command.argv.front().empty()) {
+    refuse_argument("the command is empty: give a program, as in {\"uname\", \"-a\"}");
+  }
+  for (std::size_t i = 0; i < command.argv.size(); ++i) {
+    if (has_nul(command.argv[i])) {
+      refuse_argument("word " + std::to_string(i + 1) +
+                      " of the command has a NUL byte, which cannot be passed to a program");
+    }
+  }
+  for (const auto& [name, value] : options.env) {
+    if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
+      refuse_argument("env: " + describe(Value(name)) + " is no name of a variable");
+    }
+    if (has_nul(net::reveal(value)))
+      refuse_argument("env." + name + " has a NUL byte, which cannot be passed to a program");
+  }
+  if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
+    refuse_argument("cwd is " + describe(Value(*options.cwd)) + ", which is no path");
+  }
+  if (options.as_user && (options.as_user->empty() || has_nul(*options.as_user))) {
+    refuse_argument("as_user is " + describe(Value(*options.as_user)) + ", which is not a valid user name");
+  }
+}
+
 Awaitable<CommandResult> run_process(Call& call, Command command, RunOptions options) {
-  check(command, options);
+  check_command(command, options);
   auto account = co_await account_for(call, options);
   if (call.stop().stopped()) throw Error("cancelled", "stopped before " + shown(command) + " was started");
 

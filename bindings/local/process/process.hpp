@@ -46,4 +46,7 @@ OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A program that wa
 ///   local.system        no process, memory or descriptor left (detail: SystemFailure)
 Awaitable<CommandResult> run_process(Call& call, Command command, RunOptions options);
 
+/// Throws Error("usage.argument") for what no program can be started with.
+void check_command(const Command& command, const RunOptions& options);
+
 }  // namespace opshost::local

@@ -12,6 +12,7 @@
 #include "bindings/mysql/connection/client_plugin.hpp"
 #include "bindings/mysql/connection/connector.hpp"
 #include "bindings/mysql/connection/handshake.hpp"
+#include "bindings/mysql/connection/literal_values.hpp"
 #include "bindings/mysql/errors.hpp"
 #include "bindings/mysql/syntax/statement.hpp"
 
@@ -304,14 +305,16 @@ ExecuteOutcome Link::execute(const std::string& statement, const ValueList& valu
   connector();
   check_size(statement, values);
   const bool short_way = !values.empty() && answers_with_count(statement, backslash());
-  if (!values.empty() && !short_way) prepare_variables(statement, values);
+  const auto with_literals =
+      values.empty() || short_way ? std::nullopt : with_literal_values(*native_, statement, values, backslash());
+  if (!values.empty() && !short_way && !with_literals) prepare_variables(statement, values);
   ExecuteOutcome outcome;
   try {
     if (short_way) {
       outcome.affected = execute_prepared(statement, values);
     } else {
-      if (values.empty()) {
-        send_text(statement);
+      if (values.empty() || with_literals) {
+        send_text(with_literals ? *with_literals : statement);
       } else {
         execute_with_variables(statement, values);
       }

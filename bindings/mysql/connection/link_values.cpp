@@ -1,4 +1,4 @@
-// Statements with values. The server binds the values; they are never put into the text.
+// Statements with values. The server binds the values, except in the statements of literal_values.hpp.
 #include "bindings/mysql/bind.hpp"
 #include "bindings/mysql/connection/client_plugin.hpp"
 #include "bindings/mysql/connection/connector.hpp"

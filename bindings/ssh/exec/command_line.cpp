@@ -6,6 +6,7 @@
 #include <array>
 #include <cctype>
 
+#include "bindings/ssh/exec/secret_variables.hpp"
 #include "host/runtime/base/error.hpp"
 
 namespace opshost::ssh {
@@ -26,8 +27,10 @@ bool has_nul(std::string_view text) { return text.find('\0') != std::string_view
 /// Variables and the words of the command, started with exec. A shell that waits for the command (dash does) would turn
 /// the signal that ends it into an exit code.
 std::string simple_command(const Command& command, const RunOptions& options, const CommandToken& token) {
-  std::string line = token.assignment();
-  for (const auto& [name, value] : options.env) line += " " + name + "=" + shell_word(value);
+  std::string line = script_for_secret_variables(options) + token.assignment();
+  for (const auto& [name, value] : options.env) {
+    if (!net::is_secret(value)) line += " " + name + "=" + shell_word(net::reveal(value));
+  }
   line += " exec";
   for (const std::string& word : command.argv) line += " " + shell_word(word);
   return line;
@@ -72,7 +75,9 @@ void check_command(const Command& command, const RunOptions& options) {
   }
   for (const auto& [name, value] : options.env) {
     if (!is_variable_name(name)) refuse("env: " + describe(Value(name)) + " is no name of a variable");
-    if (has_nul(value)) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
+    if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
+    if (options.pty && net::is_secret(value))
+      refuse("env." + name + " is a secret, which a terminal would echo; omit `pty`");
   }
   if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
     refuse("cwd is " + describe(Value(*options.cwd)) + ", which is no path");

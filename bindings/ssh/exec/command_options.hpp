@@ -15,7 +15,7 @@ namespace opshost::ssh {
 using TrackedChoice = std::variant<bool, std::string>;
 
 struct RunOptions : place::RunOptions {
-  std::map<std::string, std::string> env{};
+  std::map<std::string, net::SecretText> env{};
   Secret as_user_password{};
   bool pty = false;
   std::optional<Duration> timeout{};
@@ -23,7 +23,7 @@ struct RunOptions : place::RunOptions {
 };
 OPSHOST_DERIVED_RECORD(
     RunOptions, place::RunOptions, "Options for running a command on a host",
-    (env, "environment variables to set. They are visible on the host's command line, so do not pass secrets"),
+    (env, "environment variables to set. Texts are visible on the host's command line; secrets are sent over stdin"),
     (as_user_password, "password for sudo, an ops.secret; sent over stdin"),
     (pty, "allocate a terminal; stderr then arrives as stdout"),
     (timeout,

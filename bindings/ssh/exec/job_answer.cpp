@@ -6,6 +6,7 @@
 
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/job_script.hpp"
+#include "bindings/ssh/exec/secret_variables.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 
 namespace opshost::ssh {
@@ -103,13 +104,17 @@ JobQuestion::JobQuestion(std::string verb, std::string name, const std::vector<s
 }
 
 std::vector<std::string> begin_arguments(const Command& command, const RunOptions& options) {
-  std::vector<std::string> arguments{std::to_string(net::reveal(options.input).size()), options.cwd.value_or("")};
+  std::vector<std::string> arguments{std::to_string(input_with_secret_variables(options).size()),
+                                     options.cwd.value_or("")};
   if (!options.env.empty()) {
     arguments.emplace_back("env");
-    for (const auto& [name, value] : options.env) arguments.push_back(name + "=" + value);
+    for (const auto& [name, value] : options.env) {
+      if (!net::is_secret(value)) arguments.push_back(name + "=" + net::reveal(value));
+    }
+    const auto reads_secrets = script_for_secret_variables(options);
     // The shell would take such a program name for a variable assignment.
-    if (command.argv.front().find('=') != std::string::npos) {
-      for (const char* word : {"/bin/sh", "-c", "exec \"$@\"", "sh"}) arguments.emplace_back(word);
+    if (!reads_secrets.empty() || command.argv.front().find('=') != std::string::npos) {
+      arguments.insert(arguments.end(), {"/bin/sh", "-c", reads_secrets + "exec \"$@\"", "sh"});
     }
   }
   arguments.insert(arguments.end(), command.argv.begin(), command.argv.end());

@@ -5,6 +5,7 @@
 #include "bindings/ssh/exec/command.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
+#include "bindings/ssh/exec/secret_variables.hpp"
 #include "bindings/ssh/exec/tracked.hpp"
 #include "host/runtime/base/text/output.hpp"
 #include "host/runtime/fiber/event.hpp"
@@ -171,14 +172,19 @@ Stream<JobLine> Job::follow(FollowOptions options) const {
   return Stream<JobLine>([follower](Call& call) { return follower->next(call); });
 }
 
-Awaitable<std::shared_ptr<Job>> start_job(Call& call, std::shared_ptr<Connection> connection, std::string name,
-                                          Command command, JobOptions options) {
+RunOptions run_options_of(const JobOptions& options) {
   RunOptions how;
-  how.input = std::move(options.input);
-  how.env = std::move(options.env);
-  how.cwd = std::move(options.cwd);
+  how.input = options.input;
+  how.env = options.env;
+  how.cwd = options.cwd;
   how.as_user = options.as_user;
   how.as_user_password = options.as_user_password;
+  return how;
+}
+
+Awaitable<std::shared_ptr<Job>> start_job(Call& call, std::shared_ptr<Connection> connection, std::string name,
+                                          Command command, JobOptions options) {
+  RunOptions how = run_options_of(options);
   check_command(command, how);
   const JobQuestion question("start", name, begin_arguments(command, how));
   if (!call.change_key().empty()) {
@@ -186,6 +192,7 @@ Awaitable<std::shared_ptr<Job>> start_job(Call& call, std::shared_ptr<Connection
     const std::string key(kTrackedNote);
     co_await call.note_durably(key, std::move(note));
   }
+  how.input = input_with_secret_variables(how);
   how.env.clear();
   const auto cwd = std::exchange(how.cwd, std::nullopt);
   how.accept = AnyExitCode::any;

@@ -28,21 +28,20 @@ OPSHOST_RECORD(JobStatus, "What the host knows about a job", (state, "its state"
                (reason, "if its state is unknown: the reason"))
 
 struct JobOptions {
-  std::string input{};
-  std::map<std::string, std::string> env{};
+  net::SecretText input{};
+  std::map<std::string, net::SecretText> env{};
   std::optional<std::string> cwd{};
   std::optional<std::string> as_user{};
   Secret as_user_password{};
   bool repeatable = false;
 };
-OPSHOST_RECORD(JobOptions, "Options for starting a job",
-               (input, "text for its stdin; default is an empty stdin", named("stdin")),
-               (env,
-                "environment variables to set. They are visible on the host's command line, so do not pass secrets"),
-               (cwd, "working directory; default is the login's home"),
-               (as_user, "user to run it as, with sudo; the job then belongs to that user"),
-               (as_user_password, "password for sudo, an ops.secret; sent over stdin"),
-               (repeatable, "true if starting it again leads to the same state, so that a resume may do that"))
+OPSHOST_RECORD(
+    JobOptions, "Options for starting a job", (input, "text for its stdin; default is an empty stdin", named("stdin")),
+    (env, "environment variables to set. Texts are visible on the host's command line; secrets are sent over stdin"),
+    (cwd, "working directory; default is the login's home"),
+    (as_user, "user to run it as, with sudo; the job then belongs to that user"),
+    (as_user_password, "password for sudo, an ops.secret; sent over stdin"),
+    (repeatable, "true if starting it again leads to the same state, so that a resume may do that"))
 
 struct JobOwner {
   std::optional<std::string> as_user{};
@@ -110,5 +109,8 @@ class Job {
 /// Starts a job. If one with this name exists, returns that one instead.
 Awaitable<std::shared_ptr<Job>> start_job(Call& call, std::shared_ptr<Connection> connection, std::string name,
                                           Command command, JobOptions options);
+
+/// The options of the command that a job runs.
+RunOptions run_options_of(const JobOptions& options);
 
 }  // namespace opshost::ssh

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "bindings/ssh/errors.hpp"
+#include "bindings/ssh/exec/secret_variables.hpp"
 
 namespace opshost::ssh {
 
@@ -33,7 +34,7 @@ RemoteCommand::RemoteCommand(Call& call, Connection& connection, const RunOption
       mark_(std::move(mark)),
       output_(0, "stdout", static_cast<std::size_t>(options.max_output.bytes)),
       errors_(SSH_EXTENDED_DATA_STDERR, "stderr", static_cast<std::size_t>(options.max_output.bytes)),
-      input_(options.pty ? typed(net::reveal(options.input)) : net::reveal(options.input)) {
+      input_(options.pty ? typed(net::reveal(options.input)) : input_with_secret_variables(options)) {
   if (options.as_user) sudo_.emplace(connection, *options.as_user, options.as_user_password, token);
 }
 

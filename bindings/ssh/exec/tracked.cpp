@@ -6,6 +6,7 @@
 #include "bindings/ssh/exec/command.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
+#include "bindings/ssh/exec/secret_variables.hpp"
 #include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::ssh {
@@ -145,6 +146,7 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
   const std::string key(kTrackedNote);
   co_await call.note_durably(key, std::move(note));
   options.cwd.reset();
+  options.input = input_with_secret_variables(options);
   options.env.clear();
   options.accept = AnyExitCode::any;
   options.max_output = Size{options.max_output.bytes + kBesideOutput};

@@ -43,10 +43,14 @@ Awaitable<std::string> checksum(Call& call, std::shared_ptr<Connection> connecti
   co_return place::checksum_in(lines.substr(lines.rfind('\n') + 1));
 }
 
-Awaitable<std::string> make_temp(Call& call, std::shared_ptr<Connection> connection, TempOptions options) {
+void check_temp_options(const TempOptions& options) {
   if (options.prefix.find('/') != std::string::npos || options.prefix.find('\0') != std::string::npos) {
     throw Error("usage.argument", "prefix is " + describe(Value(options.prefix)) + "; it is the beginning of a name");
   }
+}
+
+Awaitable<std::string> make_temp(Call& call, std::shared_ptr<Connection> connection, TempOptions options) {
+  check_temp_options(options);
   const std::string parent = options.parent.value_or("/tmp");
   check_path(parent);
   std::string path = (parent.ends_with('/') ? parent : parent + "/") + options.prefix + random_token();

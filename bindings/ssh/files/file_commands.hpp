@@ -22,4 +22,7 @@ Awaitable<std::string> checksum(Call& call, std::shared_ptr<Connection> connecti
 /// Returns the path. Throws like the functions in files.hpp.
 Awaitable<std::string> make_temp(Call& call, std::shared_ptr<Connection> connection, TempOptions options);
 
+/// Throws Error("usage.argument").
+void check_temp_options(const TempOptions& options);
+
 }  // namespace opshost::ssh

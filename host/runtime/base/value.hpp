@@ -2,6 +2,7 @@
 // A value of any type, for the journal, plans and the details of errors.
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +11,8 @@
 
 namespace opshost {
 
+class Secret;
+
 class Value;
 using ValueList = std::vector<Value>;
 /// Fields in declaration order; names are unique.
@@ -17,8 +20,9 @@ using ValueMap = std::vector<std::pair<std::string, Value>>;
 
 /// Placeholder for a value that must not be written out (a secret) or cannot be (a handle, a callback).
 struct Opaque {
-  std::string shown;  ///< the text to show: "***", "<Container web-1>"
-  friend bool operator==(const Opaque&, const Opaque&) = default;
+  std::string shown;                       ///< the text to show: "***", "<Container web-1>"
+  std::shared_ptr<const Secret> secret{};  ///< only for a script's secret; see secrets/revealed.hpp
+  friend bool operator==(const Opaque& one, const Opaque& other) { return one.shown == other.shown; }
 };
 
 class Value {

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <new>
 
+#include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/declare/returned.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/fiber/stop.hpp"
 #include "host/runtime/gate/shown_call.hpp"
+#include "host/runtime/gate/unfilled_text.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/unknown.hpp"
@@ -254,6 +256,7 @@ journal::Compared compared_of(lua_State* state, const FunctionInfo& info, const 
 
 void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable) {
   intent.arguments = arguments_from(state, callable);
+  hide_bound_passwords(intent.arguments);
   intent.path = path_of(callable, intent.arguments);
   intent.subject = subject_of(state, callable, intent.path);
   if (passes_freely(state, callable)) return;
@@ -271,10 +274,27 @@ void fill_intent(journal::Intent& intent, lua_State* state, const Callable& call
 }
 
 bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent) {
+  if (callable.effect != Effect::observe) check_filled_in(intent.arguments);
   if (passes_freely(state, callable)) return false;
   const auto verdict = context_of(state).gate->admit(callable, current_scope(state), intent.repeatable,
                                                      [&] { return gate::shown_call(intent); });
   return verdict == gate::Verdict::only_plan;
+}
+
+bool mentions_unknown(lua_State* state, const ValueList& arguments) {
+  std::optional<std::vector<std::string>> labels;
+  const std::function<bool(const Value&)> mentions = [&](const Value& value) {
+    if (const auto* list = value.get_if<ValueList>()) return std::ranges::any_of(*list, mentions);
+    if (const auto* map = value.get_if<ValueMap>())
+      return std::ranges::any_of(*map, mentions, &ValueMap::value_type::second);
+    const auto* opaque = value.get_if<Opaque>();
+    const auto* text = opaque != nullptr && !opaque->secret ? &opaque->shown : value.get_if<std::string>();
+    if (text == nullptr || text->find('<') == std::string::npos) return false;
+    if (!labels) labels = unknown_labels(state);
+    return std::ranges::any_of(
+        *labels, [text](const auto& label) { return text->find("<" + label + ">") != std::string::npos; });
+  };
+  return std::ranges::any_of(arguments, mentions);
 }
 
 int answer_with_unknown_argument(lua_State* state, const Callable& callable) {

@@ -51,6 +51,8 @@ void check_argument_count(lua_State* state, const FunctionInfo& info, int given)
 void admit_at_once(lua_State* state, const Callable& callable);
 /// The gate for a waiting call. True: the call is a change in a plan, so it is listed and not sent.
 bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent);
+/// True if a text among the arguments has the placeholder of a value that only the run will have.
+bool mentions_unknown(lua_State* state, const ValueList& arguments);
 /// In a plan, a read with an unknown argument is not made: pushes an unknown as its result.
 int answer_with_unknown_argument(lua_State* state, const Callable& callable);
 /// Describes the call for the journal and plans. If the gate does nothing for the call, `intent` gets only the subject
@@ -331,12 +333,16 @@ class WaitingCallable final : public Callable {
  public:
   explicit WaitingCallable(F function) : function_(function) {}
 
+  /// See Checks; empty: none.
+  std::function<void(const typename Signature<F>::Params&)> check;
+
   int call(lua_State* state) override {
     const auto operation = std::make_shared<TypedOperation<F>>(context_of(state), *this, function_);
     const bool known = operation->target().read(state, *this);
     const auto& params = operation->target().params;
     fill_intent(operation->intent(), state, *this, repeatable_of(*this, params));
     if (is_only_planned(state, *this, operation->intent())) {
+      if (check && known && !mentions_unknown(state, operation->intent().arguments)) check(params);
       operation->begin_planned();
       return kPark;
     }

@@ -65,6 +65,14 @@ struct SendsFile {
   int argument;
   const char* field = "";
 };
+/// Of a change: a function that gets its arguments, without the handle, and throws what the change itself throws for
+/// invalid ones. A plan does not call the change, so it calls this.
+template <class Check>
+struct Checks {
+  Check check;
+};
+template <class Check>
+Checks(Check) -> Checks<Check>;
 /// Lua code that runs as it is; a test runs it.
 struct Example {
   const char* lua;
@@ -91,6 +99,18 @@ inline void apply(FunctionInfo& info, const SendsFile& file) {
   info.file_field = file.field;
 }
 inline void apply(FunctionInfo& info, const Example& example) { info.example = example.lua; }
+
+/// `F`: the type of the function that `callable` calls.
+template <class F, class Part>
+void apply_to(Callable& callable, const Part& part) {
+  apply(callable, part);
+}
+template <class F, class Check>
+void apply_to(Callable& callable, const Checks<Check>& checks) {
+  static_cast<WaitingCallable<F>&>(callable).check = [check = checks.check](const auto& params) {
+    std::apply(check, params);
+  };
+}
 
 inline constexpr Duration kDefaultTimeout = std::chrono::seconds(60);
 
@@ -199,7 +219,7 @@ class Module {
   Module& add(Effect effect, const char* name, F function, std::initializer_list<Param> params, const char* doc,
               const Rest&... rest) {
     auto callable = detail::make_callable(effect, name, function, params, doc);
-    (detail::apply(*callable, rest), ...);
+    (detail::apply_to<F>(*callable, rest), ...);
     add_function(std::move(callable));
     return *this;
   }
@@ -271,7 +291,7 @@ class HandleBuilder {
   HandleBuilder& add(Effect effect, const char* name, F function, std::initializer_list<Param> params, const char* doc,
                      const Rest&... rest) {
     auto callable = detail::make_callable(effect, name, as_method(function), params, doc);
-    (detail::apply(*callable, rest), ...);
+    (detail::apply_to<decltype(as_method(function))>(*callable, rest), ...);
     module_.add_method(handle_class_, std::move(callable));
     return *this;
   }

@@ -148,9 +148,8 @@ bool can_be_said(const Type& type) {
     case Kind::record:
       return std::all_of(type.fields.begin(), type.fields.end(),
                          [](const Field& field) { return can_be_said(*field.type); });
-    case Kind::one_of:
-      return std::all_of(type.alternatives.begin(), type.alternatives.end(),
-                         [](const Type* alternative) { return can_be_said(*alternative); });
+    case Kind::one_of:  // A "string|secret" is usually a string; a secret in its place shows as its placeholder.
+      return can_be_said(*type.alternatives.front());
     default:
       return true;
   }

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/time.hpp"
@@ -99,7 +100,7 @@ Value shrunk(Value value, std::size_t limit) {
 }
 
 Value error_fields(const Error& error, std::size_t longest_detail) {
-  ValueMap fields{{"code", error.code()}, {"message", error.message()}};
+  ValueMap fields{{"code", error.code()}, {"message", redact(error.message())}};
   if (!error.op().empty()) fields.emplace_back("op", error.op());
   if (!error.target().empty()) fields.emplace_back("target", error.target());
   fields.emplace_back("retryable", error.is_retryable());
@@ -157,6 +158,9 @@ void RunJournal::append(std::string kind, ValueMap fields) {
 }
 
 void RunJournal::append(std::string kind, ValueMap fields, Room room, Writer::Done done) {
+  for (auto& [name, value] : fields) {
+    if (name == "error") value = sensitive_output_.left_out_of(value);
+  }
   auto record = new_record(std::move(kind), std::move(fields));
   history_.apply(record);
   if (see_) see_(record);
@@ -207,7 +211,7 @@ Value shown_arguments(const Intent& intent) {
     if (intent.sensitive || (is_file && i == 1)) {
       shown.push_back(long_text(text == nullptr ? json_text(to_journal_form(argument)) : *text));
     } else {
-      shown.push_back(to_journal_form(argument));
+      shown.push_back(to_journal_form(without_passwords_in_commands(argument)));
     }
   }
   return shrunk(std::move(shown), kMostOfRecord);
@@ -249,9 +253,13 @@ ValueMap note_fields(ChangeId change, const std::string& key, const Value& value
 ValueMap outcome_fields(ChangeId change, const Outcome& outcome, bool sensitive) {
   ValueMap fields{{"id", change}};
   if (outcome.error) {
-    fields.emplace_back("error", shrunk(to_journal_form(error_fields(*outcome.error)), kMostOfRecord));
+    SensitiveOutput output;
+    if (sensitive) output.add(*outcome.error);
+    fields.emplace_back("error",
+                        shrunk(to_journal_form(output.left_out_of(error_fields(*outcome.error))), kMostOfRecord));
   } else {
-    fields.emplace_back("result", shrunk(to_journal_form(outcome.result), sensitive ? 0 : kMostOfRecord));
+    fields.emplace_back("result", shrunk(to_journal_form(without_passwords_in_commands(outcome.result)),
+                                         sensitive ? 0 : kMostOfRecord));
   }
   return fields;
 }
@@ -287,6 +295,7 @@ std::string RunJournal::key_of(ChangeId change) const { return folder_.id + "." 
 
 Awaitable<void> RunJournal::outcome(ChangeId change, Outcome outcome) {
   Recorded durable(io_.get_executor());
+  if (outcome.error && sensitive_.contains(change)) sensitive_output_.add(*outcome.error);
   append("outcome", outcome_fields(change, outcome, sensitive_.contains(change)), Room::reserved, durable.done());
   co_await durable.wait();
 }

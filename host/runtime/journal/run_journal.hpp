@@ -5,6 +5,7 @@
 
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/journal/journal.hpp"
+#include "host/runtime/journal/sensitive_output.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
 #include "host/runtime/journal/store/target_lock.hpp"
 #include "host/runtime/journal/writer.hpp"
@@ -71,6 +72,7 @@ class RunJournal final : public Journal {
   TargetLocks locks_;
   ChangeId last_change_ = 0;
   std::set<ChangeId> sensitive_;  ///< changes whose result is not recorded
+  SensitiveOutput sensitive_output_;
   std::uint64_t last_value_file_ = 0;
   std::function<void(const Record&)> see_;
   std::vector<Writer::ValueFile> value_files_;  ///< written with the next record

@@ -30,6 +30,7 @@ struct HandleClass {
   std::map<const HandleClass*, std::function<std::shared_ptr<void>(const std::shared_ptr<void>&)>> also;
   /// For a document that plans show only by its name: its content, by which a saved plan knows it. Without secrets.
   std::function<std::string(const void*)> content{};
+  bool is_secret = false;  ///< its objects are of the type Secret
 };
 
 /// The content of the userdata.

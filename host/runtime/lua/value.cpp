@@ -5,6 +5,7 @@
 #include <limits>
 #include <vector>
 
+#include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/lua/handle_box.hpp"
 #include "host/runtime/lua/markers.hpp"
 #include "host/runtime/lua/unknown.hpp"
@@ -54,7 +55,10 @@ Value to_value(lua_State* state, int index, Reading& reading) {
       return table_to_value(state, index, reading);
     case LUA_TUSERDATA:
       if (is_null(state, index)) return {};
-      if (const auto* box = to_any_handle(state, index)) return Opaque{handle_text(*box)};
+      if (const auto* box = to_any_handle(state, index)) {
+        return Opaque{handle_text(*box),
+                      box->handle_class->is_secret ? std::static_pointer_cast<const Secret>(box->object) : nullptr};
+      }
       if (luaL_getmetafield(state, index, "__metatable") != 0) {  // the type of an object that stdlib made
         const char* type = lua_tostring(state, -1);
         const std::string name = type == nullptr ? "userdata" : type;

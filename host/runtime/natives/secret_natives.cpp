@@ -1,7 +1,9 @@
 // Creates and blanks secrets, and knows them by their names, for stdlib.
 #include "host/runtime/base/secrets/credentials.hpp"
+#include "host/runtime/base/secrets/revealed.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
+#include "host/runtime/gate/unfilled_text.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/natives/secret_sources.hpp"
 
@@ -15,7 +17,16 @@ Secret hidden_text(std::string text, std::string origin) {
   return {std::move(text), std::move(origin)};
 }
 
+std::optional<std::string> text_of_secret(const RawValue& value) {
+  if (lua_type(value.state, value.index) != LUA_TUSERDATA) return std::nullopt;
+  const auto converted = value_from_lua(value.state, value.index);
+  const auto* secret = secret_in(converted);
+  return secret == nullptr ? std::nullopt : std::optional(secret->reveal());
+}
+
 std::string redacted(const RawString& text) { return redact(text.text); }
+
+std::string redacted_as_stored(const RawString& text) { return redact(text.text, TextKind::stored); }
 
 bool has_word_for_credentials(const RawString& text) { return speaks_of_credentials(text.text); }
 
@@ -36,10 +47,15 @@ bool holds_secret(const RawString& name, const RawValue& value) {
 void declare_secret_natives(Module& natives) {
   // A script may have a secret before it loads the module `ops`, which declares the type.
   handle_class<Secret>().subject = [](const void* secret) { return static_cast<const Secret*>(secret)->shown(); };
+  handle_class<Secret>().is_secret = true;
+  natives.observe("reveal", text_of_secret, {{"value"}}, "The text of a secret; nil for any other value");
   natives.observe("new_secret", make_secret, {{"value"}, {"origin"}}, "Create a secret; `origin` is shown instead");
   natives.observe("hidden_text", hidden_text, {{"text"}, {"origin"}},
                   "Create a secret for a whole text, whose words are not redacted elsewhere");
   natives.observe("redact", redacted, {{"text"}}, "The text with *** in place of secrets");
+  natives.observe("redact_as_stored", redacted_as_stored, {{"text"}}, "The text as a journal has it");
+  natives.observe("refuse_template", refuse_template, {{"template"}, {"origin"}},
+                  "Refuse every change that contains this template; `origin` nil allows it again");
   natives.observe("speaks_of_credentials", has_word_for_credentials, {{"text"}},
                   "True for a path or a line with a word for credentials");
   natives.observe("are_near_credentials", stand_near_credentials, {{"text"}, {"lines"}},

@@ -14,6 +14,7 @@
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/fiber/blocking.hpp"
+#include "host/runtime/fiber/shared_descriptor.hpp"
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/terminal/prompt.hpp"
 
@@ -126,7 +127,7 @@ Awaitable<Secret> secret_from_person(Call& call, std::string question) {
   {
     const TerminalHeld held(standard_error().drawing());
     // Wait on the loop, so that Ctrl-C restores the terminal's echo.
-    asio::posix::stream_descriptor terminal(call.executor(), ::dup(prompter->descriptor()));
+    auto terminal = copy_for_waiting(call.executor(), prompter->descriptor());
     const auto on_stop = call.stop().on_stop([&terminal] {
       boost::system::error_code ignored;
       terminal.cancel(ignored);

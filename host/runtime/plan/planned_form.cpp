@@ -24,15 +24,15 @@ bool may_be_shown(const std::string& safe) {
 Value unknown_mark(const std::vector<std::string>& names) {
   std::string all;
   for (const auto& name : names) all += (all.empty() ? "" : ", ") + name;
-  return ValueMap{{std::string(kUnknownValue), without_credentials(redact(all))}};
+  return ValueMap{{std::string(kUnknownValue), without_credentials(redact(all, TextKind::stored))}};
 }
 
 }  // namespace
 
 Value PlannedForm::form_of_text(const std::string& text, Shown shown) {
   const auto found = texts_.find_in(text, differing_);
-  for (const auto& name : found.names) open_.insert(without_credentials(redact(name)));
-  const auto safe = redact(text);
+  for (const auto& name : found.names) open_.insert(without_credentials(redact(name, TextKind::stored)));
+  const auto safe = redact(text, TextKind::stored);
   const bool is_shown = shown == Shown::clear || (shown == Shown::careful && may_be_shown(safe));
   // Bytes have a form of their own, in which no part can be found.
   const auto is_plain = [is_shown](const std::string& part) {
@@ -43,7 +43,8 @@ Value PlannedForm::form_of_text(const std::string& text, Shown shown) {
   if (std::all_of(found.parts.begin(), found.parts.end(), is_empty)) return unknown_mark(found.names);
   ValueList parts;
   for (const auto& part : found.parts)
-    parts.push_back(is_plain(part) ? Value(redact(part)) : part_digest(redact(part)));
+    parts.push_back(is_plain(part) ? Value(redact(part, TextKind::stored))
+                                   : part_digest(redact(part, TextKind::stored)));
   return ValueMap{{std::string(kTextParts), std::move(parts)}};
 }
 
@@ -67,9 +68,9 @@ Value PlannedForm::form_of(const Value& value, Shown shown) {
     ValueMap form;
     for (const auto& [name, element] : *map) {
       const bool is_doubtful = shown == Shown::careful && speaks_of_credentials(name);
-      form.emplace_back(redact(name), is_secret_field(name, element)
-                                          ? Value(std::string(kAnySecret))
-                                          : form_of(element, is_doubtful ? Shown::by_digest : shown));
+      form.emplace_back(redact(name, TextKind::stored), is_secret_field(name, element)
+                                                            ? Value(std::string(kAnySecret))
+                                                            : form_of(element, is_doubtful ? Shown::by_digest : shown));
     }
     return journal::map_form(std::move(form));
   }
@@ -81,7 +82,7 @@ Value PlannedForm::form_of(const Value& value, Shown shown) {
 Value PlannedForm::name(const std::string& text) { return form_of_text(text, Shown::clear); }
 
 Value PlannedForm::unknown(const std::string& name) {
-  open_.insert(without_credentials(redact(name)));
+  open_.insert(without_credentials(redact(name, TextKind::stored)));
   return unknown_mark({name});
 }
 

@@ -46,7 +46,7 @@ class Saver {
   [[nodiscard]] ValueList steps() const {
     ValueList documents;
     for (const auto& [path, step] : plan_.steps()) {
-      ValueMap fields{{"path", journal::bytes_form(redact(path))}};
+      ValueMap fields{{"path", journal::bytes_form(redact(path, TextKind::stored))}};
       if (step.can_be_undone) fields.emplace_back("undo", true);
       if (step.is_cleanup) fields.emplace_back("open", true);
       if (fields.size() > 1) documents.emplace_back(std::move(fields));
@@ -57,7 +57,9 @@ class Saver {
   [[nodiscard]] ValueList questions() const {
     ValueList documents;
     for (const auto& question : plan_.questions()) {
-      ValueMap fields{{"path", redact(question.path)}, {"kind", question.kind}, {"text", safe_line(question.text)}};
+      ValueMap fields{{"path", redact(question.path, TextKind::stored)},
+                      {"kind", question.kind},
+                      {"text", safe_line(question.text)}};
       if (!question.answer.empty()) {
         fields.emplace_back("answer", safe_line(question.answer));
         fields.emplace_back("by", question.by.empty() ? "assumed" : question.by);
@@ -88,7 +90,7 @@ class Saver {
     fields.emplace_back("arguments", form.arguments(change.function, change.arguments));
     if (!content.empty()) fields.emplace_back("content", form.document(content));
     if (!file.empty()) fields.emplace_back("file", sha256.empty() ? form.unknown("content of " + file) : Value(sha256));
-    if (!change.step.empty()) fields.emplace_back("step", journal::bytes_form(redact(change.step)));
+    if (!change.step.empty()) fields.emplace_back("step", journal::bytes_form(redact(change.step, TextKind::stored)));
     fields.emplace_back("at", change.at);
     if (change.unless_so) fields.emplace_back("unless_so", true);
     add_order(fields, change);

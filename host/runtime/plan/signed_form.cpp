@@ -39,7 +39,7 @@ namespace {
 
 /// Secrets are blanked on both sides: what stands beside one has to be the same.
 bool fits_text(const Value& planned, const std::string& sent) {
-  const auto safe = redact(sent);
+  const auto safe = redact(sent, TextKind::stored);
   if (const auto* text = planned.get_if<std::string>()) return *text == safe;
   const auto* marked = content_of_mark(planned, kTextParts);
   const auto* parts = marked == nullptr ? nullptr : marked->get_if<ValueList>();
@@ -54,7 +54,7 @@ bool fits_list(const ValueList& planned, const ValueList& sent) {
 
 bool fits_map(const ValueMap& planned, const ValueMap& sent) {
   return std::equal(planned.begin(), planned.end(), sent.begin(), sent.end(), [](const auto& one, const auto& other) {
-    if (one.first != redact(other.first)) return false;
+    if (one.first != redact(other.first, TextKind::stored)) return false;
     if (is_secret_field(other.first, other.second)) return one.second == Value(std::string(kAnySecret));
     return fits(one.second, other.second);
   });
@@ -118,18 +118,18 @@ ValueList shown_arguments(const ValueList& planned) {
 
 std::string signed_path(const std::string& subject, const std::string& path) {
   namespace fs = std::filesystem;
-  if (path.empty() || !subject.starts_with(kThisMachine)) return redact(path);
+  if (path.empty() || !subject.starts_with(kThisMachine)) return redact(path, TextKind::stored);
   std::error_code failed;
   // Links stay as they are: a change before this one may alter where they lead.
   const auto whole = fs::absolute(path, failed);
-  return redact(failed ? path : whole.lexically_normal().string());
+  return redact(failed ? path : whole.lexically_normal().string(), TextKind::stored);
 }
 
 std::vector<std::pair<std::string, std::string>> signed_parameters(const About& about) {
   std::vector<std::pair<std::string, std::string>> parameters;
   WordsInDoubt arguments;  // of a plain script, where a name and its value are two of them
   for (const auto& [flag, value] : about.parameters) {
-    const auto safe = redact(value);
+    const auto safe = redact(value, TextKind::stored);
     WordsInDoubt words;
     if (!about.is_script) (void)words.may_be_secret(flag);
     const bool is_doubtful =

@@ -257,8 +257,8 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
   const auto& subject = intent.compared.subject.empty() ? intent.subject : intent.compared.subject;
   const Sent sent{
       .intent = intent,
-      .step = redact(intent.step),
-      .subject = redact(subject),
+      .step = redact(intent.step, TextKind::stored),
+      .subject = redact(subject, TextKind::stored),
       .path = signed_path(intent.subject, intent.path),
       .arguments = sent_arguments(intent.arguments, scope == nullptr ? std::vector<std::string>() : scope->filled)};
   begin_attempt(sent.step, scope);

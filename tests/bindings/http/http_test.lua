@@ -257,3 +257,18 @@ test("no server, wrong addresses", function()
   t.raises("usage.argument", 'the address "h1/x" begins with neither http:// nor https://',
     function() http.get("h1/x") end)
 end)
+
+server_test("a secret can be the address, a header, the body, or a part of the JSON", function(base)
+  local token = ops.secret.hide("T0k")
+  local response = http.post(ops.secret.format("%s/echo?token=%s", base, token),
+    { json = { nested = { token } }, headers = { ["X-Key"] = token } })
+  local seen = echo(response)
+  t.equal({ seen.path, seen.headers["x-key"], seen.body }, { "/echo?token=T0k", "T0k", '{"nested":["T0k"]}' })
+  t.equal(response.url, base .. "/***")
+  local missing = ops.secret.format("%s/status?code=404&token=%s", base, token)
+  local failure = t.raises("http.status", nil, function() http.get(missing) end)
+  t.truthy(failure.message:find("GET " .. base .. "/*** was answered with status 404", 1, true), failure.message)
+  t.raises("usage.argument",
+    "the secret (a hidden text) is not a valid http:// or https:// address; check it for blanks"
+    .. " and line breaks", function() http.get(ops.secret.hide("htp://T0k")) end)
+end)

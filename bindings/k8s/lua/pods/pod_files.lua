@@ -53,7 +53,7 @@ trap - EXIT
 ]]
 
 module.method("Pod", { "write_file",
-  params = { { "path", "string", "the file" }, { "content", "string", "the new content" },
+  params = { { "path", "string", "the file" }, { "content", "string|secret", "the new content" },
     { "options", "FileOptions?", "the container" } },
   effect = "change",
   repeatable = true,
@@ -63,7 +63,7 @@ module.method("Pod", { "write_file",
   doc = "Replace a file's content: readers see the old or the new content. A link becomes a file. Needs `sh`, `cat` "
     .. "and `head` in the container",
   run = function(self, path, content, options)
-    run(self, "run", { "sh", "-c", WRITE, "sh", path, tostring(#content) }, options,
+    run(self, "run", { "sh", "-c", WRITE, "sh", path, tostring(#(native.reveal(content) or content)) }, options,
       { stdin = content ~= "" and content or nil, repeatable = true })
   end,
 })

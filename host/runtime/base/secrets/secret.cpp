@@ -5,6 +5,7 @@
 #include <shared_mutex>
 #include <utility>
 
+#include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret_index.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
@@ -33,6 +34,7 @@ class Registry {
 
   std::string redact(std::string_view text, TextKind kind) {
     auto found = find_secret_values(text, kind);
+    if (kind != TextKind::stored) find_passwords_in_commands(text, kind, found);
     if (has_secrets()) {
       const std::shared_lock lock(mutex_);
       index_.find(text, found);

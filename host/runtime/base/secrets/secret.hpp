@@ -26,7 +26,10 @@ class Secret {
 
 enum class TextKind {
   any,
-  lua  ///< Lua source: PASSWORD= outside of strings is followed by an expression, not by a secret
+  lua,  ///< Lua source: PASSWORD= outside of strings is followed by an expression, not by a secret
+  /// A name or value that a resume or a saved plan compares with what an earlier version stored. The patterns for it
+  /// must never change, so it is without those of command_patterns.hpp.
+  stored,
 };
 
 /// Replaces every registered secret by "***", also in base64 or escaped for a URL, JSON, XML or HTML. Secrets shorter

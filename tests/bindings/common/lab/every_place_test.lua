@@ -40,15 +40,32 @@ test("a program gets its input, variables and directory, and tells what it wrote
   end)
 end)
 
-test("a secret can be the input", function()
+test("a secret can be the input, a variable and the content of a file", function()
   local secret = ops.secret.command({ "printf", "every-place-secret" })
-  everywhere(function(place, _, binding)
+  local awkward = " a\\n \\0101 'b' \"$c\" %s\n\255\n\n"
+  everywhere(function(place, folder)
     t.equal(place.read({ "sh", "-c", "wc -c" }, { stdin = secret }).stdout:match("%d+"), "18")
-    local function count()
-      return place.read(ops.shell "echo \"$PASSWORD\" | wc -c", { env = { PASSWORD = secret } })
-    end
-    -- Everybody on a host can read the variables in its command line.
-    if binding == "ssh" then t.raises("usage.argument", nil, count) else t.equal(count().stdout:match("%d+"), "19") end
+    local options = { env = { A = secret, B = ops.secret.hide(awkward), C = "plain" }, stdin = "rest" }
+    local show = ops.shell 'printf "%s|%s|%s|" "$A" "$B" "$C"; cat'
+    t.equal(place.read(show, options).stdout, "every-place-secret|" .. awkward .. "|plain|rest")
+    place.write_file(folder .. "/file", ops.secret.format("%s=%s", "key", secret))
+    t.equal(place.read_file(folder .. "/file"), "key=every-place-secret")
+  end)
+end)
+
+test("on a host a secret variable is on no command line, also with sudo, when tracked, and in a job", function()
+  local host, secret = ssh_lab.connect(), ops.secret.hide("not-on-a-command-line")
+  local show = ops.shell 'cat /proc/[0-9]*/cmdline 2>/dev/null | grep -ac "not-on-a-comman[d]"; echo "$A"; cat'
+  local expected = "0\nnot-on-a-command-line\nrest"
+  for _, options in ipairs { {}, { as_user = "root" }, { tracked = true }, { tracked = true, as_user = "root" } } do
+    options.env, options.stdin = { A = secret }, "rest"
+    t.equal(host:run(show, options).stdout, expected)
+  end
+  local job = host:start_job("secret variable", show, { env = { A = secret }, stdin = ops.secret.hide("rest") })
+  t.equal(job:wait_exited().stdout, expected)
+  job:delete()
+  t.raises("usage.argument", "env.A is a secret, which a terminal would echo; omit `pty`", function()
+    host:run(show, { env = { A = secret }, pty = true })
   end)
 end)
 

@@ -133,3 +133,15 @@ test("a change does not reach an object that was made anew under the old name", 
     t.equal(cluster:object("deploy", "web"):inspect().spec, before)
   end)
 end)
+
+test("a refusal that quotes a whole Secret does not show its values", function()
+  support.in_namespace(function(cluster)
+    local value = "bm90LWZvci1sb2dz"
+    local secret = cluster:create { apiVersion = "v1", kind = "Secret", metadata = { name = "app" },
+      data = { url = value } }
+    local ok, failure = pcall(secret.set, secret, { metadata = { labels = { version = 2 } } })
+    t.equal(ok, false)
+    local shown = tostring(failure) .. require("data").to_json(failure.detail)
+    t.truthy(shown:find("***", 1, true) and not shown:find(value, 1, true), shown)
+  end)
+end)

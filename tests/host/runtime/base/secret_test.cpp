@@ -148,7 +148,8 @@ TEST_CASE("base64 is blanked at each of its three alignments, with all digits th
 TEST_CASE("basic authentication is blanked") {
   const Secret secret("open:Sesame 1", "test");
   const std::string header = "Authorization: Basic " + base64("admin:open:Sesame 1");
-  CHECK(redact(header) == "Authorization: Basic YWRtaW4***");
+  CHECK(redact(header) == "Authorization: Basic ***");
+  CHECK(redact("sent " + base64("admin:open:Sesame 1")) == "sent YWRtaW4***");
 }
 
 TEST_CASE("base64 wrapped over lines is blanked") {

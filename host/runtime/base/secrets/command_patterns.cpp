@@ -1,0 +1,231 @@
+#include "host/runtime/base/secrets/command_patterns.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/text/text.hpp"
+
+namespace opshost {
+
+namespace {
+
+constexpr auto kNowhere = std::string_view::npos;
+/// How far a pattern searches back for its program, or forward for its end. It keeps the total time linear.
+constexpr std::size_t kLongestCommand = 1024;
+
+template <std::size_t Count>
+bool is_one_of(std::string_view word, const std::array<std::string_view, Count>& words) {
+  return std::ranges::find(words, word) != words.end();
+}
+
+bool is_quote(char letter) { return letter == '"' || letter == '\''; }
+
+class CommandFinder {
+ public:
+  CommandFinder(std::string_view text, TextKind kind, std::vector<TextRange>& found)
+      : text_(text), kind_(kind), found_(found) {}
+
+  void run() {
+    for (std::size_t i = 0; i < text_.size(); ++i) {
+      const char letter = text_[i];
+      if (letter == '-' && (i == 0 || text_[i - 1] == ' ' || is_quote(text_[i - 1]))) option(i);
+      if (letter == ':' && ends_with(i, "authorization")) header(i + 1);
+      if (letter == '=' && kind_ != TextKind::lua) setting(i);
+      if (is_quote(letter) && (ends_with(i, "secret.hide(") || ends_with(i, "secret.hide "))) add(word_at(i));
+      if (letter == '\'' && ends_with(i, " replace ") && has_before(i, "identified")) add(word_at(i));
+    }
+  }
+
+ private:
+  [[nodiscard]] std::string_view text_of(TextRange range) const {
+    return text_.substr(range.begin, range.end - range.begin);
+  }
+
+  /// `ending` is in lower case; the text may be in any.
+  [[nodiscard]] bool ends_with(std::size_t end, std::string_view ending) const {
+    return end >= ending.size() && std::ranges::equal(text_.substr(end - ending.size(), ending.size()), ending, {},
+                                                      [](char c) { return lower_case(c); });
+  }
+
+  /// The command up to `end`, in lower case.
+  [[nodiscard]] std::string command_before(std::size_t end) const {
+    const auto near = text_.substr(end - std::min(end, kLongestCommand), std::min(end, kLongestCommand));
+    return lower_case(near.substr(near.find_last_of("\n|") + 1));
+  }
+
+  [[nodiscard]] bool has_before(std::size_t end, std::string_view word) const {
+    return command_before(end).find(word) != kNowhere;
+  }
+
+  /// True if a word of the command is a program whose name begins so. A folder such as /var/lib/mysql is none.
+  [[nodiscard]] bool has_program(std::size_t end, std::string_view name) const {
+    const auto command = command_before(end);
+    for (auto at = command.find(name); at != kNowhere; at = command.find(name, at + 1)) {
+      const auto before = std::string_view(command).substr(0, at);
+      if (at == 0 || before.ends_with("bin/") || before.ends_with("./") ||
+          std::string_view(" \"'!(;`").find(before.back()) != kNowhere) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// The word that begins at `at`, without its quotes. `quote`: the quote that was opened before it, or 0.
+  [[nodiscard]] TextRange word_at(std::size_t at, char quote = 0) const {
+    const auto near = text_.substr(0, std::min(text_.size(), at + kLongestCommand));
+    if (quote == 0 && at + 1 < near.size() && near[at] == '\\' && is_quote(near[at + 1])) {
+      const std::array<char, 2> closing{'\\', near[at + 1]};
+      return {at + 2, std::min(near.find(std::string_view(closing.data(), 2), at + 2), near.size())};
+    }
+    if (quote == 0 && at < near.size() && is_quote(near[at])) quote = near[at++];
+    std::size_t end = at;
+    while (end < near.size() && near[end] != '\n' && near[end] != quote) {
+      if (quote == 0 && (near[end] == ' ' || near[end] == '`' || is_quote(near[end]))) break;
+      // Within quotes a backslash keeps the next character. Outside, it belongs to the quote of a text around the
+      // command.
+      if (near[end] == '\\' && end + 1 < near.size() && (quote != 0 || is_quote(near[end + 1]))) {
+        if (quote == 0) break;
+        ++end;
+      }
+      ++end;
+    }
+    return {at, end};
+  }
+
+  /// The word after the one that ends at `end`; empty: the command ends there.
+  [[nodiscard]] TextRange word_after(std::size_t end) const {
+    const auto rest = text_.substr(end);
+    for (const std::string_view separator : {" ", "\", ", "\",", "', ", "',"}) {
+      if (rest.starts_with(separator)) return word_at(end + separator.size());
+    }
+    return {end, end};
+  }
+
+  void add(TextRange range) {
+    const auto value = text_of(range);
+    const bool is_variable = value.starts_with('$');
+    if (!value.empty() && !is_variable && value != "<***>" && !is_secret_reference(value)) found_.push_back(range);
+  }
+
+  void option(std::size_t at) {
+    const auto rest = text_.substr(at, kLongestCommand);
+    const auto name = rest.substr(0, rest.find_first_of(" =\"'\\\n"));
+    // In a list of words the value ends with the element. A quote before a command only begins the whole line.
+    const char quote = at > 0 && is_quote(text_[at - 1]) && !(at > 1 && text_[at - 2] == '\\') ? text_[at - 1] : '\0';
+    if (name.starts_with("--") && is_secret_name(name)) {
+      rest.substr(name.size()).starts_with('=') ? add(word_at(at + name.size() + 1)) : separate_value(at + name.size());
+    } else if (name.starts_with("-p")) {
+      constexpr std::array<std::string_view, 6> kOfFind{"-print", "-print0", "-printf", "-path", "-perm", "-prune"};
+      const bool is_attached =
+          name.size() > 2 || (quote == 0 && rest.substr(2).find_first_of("'\"") == 0 && !ends_text(at + 3));
+      if (is_attached && !is_one_of(name, kOfFind) && (has_program(at, "mysql") || has_program(at, "mariadb")))
+        add(word_at(at + 2, quote));
+    } else if ((name.starts_with("-u") || name == "--user" || name == "--proxy-user") && has_program(at, "curl")) {
+      const bool is_attached = name.starts_with("-u") && name.size() > 2;
+      const auto login = is_attached ? word_at(at + 2, quote) : word_after(at + name.size());
+      if (const auto colon = text_of(login).find(':'); colon != kNowhere) add({login.begin + colon + 1, login.end});
+    }
+  }
+
+  /// True if the quote before `at` closed a text, instead of opening a value.
+  [[nodiscard]] bool ends_text(std::size_t at) const {
+    return at >= text_.size() || std::string_view(" ,)}]\n").find(text_[at]) != kNowhere;
+  }
+
+  /// `--password PASS`. Help and messages have sentences and usage lines with such options, too.
+  void separate_value(std::size_t end_of_name) {
+    constexpr std::array<std::string_view, 14> kNoValues{"is",   "to",   "and",   "or",   "takes", "needs",  "with",
+                                                         "TEXT", "FILE", "VALUE", "NAME", "WORD",  "STRING", "SECRET"};
+    const auto value = word_after(end_of_name);
+    if (!text_of(value).starts_with('-') && !is_one_of(text_of(value), kNoValues)) add(value);
+  }
+
+  void header(std::size_t at) {
+    if (at < text_.size() && text_[at] == ' ') ++at;
+    const auto scheme = word_at(at);
+    constexpr std::array<std::string_view, 3> kSchemes{"bearer", "basic", "token"};
+    if (is_one_of(lower_case(text_of(scheme)), kSchemes) && text_.substr(scheme.end).starts_with(' '))
+      add(word_at(scheme.end + 1));
+  }
+
+  /// A whole line "password = PASS", as in my.cnf, also in a diff.
+  void setting(std::size_t equals) {
+    constexpr std::size_t kLongestLine = 200;
+    if (!text_.substr(equals + 1).starts_with(' ')) return;
+    const auto near = text_.substr(equals - std::min(equals, kLongestLine), std::min(equals, kLongestLine));
+    const auto name = trimmed(near.substr(near.rfind('\n') + 1), " \t+-");
+    if (name.find_first_of(" \t") != kNowhere || !is_secret_name(name)) return;
+    const auto value = word_at(equals + 2);
+    const bool is_code = text_of(value).find('(') != kNowhere || text_of(value).ends_with(',');
+    if (!is_code && (value.end == text_.size() || text_[value.end] == '\n')) add(value);
+  }
+
+  std::string_view text_;
+  TextKind kind_;
+  std::vector<TextRange>& found_;
+};
+
+}  // namespace
+
+void find_passwords_in_commands(std::string_view text, TextKind kind, std::vector<TextRange>& found) {
+  CommandFinder(text, kind, found).run();
+}
+
+Value without_passwords_in_commands(const Value& value) {
+  if (const auto* text = value.get_if<std::string>()) return redact(*text);
+  if (const auto* map = value.get_if<ValueMap>()) {
+    ValueMap safe;
+    for (const auto& [name, element] : *map) safe.emplace_back(name, without_passwords_in_commands(element));
+    return safe;
+  }
+  const auto* list = value.get_if<ValueList>();
+  if (list == nullptr) return value;
+  // The words as the patterns know a list, and where each one begins there. Quotes would end a word early.
+  std::string line;
+  std::vector<std::size_t> begins;
+  ValueList safe;
+  for (const auto& element : *list) {
+    safe.push_back(without_passwords_in_commands(element));
+    const auto* word = safe.back().get_if<std::string>();
+    begins.push_back((line += '"').size());
+    for (const char letter : word == nullptr ? std::string_view() : *word)
+      line += is_quote(letter) || letter == '\\' ? '_' : letter;
+    line += "\", ";
+  }
+  std::vector<TextRange> found;
+  find_passwords_in_commands(line, TextKind::any, found);
+  for (const auto& range : found) {
+    const auto index = static_cast<std::size_t>(std::ranges::upper_bound(begins, range.begin) - begins.begin()) - 1;
+    const auto* word = safe[index].get_if<std::string>();
+    // A word with blanks is a command of its own, which was redacted above.
+    if (word == nullptr || line.compare(range.begin, 3, "***") == 0) continue;
+    safe[index] = word->substr(0, range.begin - begins[index]) + "***";
+  }
+  return safe;
+}
+
+void hide_bound_passwords(ValueList& arguments) {
+  const auto* statement = arguments.size() < 2 ? nullptr : arguments[0].get_if<std::string>();
+  const auto* given = statement == nullptr ? nullptr : arguments[1].get_if<ValueList>();
+  if (given == nullptr) return;
+  std::size_t number = 0;
+  for (auto mark = statement->find('?'); mark != kNowhere && number < given->size();
+       mark = statement->find('?', mark + 1), ++number) {
+    const auto* text = (*given)[number].get_if<std::string>();
+    if (text == nullptr) continue;
+    constexpr std::size_t kEnough = 64;
+    const auto before = lower_case(trimmed(
+        std::string_view(*statement).substr(mark - std::min(mark, kEnough), std::min(mark, kEnough)), " \t\r\n=("));
+    const bool is_of_account = (before.ends_with(" by") || before.ends_with(" replace")) &&
+                               lower_case(*statement).find("identified") != kNowhere;
+    if (!is_of_account && !before.ends_with("master_password") && !before.ends_with("source_password")) continue;
+    auto values = *given;
+    values[number] = Opaque{"<***>", std::make_shared<Secret>(*text, "a value of a statement")};
+    arguments[1] = std::move(values);
+    given = arguments[1].get_if<ValueList>();
+  }
+}
+
+}  // namespace opshost

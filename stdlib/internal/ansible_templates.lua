@@ -1,0 +1,40 @@
+-- Keeps the templates in an inventory's variables, which only Ansible fills in, from being sent to a server as text.
+local native = ...
+
+local templates = {}
+
+--- Calls `each` with every "{{ ... }}" and "{% ... %}" in the value. A text with a field such as `{{.Name}}` or
+--- `{{ json .Config }}` is a Go template, which Docker and kubectl fill in themselves, and is left out.
+---@param value any
+---@param each fun(template: string)
+local function each_template(value, each)
+  if type(value) == "table" then
+    for _, element in next, value do each_template(element, each) end
+  end
+  if type(value) ~= "string" or not value:find("{", 1, true) then return end
+  local found = {}
+  for template in value:gmatch("{{.-}}") do
+    if template:gsub("%b''", ""):gsub('%b""', ""):find("[{%s(%-$]%.") then return end
+    found[#found + 1] = template
+  end
+  for template in value:gmatch("{%%.-%%}") do found[#found + 1] = template end
+  for _, template in ipairs(found) do each(template) end
+end
+
+--- Refuses the changes that contain a template of this host or group.
+---@param owner { name: string, vars: table<string, any> }
+function templates.refuse_in_changes(owner)
+  for name, value in next, owner.vars do
+    each_template(value, function(template)
+      native.refuse_template(template, ("the variable %s of %s"):format(name, owner.name))
+    end)
+  end
+end
+
+--- Lets changes contain the templates in this text, or in the texts of this table.
+---@param value any
+function templates.allow(value)
+  each_template(value, function(template) native.refuse_template(template, nil) end)
+end
+
+return templates
