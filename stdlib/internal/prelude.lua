@@ -185,17 +185,34 @@ local libraries = {
 }
 local raw_package = package
 
-local function load_module(name)
-  if libraries[name] then return rawget(base, name) end
-  local built_in = native.unsafe_lua and (raw_package.preload[name] or raw_package.loaded[name])
-  if built_in then return raw_type(built_in) == "function" and built_in(name) or built_in end
-  local kind, text, chunk_name = native.find_module(name)
-  if kind == "binding" then return text end
+local function run_module(name, text, chunk_name)
   local chunk, problem = load_text(text, chunk_name)
   if not chunk then raw_error(native.new_error("script.syntax", problem), 0) end
   local module = chunk(name)
   if module == nil then return true end
   return module
+end
+
+local function run_built_in(name) return run_module(name, select(2, native.find_built_in(name))) end
+
+-- name -> true if a site's file replaces that built-in script
+local overridden = {}
+local has_checked_overrides = false
+
+local function load_module(name)
+  if libraries[name] then return rawget(base, name) end
+  local built_in = native.unsafe_lua and (raw_package.preload[name] or raw_package.loaded[name])
+  if built_in then return raw_type(built_in) == "function" and built_in(name) or built_in end
+  local kind, text, chunk_name, origin = native.find_module(name)
+  if kind == "binding" then return text end
+  if origin ~= "own" and not has_checked_overrides then
+    has_checked_overrides = true
+    native.warn_of_unused_overrides()
+  end
+  if origin ~= "override" then return run_module(name, text, chunk_name) end
+  overridden[name] = true
+  return native.internal("overrides").complete(name, chunk_name:sub(2), run_module(name, text, chunk_name),
+    run_built_in)
 end
 
 -- For each fiber the modules that it is loading, outermost first, and the module for whose loading it waits.
@@ -258,6 +275,8 @@ function base.require(name)
       if #stack == 0 then stacks[fiber] = nil end
       return module
     end
+    -- An override that requires its own name gets the module that it replaces.
+    if overridden[name] and stack[#stack] == name then return run_built_in(name) end
     -- Another fiber is loading it, and is waiting.
     await_loaded(fiber, name)
   end
@@ -338,7 +357,10 @@ end
 
 -- Output ------------------------------------------------------------------------------------------------------------
 
-local write = native.write
+local function write(text)
+  if not native.divert_from_json(text) then native.write(text) end
+end
+native.write_text = write
 base.io = base.io or {}
 function base.io.write(...)
   local parts = { ... }

@@ -11,7 +11,9 @@
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/source/old_names.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/lua/source/unused_overrides.hpp"
 #include "host/runtime/terminal/output.hpp"
 #include "host/runtime/terminal/table.hpp"
 
@@ -80,6 +82,9 @@ int list(const std::vector<lua::ScriptListing>& listings, const SessionOptions& 
   tell_missing_folders(options.script_folders);
   auto module_names = lua::stdlib_modules();
   for (const auto& module : modules) module_names.emplace_back(module.name);
+  auto folders = options.script_folders;
+  for (auto& folder : lua::default_script_folders()) folders.push_back(std::move(folder));
+  for (const auto& message : lua::unused_overrides(folders, {})) log(Level::warn, message);
   const auto built_in = lua::built_in_scripts();
   ValueList documents;
   Table table({{""}, {""}, {""}});
@@ -178,11 +183,15 @@ int run_scripts(const SessionOptions& options, const Modules& modules, Names arg
   const std::string what = arguments.empty() ? "list" : arguments.front();
   if (!arguments.empty()) arguments.erase(arguments.begin());
   if (what == "list" && arguments.empty()) return list(lua::list_scripts(folders), options, modules);
-  if (what == "diff") return diff(lua::list_scripts(folders), arguments, options, modules);
+  const auto current = [](Names names) {
+    std::ranges::transform(names, names.begin(), lua::current_module_name);
+    return names;
+  };
+  if (what == "diff") return diff(lua::list_scripts(folders), current(arguments), options, modules);
   if (what == "export" && !arguments.empty()) {
     const std::string folder = arguments.front();
     arguments.erase(arguments.begin());
-    return export_to(folder, arguments);
+    return export_to(folder, current(arguments));
   }
   throw Error("usage.arguments", "opshost scripts takes list, diff [NAME...] or export FOLDER [NAME...]");
 }

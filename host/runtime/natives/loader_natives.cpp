@@ -4,12 +4,14 @@
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/module_list.hpp"
+#include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/memory/c_stack.hpp"
 #include "host/runtime/lua/sandbox/globals.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/syntax_help.hpp"
+#include "host/runtime/lua/source/unused_overrides.hpp"
 #include "host/runtime/lua/vm.hpp"
 #include "host/runtime/natives/natives.hpp"
 
@@ -100,7 +102,12 @@ int push_module_by_name(lua_State* state, const std::string& name) {
   if (ModuleList::of(state).find(name) != nullptr || !embedded_text(stdlib_path(name)).empty()) {
     return push_own_module(state, name);
   }
-  if (const auto source = find_script(name, search_folders(vm))) return push_script(state, *source);
+  if (const auto source = find_script(name, search_folders(vm))) {
+    const int count = push_script(state, *source);
+    const auto built_in = source->built_in ? source : find_script(name, {});
+    lua_pushstring(state, source->built_in ? "built in" : built_in ? "override" : "own");
+    return count + 1;
+  }
   if (const auto* removed = find_removed_name(name)) {
     throw Error("script.no_module", "scripts have no " + name + "; use " + std::string(removed->instead));
   }
@@ -109,9 +116,25 @@ int push_module_by_name(lua_State* state, const std::string& name) {
                                       "; `opshost help` lists the bindings, `opshost scripts` the script libraries");
 }
 
-// find_module(name) -> "binding", module | "script", text, chunk name
+// find_module(name) -> "binding", module | "script", text, chunk name, origin ("built in", "override" or "own")
 int find_module(lua_State* state) {
   return native_body(state, [state] { return push_module_by_name(state, std::string(view_at(state, 1))); });
+}
+
+// find_built_in(name) -> "script", text, chunk name: the built-in script that an override replaces
+int find_built_in(lua_State* state) {
+  return native_body(state,
+                     [state] { return push_script(state, find_script(std::string(view_at(state, 1)), {}).value()); });
+}
+
+// warn_of_unused_overrides()
+int warn_of_unused_overrides(lua_State* state) {
+  return native_body(state, [state] {
+    auto fixed = stdlib_modules();
+    for (const auto& binding : ModuleList::of(state).names()) fixed.push_back(binding);
+    for (const auto& message : unused_overrides(Vm::of(state).options().script_path, fixed)) log(Level::warn, message);
+    return 0;
+  });
 }
 
 // read_script(path) -> text, or nil and an error object
@@ -158,6 +181,8 @@ void add_loader_natives(lua_State* state) {
   set_native(state, "load", load);
   set_native(state, "new_environment", new_environment);
   set_native(state, "find_module", find_module);
+  set_native(state, "find_built_in", find_built_in);
+  set_native(state, "warn_of_unused_overrides", warn_of_unused_overrides);
   set_native(state, "read_script", read_script);
   lua_pushboolean(state, Vm::of(state).options().unsafe_lua ? 1 : 0);
   lua_setfield(state, -2, "unsafe_lua");

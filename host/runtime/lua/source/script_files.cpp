@@ -18,6 +18,7 @@
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/source/embedded.hpp"
+#include "host/runtime/lua/source/old_names.hpp"
 
 namespace opshost::lua {
 
@@ -98,6 +99,32 @@ std::vector<std::string> candidates(const std::string& module) {
   return {path + ".lua", path + "/init.lua"};
 }
 
+/// The file of exactly this name in one folder.
+std::optional<ScriptSource> find_in(const std::string& folder, const std::string& module) {
+  for (const auto& candidate : candidates(module)) {
+    const auto path = (fs::path(folder) / candidate).string();
+    std::error_code ignored;
+    if (fs::is_regular_file(path, ignored)) return read_script_file(path);
+  }
+  return std::nullopt;
+}
+
+/// The file of the module in one folder, under its present name or an old one. Throws Error if there are two.
+std::optional<ScriptSource> find_under_any_name(const std::string& folder, const std::string& module) {
+  auto found = find_in(folder, module);
+  for (const auto& old_name : old_module_names(module)) {
+    auto old = find_in(folder, old_name);
+    if (!old || is_forwarder_to(module, old->text)) continue;
+    if (found) {
+      cannot_read(old->chunk_name.substr(1),
+                  "this file and " + printable(found->chunk_name.substr(1)) + " both replace the module " + module +
+                      ", which was renamed; move your changes into the second file, and delete the first");
+    }
+    found = std::move(old);
+  }
+  return found;
+}
+
 /// A file with a name that find_script knows, and its place in the order of the search: the folder, then x.lua before
 /// x/init.lua.
 struct Found {
@@ -123,6 +150,11 @@ bool leads_back(const fs::directory_entry& entry) {
   return !failed && std::mismatch(target.begin(), target.end(), here.begin(), here.end()).first == target.end();
 }
 
+bool is_exported_forwarder(const std::string& path, const std::string& module) {
+  std::ifstream file(path, std::ios::binary);
+  return file && is_forwarder_to(module, read_text(file, path));
+}
+
 void add_files_of(const std::string& folder, std::size_t order, std::map<std::string, std::vector<Found>>& found) {
   constexpr auto kHow = fs::directory_options::follow_directory_symlink | fs::directory_options::skip_permission_denied;
   std::error_code ignored;
@@ -135,7 +167,9 @@ void add_files_of(const std::string& folder, std::size_t order, std::map<std::st
     // No name leads to files such as "v1.2.lua" and ".old/x.lua".
     const auto paths = candidates(name);
     if (std::ranges::find(paths, relative) == paths.end()) continue;
-    found[name].push_back({.order = {order, is_whole_folder(relative)}, .path = entry->path().string()});
+    const auto current = current_module_name(name);
+    if (current != name && is_exported_forwarder(entry->path().string(), current)) continue;
+    found[current].push_back({.order = {order, is_whole_folder(relative)}, .path = entry->path().string()});
   }
 }
 
@@ -187,12 +221,13 @@ ScriptSource read_script_from_stdin() {
 
 std::optional<ScriptSource> find_script(const std::string& module, const std::vector<std::string>& folders) {
   if (module.find('\0') != std::string::npos) return std::nullopt;
+  if (const auto current = current_module_name(module); current != module) {
+    return ScriptSource{.text = forwarder_to(current),
+                        .chunk_name = "@" + std::string(kBuiltInFolder) + candidates(module).front(),
+                        .built_in = true};
+  }
   for (const auto& folder : folders) {
-    for (const auto& candidate : candidates(module)) {
-      const auto path = (fs::path(folder) / candidate).string();
-      std::error_code ignored;
-      if (fs::is_regular_file(path, ignored)) return read_script_file(path);
-    }
+    if (auto found = find_under_any_name(folder, module)) return found;
   }
   for (const auto& candidate : candidates(module)) {
     const auto path = std::string(kBuiltInFolder) + candidate;

@@ -1,2 +1,0 @@
--- The old name of ark.drds_ports.
-return require "ark.drds_ports"

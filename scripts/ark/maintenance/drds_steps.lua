@@ -1,2 +1,0 @@
--- The old name of ark.drds_steps.
-return require "ark.drds_steps"

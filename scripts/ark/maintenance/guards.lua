@@ -1,2 +1,0 @@
--- The old name of ark.guards.
-return require "ark.guards"

@@ -1,2 +1,0 @@
--- The old name of ark.network_steps.
-return require "ark.network_steps"

@@ -1,2 +1,0 @@
--- The old name of ark.site_access.
-return require "ark.site_access"

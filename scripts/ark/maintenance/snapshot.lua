@@ -1,2 +1,0 @@
--- The old name of ark.snapshot.
-return require "ark.snapshot"
