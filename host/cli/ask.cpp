@@ -1,6 +1,5 @@
 #include "host/cli/ask.hpp"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 
@@ -8,6 +7,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <memory>
 
+#include "host/runtime/fiber/shared_descriptor.hpp"
 #include "host/runtime/terminal/prompt.hpp"
 
 namespace opshost::cli {
@@ -16,13 +16,8 @@ namespace {
 
 using Input = asio::posix::stream_descriptor;
 
-/// A copy of the descriptor, so that closing it leaves the original open.
-Input duplicate(const asio::any_io_executor& executor, int descriptor) {
-  return {executor, fcntl(descriptor, F_DUPFD_CLOEXEC, 0)};
-}
-
 Awaitable<void> readable(Call& call, int descriptor) {
-  Input input = duplicate(call.executor(), descriptor);
+  Input input = copy_for_waiting(call.executor(), descriptor);
   const auto on_stop = call.stop().on_stop([&input] { input.cancel(); });
   boost::system::error_code ignored;  // the next read reports the error
   if (!call.stop().stopped()) {
@@ -70,7 +65,7 @@ void wait_for_input(fiber::Scheduler& scheduler, int descriptor, const std::func
     int signal = 0;
   };
   const auto news = std::make_shared<News>();
-  Input input = duplicate(scheduler.io().get_executor(), descriptor);
+  Input input = copy_for_waiting(scheduler.io().get_executor(), descriptor);
   input.async_wait(Input::wait_read, [news](const boost::system::error_code&) { news->is_there = true; });
   asio::signal_set signals(scheduler.io(), SIGWINCH, SIGCONT);
   signals.async_wait([news](const boost::system::error_code& cancelled, int signal) {
@@ -84,7 +79,7 @@ bool wait_for_reader(fiber::Scheduler& scheduler, Output& output, const std::fun
   const auto is_stopped = [&] { return scheduler.interrupted() || is_over(); };
   while (output.kept() > 0 && !is_stopped()) {
     const auto is_ready = std::make_shared<bool>(false);
-    Input reader = duplicate(scheduler.io().get_executor(), output.descriptor());
+    Input reader = copy_for_waiting(scheduler.io().get_executor(), output.descriptor());
     reader.async_wait(Input::wait_write, [is_ready](const boost::system::error_code&) { *is_ready = true; });
     scheduler.run_until([&] { return *is_ready || is_stopped(); });
     if (*is_ready) output.keep_on();

@@ -54,7 +54,7 @@ function fan_out.folded(results)
     parts[i] = table.concat(group.items, ", ") .. " (" .. #group.items .. "):\n"
       .. group.text:gsub("\n$", ""):gsub("[^\n]+", "  %0") .. "\n"
   end
-  return table.concat(parts)
+  return native.internal("plain_text").for_terminal(table.concat(parts))
 end
 
 -- .failed and .succeeded of each result list, in the order of the items. Reading one counts as checking the failures.

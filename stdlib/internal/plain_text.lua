@@ -32,4 +32,14 @@ function plain_text.last_line(text)
   return back and trimmed:sub(#trimmed - back + 2) or trimmed
 end
 
+local function escaped(character)
+  return (character:gsub(".", function(byte) return ("\\x%02x"):format(byte:byte()) end))
+end
+
+--- The text with its control characters escaped, except tabs and line breaks, so that a server's output cannot clear
+--- the screen or set the terminal's title.
+function plain_text.for_terminal(text)
+  return (text:gsub("\r\n", "\n"):gsub("[%z\1-\8\11-\31\127]", escaped):gsub("\194[\128-\159]", escaped))
+end
+
 return plain_text

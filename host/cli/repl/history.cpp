@@ -11,6 +11,7 @@
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/text/text.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
 #include "host/runtime/log/log.hpp"
 
@@ -25,7 +26,7 @@ constexpr char kLineBreak = '\x1e';
 std::string text_of(const std::vector<std::string>& entries) {
   std::string text;
   for (const auto& entry : entries) {
-    std::string line = redact(entry, TextKind::lua);
+    std::string line = redact(entry, trimmed(entry).starts_with('!') ? TextKind::any : TextKind::lua);
     std::replace(line.begin(), line.end(), '\n', kLineBreak);
     text += line + "\n";
   }

@@ -83,6 +83,7 @@ class ReplPrompt {
 
   void keep_last(lua_State* thread, int count);
   void tell_failure(const Outcome& outcome, const std::string& text);
+  void tell_meant_host(const Error& error);
   void tell_meant(const std::string& text, const std::string& field);
   /// After Ctrl-C the session goes on; other signals and a second Ctrl-C end it.
   void end_unless_forgotten();

@@ -128,10 +128,20 @@ bool ReplPrompt::run_lua(const std::string& text) {
     return true;
   }
   tell_failure(outcome, text);
+  tell_meant_host(outcome.error);
   tell_meant(text, field_that_was_nil(outcome.error.message()));
   if (outcome.error.code() == "exit") end_ = outcome.exit_code;
   if (outcome.error.code() == "interrupted") end_unless_forgotten();
   return false;
+}
+
+/// For a host that was not reached and is not in the inventory: the similar name that is.
+void ReplPrompt::tell_meant_host(const Error& error) {
+  const auto host = text_field(error.detail(), "host");
+  if (!error.code().ends_with(".unreachable") || host.empty()) return;
+  const auto nearest = nearest_name(host, site_.hosts);
+  if (!nearest || *nearest == host) return;
+  say("The inventory has no host " + describe(Value(host)) + "; did you mean " + describe(Value(*nearest)) + "?\n");
 }
 
 /// Of a value without that field, the similar one. Results of opshost warn by themselves.

@@ -71,14 +71,7 @@ int spawn_shell(const std::string& line, bool gets_terminal, pid_t& child) {
   return failure;
 }
 
-/// Programs expect a terminal that blocks. The loop's own waits change that, also for those who share the terminal.
-void make_blocking(int descriptor) {
-  const int flags = fcntl(descriptor, F_GETFL);
-  if (flags >= 0) fcntl(descriptor, F_SETFL, flags & ~O_NONBLOCK);
-}
-
 pid_t start_shell(const std::string& line) {
-  for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) make_blocking(descriptor);
   keep_exit_codes();
   pid_t child = 0;
   // Without job control there is no terminal to give away.

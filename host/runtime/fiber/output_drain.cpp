@@ -4,6 +4,8 @@
 
 #include <boost/asio/post.hpp>
 
+#include "host/runtime/fiber/shared_descriptor.hpp"
+
 namespace opshost::fiber {
 
 bool OutputDrain::offer(std::string_view text) {
@@ -30,7 +32,7 @@ void OutputDrain::release_later() {
 }
 
 void OutputDrain::await_reader() {
-  if (!reader_) reader_.emplace(scheduler_.io(), fcntl(output_.descriptor(), F_DUPFD_CLOEXEC, 0));
+  if (!reader_) reader_.emplace(copy_for_waiting(scheduler_.io().get_executor(), output_.descriptor()));
   awaiting_ = true;
   reader_->async_wait(asio::posix::stream_descriptor::wait_write, [this](const boost::system::error_code& closed) {
     if (closed) return;  // this object was destroyed

@@ -1,8 +1,12 @@
 // Output and log for stdlib: print, io.write, ops.print, log.
 #include <array>
 
+#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/base/text/text.hpp"
 #include "host/runtime/declare/operation.hpp"
 #include "host/runtime/fiber/output_drain.hpp"
+#include "host/runtime/log/error_output.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/context.hpp"
 #include "host/runtime/natives/natives.hpp"
@@ -37,6 +41,15 @@ int write(lua_State* state) {
   });
 }
 
+// divert_from_json(text) -> true if the text went to stderr: with --json, stdout has only JSON documents
+int divert_from_json(lua_State* state) {
+  const auto text = view_at(state, 1);
+  const bool is_diverted = is_json_output() && !trimmed(text).empty() && !parse_json(text);
+  if (is_diverted) standard_error().write(redact(text));
+  lua_pushboolean(state, is_diverted ? 1 : 0);
+  return 1;
+}
+
 // warn(text): logs a warning
 int warn(lua_State* state) {
   log(Level::warn, view_at(state, 1));
@@ -64,6 +77,7 @@ void add_output_natives(lua_State* state) {
   push_object<OutputDrain>(state, "opshost.output", *context_of(state).scheduler, standard_output());
   lua_pushcclosure(state, write, 1);
   lua_setfield(state, -2, "write");
+  set_native(state, "divert_from_json", divert_from_json);
   set_native(state, "warn", warn);
   set_native(state, "log", native_log);
   set_native(state, "is_json_output", native_is_json_output);

@@ -5,6 +5,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/planned")
 local person = native.internal("procedure/person")
+local replay = native.internal("procedure/replay")
 
 local raw_pcall, raw_error = native.pcall, error
 local fail = frames.fail
@@ -79,17 +80,20 @@ local function given_answer(path, kind, read)
   if kind == "confirm" and run.options.yes then return "yes", "--yes" end
 end
 
+-- nil: a replay skips the question. It cannot skip one whose answer the script uses.
 local function answer_of(path, kind, text, prompt, read)
   frames.claim("question", path)
   local record = recorded_answer(path, kind)
   if record then return record.value end
+  if (kind == "confirm" or kind == "manual") and replay.skips(path) then return nil end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
   local answer, by = given_answer(path, kind, read)
   if answer == nil then
     if not native.has_terminal() then
       raw_error(native.new_error("answer.needed", 'the question "' .. path .. '" needs an answer: ' .. text
         .. "\nThere is no terminal; give the answer in the file of --answers ({\"" .. path .. "\": ...})"
-        .. (kind == "confirm" and ", or use --yes" or "") .. ", and resume"), 0)
+        .. (kind == "confirm" and ", or use --yes" or "")
+        .. (native.has_acted() and ", and resume" or ", and run it again")), 0)
     end
     answer, by = ask_until(text, prompt, read, path), "terminal"
   end
@@ -119,7 +123,7 @@ function question.confirm(name, options)
   if run.mode == "plan" then
     answer = plan_question(path, "confirm", options.text, yes_or_no, "yes")
   else
-    answer = answer_of(path, "confirm", options.text, "[y/N] ", yes_or_no)
+    answer = answer_of(path, "confirm", options.text, "[y/N] ", yes_or_no) or "yes"
   end
   if answer == "yes" then return true end
   fail("procedure.refused", 'the answer to "' .. path .. '" was no; nothing was begun that depends on it')
@@ -196,8 +200,8 @@ function question.manual(name, options)
     plan_question(path, "manual", options.text, read)
     return
   end
-  answer_of(path, "manual", options.text .. '\nWhen it is done, type: ' .. options.answer, "> ", read)
-  if options.done then await_done(path, options) end
+  local answer = answer_of(path, "manual", options.text .. '\nWhen it is done, type: ' .. options.answer, "> ", read)
+  if answer and options.done then await_done(path, options) end
 end
 
 return question

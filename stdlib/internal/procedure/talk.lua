@@ -4,6 +4,8 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 
+local for_terminal = native.internal("plain_text").for_terminal
+
 local talk = {}
 
 --- Logs a text once; a resume does not repeat it.
@@ -12,7 +14,7 @@ function talk.log(text)
   local path = frames.current().path
   if run.resuming and native.is_logged(path, text) then return end
   native.append("log", { path = path, text = text })
-  native.write(text .. "\n")
+  native.write_text(for_terminal(text) .. "\n")
 end
 
 local function with_seen(text, seen) return text .. (seen == nil and "" or "; seen: " .. native.seen_in_error(seen)) end
@@ -33,7 +35,7 @@ function talk.found(text, seen)
   end
   if run.mode == "plan" then
     local path = frames.current().path
-    return native.plan_remark(path == "" and "the run" or path, "finds: " .. with_seen(text, seen))
+    return native.plan_remark(path == "" and "the run" or path, "finds: " .. for_terminal(with_seen(text, seen)))
   end
   -- A rollback or a clean-up only replays the script.
   if run.mode ~= "run" then return end

@@ -151,6 +151,10 @@ mkdir south
 echo 'web1' >south/hosts
 on_terminal repl --inventory south/hosts <<<'1'
 shows "south> "
+# A name with two dots in a row is refused without a question to a name server.
+echo 'app.one' >south/hosts
+on_terminal repl --inventory south/hosts <<<'ssh.connect { host = "app..one", config = "none" }:read { "id" }'
+shows 'The inventory has no host "app..one"; did you mean "app.one"?'
 on_terminal repl --inventory nowhere.yml <<'END'
 local.write_file("unknown", "")
 no

@@ -4,6 +4,7 @@
 #include "host/runtime/fiber/group.hpp"
 #include "host/runtime/fiber/person_wait.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
+#include "host/runtime/fiber/shared_descriptor.hpp"
 #include "host/runtime/fiber/stop.hpp"
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -24,7 +25,7 @@ std::optional<Prompter>& terminal() {
 class LineWait final : public fiber::Waiter, public fiber::PersonWait, public std::enable_shared_from_this<LineWait> {
  public:
   explicit LineWait(fiber::Scheduler& scheduler)
-      : scheduler_(scheduler), readable_(scheduler.io(), ::dup(terminal()->descriptor())) {}
+      : scheduler_(scheduler), readable_(copy_for_waiting(scheduler.io().get_executor(), terminal()->descriptor())) {}
 
   void begin() {
     readable_.async_wait(asio::posix::stream_descriptor::wait_read,
