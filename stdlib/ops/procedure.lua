@@ -216,7 +216,10 @@ module.record("StepOptions", "A step", {
   { "run", "function", "called as run(s): makes the change; its result is the step's value", required = true },
   { "verify", "function", "called as verify(s): further checks after `done`. Returns a boolean and the observed"
     .. " state" },
-  { "undo", "function", "called as undo(value, s) in a rollback" },
+  { "undo", "function", "called as undo(value, s) in a rollback, under the ZooKeeper locks and deadlines around the"
+    .. " step. The rollback then waits until `done` is false" },
+  { "verify_undo", "function", "called as verify_undo(value, s) after `undo`: is the old state back? Returns a boolean"
+    .. " and the observed state. The rollback waits for it instead of `done`" },
   { "timeout", "duration", "how long to wait for the goal after `run`", default = "60s" },
   { "every", "duration", "pause between two checks of the goal", default = "1s" },
   { "retry", "RetryPolicy", "retry `run` after a failure, unless an unrepeatable change was or may have been sent" },
@@ -232,6 +235,10 @@ module.record("StepResult", "The result of a step", {
   { "changed", "boolean", "true: a change was sent, or may have been, also before a resume", required = true },
   { "seen", "any", "the last state that `done` or `verify` observed" },
   { "value", "any", "the result of `run`, or the value of `done`; reading it raises if there is none" },
+})
+module.record("GuardOptions", "A guard", {
+  { "in_rollback", "boolean", "true: a rollback also checks it before every change of an `undo` of the body's steps",
+    default = false },
 })
 module.record("FactOptions", "A fact", { { "assume", "any", "its value in a plan, if it is unknown there" } })
 module.record("CleanupOptions", "A clean-up", { { "timeout", "duration", "how long it may take", default = "60s" } })
@@ -290,7 +297,8 @@ method { "require",
   run = recorded.require }
 method { "guard",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" },
-    { "body", "function", "the changes that it protects" } },
+    { "body", "function", "the changes that it protects" },
+    { "options", "GuardOptions?", "whether it applies to a rollback" } },
   returns = "any", returns_doc = "the results of body", waits = true,
   raises = { "procedure.guard", "procedure.not_boolean" },
   doc = "Check a condition before every change in the body; the changes are sent one at a time",

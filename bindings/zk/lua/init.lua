@@ -147,6 +147,14 @@ module.method("Client", { "lock",
   end,
 })
 
+-- The options stand before the function, so that they do not end up below a long block. They may be left out.
+local client_methods = native.methods("zk", "Client")
+local lock_with_options = client_methods.lock
+function client_methods.lock(self, path, options, fn, ...)
+  if type(options) == "function" and fn == nil then return lock_with_options(self, path, nil, options, ...) end
+  return lock_with_options(self, path, options, fn, ...)
+end
+
 -- The ensemble --------------------------------------------------------------------------------------------------------
 
 module.record("EnsembleServer", "One server of an ensemble", {

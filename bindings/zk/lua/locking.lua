@@ -104,7 +104,7 @@ local function wait_turn(hidden, place, path, options, give_up)
   raw_error(failure, 0)
 end
 
-function locking.lock(hidden, client, path, options, fn)
+local function run_locked(hidden, client, path, options, fn)
   if native.is_plan() then
     local token = "<the lock's token>"
     native.plan_differs(token)
@@ -128,6 +128,17 @@ function locking.lock(hidden, client, path, options, fn)
   end
   if failure ~= nil then raw_error(failure, 0) end
   return unpack(outcome, 2, outcome.n)
+end
+
+function locking.lock(hidden, client, path, options, fn)
+  if native.frame() == 0 then return run_locked(hidden, client, path, options, fn) end
+  -- A rollback takes the lock again after the procedure has ended, which may have closed its client.
+  local spare = hidden.spare_client(client)
+  local function take(body)
+    local is_open = raw_pcall(hidden.spare_client, client)
+    return run_locked(hidden, is_open and client or spare, path, options, body)
+  end
+  return native.internal("procedure/enclosures").lock(tostring(client) .. path, take, fn)
 end
 
 return locking

@@ -123,7 +123,9 @@ std::string typed_text(const journal::RunFolder& folder, const History& history)
 
 std::string next_text(const journal::RunFolder& folder, const History& history) {
   const auto command = next_command(folder, history);
-  if (command.empty()) return {};
+  const bool is_live = history.result() == nullptr && !history.rolled_back() &&
+                       !journal::state_text(folder, history).starts_with("killed");
+  if (command.empty() || is_live) return {};
   return (command.starts_with("opshost cleanup") ? "run the owed clean-ups: " : "go on with: ") + command + "\n";
 }
 

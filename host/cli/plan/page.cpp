@@ -265,7 +265,7 @@ class Page {
     if (!changes.empty()) {
       text_ += "\n";
       add_irreversible();
-      if (!plan_.about().is_script) add_rollback();
+      if (!plan_.about().is_script && !options_.is_of_rollback) add_rollback();
       add_shortened();
     }
     add_wrapped("", 2, plan_.conclusion(), plan_.exact() ? Style::strong : Style::warning);

@@ -12,6 +12,7 @@ struct PageOptions {
   bool color = false;
   bool failed = false;   ///< an error ended the plan
   bool is_kept = false;  ///< for a file that is handed on: without lines of files, and without what may be a secret
+  bool is_of_rollback = false;
 };
 
 std::string page_of(const Plan& plan, const PageOptions& options);

@@ -8,6 +8,7 @@
 #include "host/cli/plan/saved_plan.hpp"
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/procedure_run.hpp"
+#include "host/cli/run/resume.hpp"
 #include "host/cli/scripts/describe.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
@@ -23,6 +24,7 @@ namespace {
 struct PlanOptions {
   std::optional<bool> page;         ///< --page or --details; nullopt: the page on a terminal
   std::optional<std::string> file;  ///< --save FILE
+  bool rollback = false;            ///< --rollback
 };
 
 /// `options` must outlive them.
@@ -74,7 +76,10 @@ class PlanView {
  private:
   [[nodiscard]] std::string text(bool failed) const {
     if (!options_.page.value_or(is_terminal(STDOUT_FILENO))) return plan_.text();
-    return page({.width = terminal_width(STDOUT_FILENO), .color = wants_color(STDOUT_FILENO), .failed = failed});
+    return page({.width = terminal_width(STDOUT_FILENO),
+                 .color = wants_color(STDOUT_FILENO),
+                 .failed = failed,
+                 .is_of_rollback = options_.rollback});
   }
   [[nodiscard]] std::string page(const gate::PageOptions& options) const { return gate::page_of(plan_, options); }
 
@@ -116,6 +121,20 @@ int plan_script(const SessionOptions& session, const RunOptions& options, const 
                        .outcome);
 }
 
+int plan_rollback(const SessionOptions& session, const RunOptions& options, const PlanOptions& shown,
+                  const Modules& modules, const std::vector<std::string>& arguments) {
+  if (arguments.size() > 1)
+    throw Error("usage.arguments",
+                "plan --rollback takes one run, and its options before it: plan --rollback [OPTION...] RUN");
+  if (shown.file) throw Error("usage.option", "the plan of a rollback cannot be saved; omit --save");
+  return with_reopened_run(
+      arguments.front(), "plan rollback", session, options, modules,
+      [&](Runtime& runtime, const ProcedureSlot& procedure, ValueMap request) {
+        request.emplace_back("options", options_value(options));
+        return PlanView(session, shown, runtime).show(start_procedure(runtime, procedure, request).outcome);
+      });
+}
+
 }  // namespace
 
 Command plan_command(const Modules& modules) {
@@ -131,6 +150,10 @@ Command plan_command(const Modules& modules) {
   for (auto& option : plan_options(*shown)) command.options.push_back(std::move(option));
   for (auto& option : run_options_showing({"--yes", "--answers"}, options))
     command.options.push_back(std::move(option));
+  command.options.push_back({.name = "--rollback",
+                             .value_name = "",
+                             .doc = "SCRIPT is a run: show what `resume RUN --rollback` would change",
+                             .set = [shown](const std::string&) { shown->rollback = true; }});
   // A plan takes the command line of the run.
   for (auto& option : fleet_options(*options)) {
     option.doc.clear();
@@ -139,6 +162,7 @@ Command plan_command(const Modules& modules) {
   command.options.push_back(unchecked_option(session));
   command.options.push_back(json_option(session, "the plan as JSON"));
   command.run = [session, options, shown, modules, ours = command.options](const std::vector<std::string>& arguments) {
+    if (shown->rollback) return plan_rollback(*session, *options, *shown, modules, arguments);
     return plan_script(*session, *options, *shown, modules, ours, arguments);
   };
   return command;

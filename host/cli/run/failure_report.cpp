@@ -5,6 +5,7 @@
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/run/advice.hpp"
 #include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/journal/change_text.hpp"
@@ -31,7 +32,12 @@ const std::string* text_in(const std::optional<Value>& value, std::string_view n
 bool failed_with(const History& history, const Step& step, const Error& error) {
   const auto* message = text_in(step.error, "message");
   if (message == nullptr || message->empty()) return false;
-  return *message == error.message() || (history.rolling_back() && error.message().find(*message) != std::string::npos);
+  // The record lacks passwords, and the output of a sensitive step.
+  const auto full = redact(error.message());
+  const auto without_output = message->find(journal::kOutputNotRecorded);
+  const auto recorded = message->substr(0, without_output);
+  return full == recorded || (without_output != std::string::npos && full.starts_with(recorded)) ||
+         (history.rolling_back() && full.find(recorded) != std::string::npos);
 }
 
 /// The step whose error ended the run. If the run was stopped, or failed in several places: the current step, or the
@@ -147,6 +153,13 @@ std::string typed_remains(RunJournal& run) {
   return text.empty() ? text : "What was typed at the repair prompt is not rolled back; undo it by hand:\n" + text;
 }
 
+/// True if the run is rolled back, but some of its changes are still in place.
+bool changes_remain(RunJournal& run) {
+  const auto& history = run.history();
+  return history.rolled_back() &&
+         (!not_taken_back(history).empty() || !history.done_by_hand().empty() || !typed_remains(run).empty());
+}
+
 std::string targets_text(const History& history) {
   const auto* targets = history.start() == nullptr ? nullptr : history.start()->field("targets");
   const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
@@ -211,8 +224,10 @@ std::string run_text(RunJournal& run, const Error& error) {
   if (const auto lost = run.copy_failure(); lost && lost->code() == "journal.copy_taken")
     return text + named + " goes on from its journal on " + run.copy_target() + ".\n";
   const auto next = command(run);
-  if (history.rolled_back())
-    return text + named + " was rolled back." + (next.empty() ? "" : " Run what it owes: " + next) + "\n";
+  if (history.rolled_back()) {
+    return text + named + " was rolled back" + (changes_remain(run) ? ", but the changes named above remain." : ".") +
+           (next.empty() ? "" : " Run what it owes: " + next) + "\n";
+  }
   if (!history.unfinished()) return text + named + " has changed nothing; run it again when the cause is repaired.\n";
   if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
     return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
@@ -249,6 +264,7 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
   }
   report.emplace_back("undone", undone(history));
   report.emplace_back("not_undone", not_taken_back(history));
+  report.emplace_back("changes_remain", changes_remain(run));
   report.emplace_back("by_hand", by_hand(history));
   report.emplace_back("owed", owed(history));
   report.emplace_back("command", command(run));
@@ -266,6 +282,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
                     {"state", state},
                     {"result", value},
                     {"not_undone", not_taken_back(history)},
+                    {"changes_remain", changes_remain(run)},
                     {"by_hand", by_hand(history)},
                     {"owed", list},
                     {"command", list.empty() ? "" : command(run)}};
@@ -285,7 +302,8 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
     say("opshost: the run " + run.folder().id + " is rolled back, except for manual steps: " + names(hands) +
         ". Undo them by hand\n");
   }
-  if (const auto typed = typed_remains(run); !typed.empty()) say(typed);
+  if (const auto typed = typed_remains(run); !typed.empty())
+    say(typed + "opshost: the run " + run.folder().id + " is rolled back, but the changes named above remain\n");
   // After a clean-up the run itself may wait for a resume. Pipes get what they always got.
   if (list.empty() && history.unfinished() && is_terminal(STDERR_FILENO))
     say("The run " + run.folder().id + " is not finished. Go on with: " + command(run) + "\n");

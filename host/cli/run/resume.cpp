@@ -1,14 +1,20 @@
 // opshost resume RUN and opshost cleanup RUN: continue a run from its journal.
+#include "host/cli/run/resume.hpp"
+
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/fleet_options.hpp"
+#include "host/cli/history/run_words.hpp"
 #include "host/cli/plan/saved_plan.hpp"
 #include "host/cli/run/journal_copy.hpp"
 #include "host/cli/run/procedure_run.hpp"
+#include "host/cli/run/recorded_setup.hpp"
 #include "host/runtime/base/exit_code_of.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
@@ -82,11 +88,27 @@ void check_can_be_taken_on(const History& history, const journal::RunFolder& fol
   }
 }
 
-/// Asks for a confirmation if files of the run were edited: they decide which steps follow.
-void check_edited(const std::vector<std::string>& edited, const RunOptions& options) {
-  if (edited.empty() || options.edited) return;
-  std::string text = "These files of the run were edited since it began:\n";
-  for (const auto& file : edited) text += "  " + file + "\n";
+/// Files of the run decide which steps follow, so a difference needs a confirmation. Returns the files that differ.
+std::vector<std::string> check_files(const History& history, Runtime& runtime, bool only_warns,
+                                     const RunOptions& options) {
+  auto [edited, missing] = compare_files(history, runtime.vm().options().script_path);
+  const auto lines = [](const std::vector<std::string>& files) {
+    std::string text;
+    for (const auto& file : files) text += "  " + file + "\n";
+    return text;
+  };
+  if (!missing.empty() && !options.edited) {
+    throw Error("procedure.refused", "these files of the run are missing:\n" + lines(missing) +
+                                         "Restore them, or name the folder that has them now with --scripts. "
+                                         "--edited continues without them");
+  }
+  edited.insert(edited.end(), missing.begin(), missing.end());
+  if (edited.empty() || options.edited) return edited;
+  if (only_warns) {
+    for (const auto& file : edited) log(Level::warn, file + " was edited since the run began");
+    return edited;
+  }
+  const auto text = "These files of the run were edited since it began:\n" + lines(edited);
   const auto answer = confirm(text + "Resume with the edited files?");
   if (!answer) {
     throw Error("answer.needed", text +
@@ -94,6 +116,18 @@ void check_edited(const std::vector<std::string>& edited, const RunOptions& opti
                                      "differences, then resume with --edited");
   }
   if (!*answer) throw Error("procedure.refused", "not resumed with edited files");
+  return edited;
+}
+
+/// `last` may be another run than the operator thinks. Without a terminal the rollback continues, as scripts expect.
+void confirm_rollback_of_success(journal::RunJournal& run, const RunOptions& options) {
+  const auto& history = run.history();
+  const auto text = "The run " + run.folder().id + " of " + printable(redact(history.start()->text("procedure"))) +
+                    " succeeded " + took(history.last_time(), journal::utc_now()) + " ago.";
+  const auto answer = options.yes ? std::nullopt : confirm(text + "\nUndo its changes?");
+  if (!answer) return say(text + " Rolling it back.\n");
+  if (!*answer)
+    throw Error("procedure.refused", "the run " + run.folder().id + " is not rolled back; nothing was changed");
 }
 
 /// A resumed run keeps its original hosts, even if the inventory has changed.
@@ -146,17 +180,17 @@ Outcome refused(const Error& error) {
   return outcome;
 }
 
-int take_on(const std::string& name, const std::string& mode, const SessionOptions& session, const RunOptions& options,
-            Runtime& runtime) {
-  const auto folder = journal::find_run(name);
+int take_on(const journal::RunFolder& folder, const std::string& mode, const SessionOptions& session,
+            const RunOptions& options, Runtime& runtime, const ContinueRun& then) {
+  const bool plans = mode == "plan rollback";
   if (journal::is_given_up(folder)) throw nothing_to_resume(folder, "abandoned");
   auto run = reopen_run(runtime.scheduler().io(), folder);
-  check_can_be_taken_on(run->history(), folder, mode);
+  check_can_be_taken_on(run->history(), folder, plans ? "rollback" : mode);
+  if (mode == "rollback" && run->history().state() == "done") confirm_rollback_of_success(*run, options);
   take_on_hosts(*run, session.inventory);
-  const auto edited = journal::edited_files(run->history());
-  check_edited(edited, options);
+  const auto edited = check_files(run->history(), runtime, plans, options);
   go_to_folder_of(*run);
-  hold_to_plan(options, runtime, *run);
+  plans ? runtime.begin_plan() : hold_to_plan(options, runtime, *run);
   const auto script_name = run->history().start()->text("script");
   const auto script = find_named_script(script_name, runtime);
   ProcedureSlot procedure;
@@ -171,30 +205,47 @@ int take_on(const std::string& name, const std::string& mode, const SessionOptio
   }
   const auto* params = run->history().start()->field("params");
   ValueMap request{{"mode", mode},
+                   {"run", folder.id},
                    {"name", run->history().start()->text("procedure")},
                    {"params", params == nullptr ? Value(ValueMap()) : run->value_of(*params)}};
+  const auto* inventory = run->history().start()->field("inventory");
+  if (const auto* unsafe = inventory == nullptr ? nullptr : inventory->field("unsafe"))
+    request.emplace_back("unsafe_texts", journal::from_journal_form(*unsafe));
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
-  if (!journal::is_fleet(run->history())) settle_journal_copy(*run, options);
-  runtime.gate().journal = run;
+  const bool is_fleet = journal::is_fleet(run->history());
+  if (plans && is_fleet) run->history() = journal::history_with_shards(folder);
+  if (!plans && !is_fleet) settle_journal_copy(*run, options);
+  if (!plans) runtime.gate().journal = run;
   runtime.vm().context().run = run.get();
-  return run_procedure(runtime, procedure, std::move(request), options, session);
+  return then(runtime, procedure, std::move(request));
 }
 
-int take_on_or_report(const std::string& name, const std::string& mode, const SessionOptions& session,
-                      const RunOptions& options, const Modules& modules) {
-  const auto runtime = open_session(session, modules);
+int continue_run(const std::string& name, const std::string& mode, const SessionOptions& session,
+                 const RunOptions& options, const Modules& modules) {
+  return with_reopened_run(name, mode, session, options, modules,
+                           [&](Runtime& runtime, const ProcedureSlot& procedure, ValueMap request) {
+                             return run_procedure(runtime, procedure, std::move(request), options, session);
+                           });
+}
+
+}  // namespace
+
+int with_reopened_run(const std::string& name, const std::string& mode, const SessionOptions& session,
+                      const RunOptions& options, const Modules& modules, const ContinueRun& then) {
+  std::unique_ptr<Runtime> runtime;
   try {
-    return take_on(name, mode, session, options, *runtime);
+    const auto folder = journal::find_run(name);
+    runtime = open_session(journal::is_given_up(folder) ? session : with_recorded_setup(session, folder), modules);
+    return take_on(folder, mode, session, options, *runtime, then);
   } catch (const Error& error) {
     if (error.code().starts_with("usage.")) throw;
+    if (!runtime) runtime = open_session(session, modules);
     (void)runtime->run_text("require 'ops.procedure'", "=[opshost] resume", {});  // declares the advice for this error
     const auto outcome = refused(error);
     report(outcome, session, *runtime);
     return outcome.exit_code;
   }
 }
-
-}  // namespace
 
 Command resume_command(const Modules& modules) {
   auto session = std::make_shared<SessionOptions>();
@@ -222,7 +273,7 @@ Command resume_command(const Modules& modules) {
   for (auto& option : resumed_fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
   command.run = [=](const std::vector<std::string>& arguments) {
-    return take_on_or_report(arguments.front(), *rollback ? "rollback" : "resume", *session, *options, modules);
+    return continue_run(arguments.front(), *rollback ? "rollback" : "resume", *session, *options, modules);
   };
   return command;
 }
@@ -247,7 +298,7 @@ Command cleanup_command(const Modules& modules) {
   }
   command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
   command.run = [=](const std::vector<std::string>& arguments) {
-    return take_on_or_report(arguments.front(), "cleanup", *session, *options, modules);
+    return continue_run(arguments.front(), "cleanup", *session, *options, modules);
   };
   return command;
 }

@@ -29,7 +29,7 @@ std::string crc_text(std::uint32_t crc) {
   return digits;
 }
 
-Value text_form(const std::string& text) { return bytes_form(redact(text)); }
+Value text_form(const std::string& text) { return bytes_form(redact(text, TextKind::stored)); }
 
 Value number_form(double number) {
   if (!std::isfinite(number)) return ValueMap{{"$number", std::isnan(number) ? "nan" : number > 0 ? "inf" : "-inf"}};
@@ -197,7 +197,8 @@ Value to_journal_form(const Value& value) {
     ValueMap form;
     form.reserve(map->size());
     for (const auto& [name, element] : *map) {
-      form.emplace_back(redact(name), is_secret_field(name, element) ? Value("***") : to_journal_form(element));
+      form.emplace_back(redact(name, TextKind::stored),
+                        is_secret_field(name, element) ? Value("***") : to_journal_form(element));
     }
     return map_form(std::move(form));
   }
@@ -224,7 +225,7 @@ std::optional<std::string> blanked_place(const Value& value) {
     return place ? std::optional(here + *place) : std::nullopt;
   };
   if (const auto* text = value.get_if<std::string>())
-    return redact(*text) == *text ? std::nullopt : std::optional<std::string>("");
+    return redact(*text, TextKind::stored) == *text ? std::nullopt : std::optional<std::string>("");
   if (const auto* list = value.get_if<ValueList>()) {
     for (std::size_t i = 0; i < list->size(); ++i) {
       if (auto place = within("[" + std::to_string(i + 1) + "]", (*list)[i])) return place;
@@ -232,7 +233,8 @@ std::optional<std::string> blanked_place(const Value& value) {
   }
   if (const auto* map = value.get_if<ValueMap>()) {
     for (const auto& [name, element] : *map) {
-      if (redact(name) != name || is_secret_field(name, element)) return "." + redact(name);
+      if (redact(name, TextKind::stored) != name || is_secret_field(name, element))
+        return "." + redact(name, TextKind::stored);
       if (auto place = within("." + name, element)) return place;
     }
   }

@@ -16,10 +16,11 @@
 //             saved plan that the run is held to;
 //             copy: the machine of a second journal;
 //             fleet: its options, if shards do the
-//             work (fleet/shard_journal.hpp)
+//             work (fleet/shard_journal.hpp);
+//             setup: script_folders, memory, jit
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
-//             plan, copy
+//             plan, copy, setup
 //   copy      state (taken over, given up), who     when this journal becomes the only one (copy/sender.hpp)
 //   file      name, sha256, origin                  for each Lua file loaded after the start
 //   fact      path, value                           when it was read; durable before its fiber continues

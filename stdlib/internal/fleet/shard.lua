@@ -90,7 +90,7 @@ end
 -- Returns the result of pcall, and what the shard has said of an error that is not in its journal.
 function Shard:run_process(pod, assignment)
   local complaint = {}
-  local streams = { out = lines_to(function(line) native.write(line .. "\n") end), err = lines_to(function(line)
+  local streams = { out = lines_to(function(line) native.write_text(line .. "\n") end), err = lines_to(function(line)
     -- The coordinator has said that itself.
     if line == "" or line:find("^opshost: interrupted;") then return end
     if #complaint > 0 or line:find("^opshost: ") then return table.insert(complaint, line) end

@@ -4,6 +4,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/planned")
+local replay = native.internal("procedure/replay")
 
 local raw_pcall = native.pcall
 
@@ -16,12 +17,13 @@ function cleanup.register(name, fn, options)
   local is_of_coordinator = run.fleet and run.mode ~= "plan"
   if run.shardable and not is_of_coordinator then run.shardable.check_place("the clean-up", path) end
   frames.claim("cleanup", path)
+  replay.reach("cleanup", path)
   local state = run.mode ~= "plan" and native.cleanup_state(path) or nil
   -- It ran already. If its group or a `try` around it had ended, it is done. Otherwise the group continues now, and the
   -- clean-up is owed again.
   local has_ended = run.mode ~= "run" or frame.settled and not frame.settled.is_reopened
   if state == "ran" and (has_ended or native.group_ended(frame.path)) then return end
-  if state == nil and frames.replaying_for_cleanup() then frames.unwind(path) end
+  if state == nil and replay.skips(path) then return end
   if run.mode ~= "plan" and (state == nil or state == "ran") then
     native.record("cleanup", { path = path, group = frame.path, state = "registered" })
   end

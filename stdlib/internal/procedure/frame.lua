@@ -61,7 +61,7 @@ end
 --- paths are recorded.
 function frames.path(name)
   check_name(name)
-  name = native.redact(name)
+  name = native.redact_as_stored(name)
   local prefix = native.step_path() or frames.current().path
   return prefix == "" and name or prefix .. "/" .. name
 end
@@ -84,6 +84,20 @@ function frames.scoped(change, fn, ...)
     if not (...) then raw_error((select(2, ...)), 0) end
     return select(2, ...)
   end)(raw_pcall(fn, ...))
+end
+
+--- Calls fn(...) inside a lock, deadline or guard that the undos of its steps need again (enclosures.lua). The block
+--- has no path of its own, so it gets a view of the current frame that differs only in `enclosure`.
+function frames.enclosed(enclosure, fn, ...)
+  local frame = by_id[native.frame()]
+  if not frame or run.mode == "plan" or native.step_path() or native.is_read_only() then return fn(...) end
+  enclosure.outer = frame.enclosure
+  last_id = last_id + 1
+  -- A fiber that began in the block may outlive it, so the view lasts as long as the frame.
+  frame.views = frame.views or {}
+  table.insert(frame.views, last_id)
+  by_id[last_id] = setmetatable({ enclosure = enclosure }, { __index = frame, __newindex = frame })
+  return frames.scoped({ frame = last_id }, fn, ...)
 end
 
 --- Runs `fn` in read-only mode: changes, steps and clean-ups in it are refused.
@@ -115,7 +129,7 @@ local function finish(frame, ok, ...)
     local fine, problem = raw_pcall(check_visited, frame)
     if not fine then ok, failure = false, problem end
   end
-  if frame.cleanups and run.mode == "plan" then
+  if frame.cleanups and native.is_plan() then
     native.internal("procedure/cleanup").plan_all(frame)
   elseif frame.cleanups and not run.still_runs then
     -- Record the end first: clean-ups after it do not reopen steps.
@@ -127,6 +141,7 @@ local function finish(frame, ok, ...)
   if not ok and frame.parent and frames.is_unwinding(failure) then frame.parent.unwound = true end
   native.pop_scope()
   by_id[frame.id] = nil
+  for _, id in ipairs(frame.views or {}) do by_id[id] = nil end
   if frame.parent then
     native.end_part(frame.path)
     native.end_group(frame.path, failure)
@@ -148,7 +163,7 @@ function frames.within(segment, body, scope, ...)
   last_id = last_id + 1
   scope = scope or {}
   local frame = { id = last_id, path = path, parent = parent, settled = parent.settled or scope.settled,
-    caught = scope.caught, host = parent.host or scope.host }
+    caught = scope.caught, host = parent.host or scope.host, is_item = scope.is_item, enclosure = parent.enclosure }
   by_id[frame.id] = frame
   scope.frame = frame.id
   native.begin_group(path)

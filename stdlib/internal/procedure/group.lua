@@ -5,6 +5,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local fan_out = native.internal("fan_out")
 local planned = native.internal("procedure/planned")
+local replay = native.internal("procedure/replay")
 local tolerated = native.internal("procedure/tolerated")
 local is_host = native.internal("inventory_host").is_host
 
@@ -12,9 +13,9 @@ local raw_pcall, raw_error = native.pcall, error
 
 local group = { DEFAULT_PARALLEL = 32 }
 
--- In settle mode, an unfinished fiber also ends the fiber around it.
+-- In settle mode, an unfinished fiber also ends the fiber around it, unless the run continued after it.
 local function unwind_with_items(frame)
-  if frames.replaying_for_cleanup() and frame.unwound then frames.unwind(frame.path) end
+  if frame.unwound and replay.skips(frame.path) then frame.unwound = nil end
 end
 
 local function run_group(fn, options)
@@ -50,7 +51,7 @@ local function in_frame(fn, is_of_hosts)
   end
   return function(item, index)
     local name = fan_out.item_name(item)
-    local scope = is_of_hosts and { host = name } or nil
+    local scope = { is_item = true, host = is_of_hosts and name or nil }
     if run.mode ~= "plan" then return frames.within(name, body, scope, item, index) end
     local path = frames.path(name)
     local ok, value = raw_pcall(frames.within, name, fn, scope, item, index)
@@ -93,11 +94,11 @@ local function has_failed(results)
 end
 
 -- In a replayed `try` an item fails as it did before. That must not stop the others, which repeat reopened steps.
-local function ending_alone(replay, fn)
+local function ending_alone(settled, fn)
   return function(...)
     local ok, value = raw_pcall(fn, ...)
     if ok then return value end
-    if native.is_stop(value) or replay.failure then raw_error(value, 0) end
+    if native.is_stop(value) or settled.failure then raw_error(value, 0) end
     frames.unwind(frames.current().path)
   end
 end

@@ -95,9 +95,11 @@ end
 
 local function roll_back(definition)
   if run.fleet then return coordinate(run.fleet.roll_back) end
-  run.mode = "rollback"
+  local rollback, after_failure = native.internal("procedure/rollback"), run.mode == "run"
+  run.mode = native.is_plan() and "plan" or "rollback"
   native.push_scope { uses = definition.uses, step = false }
-  local ok, failure = raw_pcall(frames.root, definition.uses, native.internal("procedure/rollback").run)
+  local ok, failure = raw_pcall(frames.root, definition.uses, native.is_plan() and rollback.plan or rollback.run,
+    after_failure)
   native.pop_scope()
   if not ok then raw_error(failure, 0) end
 end
@@ -141,6 +143,7 @@ end
 
 local function settle(definition, p, rolls_back)
   run.mode = "settle"
+  native.internal("procedure/replay").begin(rolls_back)
   local ok, failure = raw_pcall(frames.root, definition.uses, body, definition, p)
   if not ok and not frames.is_unwinding(failure) then
     -- The code failed in the replay. Continue with the registered clean-ups; the report has the error.
@@ -150,7 +153,7 @@ local function settle(definition, p, rolls_back)
   -- Steps behind the failure have not registered their undo.
   if rolls_back and run.replay_failure and #native.unvisited("") > 0 then raw_error(failure, 0) end
   if rolls_back then roll_back(definition) end
-  if run.replay_failure and native.owed_count() > 0 then raw_error(failure, 0) end
+  if run.replay_failure and #native.owed_cleanups() > 0 then raw_error(failure, 0) end
   return { state = rolls_back and "rolled_back" or "settled" }
 end
 
@@ -162,6 +165,14 @@ local function plan(definition, p)
   end
   local ok, value = raw_pcall(frames.root, definition.uses, plan_all)
   if not ok then raw_error(planned.passing(value, native.change_behind()) or value, 0) end
+  return { state = "planned" }
+end
+
+-- Replays the run as a rollback does, and plans its clean-ups and undos.
+local function plan_rollback(definition, p)
+  -- The replay reads the journal, and must leave it and the locks of the hosts as they are.
+  for _, writer in ipairs { "append", "record", "lock_targets" } do native[writer] = function() end end
+  settle(definition, p, true)
   return { state = "planned" }
 end
 
@@ -185,7 +196,7 @@ local function begin(definition, p, request, fleet_options)
   end
   if run.options.on_failure == "repl" then native.internal("procedure/repair").prepare() end
   run.hooks = read_hooks()
-  if request.mode == "plan" then return end
+  if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
@@ -193,6 +204,10 @@ local function begin(definition, p, request, fleet_options)
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
     if native.chosen_inventory() then fields.inventory, hosts = native.internal("chosen_inventory").record() end
   end
+  -- For a resume: host/cli/run/recorded_setup.hpp.
+  local setup = native.surroundings(true)
+  fields.setup = { script_folders = setup.script_folders, memory = setup.memory, jit = setup.jit or nil,
+    unsafe_lua = setup.unsafe_lua or nil }
   native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts,
     run.options.journal_copy)
   if run.resuming then native.internal("procedure/leftovers").delete() end
@@ -211,6 +226,7 @@ end
 
 --- Returns the options of the fleet; nil: the run is none.
 local function prepare_fleet(definition, p, request)
+  if request.mode == "plan rollback" then return nil end  -- it reads the journals of all shards here
   if not (request.options or {}).fleet and not native.fleet_of_run() then return nil end
   run.fleet = native.internal("fleet/coordinator")
   return run.fleet.prepare(definition, p, request)
@@ -223,12 +239,13 @@ local function work(definition, p, request)
   return after(definition, raw_pcall(frames.root, definition.uses, body, definition, p))
 end
 
---- request: {mode = "run" | "plan" | "resume" | "cleanup" | "rollback" | "preflight" | "help", name =,
----   arguments = | params =, options =}; "help" only checks whether the arguments ask for help.
+--- request: {mode = "run" | "plan" | "resume" | "cleanup" | "rollback" | "plan rollback" | "preflight" | "help",
+---   name =, arguments = | params =, options =}; "help" only checks whether the arguments ask for help.
 function main.run(procedure, request)
   local definition = main.definition_of(procedure, request.name)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
   local p = request.params or params.parse(definition, request.arguments or {})
+  if request.unsafe_texts then native.internal("ansible_templates").allow(request.unsafe_texts) end
   if native.chosen_inventory() and not request.shard then native.internal("chosen_inventory").hosts() end
   if not request.params then native.internal("procedure/selection")(definition, p) end
   if definition.shardable then native.internal("procedure/shardable").begin(definition, p, request) end
@@ -238,7 +255,12 @@ function main.run(procedure, request)
     native.internal("procedure/host_names")(definition, p)
   end
   begin(definition, p, request, prepare_fleet(definition, p, request))
-  native.about_run(native.internal("procedure/about")(definition, p))
+  local about = native.internal("procedure/about")(definition, p)
+  if request.mode == "plan rollback" then
+    about.summary = ("Roll back the run %s: %s"):format(request.run, about.summary)
+  end
+  native.about_run(about)
+  if request.mode == "plan rollback" then return plan_rollback(definition, p) end
   if request.mode == "plan" then return plan(definition, p) end
   if not run.resuming then return work(definition, p, request) end
   local ok, result = raw_pcall(work, definition, p, request)

@@ -5,6 +5,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/planned")
+local replay = native.internal("procedure/replay")
 
 local raw_pcall, raw_error = native.pcall, error
 local fail = frames.fail
@@ -89,8 +90,7 @@ function recorded.require(name, fn)
     if holds == false and not behind then fail_precondition(path, seen) end
     return
   end
-  if native.recorded("require", path) then return end
-  if frames.replaying_for_cleanup() then frames.unwind(path) end
+  if native.recorded("require", path) or replay.skips(path) then return end
   local holds, seen = boolean_answer("the precondition", name, frames.reading(fn))
   if not holds then fail_precondition(path, seen) end
   native.record("require", { path = path, seen = seen })
@@ -118,20 +118,22 @@ local function planned_guard(path, ask, refuse)
   end
 end
 
-function recorded.guard(name, fn, body)
+function recorded.guard(name, fn, body, options)
   local path = frames.path(name)
   local function ask() return boolean_answer("the guard", name, fn()) end
   local function refuse(change, seen)
     fail("procedure.guard", 'the guard "' .. path .. '" does not allow ' .. change .. seen_text(seen)
       .. "; nothing was sent. Make its condition true" .. way_on("resume"))
   end
-  if run.mode == "plan" then return frames.scoped({ guard = planned_guard(path, ask, refuse) }, body) end
-  return frames.scoped({
-    guard = function(change)
-      local holds, seen = frames.scoped({ step = false, read_only = true, unguarded = true }, ask)
-      if not holds then refuse(change, seen) end
-    end,
-  }, body)
+  local function check(change)
+    local holds, seen = frames.scoped({ step = false, read_only = true, unguarded = true }, ask)
+    if not holds then refuse(change, seen) end
+  end
+  local function guarded(protected, ...)
+    return frames.scoped({ guard = run.mode == "plan" and planned_guard(path, ask, refuse) or check }, protected, ...)
+  end
+  if not options.in_rollback then return guarded(body) end
+  return frames.enclosed({ guard = guarded }, guarded, body)
 end
 
 return recorded

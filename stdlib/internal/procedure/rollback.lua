@@ -5,44 +5,76 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local steps = native.internal("procedure/step")
 local doubt = native.internal("procedure/doubt")
+local enclosures = native.internal("procedure/enclosures")
+local planned = native.internal("procedure/planned")
 local tracked = native.internal("procedure/tracked")
 
 local raw_pcall, raw_error = native.pcall, error
 
 local rollback = {}
 
-local function undoable()
-  local list = {}
-  for path, step in pairs(run.undos) do
-    local record = native.step_state(path)
-    if record and record.changed then
-      list[#list + 1] = { step = step, path = path, order = record.last_change, value = record.value }
+-- Refuses before the first undo if a recorded change was not reached: its undo is unknown, and those of earlier steps
+-- may rely on it.
+local function check_reached(paths, after_failure)
+  local missing = {}
+  for _, path in ipairs(paths) do
+    if not run.claimed["step:" .. path] then missing[#missing + 1] = path end
+  end
+  if #missing == 0 then return end
+  local more = #missing > 1 and (" (and %d more)"):format(#missing - 1) or ""
+  frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
+    .. " `undo` is unknown. Nothing was undone. "):format(missing[1], more)
+    .. (after_failure and "Roll back with `opshost resume RUN --rollback`"
+      or "Use the files with which the run began. If they are unchanged, a value that decides which steps follow was"
+      .. " not read with ctx:fact. Or undo the changes by hand, then abandon the run"))
+end
+
+-- The undos that remain, latest change first, and the steps with changes that have none.
+local function undoable(after_failure)
+  local paths, list, without_undo = native.steps_to_undo(), {}, {}
+  check_reached(paths, after_failure)
+  for _, path in ipairs(paths) do
+    local step, record = run.undos[path], native.step_state(path)
+    if step then
+      list[#list + 1] = { path = "undo: " .. path, options = step.options, s = step.s, enclosure = step.enclosure,
+        value = record.value, order = record.last_change }
+    else
+      without_undo[#without_undo + 1] = path
     end
   end
   table.sort(list, function(one, other) return one.order > other.order end)
-  return list
+  return list, without_undo
 end
 
--- True if the step's `done` is false again, so the undo worked.
-local function taken_back(undo)
-  if not undo.options.done then return false end
-  local reached = steps.ask(undo, "done")
-  return not reached
+-- The function that shows whether the undo has worked, and the result that it has then; nil: there is none.
+local function goal_of(undo)
+  if undo.options.verify_undo then return "verify_undo", true end
+  if undo.options.done then return "done", false end
+end
+
+local function has_worked(undo)
+  local what, wanted = goal_of(undo)
+  return not what or steps.ask(undo, what) == wanted
+end
+
+local function scope_of(undo)
+  return { step = { path = undo.path, repeatable = undo.options.repeatable, sensitive = undo.options.sensitive },
+    unguarded = true }
 end
 
 local function finish(undo, state)
   native.record("end", { path = undo.path, state = state }, true)
 end
 
-local function act(undo, entry)
+local function act(undo)
   native.append("attempt", { path = undo.path })
-  frames.scoped({ step = { path = undo.path, repeatable = undo.options.repeatable, sensitive = undo.options.sensitive },
-    unguarded = true }, undo.options.undo, entry.value, undo.s)
+  frames.scoped(scope_of(undo), enclosures.guarded, undo.enclosure, undo.options.undo, undo.value, undo.s)
   native.record("acted", { path = undo.path }, true)
 end
 
 local function await(undo)
-  if undo.options.done then steps.await(undo, "done", false, native.now() + undo.options.timeout) end
+  local what, wanted = goal_of(undo)
+  if what then steps.await(undo, what, wanted, native.now() + undo.options.timeout) end
 end
 
 -- Waits for the undo; false: timeout.
@@ -54,14 +86,14 @@ local function is_awaited(undo)
 end
 
 -- Runs one undo, with the same rules as an unfinished step in a resume: it runs again or the operator decides.
-local function undo_one(undo, entry, record)
+local function undo_one(undo, record)
   local cut_off = record and record.state == "begun"
   if record and record.verdict ~= "verify" then
     tracked.settle(undo, cut_off)
     record = native.step_state(undo.path)
   end
   local acted = record and record.verdict == "verify"
-  if acted and (not undo.options.done or taken_back(undo)) then return finish(undo, "done") end
+  if acted and has_worked(undo) then return finish(undo, "done") end
   if record and not record.may_repeat then
     -- That the goal does not hold tells nothing here: an undo that was cut off may have taken back only a part.
     if acted and cut_off and not run.options.in_doubt and is_awaited(undo) then return finish(undo, "done") end
@@ -69,18 +101,16 @@ local function undo_one(undo, entry, record)
     if answer == "skip" then return finish(undo, "skipped") end
     if answer == "stop" then doubt.refuse(undo) end
   end
-  act(undo, entry)
+  act(undo)
   await(undo)
   finish(undo, "done")
 end
 
-local function run_one(entry)
-  local path = "undo: " .. entry.path
+local function run_one(undo)
+  local path = undo.path
   local record = native.step_state(path)
-  if record and record.finished then return end
-  local undo = { path = path, options = entry.step.options, s = entry.step.s }
   native.append("step", { path = path })
-  local ok, failure = raw_pcall(undo_one, undo, entry, record)
+  local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function() undo_one(undo, record) end)
   if ok then return end
   if not native.is_stop(failure) then
     native.record("end", { path = path, state = "failed", error = native.to_error(failure) }, true)
@@ -89,10 +119,33 @@ local function run_one(entry)
 end
 
 --- Rolls back in the run's root frame. A failed undo ends the rollback; a resume continues with it.
-function rollback.run()
+--- `after_failure`: the procedure has run in this process, and was not replayed.
+function rollback.run(after_failure)
+  local undos = undoable(after_failure)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
-  for _, entry in ipairs(undoable()) do run_one(entry) end
+  enclosures.each_with_locks(undos, run_one)
   native.record("rollback", { state = "done" }, true)
+end
+
+local function plan_one(undo)
+  planned.describe_step(undo.path, undo.path, nil, false)
+  local record = native.step_state(undo.path)
+  if record and record.verdict == "verify" and has_worked(undo) then return end
+  if record and not record.may_repeat then
+    native.plan_unknown(undo.path, native.new_stop("plan.unknown",
+      "an earlier attempt may have been applied; the rollback asks whether to send it again"))
+  end
+  local behind, _, ok, failure = planned.watch(scope_of(undo), enclosures.guarded, undo.enclosure, undo.options.undo,
+    undo.value, undo.s)
+  if ok then return end
+  native.plan_unknown(undo.path, planned.passing(failure, behind) or raw_error(failure, 0))
+end
+
+--- Lists the changes that a rollback would send, and the steps whose changes would remain.
+function rollback.plan()
+  local undos, without_undo = undoable(false)
+  for _, undo in ipairs(undos) do plan_one(undo) end
+  for _, path in ipairs(without_undo) do native.plan_remark(path, "has no `undo`, so its changes remain") end
 end
 
 return rollback

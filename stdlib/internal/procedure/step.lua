@@ -5,6 +5,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/doubt")
+local replay = native.internal("procedure/replay")
 local repair = native.internal("procedure/repair")
 local try = native.internal("procedure/try")
 local person = native.internal("procedure/person")
@@ -38,9 +39,12 @@ steps.new_result = new_result
 
 -- Asking ------------------------------------------------------------------------------------------------------------
 
+-- `verify_undo` gets the same arguments as the undo.
 local function ask(step, what)
+  local fn = step.options[what]
+  if what == "verify_undo" then fn = function(s) return step.options.verify_undo(step.value, s) end end
   local reached, seen, value = frames.scoped({ step = false, read_only = true, sensitive = step.options.sensitive },
-    step.options[what], step.s)
+    fn, step.s)
   if type(reached) ~= "boolean" then
     fail("procedure.not_boolean", "`" .. what .. '` of the step "' .. step.path .. '" returned ' .. type(reached)
       .. ", not a boolean (a missing return?)")
@@ -331,7 +335,7 @@ end
 local function runs_in_replay(step, record)
   if not record then return false end
   if run.mode == "run" and not record.given_up then return record.reopened end
-  if not record.finished then
+  if not record.finished and not native.is_plan() then
     -- Ignore its result here: it is recorded.
     local ok, failure = raw_pcall(await_cut_off, step, record)
     if not ok and (run.still_runs or native.is_stop(failure)) then raw_error(failure, 0) end
@@ -354,8 +358,8 @@ local function begin(step, record)
   if not ok and not fails_as_before then ok, result = repaired(step, result) end
   native.end_part(step.path)
   step.raised = nil
-  local replay = frames.current().settled
-  if ok and replay then replay.handled[step.path] = true end
+  local settled = frames.current().settled
+  if ok and settled then settled.handled[step.path] = true end
   if ok then return result end
   if fails_as_before then frames.unwind(step.path) end
   raw_error(result, 0)
@@ -370,13 +374,24 @@ local function check_place(path)
     .. '"; a step is the unit a resume repeats, so it holds no other. Put one after the other')
 end
 
+-- The result of a step that a replay skips. A script that needs its value cannot continue.
+local function skipped_in_replay(path)
+  return setmetatable({ path = path, changed = false }, {
+    __index = function(_, key)
+      if key == "value" then frames.unwind(path) end
+    end,
+  })
+end
+
 function steps.step(name, options)
   local path = frames.path(options.key or name)
   check_place(path)
   frames.claim("step", path)
   if run.mode == "plan" then return native.internal("procedure/step_plan")(path, options, name) end
   local record = native.step_state(path)
-  local step = { path = path, options = options,
+  replay.reach("step", path)
+  if not record and replay.must_continue() then return skipped_in_replay(path) end
+  local step = { path = path, options = options, enclosure = frames.current().enclosure,
     s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
   if options.undo then run.undos[path] = step end
   if record and record.finished and not is_done_again(record) then

@@ -31,6 +31,9 @@
 --             { "miss" }                         looks for a file that nobody makes: only in a `try`, at its end
 --   condition { file =, is = } | { line = "list" | "log", of = step } | { gate = }
 --
+-- A node with a body may have a `lock` around it, and a guard may say `in_rollback`. With `overrides` one of the words
+-- is a setting from a folder that only the first command names. With `secrets` commands get their words as secrets.
+--
 -- With `web`, words are read from a web server that has the same files, and it does what commands do elsewhere.
 --
 -- A sane case is what a resume can promise something of: a step's goal is all it changes, what must happen once comes
@@ -276,6 +279,18 @@ function body(g)
   return nodes
 end
 
+local CAN_BE_LOCKED = { group = true, try = true, guard = true, each = true, rolling = true }
+
+-- Two blocks may have the same lock, but not one inside the other, or in items that run at the same time.
+local function add_enclosures(random, nodes, free_locks)
+  for _, node in ipairs(nodes) do
+    local free = { unpack(free_locks) }
+    if node.kind == "guard" then node.in_rollback = random(2) == 1 or nil end
+    if CAN_BE_LOCKED[node.kind] and free[1] and random(2) == 1 then node.lock = table.remove(free, random(#free)) end
+    if node.body then add_enclosures(random, node.body, (node.parallel or node.serial or 1) > 1 and {} or free) end
+  end
+end
+
 --- A case for a seed. Whether it comes to its end, the model tells.
 function generate.case(seed)
   local random = generate.random(seed)
@@ -284,7 +299,10 @@ function generate.case(seed)
   g.undo = g.sane and chance(g, 50) or nil
   local files = { list = "", log = "" }
   for _, file in ipairs(FILES) do files[file] = random(WORDS) end
-  return { seed = seed, sane = g.sane, undo = g.undo, files = files, web = random(5) == 1 or nil, body = body(g) }
+  local case = { seed = seed, sane = g.sane, undo = g.undo, files = files, web = random(5) == 1 or nil, body = body(g) }
+  add_enclosures(random, case.body, { "first", "second" })
+  case.overrides, case.secrets = random(2) == 1 or nil, random(2) == 1 or nil
+  return case
 end
 
 return generate

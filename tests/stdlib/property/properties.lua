@@ -51,7 +51,7 @@ end
 local OPEN = "touch ok1 ok2"
 local PROCEDURE = "../procedure.lua"
 local ANSWERS = { "--answers", "../answers.json" }
-local RUN = '"$opshost" run ../procedure.lua --answers ../answers.json; echo "exit code $?"'
+local RUN = '"$opshost" run --scripts ../site ../procedure.lua --answers ../answers.json; echo "exit code $?"'
 
 local function find_node(body, name)
   for _, node in ipairs(body) do
@@ -203,7 +203,7 @@ function properties.undisturbed(case)
   -- Half of the plans know the answers.
   local answers = case.seed % 2 == 1 and ANSWERS or {}
   return with_world(case, true, function(w)
-    local planning = table.concat({ '"$opshost" plan ../procedure.lua', unpack(answers) }, " ")
+    local planning = table.concat({ '"$opshost" plan --scripts ../site ../procedure.lua', unpack(answers) }, " ")
     local script = { OPEN, planning .. '; echo "exit code $?"' }
     local planned = w:opshost { "plan", "--json", PROCEDURE, unpack(answers) }
     local problem = check_plan(case, w, planned)
@@ -321,6 +321,18 @@ local function check_end(w, expected, what, script)
   script[#script + 1] = "head a b c d list log"
   local wrong = difference(sorted_lines(expected), sorted_lines(w:files()))
   if wrong then return what .. ": " .. wrong, script end
+  if w:has_recorded("hunter2") then return what .. ": the journal has a secret", script end
+end
+
+-- The plan of a rollback changes neither the files nor the journal.
+local function plan_rollback(w, script)
+  script[#script + 1] = '"$opshost" plan --rollback last'
+  local files, records = w:files(), #w:records()
+  local planned = w:opshost { "plan", "--json", "--rollback", "last", of_run = true }
+  if planned.exit_code ~= 0 and planned.exit_code ~= 10 then return "its plan ends with " .. output(planned) end
+  local wrong = difference(files, w:files()) or #w:records() ~= records and "the journal has more records"
+  if wrong then return "after its plan " .. wrong end
+  return nil, data.from_json(planned.stdout), records
 end
 
 -- Begins a run that `disturb` stops, and ends it by a resume, or by a rollback.
@@ -334,7 +346,14 @@ local function disturbed(case, disturb, back)
     end
     local what = disturb.what .. (back and ", then rolled back" or ", then resumed")
     local words = back and { "--rollback" } or {}
-    local problem = take_on(w, words, back and "rolled_back" or "done", script, disturb.again)
+    local problem, plan, records_before
+    if back and began(w) and not disturb.env then problem, plan, records_before = plan_rollback(w, script) end
+    problem = problem or take_on(w, words, back and "rolled_back" or "done", script, disturb.again)
+    if not problem and plan and plan.exact and not disturb.again then
+      local sent = calls(in_planned_order(plan, sent_changes { unpack(w:records(), records_before + 1) }))
+      problem = sent ~= calls(plan.changes) and ("an exact plan of the rollback has\n%s\nand it sends\n%s"):format(
+        calls(plan.changes), sent) or nil
+    end
     if problem then return what .. ": " .. problem, script end
     return check_end(w, back and case.files or model.run(case).world, what, script)
   end)

@@ -8,7 +8,8 @@ local shrink = require "stdlib.property.shrink"
 local source = require "stdlib.property.source"
 local world = require "stdlib.property.world"
 
-local search = {}
+-- `zk`: set it to the servers of a ZooKeeper, and the procedures take real locks there.
+local search = { zk = nil }
 
 local PARALLEL = 2
 
@@ -87,6 +88,7 @@ function search.seeds(first, count, container, raw)
     if #result.violations >= MOST_FOUND and not raw then return end
     local case = generate.case(seed)
     case.container, case.web = container, not container and case.web or nil
+    case.zk = search.zk
     model.settle(case)
     local found, exact = check(case, generate.random(seed))
     if found then

@@ -23,13 +23,21 @@ local machine = {
   exists = function(file) return box():exists(folder .. file) end,
   stat = function(file) return box():stat(folder .. file) end,
   run = function(command, options)
-    return box():run(command, { cwd = folder, repeatable = options and options.repeatable })
+    options = options or {}
+    return box():run(command, { cwd = folder, repeatable = options.repeatable, env = options.env })
   end,
 }
 ]]
 
 -- Only what a procedure uses stands in it: a shrunk one is to be read.
 local HELPERS = {
+  { "guards_asked", "local asked = {}\nlocal function guards_asked() return asked end" },
+  { "setting", 'local function setting() return require("hotdb.site").root end' },
+  { "secret", [[
+local function secret(word) return require("ops").secret.hide("hunter2-" .. word) end]] },
+  -- Without a ZooKeeper a deadline takes the place of the lock.
+  { "locked", 'local function locked(_, body) require("ops").deadline("5m", body) end' },
+  { "holds", "local function holds() end" },
   { "is", "local function is(file, word) return machine.read_file(file) == word end" },
   { "has", [[
 local function has(file, line) return machine.read_file(file):find(line .. "\n", 1, true) ~= nil end]] },
@@ -53,6 +61,19 @@ local WEB_ACTIONS = {
   run = function(step) return ('http.post(web .. "log", { body = "%s\\n" })'):format(step.name) end,
 }
 
+local ZK_HELPERS = {
+  locked = [[
+local keeper = require("zk").connect { hosts = os.getenv "PROPERTY_ZK", session_timeout = "2s" }
+local function locked(name, body) keeper:lock(os.getenv "PROPERTY_LOCKS" .. name, body) end]],
+  holds = [[
+local function holds(name)
+  assert(#keeper:contenders(os.getenv "PROPERTY_LOCKS" .. name) == 1, "an undo runs without the lock " .. name)
+end]],
+}
+
+-- The word that the site's copy of the settings has.
+local OVERRIDDEN_WORD = "1"
+
 local function condition_text(condition)
   if condition.gate then return ("there(%q)"):format(condition.gate) end
   if condition.line then return ("has(%q, %q)"):format(condition.line, condition.of) end
@@ -69,8 +90,15 @@ end
 local function known_text(name) return name:find("^s%d") and name .. ".value" or name end
 
 local ACTIONS = {
-  write = function(_, file, word) return ("machine.write_file(%q, %q)"):format(file, word) end,
+  write = function(step, file, word)
+    return ("machine.write_file(%q, %s)"):format(file,
+      step.overrides and word == OVERRIDDEN_WORD and "setting()" or ("%q"):format(word))
+  end,
   set = function(step, file, word)
+    if step.secrets then
+      return ('machine.run({ "sh", "-c", "printf ${WORD#*-} >%s" }, { env = { WORD = secret(%q) }%s })'):format(file,
+        word, step.repeatable and "" or ", repeatable = true")
+    end
     return ('machine.run({ "sh", "-c", "printf %s >%s" }%s)'):format(word, file,
       step.repeatable and "" or ", { repeatable = true }")
   end,
@@ -95,6 +123,13 @@ local function undo_lines(step)
       table.insert(lines, 1, ACTIONS.write(step, action[2], step.before[action[2]]))
     end
   end
+  -- A write is always a change, so the guards with `in_rollback` are asked before it, and no others.
+  for _, guard in ipairs(lines[1] and step.guards or {}) do
+    table.insert(lines, 1, ("guards_asked().%s = nil"):format(guard.name))
+    lines[#lines + 1] = ('assert(guards_asked().%s == %s, "the guard %s")'):format(guard.name,
+      tostring(guard.in_rollback), guard.name)
+  end
+  for _, lock in ipairs(step.locks) do table.insert(lines, 1, ("holds(%q)"):format(lock)) end
   for _, action in ipairs(step.actions) do
     if UNDO[action[1]] then lines[#lines + 1] = UNDO[action[1]](step) end
   end
@@ -171,8 +206,9 @@ local NODES = {
     out[#out + 1] = indent .. 'end, { "local.not_found", "docker.not_found" })'
   end,
   guard = function(out, indent, node)
-    block(out, indent, ("ctx:guard(%q, function() return %s end, function()"):format(node.name,
-      condition_text(node.condition)), node)
+    block(out, indent, ("ctx:guard(%q, function() guards_asked().%s = true return %s end, function()"):format(node.name,
+      node.name, condition_text(node.condition)), node)
+    if node.in_rollback then out[#out] = indent .. "end, { in_rollback = true })" end
   end,
   require = function(out, indent, node)
     out[#out + 1] = ("%sctx:require(%q, function() return %s end)"):format(indent, node.name,
@@ -208,7 +244,27 @@ local NODES = {
 }
 
 function body(out, indent, nodes)
-  for _, node in ipairs(nodes) do NODES[node.kind](out, indent, node) end
+  for _, node in ipairs(nodes) do
+    if node.lock then out[#out + 1] = ("%slocked(%q, function()"):format(indent, node.lock) end
+    NODES[node.kind](out, node.lock and indent .. "  " or indent, node)
+    if node.lock then out[#out + 1] = indent .. "end)" end
+  end
+end
+
+-- Notes at each step the locks and guards around it in its own file, and how it gets its words.
+local function mark_surroundings(case, nodes, locks, guards)
+  for _, node in ipairs(nodes) do
+    local own_locks, own_guards = { unpack(locks) }, { unpack(guards) }
+    own_locks[#own_locks + 1] = node.lock
+    own_guards[#own_guards + 1] = node.kind == "guard" and { name = node.name, in_rollback = node.in_rollback } or nil
+    if node.kind == "step" then
+      node.locks, node.guards, node.overrides, node.secrets = own_locks, own_guards, case.overrides, case.secrets
+    elseif node.kind == "call" then
+      mark_surroundings(case, node.body, {}, {})
+    elseif node.body then
+      mark_surroundings(case, node.body, own_locks, own_guards)
+    end
+  end
 end
 
 -- What begins a name of its own for what is in it.
@@ -251,9 +307,10 @@ local function procedure_text(case, place, params, lines)
   -- A busy engine takes a second to answer what a `done` asks.
   if case.container then text = text:gsub('timeout = "1s"', 'timeout = "5s"') end
   local head, uses = head_for(case, place)
+  if case.zk then uses = uses .. ', zk = "change"' end
   for _, helper in ipairs(HELPERS) do
     if text:find("%f[%w]" .. helper[1] .. "%(") then
-      head = head .. (case.web and WEB_HELPERS[helper[1]] or helper[2]) .. "\n"
+      head = head .. (case.web and WEB_HELPERS[helper[1]] or case.zk and ZK_HELPERS[helper[1]] or helper[2]) .. "\n"
     end
   end
   return ([[
@@ -272,10 +329,12 @@ end
 function source.files(case, place)
   local found = look_through(case.body, case.web, "", { used = {}, calls = {}, answers = {} })
   mark_used(case.body, found.used)
+  mark_surroundings(case, case.body, {}, {})
   local lines = { "  run = function(ctx)" }
   body(lines, "    ", case.body)
   local files = { ["procedure.lua"] = procedure_text(case, place, "", lines),
-    ["answers.json"] = data.to_json(found.answers) .. "\n" }
+    ["answers.json"] = data.to_json(found.answers) .. "\n",
+    ["site/hotdb/site.lua"] = ("return { root = %q }\n"):format(OVERRIDDEN_WORD) }
   for _, call in ipairs(found.calls) do
     lines = { "  run = function(ctx, p)", ("    local %s = p.word"):format(call.param) }
     body(lines, "    ", call.body)
@@ -316,7 +375,7 @@ function source.script(case, what, lines)
 # %s
 # seed %d; usage: sh FILE OPSHOST
 opshost=$1
-cd "$(mktemp -d)" && mkdir work && cd work || exit 1
+cd "$(mktemp -d)" && mkdir -p work site/hotdb && cd work || exit 1
 export OPSHOST_STATE="$PWD/../state"
 %s
 %s%s%s

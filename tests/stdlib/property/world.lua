@@ -48,7 +48,9 @@ function world.new(case, write)
   machine.mkdir(self.folder)
   machine.mkdir(self.folder .. "/work")
   local place = { folder = self.folder .. "/work/", web = world.address .. "/" .. name .. "/work/" }
-  for file, text in pairs(write(place)) do machine.write_file(self.folder .. "/" .. file, text) end
+  for file, text in pairs(write(place)) do
+    machine.write_file(self.folder .. "/" .. file, text, { parents = true })
+  end
   for file, content in pairs(case.files) do self:write(file, content) end
   return self
 end
@@ -63,7 +65,10 @@ function world:open(gate) self:write(gate, "") end
 
 --- Runs opshost with these words; `env` beside the test's own.
 function world:opshost(words, env)
-  local all = { OPSHOST_STATE = self.folder .. "/state" }
+  local all = { OPSHOST_STATE = self.folder .. "/state", PROPERTY_ZK = self.case.zk,
+    PROPERTY_LOCKS = "/property" .. self.folder .. "/" }
+  -- Only what begins a run names the site's folder: a resume has to find it through the journal.
+  if words[1] ~= "resume" and not words.of_run then words = { words[1], "--scripts", "../site", unpack(words, 2) } end
   for name, value in pairs(env or {}) do all[name] = value end
   local result = machine.read({ world.binary(), unpack(words) },
     { env = all, cwd = self.folder .. "/work", accept = "any", timeout = "2m" })
@@ -88,6 +93,12 @@ function world:files()
     if not file.name:find("^ok%d$") then files[file.name] = machine.read_file(file.path) end
   end
   return files
+end
+
+--- True if a file of the journals has this text.
+function world:has_recorded(text)
+  if not self:has("state") then return false end
+  return machine.read({ "grep", "-rqF", text, self.folder .. "/state" }, { accept = { 0, 1 } }).exit_code == 0
 end
 
 function world:has(name) return machine.exists(self.folder .. "/" .. name) ~= nil end

@@ -103,10 +103,12 @@ std::string owed_text(const std::vector<const Cleanup*>& owed) {
 [[noreturn]] void throw_unfinished(const std::string& target, const std::string& id, const History& history) {
   const auto owed = history.owed();
   const bool only_owed = history.state() == "done" || history.state() == "rolled_back";
-  const auto what = owed.empty() ? std::string("is not finished (" + history.state() + ")")
-                                 : (only_owed ? "owes the clean-up "
-                                              : "is not finished (" + history.state() + ") and owes the clean-up ") +
-                                       owed_text(owed);
+  // The caller holds the target's lock, so no process works on that run.
+  const auto state = (history.result() == nullptr ? "killed while " : "") + history.state();
+  const auto what =
+      owed.empty() ? std::string("is not finished (" + state + ")")
+                   : (only_owed ? "owes the clean-up " : "is not finished (" + state + ") and owes the clean-up ") +
+                         owed_text(owed);
   throw Error("procedure.unfinished", "the run " + id + " of " + name_of(history) + " on " + target + " " + what +
                                           ". Resume it: `opshost resume " + id +
                                           "`; run only its owed clean-ups: "

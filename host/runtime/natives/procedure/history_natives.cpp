@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "host/runtime/journal/doubt.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/natives/declared.hpp"
 
@@ -125,7 +126,26 @@ bool has_steps_within(const std::string& group, const Context* context) {
   return next != steps.end() && next->first.starts_with(group + "/");
 }
 
-std::size_t owed_count(const Context* context) { return history_of(context).owed().size(); }
+std::vector<std::string> owed_cleanups(const Context* context) {
+  std::vector<std::string> paths;
+  for (const auto* cleanup : history_of(context).owed()) paths.push_back(cleanup->path);
+  return paths;
+}
+
+std::vector<std::string> steps_to_undo(const Context* context) {
+  auto& history = history_of(context);
+  std::vector<std::string> paths;
+  for (const auto& [path, step] : history.steps()) {
+    const bool is_of_procedure =
+        journal::is_within(path, "") && !(journal::is_fleet(history) && journal::is_coordinator_step(path));
+    if (!is_of_procedure || !history.changed(step)) continue;
+    const auto* undo = history.step(std::string(journal::kUndoStep) + path);
+    if (undo == nullptr || !undo->finished()) paths.push_back(path);
+  }
+  return paths;
+}
+
+bool has_acted(const Context* context) { return history_of(context).has_acted(); }
 
 bool is_logged(const std::string& path, const std::string& text, const Context* context) {
   const auto& logs = history_of(context).logs();
@@ -154,7 +174,9 @@ void declare_history_natives(Module& natives) {
   natives.observe("reopened_within", reopened_within, {{"path"}}, "Steps of the group that a clean-up may have undone");
   natives.observe("visit_within", visit_within, {{"path"}}, "Mark the steps of the group as reached");
   natives.observe("has_steps_within", has_steps_within, {{"path"}}, "True if a step of the group has begun");
-  natives.observe("owed_count", owed_count, {}, "The number of owed clean-ups");
+  natives.observe("owed_cleanups", owed_cleanups, {}, "The paths of the clean-ups that have yet to run");
+  natives.observe("steps_to_undo", steps_to_undo, {}, "The paths of the steps that sent a change and are not undone");
+  natives.observe("has_acted", has_acted, {}, "True if the run may have changed something");
   natives.observe("is_logged", is_logged, {{"path"}, {"text"}}, "True if an earlier process has logged this text");
   natives.observe("rolling_back", rolling_back, {}, "True if the run began to roll back and has not finished");
 }

@@ -1,0 +1,118 @@
+#include "host/cli/run/recorded_setup.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "host/runtime/base/digest.hpp"
+#include "host/runtime/journal/run_start.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+using Paths = std::vector<std::string>;
+
+std::string absolute_path(const std::string& path) {
+  return (std::filesystem::absolute(path) / "").lexically_normal().parent_path().string();
+}
+
+void add_once(Paths& paths, std::string path) {
+  if (std::ranges::find(paths, path) == paths.end()) paths.push_back(std::move(path));
+}
+
+ValueList list_in(const Value* value) {
+  const auto* list = value == nullptr ? nullptr : value->get_if<ValueList>();
+  return list == nullptr ? ValueList() : *list;
+}
+
+/// The folder in which this file was found, if it replaces a built-in one or is the site's `site.lua`; else empty.
+std::string folder_of_override(const std::string& file) {
+  for (const auto& script : lua::built_in_scripts()) {
+    if (file.ends_with("/" + std::string(script.path))) return file.substr(0, file.size() - script.path.size() - 1);
+  }
+  return file.ends_with("/site.lua") ? std::filesystem::path(file).parent_path().string() : std::string();
+}
+
+/// "ark.site" for "FOLDER/ark/site.lua"; empty for a file outside of the folder.
+std::string module_in(const std::string& folder, const std::string& file) {
+  if (!file.starts_with(folder + "/") || !file.ends_with(".lua")) return {};
+  auto name = file.substr(folder.size() + 1, file.size() - folder.size() - 5);
+  if (name.ends_with("/init")) name.resize(name.size() - 5);
+  std::ranges::replace(name, '/', '.');
+  return name;
+}
+
+/// True if one of the folders has the file's content under the last parts of its path, as on a standby machine.
+bool has_moved(const std::string& file, const std::string& sha256, const Paths& folders) {
+  for (auto slash = file.find('/'); slash != std::string::npos; slash = file.find('/', slash + 1)) {
+    for (const auto& folder : folders) {
+      if (journal::is_unchanged(folder + file.substr(slash), sha256)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolder& run) {
+  Value setup;
+  Paths guessed;
+  for (const auto& record : journal::read_records(run)) {
+    const bool begins_process = record.kind == "start" || record.kind == "session";
+    if (const auto* field = record.field("setup"); begins_process && field != nullptr)
+      setup = journal::from_journal_form(*field);
+    if (record.kind == "start" && record.flag("unsafe_lua")) given.vm.unsafe_lua = true;
+    for (const auto& file : record.kind == "file" ? ValueList{record.fields} : list_in(record.field("files"))) {
+      if (text_field(file, "origin") == "disk")
+        add_once(guessed, folder_of_override(journal::bytes_field(file, "name")));
+    }
+  }
+  // Absolute, because the process changes to the folder in which the run began.
+  Paths folders;
+  for (const auto& folder : given.script_folders) add_once(folders, absolute_path(folder));
+  for (const auto& folder :
+       setup.is_null() ? ValueList(guessed.begin(), guessed.end()) : list_in(setup.field("script_folders"))) {
+    const auto* path = folder.get_if<std::string>();
+    if (path != nullptr && !path->empty()) add_once(folders, absolute_path(*path));
+  }
+  given.script_folders = std::move(folders);
+  given.vm.jit = given.vm.jit || setup.field("jit") != nullptr;
+  given.vm.unsafe_lua = given.vm.unsafe_lua || setup.field("unsafe_lua") != nullptr;
+  const auto memory = parse_size(text_field(setup, "memory") + "B");
+  if (memory && given.vm.memory.bytes == lua::VmOptions().memory.bytes) given.vm.memory = *memory;
+  return given;
+}
+
+FileDifferences compare_files(const journal::History& history, std::vector<std::string> folders) {
+  const std::filesystem::path script = history.start()->text("script");
+  if (script.is_absolute()) folders.insert(folders.begin(), script.parent_path().string());
+  std::ranges::transform(folders, folders.begin(), absolute_path);
+  FileDifferences differences;
+  std::set<std::string> contents;
+  std::set<std::string> modules;
+  for (const auto& file : history.files()) {
+    const auto name = journal::bytes_field(file, "name");
+    const auto sha256 = text_field(file, "sha256");
+    contents.insert(sha256);
+    modules.insert(module_in("scripts", name));
+    if (text_field(file, "origin") != "disk" || !name.starts_with('/')) continue;
+    modules.insert(module_in(folder_of_override(name), name));
+    for (const auto& folder : folders) modules.insert(module_in(folder, name));
+    std::error_code ignored;
+    if (!std::filesystem::exists(name, ignored)) {
+      if (!has_moved(name, sha256, folders)) differences.missing.push_back(name);
+    } else if (!journal::is_unchanged(name, sha256)) {
+      differences.edited.push_back(name);
+    }
+  }
+  modules.erase("");
+  for (const auto& module : modules) {
+    const auto found = lua::find_script(module, folders);
+    if (found && !found->built_in && !contents.contains(sha256_hex(found->text)))
+      add_once(differences.edited, absolute_path(found->chunk_name.substr(1)));
+  }
+  return differences;
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,23 @@
+#pragma once
+// Gives a process that continues a run the Lua files and the options of the run.
+#include <string>
+#include <vector>
+
+#include "host/cli/session.hpp"
+#include "host/runtime/journal/store/run_store.hpp"
+
+namespace opshost::cli {
+
+/// `given` with the script folders, --memory, --jit and --unsafe-lua of the run's last process. Folders of `given` are
+/// searched first. A journal without a record of its setup shows the folders by the names of its files. Throws Error.
+SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolder& run);
+
+struct FileDifferences {
+  std::vector<std::string> edited;   ///< they have another content, or now replace a file that the run used
+  std::vector<std::string> missing;  ///< deleted, and not found with the same content in another script folder
+};
+
+/// Compares the Lua files of the run with those that `folders` have now. Built-in files may be newer.
+FileDifferences compare_files(const journal::History& history, std::vector<std::string> folders);
+
+}  // namespace opshost::cli
