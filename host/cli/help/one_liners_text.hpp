@@ -39,13 +39,13 @@ Create a symbolic link (symlink), or point it to another target:
 
     opshost eval 'require("ssh").connect{host = "web1"}:run{"ln", "-sfn", "/opt/app-2.5", "/opt/app"}'
 
-Read the target of a symbolic link (symlink); with `{follow = true}`, `stat` describes the target itself:
+Read the target of a symbolic link (symlink). Without `{follow = false}`, `stat` describes the file that the link points to:
 
-    opshost eval 'require("ssh").connect{host = "web1"}:stat("/opt/app").target'
+    opshost eval 'require("ssh").connect{host = "web1"}:stat("/opt/app", {follow = false}).target'
 
 Restart a service of this machine, or of an ssh host in place of `local`:
 
-    opshost eval 'require("ops").service.restart(require("local"), "nginx")'
+    opshost eval 'require("ops.service").restart(require("local"), "nginx")'
 
 List the containers, and find a broken one:
 

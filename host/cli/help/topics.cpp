@@ -98,12 +98,14 @@ constexpr const char* kInventory =
 
 Give the file with `--inventory FILE`, and select hosts with `--limit 'db*,!db3,@web'`: names, patterns, ranges and groups (`@`). `!` excludes hosts, `&` keeps only hosts that match both. The journal of a procedure records the hosts, so a resume uses the same ones:
 
-    local hosts = ops.inventory.hosts()
-    for _, host in ipairs(hosts) do ssh.connect(host) end
+    local ops, ssh = require "ops", require "ssh"
+    for _, host in ipairs(ops.inventory.hosts()) do print(ssh.connect(host)) end
 
 Every `connect` accepts such a host. Write a password as a reference: `env:NAME`, `file:PATH`, `command:PROGRAM` or `input`.
 
-The files in `group_vars/` and `host_vars/` beside it are read, too. Templates (`{{ ... }}`) and vaults, which only Ansible can read, are an error only for the hosts that use them.
+The files in `group_vars/` and `host_vars/` beside it are read, too. Only Ansible can read vaults and fill in templates (`{{ ... }}`). In a setting for the login, they are an error for the hosts that use it.
+
+Any other variable keeps its template as text, and a change that contains this template is refused. To send it as it is, mark the value `!unsafe` in YAML, or pass it through `ops.inventory.raw`. Go templates such as `{{.Name}}` need no mark.
 )";
 
 constexpr const char* kSecrets =
@@ -114,11 +116,12 @@ constexpr const char* kSecrets =
     local other = ops.secret.file("/etc/site/token")
 
 - Sources: `ops.secret.env`, `.file` (mode 0600 or less, owned by you or root), `.command`, `.input` (typed at the terminal, hidden).
-- Only bindings can read it: `mysql.connect({ host = "db1", password = password })`.
+- Only bindings can read it: `mysql.connect({ host = "db1", password = password })`. They also take it as the content of a file, as `stdin`, in `env`, as a value of an SQL statement (also of `CHANGE MASTER` and `IDENTIFIED BY`), and as the URL, a header, the body or a part of the `json` of a request. It cannot be a word of a command, which other users of the machine can see.
+- `ops.secret.format("password=%s\n", password)` builds a text that stays secret. `tostring` and `string.format` give a placeholder, and a change that contains one is refused.
 - Output, logs, errors, plans and the journal show `***` instead. This applies to secrets from 6 characters on, also as base64 or escaped for a URL, JSON, XML or HTML.
-- Text that looks like a secret is hidden, too: `IDENTIFIED BY '...'`, `name:...@host` in an address, and `DB_PASSWORD=...`, `password = "..."` or `"password": "..."` with a secret's name. Other forms, such as `password: ...` in YAML, are hidden only if the value came from `ops.secret`.
+- Text that looks like a secret is hidden, too: `IDENTIFIED BY '...'`, `name:...@host` in an address, `mysql -p...`, `curl -u name:...`, `Authorization: Bearer ...`, and `DB_PASSWORD=...`, `password = "..."` or `"password": "..."` with a secret's name. Other forms, such as `password: ...` in YAML, are hidden only if the value came from `ops.secret`.
 - The journal stores no secrets. A fact, a parameter or an answer that contains one is refused; a step's value or a run's result with one is not kept. Keep a reference instead (`env:NAME`, `file:PATH`, `command:PROGRAM`) and read the secret when it is needed: `ops.secret.from(reference)`. For a file with secrets, keep the path of its backup.
-- Of a file that `edit` changes, the journal has the changed lines. It has only their number if the file's path or the lines around a change speak of credentials, if others may not read the file, if it is a Secret of Kubernetes, or if its text is long. A line that looks like a secret becomes `***`. No rule knows every password: `sensitive = true` keeps nothing of the change.
+- Of a file that `edit` changes, the journal has the changed lines. It has only their number if the file's path or the lines around a change speak of credentials, if others may not read the file, if it is a Secret of Kubernetes, or if its text is long. A line that looks like a secret becomes `***`. No rule knows every password: `sensitive = true` keeps nothing of the change, nor the output of a command that failed.
 - An unfinished line of output is held back until its end, or until the script waits for something. Its last characters are held back longer if they may be the start of a secret.
 )";
 
@@ -267,23 +270,51 @@ constexpr const char* kProcedures =
 - `opshost runs` lists the runs; `--procedure`, `--host`, `--state` and `--since` select some. `show RUN` shows one step by step, `report RUN` writes it as one HTML file, for those who were not there. `runs --prune 90d` deletes finished ones that are older; the latest of a procedure on a host stays, because `ctx:last` may ask for it.
 - After an interruption or a failure, `opshost resume RUN` continues the run, `resume RUN --rollback` undoes it, `cleanup RUN` runs only its owed clean-ups, and `abandon RUN --reason TEXT` gives it up. RUN is its id, the first or last part of the id, or "last".
 
+A resume uses the run's own script folders, working directory and hosts, from any directory. It refuses if a file of yours has changed (`--edited` allows that) or is missing; built-in libraries may be newer.
+
 A resume runs the procedure again from the start. It takes recorded values from the journal and reads everything else again:
 
 - `ctx:fact(name, fn)` reads a value once and records it. Values that decide which steps follow must be facts.
 - `ctx:step(name, {done, run, verify, undo, ...})` makes changes. Changes outside of a step are refused. `done` checks whether the goal is reached: before `run`, and after it until it is. Each function gets `s`, with `s.attempt`, `s.in_doubt` and `s.began`.
 - `ctx:require` is a precondition, checked once. `ctx:guard(name, fn, body)` is checked before every change in its body.
 - `ctx:cleanup(name, fn)` runs `fn` at the end of its group, also after a failure. Until it has run, the run owes it. Its changes must be repeatable. Register it before the step whose effect it reverts: a resume checks the steps after the registration again, and takes earlier ones as done.
-- `undo` of a step reverts its change in a rollback. Changes of steps without `undo` remain, and the rollback lists them.
+- `undo` of a step reverts its change in a rollback: `opshost help rollback`.
 - `ctx:group`, `ctx:each`, `ctx:rolling` and `ctx:call` add their name to the path of the steps inside. A path must be the same in every resume.
 - `ctx:confirm`, `choose`, `input` and `manual` ask a person. Answers can come from `--answers FILE`; `--yes` answers `confirm`. A resume asks a question again, unless a later step of its group is done. The text typed for `input` is kept.
 
-A resume first checks the goal of an unfinished step (`done`, `verify`). If the goal is reached, the step is finished. Otherwise the step runs again if it sent no change, or only repeatable ones. In all other cases it asks you, and shows each change with its state; `--in-doubt=retry|skip|stop` answers in advance. A clean-up that ran after a failure may have undone steps that were done. A resume checks their goals, too; `--reopened=retry|skip|stop` answers for those whose goal does not tell.
+A resume first checks the goal of an unfinished step: `done`, and also `verify` if `run` had returned. So give a step that must not run twice a `done`. If the goal is reached, the step is finished. Otherwise the step runs again if it sent no change, or only repeatable ones. In all other cases it asks you, and shows each change with its state; `--in-doubt=retry|skip|stop` answers in advance. A clean-up that ran after a failure may have undone steps that were done. A resume checks their goals, too; `--reopened=retry|skip|stop` answers for those whose goal does not tell.
 
 `ctx:try` records its outcome, so a resume takes the same branch, and a step that failed in it does not run again. If that step sent changes and a clean-up ran since, the resume asks whether to send them again. It also asks about reopened steps of the `try` that it cannot reach, such as those behind a failure that the script ignored. `--in-try=retry|skip|stop` answers in advance.
 
 So give every step a `done`. Set `repeatable = true` if sending a change twice ends in the same state: on a step, or on a single command, statement, request or `edit`. These are not repeatable by default.
 
 Only one run at a time can use a host (`param.host`). An unfinished run, or one that owes a clean-up, blocks the next run on that host; the error says how to resolve this. If a procedure uses ssh, the names of its hosts are looked up before it starts, because a run keeps its hosts and could never finish with a misspelt name.
+)";
+
+constexpr const char* kRollback =
+    R"(A rollback calls the `undo` of each step that sent a change, from the last step to the first.
+
+- `opshost plan --rollback RUN` lists what it would send. `opshost resume RUN --rollback` sends it; `run --on-failure rollback` does so after a failure.
+- For a run that succeeded it first shows the name and the age, and asks at a terminal. `--yes` answers.
+- After an `undo` it waits until the step's `done` is false. With `verify_undo` it waits until that is true instead.
+- An `undo` holds the ZooKeeper locks that its step held. A lock is taken once for all the steps under it. Deadlines around the step start again for each `undo`.
+- A guard protects an `undo` only if it says so: `ctx:guard(name, fn, body, { in_rollback = true })`. Most guards describe the way forward, and would stop the way back.
+- Changes of steps without `undo` remain. The last line lists them, and so does `changes_remain` of `--json`.
+
+To find the `undo` functions, a rollback runs the procedure with the journal's values and sends nothing. It passes over checks and steps that the journal does not have. If it does not reach a step that sent a change, it refuses before the first `undo`, and the run stays open.
+)";
+
+constexpr const char* kOverrides =
+    R"(A file in a script folder replaces the built-in script with the same path. Script folders are those of `--scripts` and `OPSHOST_SCRIPTS`, and the folder of the script that you run.
+
+- `opshost scripts export FOLDER NAME` writes a copy to edit; `opshost scripts diff` shows your changes.
+- A copy can load the module that it replaces: in `ark/guards.lua`, `require "ark.guards"` gives the built-in one.
+- A module that has moved keeps its old name, for `require` and for copies. Copies under both names are refused.
+- A file that looks like a copy but has a wrong name or place is reported, with the name that it needs.
+
+Files of settings, such as `ark/site.lua`, are merged over the built-in ones. So they need only what differs, and an old copy gets new settings. A list is replaced as a whole. An unknown setting gives a warning.
+
+A file with more than half of the top-level settings counts as a full copy. Entries that it lacks in a table with keys of your choice, such as `held_back`, stay removed.
 )";
 
 std::string sandbox_text() {
@@ -332,9 +363,11 @@ std::span<const Topic> builtin_topics() {
       Topic{"journal-copy", "a second journal on another machine, to resume from", kJournalCopy},
       Topic{"one-liners", "frequent tasks: disk space, lag, logs, files", kOneLiners},
       Topic{"output", "how values are shown at a terminal, in a pipe and as JSON", kOutput},
+      Topic{"overrides", "changing the settings and scripts of a built-in library", kOverrides},
       Topic{"plan", "listing changes without making them", kPlan},
       Topic{"prompt", "typing Lua and seeing what it gives: opshost repl", std::string(prompt_text())},
       Topic{"procedures", "runbooks that can be planned, resumed and rolled back", kProcedures},
+      Topic{"rollback", "undoing a run: locks, guards, and what remains", kRollback},
       Topic{"runs", "watching a run, repairing a failed step, events for programs", kRuns},
       Topic{"sandbox", "the parts of Lua that are missing, and their replacements", sandbox_text()},
       Topic{"secrets", "passwords, tokens, keys", kSecrets},
