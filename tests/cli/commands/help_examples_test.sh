@@ -1,0 +1,168 @@
+#!/usr/bin/env bash
+# The examples of `opshost help` and of its topics that need no server do what their text says. The others are in
+# lab/help_examples_test.sh, and those of modules and functions in tests/project/declared_examples_test.sh.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/cli/commands/help_examples.sh"
+read_examples here
+
+stands_for /var/log/app.log "$PWD/app.log"
+stands_for /etc/site/token "$PWD/token"
+stands_for /tmp/mode "$PWD/mode"
+stands_for ' FILE' ' mode.lua'
+
+# --- the start page
+
+take start uname
+echo "$example" >kernel.lua
+run_line start 'opshost check'
+says_nothing
+run_line start 'opshost plan'
+shows "^kernel: $(uname -r)\$"
+run_line start 'opshost run'
+prints "kernel: $(uname -r)"
+
+# --- programs
+
+run_lua commands '"df"'
+shows '^Filesystem +Size' " $(df --output=target /var | tail -n 1)\$"
+# The further programs of the topic use the variable of the first one.
+machine=$(head -n 1 <<<"$example")
+
+# The pattern of the example has to find a process, but not its own shell and grep. The process ends with its input.
+exec 7> >(exec -a "mysqld-of-test-$$" cat)
+is_listed() { pgrep -f "^mysqld-of-test-$$" >/dev/null; }
+wait_until is_listed
+# The example drops its result, so `read` is wrapped to print it.
+BEFORE='local machine = { read = function(command) print(require("local").read(command).stdout) end }' \
+  run_lua commands ops.shell
+exec 7>&-
+wait $!
+shows " mysqld-of-test-$$\$"
+
+echo starting >app.log
+BEFORE=$machine run_lua commands accept
+prints ""
+echo ready >>app.log
+BEFORE=$machine run_lua commands accept
+prints ready
+
+run_lua deadlines ops.deadline
+says_nothing
+# The body of the example is a comment, so it runs once more with a call in that place, and with a short deadline.
+example=${example/-- all calls/ops.sleep(\"1h\") --}
+echo "${example/\"2m\"/\"20ms\"}" >example.lua
+run run example.lua
+holds "the deadline ends a call in its body" grep -qF '[deadline.exceeded]' "$TMPDIR/stderr"
+
+run_lua documents from_yaml
+same "the document" '{"image":"web:1","ports":[80,443]}' "$(jq -cS . "$TMPDIR/stdout")"
+BEFORE=$(head -n 1 <<<"$example") run_lua documents edit_yaml
+prints $'# the web\nimage: web:2  # pinned'
+
+run_lua fan-out ops.each
+same "the items" "db1 db2 db3" "$(sort "$TMPDIR/stdout" | xargs)"
+
+install -m 600 /dev/stdin token <<<token-in-file
+DB_PASSWORD=password-in-variable run_lua secrets ops.secret.env \
+  'print(password, other) print("password-in-variable token-in-file other-text")'
+prints $'<***>\t<***>\n*** *** other-text'
+
+# converts TOPIC FRAGMENT FUNCTION: the example is a row of values.
+converts() {
+  take "$1" "$2"
+  run eval "for _, value in ipairs { ${example//   /, } } do print(require('ops').$3(value)) end"
+  exits 0 "help $1: $example"
+}
+converts durations 1m30s seconds
+prints "$(printf '%s\n' 30 90 0.25 172800 0.5 30 0.5)"
+converts sizes GiB bytes
+prints "$(printf '%s\n' 75161927680 1500000 512 1048576)"
+
+# --- a procedure, and its runs
+
+take procedures procedure.define
+echo "$example" >mode.lua
+run_line procedures 'opshost run'
+same "the file" maintenance "$(cat mode)"
+
+rm mode
+run_line_on_terminal runs --no-live
+shows 'mode on'
+holds "  does not move the cursor" test "$(grep -cE $'\e''\[[0-9]*[AJK]' "$TMPDIR/stdout")" = 0
+
+rm mode
+run_line runs --events
+same "the events" "run begun,step begun,step attempt,change begun,change ended,step done,run done" \
+  "$(jq -r '.event + " " + .state' events.jsonl | paste -sd ,)"
+
+cat >two_steps.lua <<'LUA'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define {
+  summary = "Two steps, of which the second fails without the file `repaired`", api = 1,
+  uses = { ["local"] = "destroy" },
+  run = function(ctx)
+    ctx:step("first", {
+      done = function() return machine.exists("first") ~= nil end,
+      run = function() machine.write_file("first", "") end,
+      undo = function() machine.delete("first") end,
+    })
+    ctx:step("second", { run = function() machine.write_file("second", machine.read_file("repaired")) end })
+  end,
+}
+LUA
+run run two_steps.lua
+exits 2 "a run to undo"
+holds "  has made its first change" test -e first
+run_line one-liners --rollback
+holds "  the change is undone" test ! -e first
+
+run run two_steps.lua
+exits 2 "a run to resume"
+echo repaired >repaired
+run_line one-liners $'opshost resume last\n'
+same "the second step" repaired "$(cat second)"
+
+run_line one-liners 'opshost runs'
+shows 'two_steps.* done' 'two_steps.* rolled.back' 'mode.* done'
+run_line one-liners 'opshost report'
+holds "  the report is of the last run" grep -q two_steps ./*.html
+
+# --- a plan
+
+# A stand-in, so that no service of this machine is touched. The file `stopped` is the state of the service.
+cat >"$TMPDIR/bin/systemctl" <<'SH'
+#!/bin/sh
+case $1 in
+  is-active) if [ -e stopped ]; then echo stopped; else echo running; fi ;;
+  stop) touch stopped && echo "$*" >>systemctl.log ;;
+  start) rm stopped && echo "$*" >>systemctl.log ;;
+esac
+SH
+chmod 755 "$TMPDIR/bin/systemctl"
+# The changes are in the lines 8 and 12, as in the plan that the topic shows.
+cat >restart.lua <<'LUA'
+local machine, procedure = require "local", require "ops.procedure"
+local function state() return machine.read({ "systemctl", "is-active", "web" }).stdout:match("%l+") end
+return procedure.define {
+  summary = "Restart web", api = 1, uses = { ["local"] = "change" },
+  run = function(ctx)
+    ctx:step("stop", {
+      done = function() return state() == "stopped", state() end,
+      run = function() machine.run({ "systemctl", "stop", "web" }) end,
+    })
+    ctx:step("start", {
+      done = function() return state() == "running", state() end,
+      run = function() machine.run({ "systemctl", "start", "web" }) end,
+    })
+  end,
+}
+LUA
+EXIT=10 run_line plan --save
+holds "  changes nothing" test ! -e systemctl.log
+take plan 'already done'
+same "the plan that the topic shows" "$example" "$(grep -A 3 '^stop:' "$TMPDIR/stdout")"
+run_line plan --as-planned
+same "the changes" $'stop web\nstart web' "$(cat systemctl.log)"
+
+finish_examples
