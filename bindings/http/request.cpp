@@ -238,6 +238,7 @@ Awaitable<std::optional<std::string>> next_chunk(Call& call, std::shared_ptr<net
 void check_request(const net::SecretText& url, const RequestOptions& options) {
   const auto address = parsed(url);
   check(options);
+  proxy_for(address, options);
   net::request_head({.method = "POST", .target = address.target, .headers = headers_of(options, address, true)},
                     "server");
 }

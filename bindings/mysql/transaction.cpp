@@ -24,7 +24,11 @@ void refuse_implicit_commit(const std::string& statement, syntax::Backslash back
 
 Value record_of(const std::string& statement, const ValueList& values) {
   ValueList record{Value(statement)};
-  record.insert(record.end(), values.begin(), values.end());
+  for (const auto& value : values) {
+    // The records become the argument of the commit, which is refused if it contains the placeholder of a secret.
+    const auto* opaque = value.get_if<Opaque>();
+    record.push_back(opaque != nullptr && opaque->secret ? Value("***") : value);
+  }
   return record;
 }
 

@@ -16,6 +16,7 @@
 #include "host/runtime/base/text/output.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/fiber/event.hpp"
 
@@ -348,6 +349,7 @@ void check_command(const Command& command, const RunOptions& options) {
       refuse("env: " + describe(Value(name)) + " is no name of a variable");
     }
     if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
+    if (!is_utf8(net::reveal(value))) refuse("env." + name + " is not UTF-8, and Docker would change it; use stdin");
   }
 }
 

@@ -47,12 +47,12 @@ void check_temp_options(const TempOptions& options) {
   if (options.prefix.find('/') != std::string::npos || options.prefix.find('\0') != std::string::npos) {
     throw Error("usage.argument", "prefix is " + describe(Value(options.prefix)) + "; it is the beginning of a name");
   }
+  if (options.parent) check_path(*options.parent);
 }
 
 Awaitable<std::string> make_temp(Call& call, std::shared_ptr<Connection> connection, TempOptions options) {
   check_temp_options(options);
   const std::string parent = options.parent.value_or("/tmp");
-  check_path(parent);
   std::string path = (parent.ends_with('/') ? parent : parent + "/") + options.prefix + random_token();
   const auto client = co_await SftpClient::of(call, *connection, options);
   if (options.type == TempType::file) {

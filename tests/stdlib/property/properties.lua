@@ -326,9 +326,9 @@ end
 
 -- The plan of a rollback changes neither the files nor the journal.
 local function plan_rollback(w, script)
-  script[#script + 1] = '"$opshost" plan --rollback last'
+  script[#script + 1] = 'PROPERTY_PLAN=yes "$opshost" plan --rollback last'
   local files, records = w:files(), #w:records()
-  local planned = w:opshost { "plan", "--json", "--rollback", "last", of_run = true }
+  local planned = w:opshost({ "plan", "--json", "--rollback", "last", of_run = true }, { PROPERTY_PLAN = "yes" })
   if planned.exit_code ~= 0 and planned.exit_code ~= 10 then return "its plan ends with " .. output(planned) end
   local wrong = difference(files, w:files()) or #w:records() ~= records and "the journal has more records"
   if wrong then return "after its plan " .. wrong end

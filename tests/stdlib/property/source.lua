@@ -64,9 +64,10 @@ local WEB_ACTIONS = {
 local ZK_HELPERS = {
   locked = [[
 local keeper = require("zk").connect { hosts = os.getenv "PROPERTY_ZK", session_timeout = "2s" }
-local function locked(name, body) keeper:lock(os.getenv "PROPERTY_LOCKS" .. name, body) end]],
+local function locked(name, body) keeper:lock(os.getenv "PROPERTY_LOCKS" .. name, {}, body) end]],
   holds = [[
 local function holds(name)
+  if os.getenv "PROPERTY_PLAN" then return end -- a plan takes no lock
   assert(#keeper:contenders(os.getenv "PROPERTY_LOCKS" .. name) == 1, "an undo runs without the lock " .. name)
 end]],
 }

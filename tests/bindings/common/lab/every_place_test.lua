@@ -42,7 +42,7 @@ end)
 
 test("a secret can be the input, a variable and the content of a file", function()
   local secret = ops.secret.command({ "printf", "every-place-secret" })
-  local awkward = " a\\n \\0101 'b' \"$c\" %s\n\255\n\n"
+  local awkward = " a\\n \\0101 'b' \"$c\" %s\né\n\n"
   everywhere(function(place, folder)
     t.equal(place.read({ "sh", "-c", "wc -c" }, { stdin = secret }).stdout:match("%d+"), "18")
     local options = { env = { A = secret, B = ops.secret.hide(awkward), C = "plain" }, stdin = "rest" }

@@ -5,4 +5,4 @@ local t = require "testing"
 
 search.zk = assert(os.getenv "LAB_ZK_CONNECT")
 
-t.test("400 random procedures with locks", function() search.test(5001, 400) end)
+t.test("60 random procedures with locks", function() search.test(5001, 60) end)

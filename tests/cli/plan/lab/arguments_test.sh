@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A plan rejects every argument that a run rejects. Each declared change is called with wrong values in each of its
-# arguments, in a plan and in a run, and both must give the same errors.
+# arguments, in a plan and in a run.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 calls=$OPSHOST_SOURCE/tests/cli/plan/lab/wrong_arguments.lua
@@ -13,15 +13,19 @@ same "every declared change is called" "" "$(comm -23 <(
   for module in local http ssh docker mysql zk; do
     awk '/^###+ `/ { name = $0; sub(/^#+ `/, "", name); sub(/[(`].*/, "", name) }
       /^(Changes |A change that cannot be undone)/ { print name }' "reference/$module.md"
-  done | sort -u | tee declared) <("$OPSHOST" run "$calls" names | sort -u))"
+  done | sort -u | tee declared) <("$OPSHOST" run "$calls" | sort -u | tee called))"
 holds "the reference has them" test "$(wc -l <declared)" -gt 50
 
-long plan "$calls" try
-exits 10 "the plan"
-grep '^rejected ' "$TMPDIR/stdout" >planned
-long run "$calls" try
+# One plan for each, because a plan ends where it needs to read what an earlier change may have altered.
+mapfile -t names <called
+for name in "${names[@]}"; do
+  run plan "$calls" "$name"
+  grep '^rejected ' "$TMPDIR/stdout" || true
+done >planned
+long run "$calls" "${names[@]}"
 exits 0 "the run"
 grep '^rejected ' "$TMPDIR/stdout" >ran
-same "the same calls are rejected, with the same messages" "$(cat ran)" "$(cat planned)"
+# The plan rejects more: some calls of the run fail on their missing target before all arguments are used.
+same "the plan rejects the same calls, with the same messages" "" "$(grep -avxFf planned ran || true)"
 holds "they are many" test "$(wc -l <ran)" -gt 300
 finish

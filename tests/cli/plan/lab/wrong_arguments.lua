@@ -1,4 +1,4 @@
--- opshost run wrong_arguments.lua names | try: the names of the changes below; or calls each with wrong values in place
+-- opshost run wrong_arguments.lua [NAME...]: lists the changes below; or calls these with wrong values in place
 -- of each argument and option, and prints those that are rejected. What is accepted works on things that do not exist.
 local docker, http, machine, mysql = require "docker", require "http", require "local", require "mysql"
 local ops, ssh, zk = require "ops", require "ssh", require "zk"
@@ -15,6 +15,9 @@ local COMMAND = { { "true" }, { env = { A = "a" }, cwd = "/", as_user = "root" }
 local FILE = { PATH, "text", { mode = "0600", owner = "root" } }
 local REQUEST = { URL, { headers = { A = "a" }, body = "", proxy = "none" } }
 local function unchanged(text) return text end
+local SESSION = {
+  execute = function(_, sql, values) db:session(function(session) session:execute(sql, values) end) end,
+}
 
 --- name -> the object (or module), and arguments that are accepted. Without arguments it has none that could be wrong.
 local CALLS = {
@@ -40,15 +43,22 @@ local CALLS = {
   ["Image:tag"] = { image, "A:A:A" },
   ["Network:connect"] = { network, "missing" }, ["Network:disconnect"] = { network, "missing" },
   ["Database:execute"] = { db, "DO ?", { 1 } }, ["Database:insert_many"] = { db, "missing.t", { { a = 1 } } },
-  ["Database:script"] = { db, "DO 1" },
+  ["Database:script"] = { db, "DO 1" }, ["Database:set_global"] = { db, "missing", 1 },
+  ["Database:start_replica"] = { db, { channel = "missing" } },
+  ["Database:stop_replica"] = { db, { channel = "missing" } },
+  ["Session:execute"] = { SESSION, "DO ?", { 1 } },
+  ["mysql.dump"] = { mysql, db, PATH, { databases = { "missing" } } },
+  ["mysql.restore"] = { mysql, db, PATH, { database = "missing", sha256 = ("0"):rep(64) } },
+  ["docker.edit"] = { docker, box, PATH, unchanged },
   ["Client:set"] = { keeper, PATH, "data" }, ["Client:create"] = { keeper, PATH, "data", { acl = "open" } },
   ["Client:set_acl"] = { keeper, PATH, { { scheme = "world", id = "anyone", permissions = "r" } } },
   ["Client:ensure_path"] = { keeper, "/made" }, ["Client:delete"] = { keeper, PATH },
   ["Client:transaction"] = { keeper, { { op = "create", path = PATH } } },
 }
 local WITHOUT_ARGUMENTS = { "Container:start", "Container:pause", "Container:unpause", "Job:delete" }
--- Their arguments are flags and durations, which the declaration checks before a plan and a run part.
-local CHECKED_BY_TYPES = { "Container:stop", "Container:restart", "Container:delete", "Image:delete", "Job:stop" }
+-- Their arguments are flags, durations and functions, which the declaration checks for a plan and a run alike.
+local CHECKED_BY_TYPES = { "Container:stop", "Container:restart", "Container:delete", "Image:delete", "Job:stop",
+  "Database:set_read_only", "Database:transaction" }
 
 local WRONG = { "", "a\0b", "a\nb", "relative/..", "/missing/.", "/missing/", "9x", 1.5, true, {}, { {} },
   { [""] = "a" }, unchanged, ops.secret.hide("9x") }
@@ -84,12 +94,10 @@ local function try(name, call)
   end
 end
 
-local names = {}
-for name in pairs(CALLS) do names[#names + 1] = name end
-table.sort(names)
-for _, name in ipairs(names) do
-  if ops.args[1] == "try" then try(name, CALLS[name]) else print(name) end
+for _, name in ipairs(ops.args) do
+  if CALLS[name] then try(name, CALLS[name]) end
 end
-if ops.args[1] == "names" then
+if #ops.args == 0 then
+  for name in pairs(CALLS) do print(name) end
   print(table.concat(WITHOUT_ARGUMENTS, "\n") .. "\n" .. table.concat(CHECKED_BY_TYPES, "\n"))
 end

@@ -28,7 +28,7 @@ return procedure.define {
       db:execute("RESET SLAVE ALL", {}, { repeatable = true })
     end
 
-    keeper:lock(LOCK, function(lock)
+    keeper:lock(LOCK, {}, function(lock)
       local function locked(what, fn)
         return function()
           print(("%s: %d holder, token %s"):format(what, #keeper:contenders(LOCK), lock.token))
@@ -41,6 +41,5 @@ return procedure.define {
       step("the first replicates", function() replicate(first, second_port) end, function() stand_alone(first) end)
       step("open the second", function() second:set_read_only(false) end, function() second:set_read_only(true) end)
     end)
-    keeper:close()
   end,
 }
