@@ -87,13 +87,13 @@ end
 --- The module of a site's file that replaces the built-in script `name`.
 ---@param name string
 ---@param file string
----@param own any what the file returned
+---@param own any what the file returned; true for nothing, as from `require`
 ---@param run_built_in fun(name: string): any
 ---@return any
 function overrides.complete(name, file, own, run_built_in)
   local rules = SETTINGS_FILES[name]
   if rules then
-    if own == nil then
+    if own == true then
       error(native.new_error("script.error", ("%s replaces the settings %s, but returns no table; end it with"
         .. " `return { ... }`"):format(file, name)), 0)
     end
