@@ -20,7 +20,8 @@ inline const std::string& reveal(const SecretText& text) {
 
 /// The same without a copy of a plain text, which may be large.
 inline std::string take_revealed(SecretText text) {
-  return is_secret(text) ? reveal(text) : std::move(std::get<std::string>(text));
+  if (is_secret(text)) return reveal(text);
+  return std::get<std::string>(std::move(text));
 }
 
 }  // namespace opshost::net

@@ -1,5 +1,7 @@
 #include "host/runtime/journal/sensitive_output.hpp"
 
+#include <ranges>
+
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 
@@ -20,9 +22,9 @@ Value SensitiveOutput::left_out_of(const Value& value) const {
   if (const auto* text = value.get_if<std::string>()) {
     auto rest = *text;
     // Backwards, so that a whole quote comes before its first line.
-    for (auto quote = quotes_.rbegin(); quote != quotes_.rend(); ++quote) {
-      for (auto at = rest.find(*quote); at != std::string::npos; at = rest.find(*quote, at + 1))
-        rest.replace(at, quote->size(), kOutputNotRecorded);
+    for (const auto& quote : std::views::reverse(quotes_)) {
+      for (auto at = rest.find(quote); at != std::string::npos; at = rest.find(quote, at + 1))
+        rest.replace(at, quote.size(), kOutputNotRecorded);
     }
     return rest;
   }
