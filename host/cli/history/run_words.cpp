@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <cstdlib>
+#include <filesystem>
 
+#include "host/runtime/base/command.hpp"
 #include "host/runtime/base/time.hpp"
 #include "host/runtime/base/timestamp.hpp"
 
@@ -41,11 +44,22 @@ bool is_typed(const journal::Record& record) {
   return record.kind == "shell" || (record.kind == "intent" && record.text("step").empty());
 }
 
+const std::string& program_for_runs() {
+  static const std::string program = [] {
+    const char* state = std::getenv("OPSHOST_STATE");
+    if (state == nullptr || *state == '\0' || *state == '/') return std::string("opshost");
+    const std::string absolute = std::filesystem::absolute(state);
+    ::setenv("OPSHOST_STATE", absolute.c_str(), 1);
+    return "OPSHOST_STATE=" + shell_word(absolute) + " opshost";
+  }();
+  return program;
+}
+
 std::string next_command(const journal::RunFolder& folder, const journal::History& history) {
   if (!history.unfinished() || is_script(history)) return {};
   const auto state = history.state();
   const bool only_owes = state == "done" || state == "rolled_back";
-  return (only_owes ? "opshost cleanup " : "opshost resume ") + folder.id;
+  return program_for_runs() + (only_owes ? " cleanup " : " resume ") + folder.id;
 }
 
 }  // namespace opshost::cli

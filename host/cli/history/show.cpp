@@ -126,7 +126,8 @@ std::string next_text(const journal::RunFolder& folder, const History& history) 
   const bool is_live = history.result() == nullptr && !history.rolled_back() &&
                        !journal::state_text(folder, history).starts_with("killed");
   if (command.empty() || is_live) return {};
-  return (command.starts_with("opshost cleanup") ? "run the owed clean-ups: " : "go on with: ") + command + "\n";
+  return (command.starts_with(program_for_runs() + " cleanup") ? "run the owed clean-ups: " : "go on with: ") +
+         command + "\n";
 }
 
 Value document_of(const journal::Record& record) {

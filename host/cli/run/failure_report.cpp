@@ -309,7 +309,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
     say("The run " + run.folder().id + " is not finished. Go on with: " + command(run) + "\n");
   if (list.empty()) return;
   say("opshost: the run " + run.folder().id + " is " + state + ", but owes the clean-up " + names(list) +
-      ". Run it with: opshost cleanup " + run.folder().id + "\n" + owed_text(history));
+      ". Run it with: " + program_for_runs() + " cleanup " + run.folder().id + "\n" + owed_text(history));
 }
 
 namespace {

@@ -163,8 +163,7 @@ void go_to_folder_of(journal::RunJournal& run) {
   const auto named = journal::from_journal_form(*began_in);
   const auto* path = named.get_if<std::string>();
   if (path == nullptr) return;
-  if (const char* state = std::getenv("OPSHOST_STATE"); state != nullptr && *state != '\0')
-    ::setenv("OPSHOST_STATE", std::filesystem::absolute(state).c_str(), 1);
+  program_for_runs();  // resolves a relative OPSHOST_STATE
   std::error_code failed;
   std::filesystem::current_path(*path, failed);
   if (!failed) return;

@@ -69,4 +69,11 @@ exits 3 "so does a new file in place of a built-in one that the run used"
 rm -r "$HOME/.config"
 run resume last
 exits 0 "a resume has --unsafe-lua of its run"
+
+rm -rf state repaired
+OPSHOST_STATE=state run run --unsafe-lua p.lua
+printed=$(sed -n 's/.*Go on with: //p' "$TMPDIR/stderr")
+touch repaired
+cd elsewhere
+holds "the printed command finds a relative state folder" env OPSHOST_STATE=state PATH="${OPSHOST%/*}:$PATH" sh -c "${printed:-false}"
 finish
