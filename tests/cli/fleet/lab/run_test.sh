@@ -47,7 +47,7 @@ rm "$world/fail.h2"
 run resume last --parallel 3 --json
 exits 0 "the resume"
 hide
-prints '{"run":"RUN","state":"done","result":[3,3],"not_undone":[],"by_hand":[],"owed":[],"command":""}'
+prints '{"run":"RUN","state":"done","result":[3,3],"not_undone":[],"changes_remain":false,"by_hand":[],"owed":[],"command":""}'
 says_nothing
 are_marked "$all"
 
@@ -59,7 +59,8 @@ holds "an older opshost leaves the run alone" grep -q '"k":"start".*"format":4' 
 
 run resume last --rollback
 exits 0 "the rollback"
-says_nothing
+holds "it names the run" grep -qxE 'The run [0-9-]+ of .*mark.lua succeeded .+ ago\. Rolling it back\.' "$TMPDIR/stderr"
+same "the lines on stderr" 1 "$(wc -l <"$TMPDIR/stderr")"
 are_marked "$all" undone
 are_marked "$all"
 holds "the Jobs are gone" has_no_job

@@ -44,7 +44,8 @@ holds "it says why" grep -qF 'the service of the old sabre is not made again: th
 long abandon last --reason "begun anew"
 exits 0 "the run is given up"
 for name in darwin-cdn edge2 proxy-pp; do kubectl rollout status "deployment/$name" --timeout 20s >/dev/null; done
-procedure run upgrade "${upgrade[@]}" --current 10.6.0.2600
+# A resume uses the scripts of its run, so this run starts without the lab's hooks.
+OPSHOST_SCRIPTS=${OPSHOST_SCRIPTS/":$LAB_TIANQING_SCRIPTS"/} procedure run upgrade "${upgrade[@]}" --current 10.6.0.2600
 exits 3 "a new run asks, too"
 holds "it says why" grep -qF 'The installer of 10.7.0.2800 has begun here before; its log is /qaxdata/cli/10.7.0.2800/tq_saas/install_saas.log on app1.' "$TMPDIR/stderr"
 
