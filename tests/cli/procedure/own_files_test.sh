@@ -72,8 +72,8 @@ exits 0 "a resume has --unsafe-lua of its run"
 
 rm -rf state repaired
 OPSHOST_STATE=state run run --unsafe-lua p.lua
-printed=$(sed -n 's/.*Go on with: //p' "$TMPDIR/stderr")
+advice=$(sed -n 's/.*Go on with: //p' "$TMPDIR/stderr")
 touch repaired
 cd elsewhere
-holds "the printed command finds a relative state folder" env OPSHOST_STATE=state PATH="${OPSHOST%/*}:$PATH" sh -c "${printed:-false}"
+holds "the printed command finds a relative state folder" env OPSHOST_STATE=state PATH="${OPSHOST%/*}:$PATH" sh -c "${advice:-false}"
 finish

@@ -60,7 +60,8 @@ test("values are bound, never put into the text", function()
   local evil = "'; DROP TABLE x; -- \\"
   local row = db:one("SELECT ? AS a, ? AS b, ? AS c, ? AS d, ? AS e", { evil, 1, 2.5, true, "\255\0" })
   t.equal({ row.a, row.b, row.c, row.d, row.e }, { evil, 1, 2.5, 1, "\255\0" })
-  t.raises("usage.argument", "value 1 is {}: a statement takes strings, numbers, booleans, secrets and ops.null", function()
+  local refusal = "value 1 is {}: a statement takes strings, numbers, booleans, secrets and ops.null"
+  t.raises("usage.argument", refusal, function()
     db:query("SELECT ?", { {} })
   end)
 end)
