@@ -34,7 +34,10 @@ ID=debian\nVERSION_ID="11"\nPRETTY_NAME="Debian GNU/Linux 11 (bullseye)"\n|Debia
 ID=debian\nPRETTY_NAME="Debian GNU/Linux trixie/sid"\n|Debian GNU/Linux trixie/sid
 ID=arch\n|arch
 END
-[[ -z $root ]] || finish
+if [[ -n $root ]]; then
+  finish
+  exit
+fi
 
 printf 'ID=debian\nVERSION_ID="12"\n' >os-release
 printf '#!/bin/sh\necho "E: Unable to fetch some archives" >&2\nexit 100\n' >tree/tools/install-packages

@@ -425,7 +425,7 @@ run run p.lua
 run resume --rollback last
 exits 2 "an undo that fails"
 run runs
-holds "is no run that was killed" grep -Eq '^[0-9-]+ .* rollback failed +root' <(head -n 2 "$TMPDIR/stdout")
+holds "is no run that was killed" grep -Eq "^[0-9-]+ .* rollback failed +$(id -un)" <(head -n 2 "$TMPDIR/stdout")
 run abandon last --reason "it stays"
 
 sed 's/^return require/local _ = require/' p.lua >unreturned.lua

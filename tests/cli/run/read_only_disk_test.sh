@@ -9,7 +9,8 @@ mkdir disk
 mount -t tmpfs tmpfs disk
 echo 'print "ran"' >disk/quiet.lua
 echo 'require("local").write_file("disk/out.txt", "x")' >disk/writes.lua
-mount -o remount,ro disk
+# Without the old options: in a user namespace they name a uid that is not valid there.
+mount --options-mode ignore -o remount,ro disk
 
 run run disk/quiet.lua
 exits 0 "a script that writes nothing"
