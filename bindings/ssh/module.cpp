@@ -1,5 +1,3 @@
-#include <libssh2.h>
-
 #include "bindings/common/argument_checks.hpp"
 #include "bindings/ssh/config/look_up.hpp"
 #include "bindings/ssh/errors.hpp"
@@ -12,6 +10,7 @@
 #include "bindings/ssh/files/remote_file.hpp"
 #include "bindings/ssh/host.hpp"
 #include "bindings/ssh/hosts_command.hpp"
+#include "bindings/ssh/transport/library.hpp"
 #include "host/cli/binding.hpp"
 
 namespace opshost::ssh {
@@ -281,7 +280,7 @@ void declare(Module& module) {
 cli::Binding binding() {
   return {.modules = {{"ssh", "Commands, files and ports of other machines", declare}},
           .commands = {hosts_command},
-          .libraries = {{"libssh2", [] { return std::string(libssh2_version(0)); }}}};
+          .libraries = {{"libssh2", library_version_and_limits}}};
 }
 
 }  // namespace opshost::ssh

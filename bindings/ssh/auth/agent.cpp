@@ -103,9 +103,10 @@ std::string agent_sign(const std::string& path, const std::string& public_key, s
   if (reader.byte() != kSignResponse) throw failed(path, "refused to sign");
   const std::string_view blob = reader.string();
   WireReader signature(blob);
-  signature.string();  // the algorithm's name
+  const std::string_view used = signature.string();
   const std::string_view bytes = signature.string();
   if (!signature.good()) throw failed(path, "answered a damaged signature");
+  if (flags != 0 && used != algorithm) throw failed(path, "cannot sign with " + algorithm);
   return std::string(bytes);
 }
 

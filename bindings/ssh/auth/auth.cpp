@@ -1,9 +1,10 @@
 #include <algorithm>
-#include <cstdlib>
+#include <array>
 #include <cstring>
 #include <utility>
 
 #include "bindings/ssh/auth/agent.hpp"
+#include "bindings/ssh/auth/key_request.hpp"
 #include "bindings/ssh/auth/public_key.hpp"
 #include "bindings/ssh/transport/library.hpp"
 #include "bindings/ssh/transport/opening.hpp"
@@ -17,40 +18,16 @@ namespace {
 
 constexpr std::size_t kShownWords = 200;
 
-/// One signature, passed between libssh2, which requests it, and the code that creates it.
-struct Signing {
-  std::string data;
-  std::optional<std::string> signature;
-  bool refused = false;  ///< the key cannot sign
-};
-
-int sign_callback(LIBSSH2_SESSION*, unsigned char** signature, size_t* size, const unsigned char* data,
-                  size_t data_size, void** abstract) {
-  auto& signing = *static_cast<Signing*>(*abstract);
-  if (signing.refused) return LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED;  // libssh2 then gives up on this key
-  if (!signing.signature) {
-    const void* bytes = data;
-    signing.data.assign(static_cast<const char*>(bytes), data_size);
-    return LIBSSH2_ERROR_EAGAIN;  // libssh2 will call again
-  }
-  *size = signing.signature->size();
-  // NOLINTNEXTLINE(cppcoreguidelines-no-malloc,cppcoreguidelines-owning-memory): libssh2 frees it.
-  *signature = static_cast<unsigned char*>(std::malloc(*size));
-  if (*signature == nullptr) return LIBSSH2_ERROR_ALLOC;
-  std::memcpy(*signature, signing.signature->data(), *size);
-  return 0;
-}
-
-/// The algorithm named in the request that is to be signed (RFC 4252 7).
-std::string algorithm_in(std::string_view request) {
-  WireReader reader(request);
-  reader.string();
-  reader.byte();
-  reader.string();
-  reader.string();
-  reader.string();
-  reader.byte();
-  return std::string(reader.string());
+/// The signature algorithms for RSA keys, the most likely first. libssh2 1.10 does not ask the server for its list, and
+/// each refused one counts against MaxAuthTries.
+std::array<const char*, 3> rsa_algorithms(const Session& session, const Progress& progress) {
+  constexpr std::string_view kOpenSsh = "SSH-2.0-OpenSSH_";
+  const char* banner = libssh2_session_banner_get(session.raw());
+  const std::string_view server = banner == nullptr ? "" : banner;
+  const bool is_recent = server.starts_with(kOpenSsh) && strverscmp(banner + kOpenSsh.size(), "7.2") >= 0;
+  if (is_recent || has_name(progress.host_keys, "rsa-sha2-512")) return {"rsa-sha2-512", "rsa-sha2-256", "ssh-rsa"};
+  if (has_name(progress.host_keys, "rsa-sha2-256")) return {"rsa-sha2-256", "ssh-rsa", "rsa-sha2-512"};
+  return {"ssh-rsa", "rsa-sha2-256", "rsa-sha2-512"};
 }
 
 void interactive_callback(const char*, int, const char*, int, int prompts, const LIBSSH2_USERAUTH_KBDINT_PROMPT* asked,
@@ -67,20 +44,21 @@ void interactive_callback(const char*, int, const char*, int, int prompts, const
 class Login {
  public:
   Login(Call& call, const ConnectOptions& options, Session& session, Progress& progress)
-      : call_(call), options_(options), session_(session), progress_(progress) {}
+      : call_(call),
+        options_(options),
+        session_(session),
+        progress_(progress),
+        rsa_algorithms_(rsa_algorithms(session, progress)) {}
 
+  /// A server may require several factors, in its own order (AuthenticationMethods). Each round finds one.
   Awaitable<void> run() {
-    if (co_await with_keys()) co_return;
-    if (co_await with_agent()) co_return;
-    const std::string offered = co_await offered_methods();
-    if (offered.empty()) co_return;  // the server accepts everybody
-    // Sends the password by only one method: two failures could lock the account.
-    if (!options_.password.empty() && offers(offered, "password")) {
-      if (co_await with_password()) co_return;
-    } else if (!options_.password.empty() && offers(offered, "keyboard-interactive")) {
-      if (co_await with_questions()) co_return;
+    for (;;) {
+      const Outcome outcome = co_await next_factor();
+      if (outcome == Outcome::logged_in) co_return;
+      if (outcome == Outcome::refused) throw refused();
+      tried_.clear();
+      rsa_keys_.clear();
     }
-    throw refused(offered);
   }
 
   /// The error if the server ended the connection during the login.
@@ -101,42 +79,86 @@ class Login {
  private:
   using Sign = std::function<Awaitable<std::string>(std::string data, std::string algorithm)>;
 
+  enum class Outcome : std::uint8_t { refused, needs_more, logged_in };
+  struct Key {
+    std::string public_key;
+    Sign sign;
+    std::string what;  ///< for messages
+  };
+
+  Awaitable<Outcome> next_factor() {
+    Outcome outcome = co_await with_keys();
+    if (outcome == Outcome::refused) outcome = co_await with_agent();
+    if (outcome != Outcome::refused) co_return outcome;
+    if (accepted_.empty()) methods_ = co_await offered_methods();
+    if (methods_.empty()) co_return Outcome::logged_in;  // the server accepts everybody
+    // Sends the password only once, by one method: two failures could lock the account.
+    const bool has_password = !options_.password.empty() && !sent_password_;
+    if (has_password && has_name(methods_, "password")) {
+      outcome = co_await with_password();
+    } else if (has_password && has_name(methods_, "keyboard-interactive")) {
+      outcome = co_await with_questions();
+    }
+    if (outcome == Outcome::refused) outcome = co_await with_other_rsa_algorithms();
+    co_return outcome;
+  }
+
+  [[nodiscard]] bool takes_keys() const { return methods_.empty() || has_name(methods_, "publickey"); }
+
   /// Keys from files, in order. If a private key cannot be read, the agent signs with it.
-  Awaitable<bool> with_keys() {
+  Awaitable<Outcome> with_keys() {
     for (const Identity& identity : progress_.plan.identities) {
-      const std::string what = "key " + identity.file + " (" + key_type(identity.public_key) + ")";
-      std::string owner = ecdsa_key_of_certificate(identity.public_key);
-      if (owner.empty()) owner = identity.public_key;
-      Sign sign;
+      if (!takes_keys()) break;
+      Key key{identity.public_key, {}, "key " + identity.file + " (" + key_type(identity.public_key) + ")"};
+      const std::string owner = plain_key(identity.public_key);
       if (identity.key) {
-        sign = signed_by_key(identity.key);
+        key.sign = signed_by_key(identity.key);
       } else if (co_await agent_has(owner)) {
-        sign = signed_by_agent(owner);
+        key.sign = signed_by_agent(owner);
+      } else if (co_await agent_has(identity.public_key)) {
+        key.sign = signed_by_agent(identity.public_key);
       } else {
         note_closed(identity);
         continue;
       }
-      if (co_await with_public_key(identity.public_key, sign, what)) co_return true;
+      const Outcome outcome = co_await with_key(key, 0);
+      if (outcome != Outcome::refused) co_return outcome;
     }
-    co_return false;
+    co_return Outcome::refused;
   }
 
   /// Keys that only the agent has.
-  Awaitable<bool> with_agent() {
-    if (progress_.plan.only_identities) co_return false;
+  Awaitable<Outcome> with_agent() {
+    if (progress_.plan.only_identities) co_return Outcome::refused;
     co_await ask_agent();
-    for (const AgentKey& key : *agent_keys_) {
-      if (is_identity(key.public_key)) continue;
-      const std::string type = key_type(key.public_key);
-      const std::string what = "agent key " + key.comment + " (" + type + ")";
+    for (const AgentKey& held : *agent_keys_) {
+      if (!takes_keys() || is_identity(held.public_key)) continue;
+      const std::string type = key_type(held.public_key);
+      const Key key{held.public_key, signed_by_agent(held.public_key), "agent key " + held.comment + " (" + type + ")"};
       if (const std::string why = why_not_possible(type); !why.empty()) {
-        progress_.plan.unusable_keys.push_back(what + ": " + why);
+        note_unusable(key.what + ": " + why);
         continue;
       }
-      const Sign sign = signed_by_agent(key.public_key);
-      if (co_await with_public_key(key.public_key, sign, what)) co_return true;
+      const Outcome outcome = co_await with_key(key, 0);
+      if (outcome != Outcome::refused) co_return outcome;
     }
-    co_return false;
+    co_return Outcome::refused;
+  }
+
+  /// Comes last, so that it cannot use up the attempts that another key or the password needs.
+  Awaitable<Outcome> with_other_rsa_algorithms() {
+    try {
+      for (std::size_t algorithm = 1; algorithm < rsa_algorithms_.size() && takes_keys(); ++algorithm) {
+        for (const Key& key : rsa_keys_) {
+          const Outcome outcome = co_await with_key(key, algorithm);
+          if (outcome != Outcome::refused) co_return outcome;
+        }
+      }
+    } catch (const Error& error) {
+      // Reaching MaxAuthTries here is no news: everything was refused before.
+      if (error.code() != "ssh.lost" || session_.last_words().find("uthentication fail") == std::string::npos) throw;
+    }
+    co_return Outcome::refused;
   }
 
   /// Lists the agent's keys once.
@@ -200,46 +222,61 @@ class Login {
       const std::string lacks = "the agent at " + progress_.plan.agent + " does not have it";
       throw progress_.failure("ssh.key", "key " + why + "; " + (agent_failure_.empty() ? lacks : agent_failure_));
     }
-    progress_.plan.unusable_keys.push_back(why);
+    note_unusable(why);
   }
 
-  Awaitable<bool> with_public_key(const std::string& public_key, Sign sign, std::string what) {
-    Signing signing;
-    void* abstract = &signing;
-    trying_ = what;
-    for (;;) {
-      const auto attempt = [&]() -> long {
-        const int answer = libssh2_userauth_publickey(session_.raw(), progress_.plan.user.c_str(), bytes(public_key),
-                                                      public_key.size(), sign_callback, &abstract);
-        const bool asks =
-            answer == LIBSSH2_ERROR_EAGAIN && !signing.data.empty() && !signing.signature && !signing.refused;
-        return asks ? kAsksForSignature : answer;
-      };
-      const long answer = co_await session_.repeat(attempt, &call_.stop());
-      if (answer == 0) co_return true;
-      throw_if_ended();
-      if (answer != kAsksForSignature) {
-        if (!signing.refused) note_refusal(what, public_key);
-        co_return false;
-      }
-      // A named variable, because g++ 12 loses temporaries in calls that are awaited.
-      std::string data = signing.data;
-      std::string algorithm = algorithm_in(data);
-      std::optional<Error> failed;
+  void note_unusable(const std::string& why) {
+    std::vector<std::string>& all = progress_.plan.unusable_keys;
+    if (std::ranges::find(all, why) == all.end()) all.push_back(why);
+  }
+
+  /// `algorithm`: index into rsa_algorithms_.
+  Awaitable<Outcome> with_key(const Key& key, std::size_t algorithm) {
+    const std::string plain = plain_key(key.public_key);
+    if (std::ranges::find(used_keys_, plain) != used_keys_.end()) co_return Outcome::refused;
+    KeyRequest request(session_, progress_.plan.user, key.public_key, rsa_algorithms_.at(algorithm));
+    trying_ = algorithm == 0 ? key.what : "";
+    const auto attempt = [&request]() -> long { return request.attempt(); };
+    long answer = co_await session_.repeat(attempt, &call_.stop());
+    bool may_help = answer != KeyRequest::kWantsSignature;  // another algorithm
+    if (answer == KeyRequest::kWantsSignature) {
+      // Named variables, because g++ 12 loses temporaries in calls that are awaited.
+      std::string data = request.data();
+      std::string name = request.algorithm();
       try {
-        signing.signature = co_await sign(std::move(data), std::move(algorithm));
+        std::string signature = co_await key.sign(std::move(data), std::move(name));
+        request.sign(std::move(signature));
       } catch (const Error& error) {
         if (call_.stop().stopped()) throw;
-        failed = error;
+        request.give_up();
+        if (algorithm == 0) trying_ += ", for which " + error.message();
+        // Do not ask an agent again whose owner has declined.
+        may_help = error.message().find("cannot sign with") != std::string::npos;
       }
-      if (failed) {
-        signing.refused = true;
-        tried_.push_back(what + ", for which " + failed->message());
-      }
+      answer = co_await session_.repeat(attempt, &call_.stop());
     }
+    const Outcome outcome = outcome_of(answer, key.what);
+    if (outcome == Outcome::needs_more) used_keys_.push_back(plain);
+    if (algorithm == 0 && may_help && !has_rsa_sha2() && key_type(plain) == "ssh-rsa") rsa_keys_.push_back(key);
+    co_return outcome;
   }
 
-  Awaitable<bool> with_password() {
+  /// Records libssh2's answer to a login request.
+  Outcome outcome_of(long answer, const std::string& what) {
+    if (answer == 0) return Outcome::logged_in;
+    throw_if_ended();
+    const auto refusal = session_.take_refusal();
+    if (refusal) methods_ = refusal->methods;
+    if (refusal && refusal->partial) {
+      accepted_ += (accepted_.empty() ? "" : " and ") + what;
+      return Outcome::needs_more;
+    }
+    if (!trying_.empty()) tried_.push_back(trying_);
+    return Outcome::refused;
+  }
+
+  Awaitable<Outcome> with_password() {
+    sent_password_ = true;
     const std::string password = options_.password.reveal();
     const std::string& user = progress_.plan.user;
     trying_ = "password";
@@ -251,12 +288,11 @@ class Login {
     if (answer == LIBSSH2_ERROR_PASSWORD_EXPIRED) {
       throw progress_.failure("ssh.auth", "the password has expired: log in by hand and change it");
     }
-    throw_if_ended();
-    if (answer != 0) tried_.emplace_back("password");
-    co_return answer == 0;
+    co_return outcome_of(answer, "password");
   }
 
-  Awaitable<bool> with_questions() {
+  Awaitable<Outcome> with_questions() {
+    sent_password_ = true;
     const std::string password = options_.password.reveal();
     const std::string& user = progress_.plan.user;
     session_.set_answer(&password);
@@ -273,9 +309,7 @@ class Login {
       throw;
     }
     session_.set_answer(nullptr);
-    throw_if_ended();
-    if (answer != 0) tried_.emplace_back("keyboard-interactive");
-    co_return answer == 0;
+    co_return outcome_of(answer, "keyboard-interactive");
   }
 
   Awaitable<std::string> offered_methods() {
@@ -294,22 +328,13 @@ class Login {
     co_return methods;
   }
 
-  static bool offers(const std::string& methods, const std::string& method) {
-    return ("," + methods + ",").find("," + method + ",") != std::string::npos;
-  }
-
-  void note_refusal(const std::string& what, const std::string& public_key) {
-    std::string refusal = what;
-    if (key_type(public_key) == "ssh-rsa" && !has_rsa_sha2()) {
-      refusal += ", which " + library_name() +
-                 " signs with SHA-1 only: servers since OpenSSH 8.8 refuse that; use an ed25519 or ecdsa key";
-    }
-    tried_.push_back(std::move(refusal));
-  }
-
-  Error refused(const std::string& offered) const {
+  [[nodiscard]] Error refused() const {
     std::string message = tried_.empty() ? "there was nothing to log in with" : "the server refused " + all_tried();
-    message += "; it takes " + offered;
+    if (!accepted_.empty()) {
+      message = "the server accepted " + accepted_ + ", and requires another factor (AuthenticationMethods there)" +
+                (tried_.empty() ? "" : "; it refused " + all_tried());
+    }
+    message += "; it takes " + methods_;
     for (const std::string& unusable : progress_.plan.unusable_keys) message += "; not tried: " + unusable;
     return progress_.failure("ssh.auth", message);
   }
@@ -326,16 +351,16 @@ class Login {
     return text;
   }
 
-  static constexpr long kAsksForSignature = 1;
-  static const unsigned char* bytes(const std::string& text) {
-    const void* data = text.data();
-    return static_cast<const unsigned char*>(data);
-  }
-
   Call& call_;
   const ConnectOptions& options_;
   Session& session_;
   Progress& progress_;
+  std::array<const char*, 3> rsa_algorithms_;
+  std::vector<Key> rsa_keys_;           ///< refused with the first of rsa_algorithms_
+  std::string methods_;                 ///< what the server takes next; empty: not known yet
+  std::string accepted_;                ///< the factors that the server has accepted
+  std::vector<std::string> used_keys_;  ///< the keys among those factors
+  bool sent_password_ = false;
   std::vector<std::string> tried_;
   std::optional<std::vector<AgentKey>> agent_keys_;  ///< nullopt: not listed yet
   std::string agent_failure_;

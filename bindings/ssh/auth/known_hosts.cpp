@@ -7,7 +7,6 @@
 #include <array>
 
 #include "bindings/ssh/config/wildcard.hpp"
-#include "bindings/ssh/transport/library.hpp"
 #include "bindings/ssh/transport/wire.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -78,8 +77,7 @@ KnownHosts KnownHosts::parse(std::string text, const std::string& file) {
       names = names.substr(0, find_false_blank(names));
       hosts.notes_.push_back({std::string(names), place + false_blank_problem(whole.substr(blank))});
     } else if (authority) {
-      hosts.notes_.push_back({std::string(names), place + "a certificate authority vouches for it, and " +
-                                                      library_name() + " cannot check certificates of hosts"});
+      hosts.authorities_.push_back({std::string(names), {std::string(type), std::move(key), false, file, number}});
     } else {
       hosts.add({std::string(names), {std::string(type), std::move(key), revoked, file, number}});
     }
@@ -113,6 +111,15 @@ std::vector<KnownKey> KnownHosts::keys_of(const std::string& name) const {
   std::sort(found.begin(), found.end());
   std::vector<KnownKey> keys;
   for (const std::size_t index : found) keys.push_back(entries_[index].key);
+  return keys;
+}
+
+std::vector<std::string> KnownHosts::authorities_of(const std::string& name) const {
+  const std::string wanted = lower_case(name);
+  std::vector<std::string> keys;
+  for (const Entry& entry : authorities_) {
+    if (names_host(entry.names, wanted)) keys.push_back(entry.key.key);
+  }
   return keys;
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// Reads the known_hosts files of OpenSSH: plain and hashed names, patterns, [host]:port, @revoked.
+// Reads the known_hosts files of OpenSSH: plain and hashed names, patterns, [host]:port, @revoked, @cert-authority.
 #include <memory>
 #include <string>
 #include <string_view>
@@ -26,8 +26,9 @@ class KnownHosts {
   /// The keys of a host by its name in the files: "db1" for port 22, "[db1]:2222" for others. Includes revoked keys
   /// whose pattern matches the name.
   [[nodiscard]] std::vector<KnownKey> keys_of(const std::string& name) const;
-  /// Possible reasons for a missing key: the host has a certificate, which libssh2 cannot verify, or its line contains
-  /// a character that only looks like a blank.
+  /// The keys of the certificate authorities for a host.
+  [[nodiscard]] std::vector<std::string> authorities_of(const std::string& name) const;
+  /// Possible reasons for a missing key: the host's line contains a character that only looks like a blank.
   [[nodiscard]] std::vector<std::string> notes_of(const std::string& name) const;
 
  private:
@@ -46,6 +47,7 @@ class KnownHosts {
   /// hundreds of hosts.
   std::unordered_map<std::string, std::vector<std::size_t>> named_;
   std::vector<std::size_t> others_;  ///< indexes of the entries with patterns or hashed names
+  std::vector<Entry> authorities_;
   std::vector<Note> notes_;
 };
 

@@ -77,6 +77,7 @@ void set_place(Plan& plan, const ConnectOptions& options, const ClientConfig& co
   plan.port = config.port.value_or(22);
   plan.user = config.user.value_or(machine.user);
   plan.known_as = config.host_key_alias.value_or(known_name(plan.host, plan.port));
+  plan.principal = config.host_key_alias.value_or(plan.host);
   const Duration configured = config.connect_timeout.value_or(Duration::zero());
   plan.connect_timeout = options.connect_timeout.value_or(configured > Duration::zero() ? configured : kConnectTimeout);
   plan.keepalive = options.keepalive.value_or(config.alive_every.value_or(kKeepalive));
@@ -112,7 +113,7 @@ void set_agent(Plan& plan, const ConnectOptions& options, const ClientConfig& co
 void refuse_impossible(std::string_view type) {
   const std::string why = why_not_possible(type);
   if (why.empty()) return;
-  throw key_error("unsupported", why + (is_fido_type(type) ? "; make one for it with ssh-keygen -t ed25519" : ""));
+  throw key_error("unsupported", why + "; make one for it with ssh-keygen -t ed25519");
 }
 
 /// Adds the certificate of a key before the key itself, the order that ssh uses.
@@ -124,7 +125,7 @@ void add_certificate(Plan& plan, const std::string& file) {
     plan.unusable_keys.push_back(file + ": " + why);
     return;
   }
-  const std::string key = ecdsa_key_of_certificate(certificate);
+  const std::string key = plain_key(certificate);
   const auto owner = std::find_if(plan.identities.begin(), plan.identities.end(),
                                   [&key](const Identity& identity) { return identity.public_key == key; });
   if (owner != plan.identities.end()) {
@@ -260,7 +261,9 @@ void LocalFiles::add_known_keys(Plan& plan, const ConnectOptions& options, const
     if (hosts == nullptr) continue;
     for (KnownKey& key : hosts->keys_of(plan.known_as)) plan.known_keys.push_back(std::move(key));
     for (const std::string& note : hosts->notes_of(plan.known_as)) plan.known_hosts_notes.push_back(note);
+    for (std::string& key : hosts->authorities_of(plan.known_as)) plan.authorities.push_back(std::move(key));
     if (config.host_key_alias || plan.port == 22) continue;
+    for (std::string& key : hosts->authorities_of(plan.host)) plan.authorities.push_back(std::move(key));
     for (KnownKey& key : hosts->keys_of(plan.host)) {
       key.without_port = true;
       plan.known_keys.push_back(std::move(key));

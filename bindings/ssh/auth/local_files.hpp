@@ -32,8 +32,10 @@ struct Plan {
   std::string host;   ///< host to connect to
   std::uint16_t port = 22;
   std::string user;
-  std::string known_as;  ///< its name in known_hosts
+  std::string known_as;   ///< its name in known_hosts
+  std::string principal;  ///< its name in a certificate
   std::vector<KnownKey> known_keys;
+  std::vector<std::string> authorities;        ///< keys that may sign its certificate
   std::vector<std::string> known_hosts_files;  ///< never empty
   std::string new_keys_file;                   ///< file for new keys
   std::vector<std::string> known_hosts_notes;  ///< why a key may be missing: "/root/.ssh/known_hosts:3:8: ..."

@@ -222,7 +222,6 @@ std::string public_key_of(const EVP_PKEY& key) {
 }
 
 const EVP_MD* digest_for(std::string_view algorithm) {
-  algorithm = algorithm.substr(0, algorithm.find("-cert-v"));
   if (algorithm == "ssh-ed25519") return nullptr;
   if (algorithm == "ssh-rsa") return EVP_sha1();
   if (algorithm == "rsa-sha2-256" || algorithm == "ecdsa-sha2-nistp256") return EVP_sha256();
@@ -241,7 +240,69 @@ std::string ecdsa_numbers(std::string_view der) {
       .take();
 }
 
+/// The reverse of ecdsa_numbers.
+std::string ecdsa_der(std::string_view numbers) {
+  WireReader reader(numbers);
+  const std::unique_ptr<ECDSA_SIG, Freed<ECDSA_SIG_free>> signature(ECDSA_SIG_new());
+  Number r = big_number(reader.string());
+  Number s = big_number(reader.string());
+  ECDSA_SIG_set0(signature.get(), r.release(), s.release());
+  std::string der(static_cast<std::size_t>(std::max(i2d_ECDSA_SIG(signature.get(), nullptr), 0)), '\0');
+  unsigned char* at = bytes_of(der);
+  i2d_ECDSA_SIG(signature.get(), &at);
+  return der;
+}
+
+/// nullptr: an unknown type. Throws Error("ssh.key") for invalid numbers.
+KeyPointer read_public(std::string_view public_key) {
+  WireReader fields(public_key);
+  const std::string_view type = fields.string();
+  const std::string_view first = fields.string();
+  if (type == "ssh-ed25519") {
+    return KeyPointer(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, bytes_of(first), first.size()));
+  }
+  const std::string_view second = fields.string();
+  const ParamBuilder builder(OSSL_PARAM_BLD_new());
+  if (type == "ssh-rsa") {
+    const Number e = big_number(first);
+    const Number n = big_number(second);
+    OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, e.get());
+    OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_N, n.get());
+    return key_from("RSA", builder.get());
+  }
+  for (const Curve& curve : kCurves) {
+    if (type != "ecdsa-sha2-" + std::string(curve.ssh)) continue;
+    OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.openssl, 0);
+    OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, second.data(), second.size());
+    return key_from("EC", builder.get());
+  }
+  return nullptr;
+}
+
 }  // namespace
+
+bool is_signed_by(std::string_view public_key, std::string_view data, std::string_view signature) {
+  WireReader reader(signature);
+  const std::string_view algorithm = reader.string();
+  std::string bytes(reader.string());
+  const std::string type = key_type(public_key);
+  const bool matches =
+      type == "ssh-rsa" ? algorithm == "rsa-sha2-256" || algorithm == "rsa-sha2-512" : algorithm == type;
+  if (!reader.good() || !matches) return false;
+  if (algorithm.starts_with("ecdsa-")) bytes = ecdsa_der(bytes);
+  KeyPointer key;
+  try {
+    key = read_public(public_key);
+  } catch (const Error&) {  // an invalid key has signed nothing
+    key = nullptr;
+  }
+  const std::unique_ptr<EVP_MD_CTX, Freed<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
+  const bool is_right =
+      key != nullptr && EVP_DigestVerifyInit(context.get(), nullptr, digest_for(algorithm), nullptr, key.get()) == 1 &&
+      EVP_DigestVerify(context.get(), bytes_of(bytes), bytes.size(), bytes_of(data), data.size()) == 1;
+  ERR_clear_error();
+  return is_right;
+}
 
 PrivateKey::PrivateKey(std::shared_ptr<EVP_PKEY> key, std::string public_key)
     : key_(std::move(key)), public_key_(std::move(public_key)), type_(key_type(public_key_)) {}

@@ -33,4 +33,7 @@ class PrivateKey {
   std::string type_;
 };
 
+/// True if `signature`, with its algorithm's name, is the public key's signature of `data`. Never for SHA-1.
+bool is_signed_by(std::string_view public_key, std::string_view data, std::string_view signature);
+
 }  // namespace opshost::ssh

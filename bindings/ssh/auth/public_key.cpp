@@ -33,25 +33,31 @@ bool is_certificate_type(std::string_view type) { return type.find("-cert-v") !=
 
 bool is_fido_type(std::string_view type) { return type.starts_with("sk-") || type.starts_with("webauthn-sk-"); }
 
-std::string ecdsa_key_of_certificate(std::string_view certificate) {
-  WireReader reader(certificate);
-  const std::string_view type = reader.string();
-  if (!type.starts_with("ecdsa-") || !is_certificate_type(type)) return {};
-  reader.string();  // skip the nonce
-  const std::string_view curve = reader.string();
-  const std::string_view point = reader.string();
-  if (!reader.good()) return {};
-  return WireWriter().string("ecdsa-sha2-" + std::string(curve)).string(curve).string(point).take();
+std::string_view plain_type(std::string_view type) {
+  if (type.ends_with(kCertificateSuffix)) type.remove_suffix(kCertificateSuffix.size());
+  return type;
+}
+
+std::string read_certified_key(WireReader& certificate) {
+  const std::string_view type = certificate.string();
+  const std::string_view plain = plain_type(type);
+  const bool has_two_fields = plain == "ssh-rsa" || plain.starts_with("ecdsa-sha2-");
+  if (plain == type || (!has_two_fields && plain != "ssh-ed25519")) return {};
+  certificate.string();  // skip the nonce
+  WireWriter key;
+  key.string(plain).string(certificate.string());
+  if (has_two_fields) key.string(certificate.string());
+  return certificate.good() ? key.take() : std::string();
+}
+
+std::string plain_key(std::string_view public_key) {
+  WireReader reader(public_key);
+  const std::string key = read_certified_key(reader);
+  return key.empty() ? std::string(public_key) : key;
 }
 
 std::string why_not_possible(std::string_view type) {
-  if (is_fido_type(type)) return library_name() + " cannot log in with FIDO keys";
-  // libssh2 puts the certificate's type into the signature, but the server expects the key's type. Only for ecdsa does
-  // libssh2 do it right.
-  if (is_certificate_type(type) && !type.starts_with("ecdsa-")) {
-    return library_name() + " cannot log in with certificates other than ecdsa ones";
-  }
-  return {};
+  return is_fido_type(type) ? library_name() + " cannot log in with FIDO keys" : std::string();
 }
 
 }  // namespace opshost::ssh

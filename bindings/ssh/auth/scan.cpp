@@ -7,6 +7,7 @@
 #include "bindings/net/call_with_timeout.hpp"
 #include "bindings/ssh/transport/connection.hpp"
 #include "bindings/ssh/transport/library.hpp"
+#include "bindings/ssh/transport/wire.hpp"
 
 namespace opshost::ssh {
 
@@ -57,8 +58,7 @@ bool is_worth_asking(const Plan& plan, const std::string& type) {
 /// True if the server offers no host key of the type. A connection without a login counts against our address
 /// (PerSourcePenalties), so the scan saves it. RSA is always asked for: servers offer it under other names.
 bool has_none(const Progress& progress, const std::string& type) {
-  return type != "ssh-rsa" && !progress.host_keys.empty() &&
-         ("," + progress.host_keys + ",").find("," + type + ",") == std::string::npos;
+  return type != "ssh-rsa" && !progress.host_keys.empty() && !has_name(progress.host_keys, type);
 }
 
 ScannedKey scanned(const Plan& plan, const HostKey& shown) {

@@ -1,7 +1,9 @@
+#include <algorithm>
 #include <utility>
 
 #include "bindings/net/connect.hpp"
 #include "bindings/net/failure.hpp"
+#include "bindings/ssh/auth/host_certificate.hpp"
 #include "bindings/ssh/transport/library.hpp"
 #include "bindings/ssh/transport/opening.hpp"
 #include "bindings/ssh/transport/server_offer.hpp"
@@ -124,21 +126,28 @@ Error host_key_error(const Progress& progress, const HostKey& shown, const char*
 
 std::string shown_key(const HostKey& key) { return key.type + " " + key.fingerprint; }
 
+/// `what`: the role of the key, for the message.
+void refuse_if_revoked(const Progress& progress, const HostKey& shown, const std::string& key,
+                       const std::string& what) {
+  for (const KnownKey& known : progress.plan.known_keys) {
+    if (!known.revoked || known.key != key) continue;
+    throw host_key_error(progress, shown, "ssh.host_key_changed",
+                         what + " " + known.type + " " + fingerprint(key) + ", which " + known.file + ":" +
+                             std::to_string(known.line) + " marks as revoked: do not connect; find out who answers");
+  }
+}
+
 /// True if known_hosts has this key; throws if it has another one or the key is revoked. `any_type`: also accept a key
 /// of a type that known_hosts lacks.
 bool is_known(const Progress& progress, const HostKey& shown, bool any_type) {
   const Plan& plan = progress.plan;
+  refuse_if_revoked(progress, shown, shown.key, "it shows the key");
   const KnownKey* other = nullptr;
   bool known = false;
   bool known_without_port = false;
   bool has_keys = false;
   for (const KnownKey& key : plan.known_keys) {
     const bool same = key.key == shown.key;
-    if (key.revoked && same) {
-      throw host_key_error(progress, shown, "ssh.host_key_changed",
-                           "it shows the key " + shown_key(shown) + ", which " + key.file + ":" +
-                               std::to_string(key.line) + " marks as revoked: do not connect; find out who answers");
-    }
     if (key.revoked) continue;
     // A different key under the name without the port may belong to another server on that host.
     if (key.without_port) {
@@ -264,8 +273,28 @@ Awaitable<std::shared_ptr<Session>> shake_hands(Call& call, const ConnectOptions
   // A pinned fingerprint identifies the key, so any type may be requested.
   const bool pinned = is_pinned(options);
   std::string preference = host_key_preference(pinned ? std::vector<std::string>() : known_types(progress.plan));
-  auto session = co_await exchange_keys(call, std::move(route), progress, std::move(preference));
+  const bool has_authority = !pinned && !progress.plan.authorities.empty();
+  // With a certificate the host may have replaced its known keys by others.
+  if (has_authority && !known_types(progress.plan).empty()) preference += "," + host_key_preference({});
+  auto session = co_await exchange_keys(call, route, progress, std::move(preference));
   progress.stage = Stage::host_key;
+  HostKey shown = host_key_of(*session);
+  const auto is_shown = [&shown](const KnownKey& known) { return known.key == shown.key; };
+  if (has_authority && std::ranges::none_of(progress.plan.known_keys, is_shown)) {
+    const CertifiedKey certified = co_await certified_key(call, route, progress, shown.type);
+    refuse_if_revoked(progress, shown, certified.authority, "its certificate is signed by");
+    if (!certified.key.empty() && key_type(certified.key) != shown.type) {
+      session->close();
+      preference = host_key_preference({key_type(certified.key)});
+      session = co_await exchange_keys(call, route, progress, std::move(preference));
+      progress.stage = Stage::host_key;
+      shown = host_key_of(*session);
+    }
+    refuse_if_revoked(progress, shown, shown.key, "it shows the key");
+    if (!certified.key.empty() && certified.key == shown.key) co_return session;
+    progress.plan.known_hosts_notes.push_back(certified.key.empty() ? certified.problem
+                                                                    : "its certificate is for another key");
+  }
   co_await check_host_key(call, options, *session, progress);
   co_return session;
 }

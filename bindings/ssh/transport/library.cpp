@@ -14,6 +14,11 @@ bool has_rsa_sha2() {
 
 std::string library_name() { return std::string("libssh2 ") + libssh2_version(0); }
 
+std::string library_version_and_limits() {
+  const char* old = "RSA host keys and their certificates only with SHA-1; no -etm MACs; ";
+  return libssh2_version(0) + std::string(" (") + (has_rsa_sha2() ? "" : old) + "no FIDO keys)";
+}
+
 std::string host_key_preference(const std::vector<std::string>& known_types) {
   struct Algorithm {
     const char* name;

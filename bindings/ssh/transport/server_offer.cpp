@@ -20,9 +20,7 @@ std::vector<std::string> supported(const Session& session, int kind) {
 }
 
 bool has_one_of(const std::string& offered, const std::vector<std::string>& ours) {
-  const std::string list = "," + offered + ",";
-  return std::any_of(ours.begin(), ours.end(),
-                     [&list](const std::string& name) { return list.find("," + name + ",") != std::string::npos; });
+  return std::ranges::any_of(ours, [&offered](const std::string& name) { return has_name(offered, name); });
 }
 
 }  // namespace

@@ -95,10 +95,12 @@ void Session::start() {
 // Workaround: libssh2 cannot say whether an exit status arrived. Its allocator is ours, so we read each packet as it is
 // freed. Unnecessary once libssh2 has libssh2_channel_has_exit_status(), expected in 1.11.2.
 void Session::look_at(std::string_view block) {
-  constexpr char kChannelOpen = 90;  // message number, RFC 4254
+  constexpr char kLoginFailure = 51;  // message number, RFC 4252
+  constexpr char kChannelOpen = 90;   // message number, RFC 4254
   constexpr char kChannelClose = 97;
   constexpr char kChannelRequest = 98;
   constexpr std::size_t kEndWord = 11;  // length of "exit-status" and "exit-signal"
+  if (block.front() == kLoginFailure) note_refusal(block.substr(1));
   if (block.front() < kChannelOpen || block.front() > kChannelRequest) return;
   WireReader reader(block.substr(1));
   if (block.front() == kChannelOpen) {
@@ -115,6 +117,15 @@ void Session::look_at(std::string_view block) {
       known->second.told || reader.rest().starts_with("exit-status") || reader.rest().starts_with("exit-signal");
 }
 
+// The block may be something other than a packet, so only a plausible list of methods counts.
+void Session::note_refusal(std::string_view body) {
+  WireReader reader(body);
+  const std::string_view methods = reader.string();
+  const std::uint8_t partial = reader.byte();
+  const bool is_list = !methods.empty() && std::ranges::all_of(methods, [](char c) { return c > ' ' && c <= '~'; });
+  if (reader.good() && is_list && partial <= 1) refusal_ = Refusal{std::string(methods), partial == 1};
+}
+
 Session::Ending Session::ending_of(LIBSSH2_CHANNEL* channel) const {
   const auto number = numbers_.find(channel);
   const auto ending = number == numbers_.end() ? endings_.end() : endings_.find(number->second.ours);
@@ -129,10 +140,16 @@ bool Session::closed_untold(LIBSSH2_CHANNEL* channel) const {
 }
 
 // NOLINTBEGIN(cppcoreguidelines-no-malloc,cppcoreguidelines-owning-memory): libssh2's allocator
-void* Session::allocate(size_t size, void**) { return std::malloc(size); }
+void* Session::allocate(size_t size, void** self) {
+  void* block = std::malloc(size);
+  MemoryWatcher* watcher = static_cast<Session*>(*self)->watcher_;
+  if (watcher != nullptr && block != nullptr) watcher->allocated({static_cast<char*>(block), size});
+  return block;
+}
 void* Session::reallocate(void* block, size_t size, void**) { return std::realloc(block, size); }
 void Session::release(void* block, void** self) {
   if (block == nullptr) return;
+  if (MemoryWatcher* watcher = static_cast<Session*>(*self)->watcher_) watcher->freeing(block);
   const std::size_t size = malloc_usable_size(block);
   if (size > 0) static_cast<Session*>(*self)->look_at({static_cast<const char*>(block), size});
   std::free(block);

@@ -7,7 +7,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "bindings/ssh/transport/session_turns.hpp"
@@ -59,6 +61,27 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Answer to keyboard-interactive questions during a login.
   void set_answer(const std::string* answer) { answer_ = answer; }
   [[nodiscard]] const std::string* answer() const { return answer_; }
+  /// The server's answer to a login request that did not complete the login.
+  struct Refusal {
+    std::string methods;   ///< that can continue, separated by commas
+    bool partial = false;  ///< the request was accepted, and the server requires another one
+  };
+  /// The last one since the previous call. libssh2 does not report it.
+  std::optional<Refusal> take_refusal() { return std::exchange(refusal_, std::nullopt); }
+
+  /// Sees the memory that libssh2 allocates and frees.
+  class MemoryWatcher {
+   public:
+    MemoryWatcher() = default;
+    MemoryWatcher(const MemoryWatcher&) = delete;
+    MemoryWatcher& operator=(const MemoryWatcher&) = delete;
+    virtual ~MemoryWatcher() = default;
+    virtual void allocated(std::span<char> block) = 0;
+    virtual void freeing(const void* block) = 0;
+  };
+  /// nullptr: none.
+  void watch_memory(MemoryWatcher* watcher) { watcher_ = watcher; }
+
   /// Sends keep-alive requests while a call waits. The connection counts as lost when a request has no answer for four
   /// intervals.
   void keep_alive(Duration every);
@@ -191,6 +214,7 @@ class Session : public std::enable_shared_from_this<Session> {
     bool closed = false;
   };
   void look_at(std::string_view block);
+  void note_refusal(std::string_view body);
   [[nodiscard]] Ending ending_of(LIBSSH2_CHANNEL* channel) const;
 
   static void* allocate(size_t size, void** self);
@@ -216,6 +240,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string first_bytes_;
   bool keeps_first_bytes_ = true;
   const std::string* answer_ = nullptr;
+  std::optional<Refusal> refusal_;
+  MemoryWatcher* watcher_ = nullptr;
   std::optional<asio::steady_timer> alive_;
   std::uint64_t received_ = 0;  ///< in bytes
   std::uint64_t received_before_ = 0;

@@ -65,6 +65,10 @@ std::uint64_t WireReader::uint64() {
 
 std::string_view WireReader::string() { return raw(uint32()); }
 
+bool has_name(std::string_view list, std::string_view name) {
+  return ("," + std::string(list) + ",").find("," + std::string(name) + ",") != std::string::npos;
+}
+
 std::string base64(std::string_view bytes) {
   std::string text(4 * ((bytes.size() + 2) / 3), '\0');
   // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast): OpenSSL's bytes are unsigned.
