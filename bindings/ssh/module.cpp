@@ -29,8 +29,8 @@ std::shared_ptr<Job> job_named(std::shared_ptr<Connection> connection, std::stri
 
 const Raises kConnecting{
     "ssh.unreachable", "ssh.protocol", "ssh.host_key_unknown", "ssh.host_key_changed", "ssh.auth", "ssh.key",
-    "ssh.agent",       "ssh.config",   "ssh.known_hosts",      "ssh.channel",          "ssh.lost"};
-const Raises kRunning{"ssh.exit", "ssh.signal", "ssh.timeout", "ssh.cwd", "ssh.as_user"};
+    "ssh.agent",       "ssh.config",   "ssh.known_hosts",      "ssh.channel",          "ssh.lost", "ssh.shell"};
+const Raises kRunning{"ssh.exit", "ssh.signal", "ssh.timeout", "ssh.cwd", "ssh.as_user", "ssh.no_space"};
 
 // Long, because `connect_timeout` limits a scan, and may have any value.
 constexpr Duration kScanTimeout = std::chrono::minutes(10);
@@ -81,13 +81,15 @@ void declare_writing(HandleBuilder<Host>& host) {
               {{"path", "the file"}, {"content", "the new content"}, {"options", "mode, owner, group, parents"}},
               "Replace a file's content atomically: readers see the old or the new content",
               Says{"write {path}[ as {as_user}]"}, Repeatable{}, kConnecting, kFiles, kAsUser,
-              Raises{"ssh.no_space", "ssh.user_unknown"}, TouchesPath{1}, place::checks_path_and_mode(check_path));
+              Raises{"ssh.no_space", "ssh.user_unknown", "ssh.attributes"}, TouchesPath{1},
+              place::checks_path_and_mode(check_path));
   host.change(
       "put", put_file,
       {{"local_path", "the local file"}, {"path", "the target on the host"}, {"options", "options of the copy"}},
       "Copy a file from this machine to the host; the target is replaced atomically",
       Says{"copy {local_path} to {path}[ as {as_user}]"}, SendsFile{1}, Repeatable{}, kConnecting, kFiles, kAsUser,
-      Raises{"ssh.no_space", "ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{2}, Checks{&check_put});
+      Raises{"ssh.no_space", "ssh.attributes", "ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{2},
+      Checks{&check_put});
   host.change("mkdir", make_directory, {{"path", "the directory"}, {"options", "mode, owner, group, parents"}},
               "Create a directory, if it does not exist", Says{"create the directory {path}[ as {as_user}]"},
               Repeatable{}, kConnecting, kFiles, kAsUser, Raises{"ssh.user_unknown"}, TouchesPath{1},
@@ -133,9 +135,9 @@ void declare_jobs(Module& module, HandleBuilder<Host>& host) {
   module.type<Job>("Job", "A command whose pid, output and exit code are stored on the host", &Job::subject)
       .observe("status", &Job::status, {}, "Read its state", kConnecting, Raises{"ssh.job_unknown"})
       .observe("wait_exited", &Job::wait_exited, {{"options", "how long"}}, "Wait until it has ended", kConnecting,
-               Raises{"ssh.exit", "ssh.job_unknown", "wait.timeout"}, Returns{"its result"})
+               Raises{"ssh.exit", "ssh.job_unknown", "ssh.no_space", "wait.timeout"}, Returns{"its result"})
       .observe("follow", &Job::follow, {{"options", "how long"}}, "Iterate over its output, from its start to its end",
-               kConnecting, Raises{"ssh.job_unknown"}, Timeout{kFollowTimeout},
+               kConnecting, Raises{"ssh.job_unknown", "ssh.no_space"}, Timeout{kFollowTimeout},
                Returns{"its lines of stdout and stderr"})
       .change("stop", &Job::stop, {{"options", "grace"}}, "End it with everything it started",
               Says{"stop the job {self}[ ({grace} to exit)]"}, Repeatable{}, kConnecting, Raises{"ssh.job_unknown"},
@@ -188,6 +190,9 @@ void declare_file_errors(Module& module) {
                "correct the path");
   module.error<FileFailure>("ssh.no_space", "the file system on the host is full",
                             "free some space on the host, then run it again");
+  module.error("ssh.attributes",
+               "the file is unchanged, because it would not keep its ACL, label, attributes, mode or owner",
+               "write it with as_user = \"root\", or remove the attribute that the message names");
   module.error("ssh.too_large", "the data is larger than a limit",
                "raise the limit named in the message, or copy the file with `get`");
   module.error("ssh.not_empty", "the directory is not empty", "use recursive = true to delete its content too");
@@ -223,6 +228,8 @@ void declare_connection_errors(Module& module) {
                "correct the owner and mode of the file");
   module.error("ssh.channel", "the server refused to open a channel",
                "check MaxSessions and AllowTcpForwarding in its sshd_config");
+  module.error("ssh.shell", "the login did not start the command",
+               "check the user's login shell (nologin), its startup files, and ForceCommand in sshd_config");
   module.error("ssh.lost", "the connection was lost", "check whether the last command took effect, then run it again");
   module.error("ssh.library", "libssh2 could not be started", "reinstall libssh2, or use the static build of opshost");
   module.error("ssh.system", "this machine has no more memory, file descriptors or random bytes",
@@ -245,9 +252,22 @@ void declare_command_errors(Module& module) {
 void declare(Module& module) {
   module.doc(
       "Runs commands, copies files and forwards ports on other machines. Host keys are verified; a changed key is "
-      "always an error. Commands are lists of words, quoted for the login shell of the host, which has to be a POSIX "
-      "shell. Errors name login, host and the stage reached (config, connect, key exchange, host key, auth, channel, "
-      "command). Errors about a command's result or a file have no stage.");
+      "always an error. Commands are lists of words, which /bin/sh of the host starts; the login shell may be a POSIX "
+      "shell, csh or fish. Errors name login, host and the stage reached (config, connect, key exchange, host key, "
+      "auth, channel, command). Errors about a command's result or a file have no stage.\n\n"
+      "Logins use ed25519, ecdsa and RSA keys and their certificates. Hosts are verified by known_hosts, also by its "
+      "@cert-authority lines. A replaced file keeps its owner, ACL, SELinux label and extended attributes, or stays "
+      "unchanged.\n\n"
+      "Differences from ssh and from `local`:\n\n"
+      "- FIDO keys do not work. With libssh2 1.10 (`opshost version --libs`) a host needs a key other than RSA.\n"
+      "- A host's certificate takes a second connection, and has to name the host.\n"
+      "- What a login prints before the command starts (.bashrc) is not part of the output.\n"
+      "- A login that does not start the command (nologin, ForceCommand) raises ssh.shell.\n"
+      "- A tracked command that SIGINT or SIGPIPE ends has the exit code 128 + the signal's number. With requiretty in "
+      "sudoers, every command with as_user has this for all signals.\n"
+      "- Without GNU cp on the host, or with only SFTP, a replaced file may lose its attributes; a warning says so.\n"
+      "- A file is replaced by a rename, as in `local`: other hard links keep the old content, and a mount point is "
+      "refused.");
   module.example(
       "local ssh = require \"ssh\"\n"
       "local host = ssh.connect{ host = \"db1.example\", user = \"ops\" }\n"

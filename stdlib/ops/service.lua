@@ -40,10 +40,14 @@ local function call(place, verb, command, options, more)
   return in_place.call(place, verb, command, how)
 end
 
+-- The PATH of a login without privileges often lacks the sbin directories.
+local FIND_MANAGER = "if [ -d /run/systemd/system ]; then echo systemd; "
+  .. "elif command -v service >/dev/null; then echo service; "
+  .. "else PATH=/usr/local/sbin:/usr/sbin:/sbin; command -v service || echo none; fi"
+
+-- Returns "systemd", or the program `service`: with its path if it is not in the PATH.
 local function manager_of(place)
-  local found = call(place, "read",
-    { "sh", "-c", "if [ -d /run/systemd/system ]; then echo systemd; "
-      .. "elif command -v service >/dev/null; then echo service; else echo none; fi" }, {}).stdout
+  local found = call(place, "read", { "sh", "-c", FIND_MANAGER }, {}).stdout
   found = found:gsub("%s+$", "")
   if found == "none" then
     error(native.new_error("service.no_manager", "the machine has neither systemctl nor service"), 0)
@@ -85,10 +89,10 @@ local function script_state(exit_code, said)
   return SCRIPT_STATES[exit_code] or "unknown"
 end
 
-local function script_status(place, name, options)
+local function script_status(place, program, name, options)
   -- Such a name would be taken as an option, and `service` does not support "--".
   if name:sub(1, 1) == "-" then not_found(name) end
-  local result = call(place, "read", { "service", name, "status" }, options,
+  local result = call(place, "read", { program, name, "status" }, options,
     { accept = "any", env = { LC_ALL = "C" } })
   local said = (result.stdout .. result.stderr):gsub("%s+$", "")
   if said:find("unrecognized service", 1, true) or said:find("does not exist", 1, true) then not_found(name) end
@@ -96,17 +100,19 @@ local function script_status(place, name, options)
 end
 
 local function status(place, name, options)
-  if manager_of(place) == "systemd" then return systemd_status(place, name, options) end
-  return script_status(place, name, options)
+  local manager = manager_of(place)
+  if manager == "systemd" then return systemd_status(place, name, options) end
+  return script_status(place, manager, name, options)
 end
 
 local function act(verb)
   return function(place, name, options)
-    local systemd = manager_of(place) == "systemd"
+    local manager = manager_of(place)
+    local systemd = manager == "systemd"
     -- Check the status first: otherwise the error for an unknown service depends on systemctl's version or on the
     -- script.
-    if systemd then systemd_status(place, name, options) else script_status(place, name, options) end
-    local command = systemd and { "systemctl", verb, "--", name } or { "service", name, verb }
+    if systemd then systemd_status(place, name, options) else script_status(place, manager, name, options) end
+    local command = systemd and { "systemctl", verb, "--", name } or { manager, name, verb }
     call(place, "run", command, options, { repeatable = verb ~= "restart" })
     if native.is_plan() then return native.unknown("the status of " .. name) end
     return status(place, name, options)

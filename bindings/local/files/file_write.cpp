@@ -1,12 +1,12 @@
 // write_file: replaces a file atomically and durably. Readers see the old or the new content, never a mix.
 #include <fcntl.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <string_view>
 #include <utility>
 
+#include "bindings/common/extended_attributes.hpp"
 #include "bindings/local/accounts.hpp"
 #include "bindings/local/files/file_work.hpp"
 #include "bindings/local/files/files.hpp"
@@ -15,6 +15,7 @@
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/follow_links.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::local {
 
@@ -61,8 +62,8 @@ class Replacement {
     }
   }
 
-  /// -1 in `wanted`: unchanged.
-  void set_owner(const Ownership& wanted) {
+  /// -1 in `wanted`: unchanged. `needs_group`: refuse if only the group cannot be set.
+  void set_owner(const Ownership& wanted, bool needs_group) {
     struct stat now = {};
     if (fstat(file_.get(), &now) != 0) fail(errno);
     const auto none = Ownership();
@@ -70,9 +71,15 @@ class Replacement {
     const bool other_group = wanted.gid != none.gid && wanted.gid != now.st_gid;
     if (!other_user && !other_group) return;
     if (fchown(file_.get(), wanted.uid, wanted.gid) == 0) return;
+    const int error = errno;
     const std::string whom = (other_user ? user_name(wanted.uid) : std::string()) +
                              (other_group ? ":" + group_name(wanted.gid) : std::string());
-    if (errno != EPERM) fail(errno);
+    if (error != EPERM) fail(error);
+    if (!other_user && !needs_group) {
+      log(Level::warn, quoted_path(target_) + " loses its group " + group_name(wanted.gid) +
+                           ", which has the same permissions as all others");
+      return;
+    }
     throw refusal("local.permission", "chown", target_, EPERM,
                   own_account() + " may not give " + quoted_path(target_) + " to " + whom +
                       ": only root can, so run opshost as root or write it as " + whom);
@@ -81,22 +88,14 @@ class Replacement {
     if (fchmod(file_.get(), mode) != 0) fail(errno);
   }
 
-  /// Copies ACLs, security labels and other attributes, as far as the file system and our rights allow. The mode is set
-  /// already.
+  /// Copies ACLs, security labels and other attributes, or refuses.
   void copy_attributes_of_target() {
-    if (listxattr(target_.c_str(), nullptr, 0) <= 0) return;  // most files have none, and the buffers are large
-    std::string names(1U << 16U, '\0');
-    const auto size = listxattr(target_.c_str(), names.data(), names.size());
-    names.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
-    std::string value(1U << 16U, '\0');
-    for (std::size_t at = 0; at < names.size(); at += std::string_view(&names[at]).size() + 1) {
-      const auto length = getxattr(target_.c_str(), &names[at], value.data(), value.size());
-      if (length < 0) continue;
-      if (fsetxattr(file_.get(), &names[at], value.data(), static_cast<std::size_t>(length), 0) != 0 &&
-          !may_lack(errno)) {
-        fail(errno);
-      }
-    }
+    const auto failed = place::copy_extended_attributes(target_, file_.get());
+    if (!failed) return;
+    if (failed->error != EPERM && failed->error != EACCES && failed->error != ENOTSUP) fail(failed->error);
+    throw refusal("local.permission", "setxattr", target_, failed->error,
+                  quoted_path(target_) + " is unchanged, because it would lose its attribute " + failed->name + ": " +
+                      errno_text(failed->error) + "; run opshost as root, or remove the attribute");
   }
 
   /// Replaces the target.
@@ -108,7 +107,6 @@ class Replacement {
   }
 
  private:
-  static bool may_lack(int error) { return error == ENOTSUP || error == EPERM || error == EACCES; }
   [[noreturn]] void fail(int error) const { throw file_error("write", target_, error); }
 
   std::string target_;
@@ -141,10 +139,10 @@ void write_whole(const WritePlan& plan, const StopFlag& flag) {
 
   Replacement replacement(target, plan.key);
   replacement.write(plan.content, flag);
-  replacement.set_owner(owner);
-  replacement.set_mode(mode);  // after the owner: changing the owner clears the setuid bits
+  // In this order: a new owner clears capabilities and the setuid bits, and an ACL changes the mode.
+  replacement.set_owner(owner, options.group || place::group_matters(mode));
   if (exists) replacement.copy_attributes_of_target();
-  if (exists && options.mode) replacement.set_mode(mode);  // again, because a copied ACL changes the mode
+  replacement.set_mode(mode);
   flag.check();
   replacement.take_place();
 }

@@ -171,11 +171,13 @@ Error directory_error(const Connection& connection, const RunOptions& options, c
       .with(value_of(result));
 }
 
-Awaitable<CommandResult> run_quietly(Call& call, std::shared_ptr<Connection> connection, Command command,
-                                     RunOptions options, bool waits) {
+namespace {
+
+Awaitable<CommandResult> run_quietly_once(Call& call, std::shared_ptr<Connection> connection, const Command& command,
+                                          const RunOptions& options, bool waits) {
   const CommandToken token;
   RemoteCommand remote(call, *connection, options, token);
-  std::string line = command_line(command, options, token);
+  std::string line = command_line(command, options, token, connection->sudo_needs_terminal);
   co_await remote.begin(std::move(line), waits);
   co_await remote.hold();
   if (!remote.complete()) {
@@ -187,13 +189,13 @@ Awaitable<CommandResult> run_quietly(Call& call, std::shared_ptr<Connection> con
   co_return remote.finish();
 }
 
-namespace {
-
-Awaitable<CommandResult> run_line(Call& call, std::shared_ptr<Connection> connection, Command command,
-                                  RunOptions options, AsJob job, bool bare_sudo) {
+Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> connection, const Command& command,
+                                       const RunOptions& options, const AsJob& job, bool bare_sudo) {
   const CommandToken token;
   RemoteCommand remote(call, *connection, options, token, job.mark);
-  std::string line = bare_sudo ? bare_sudo_line(command, options, token) : command_line(command, options, token);
+  const bool terminal = connection->sudo_needs_terminal;
+  std::string line =
+      bare_sudo ? bare_sudo_line(command, options, token, terminal) : command_line(command, options, token, terminal);
 
   std::exception_ptr failure;
   try {
@@ -225,7 +227,33 @@ Awaitable<CommandResult> run_line(Call& call, std::shared_ptr<Connection> connec
   co_return result;
 }
 
+Awaitable<CommandResult> run_line(Call& call, std::shared_ptr<Connection> connection, Command command,
+                                  RunOptions options, AsJob job, bool bare_sudo) {
+  for (;;) {
+    const TerminalRetry retry(*connection);
+    try {
+      auto result = co_await run_line_once(call, connection, command, options, job, bare_sudo);
+      co_return result;
+    } catch (const Error& error) {
+      if (!retry.may_help(error)) throw;
+    }
+  }
+}
+
 }  // namespace
+
+Awaitable<CommandResult> run_quietly(Call& call, std::shared_ptr<Connection> connection, Command command,
+                                     RunOptions options, bool waits) {
+  for (;;) {
+    const TerminalRetry retry(*connection);
+    try {
+      auto result = co_await run_quietly_once(call, connection, command, options, waits);
+      co_return result;
+    } catch (const Error& error) {
+      if (!retry.may_help(error)) throw;
+    }
+  }
+}
 
 Awaitable<CommandResult> run_command(Call& call, std::shared_ptr<Connection> connection, Command command,
                                      RunOptions options, AsJob job) {

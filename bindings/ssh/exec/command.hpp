@@ -27,6 +27,7 @@ struct AsJob {
 ///   ssh.timeout      killed after the timeout (detail: StoppedCommand)
 ///   ssh.cwd          `cwd` cannot be entered
 ///   ssh.as_user      sudo refuses
+///   ssh.shell        the login did not start the command
 ///   ssh.lost         the connection was lost while it ran
 Awaitable<CommandResult> run_command(Call& call, std::shared_ptr<Connection> connection, Command command,
                                      RunOptions options, AsJob job = {});

@@ -47,6 +47,62 @@ void check_length(const std::string& line) {
          format_size(Size{kLongestLine}) + " can be sent: give what is large by stdin or in a file");
 }
 
+/// Quotes a word without line breaks, so that sh, csh and fish all read the same. In single quotes csh still expands
+/// "!", and fish the backslash.
+std::string word_for_any_shell(std::string_view word) {
+  std::string text;
+  bool in_quotes = false;
+  for (const char letter : word) {
+    const bool is_escaped = letter == '\'' || letter == '\\' || letter == '!';
+    if (is_escaped == in_quotes) text += '\'';
+    in_quotes = !is_escaped;
+    if (is_escaped) text += '\\';
+    text += letter;
+  }
+  return word.empty() ? "''" : in_quotes ? text + "'" : text;
+}
+
+/// For a script that is too long with a second level of quotes. csh and fish refuse the first command, and with it the
+/// whole line. So the result has to be one line: they would run a further one. All line breaks of a script are inside
+/// single quotes.
+std::string for_posix_shell(const std::string& script) {
+  std::string line = R"sh(: ${0+}; opshost_n=$(printf '\n.'); opshost_n=${opshost_n%.}; )sh";
+  for (const char letter : script) line += letter == '\n' ? R"('"$opshost_n"')" : std::string(1, letter);
+  return line;
+}
+
+/// Has /bin/sh run the script, whatever the login shell is.
+std::string for_login_shell(const std::string& script) {
+  // No quoting of a line break works in all shells. So each line is an argument, and "$*" joins them with the last
+  // character of the default IFS.
+  std::string line = "exec /bin/sh -c";
+  if (script.find('\n') != std::string::npos) line += R"( 'IFS=${IFS#??}; set -- "$*"; unset IFS; eval "$1"' /bin/sh)";
+  for (std::size_t at = 0; at <= script.size();) {
+    const std::size_t end = std::min(script.find('\n', at), script.size());
+    line += " " + word_for_any_shell(std::string_view(script).substr(at, end - at));
+    at = end + 1;
+  }
+  if (line.size() <= kLongestLine) return line;
+  line = for_posix_shell(script);
+  check_length(line);
+  return line;
+}
+
+/// Gives the script a controlling terminal, which is what requiretty of sudo demands. Unlike with a terminal from sshd,
+/// stdin, stdout and stderr stay separate and binary. Without script(1), sudo refuses again.
+std::string with_terminal(const std::string& script, const CommandToken& token) {
+  return "opshost_script=" + shell_word(script) + "; command -v script >/dev/null || eval \"$opshost_script\"; " +
+         token.assignment() +
+         " SHELL=/bin/sh exec script -qec \"exec <&7 >&8 2>&9 7<&- 8>&- 9>&-; $opshost_script\" /dev/null "
+         "7<&0 8>&1 9>&2 </dev/null >/dev/null";
+}
+
+/// The command reports its own start before it reads stdin. Only then is stdin sent: earlier, sudo would take a line of
+/// it for a password.
+std::string marks_after_sudo(const CommandToken& token) {
+  return "echo " + token.began() + " >&2; printf " + token.output_mark() + "; ";
+}
+
 }  // namespace
 
 std::string random_token() {
@@ -87,29 +143,28 @@ void check_command(const Command& command, const RunOptions& options) {
   }
 }
 
-std::string command_line(const Command& command, const RunOptions& options, const CommandToken& token) {
-  std::string line = in_directory(options, token, simple_command(command, options, token));
-  if (options.as_user) {
-    // The command reports its own start before it reads stdin. Only then is stdin sent: earlier, sudo would take a line
-    // of it for a password.
-    const std::string inner = "echo " + token.began() + " >&2; " + line;
-    line = token.assignment() + " exec sudo -S -p " + token.password_wanted() + " -u " + shell_word(*options.as_user) +
-           " -- /bin/sh -c " + shell_word(inner);
-  }
-  check_length(line);
-  return line;
+std::string command_line(const Command& command, const RunOptions& options, const CommandToken& token,
+                         bool sudo_needs_terminal) {
+  const std::string line = in_directory(options, token, simple_command(command, options, token));
+  // stderr first: if both streams are one, its mark is skipped with the rest of the login's output.
+  if (!options.as_user)
+    return for_login_shell("printf " + token.errors_mark() + " >&2; printf " + token.output_mark() + "; " + line);
+  const std::string sudo = token.assignment() + " exec sudo -S -p " + token.password_wanted() + " -u " +
+                           shell_word(*options.as_user) + " -- /bin/sh -c " +
+                           shell_word(marks_after_sudo(token) + line);
+  return for_login_shell(sudo_needs_terminal && !options.pty ? with_terminal(sudo, token) : sudo);
 }
 
-std::string bare_sudo_line(const Command& command, const RunOptions& options, const CommandToken& token) {
+std::string bare_sudo_line(const Command& command, const RunOptions& options, const CommandToken& token,
+                           bool sudo_needs_terminal) {
   std::string words;
   for (const std::string& word : command.argv) words += " " + shell_word(word);
   const std::string sudo = "sudo -n -u " + shell_word(*options.as_user);
   // `sudo -l` reports whether sudo would allow the program. So a refusal cannot be mistaken for the program's own
   // answer.
-  std::string line = sudo + " -l --" + words + " >/dev/null || exit 1; echo " + token.began() + " >&2; " +
-                     token.assignment() + " exec " + sudo + " --" + words;
-  check_length(line);
-  return line;
+  const std::string line = sudo + " -l --" + words + " >/dev/null || exit 1; " + marks_after_sudo(token) +
+                           token.assignment() + " exec " + sudo + " --" + words;
+  return for_login_shell(sudo_needs_terminal && !options.pty ? with_terminal(line, token) : line);
 }
 
 // Finds the processes of a command: those with the token in their environment, and all others in their sessions. If no

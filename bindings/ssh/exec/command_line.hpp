@@ -1,5 +1,6 @@
 #pragma once
-// Builds the line that is sent to the login shell of the host. Works with any POSIX shell.
+// Builds the line that is sent to the login shell of the host. That shell only starts /bin/sh, so it may also be csh or
+// fish.
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,9 @@ class CommandToken {
   static std::string any_pattern() { return "[O]PSHOST_COMMAND="; }
   [[nodiscard]] std::string password_wanted() const { return "opshost:" + text_ + ":password"; }
   [[nodiscard]] std::string began() const { return "opshost:" + text_ + ":began"; }
+  /// The command's own stdout and stderr start after these marks. With `as_user`, stderr starts after `began`.
+  [[nodiscard]] std::string output_mark() const { return "opshost:" + text_ + ":stdout"; }
+  [[nodiscard]] std::string errors_mark() const { return "opshost:" + text_ + ":stderr"; }
   [[nodiscard]] std::string no_directory() const { return "opshost:" + text_ + ":cwd"; }
 
  private:
@@ -33,11 +37,13 @@ inline constexpr std::size_t kLongestLine = 32U * 1024U;
 
 /// Throws Error("usage.argument") for an argument that no shell accepts.
 void check_command(const Command& command, const RunOptions& options);
-/// Throws Error("usage.argument") if the line is longer than kLongestLine.
-std::string command_line(const Command& command, const RunOptions& options, const CommandToken& token);
+/// Throws Error("usage.argument") if the line is longer than kLongestLine. `sudo_needs_terminal`: see Connection.
+std::string command_line(const Command& command, const RunOptions& options, const CommandToken& token,
+                         bool sudo_needs_terminal = false);
 /// For a login that sudo allows to run only this program as another user, and not the shell that `command_line` needs.
 /// Does not support a directory, variables or a password.
-std::string bare_sudo_line(const Command& command, const RunOptions& options, const CommandToken& token);
+std::string bare_sudo_line(const Command& command, const RunOptions& options, const CommandToken& token,
+                           bool sudo_needs_terminal);
 /// A script that ends all processes with the token, and their sessions: SIGTERM, after `grace` SIGKILL. It prints a
 /// line for each process that is left, or kNothingFound if there was none. `guesses`: if no process has the token, end
 /// those that may have lost it.

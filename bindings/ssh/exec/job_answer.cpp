@@ -56,11 +56,13 @@ std::pair<std::string, std::string> split(const std::string& line) {
   return {line.substr(0, space), line.substr(std::min(space + 1, line.size()))};
 }
 
-/// Parses "0 - 12 0", "137 KILL 0 0", "125 cwd 0 40".
+/// Parses "0 - 12 0", "137 KILL 0 0", "125 cwd 0 40", "0 - 245760 0 /root/.opshost/jobs/db1/list".
 bool read_end(const std::string& text, JobAnswer& job) {
   const auto [code, after_code] = split(text);
   const auto [how, sizes] = split(after_code);
-  const auto [output, errors] = split(sizes);
+  const auto [output, after_output] = split(sizes);
+  const auto [errors, folder] = split(after_output);
+  job.full_folder = folder;
   job.status.exit_code = number(code);
   job.no_directory = how == "cwd";
   if (!job.no_directory && how != "-") job.signal = "SIG" + how;
@@ -159,9 +161,21 @@ Error unknown_job(const Connection& connection, const std::string& name, const J
       .maybe_applied(true);
 }
 
+void throw_if_cut(const Connection& connection, const std::string& name, const JobAnswer& job) {
+  if (job.full_folder.empty()) return;
+  const std::string end =
+      job.signal ? "by " + *job.signal : "with exit code " + std::to_string(job.status.exit_code.value_or(0));
+  throw Error("ssh.no_space", connection.name() + ": job " + name + " ended " + end +
+                                  ", but its output may be incomplete: the disk of " + job.full_folder +
+                                  " was full; make room there, or run it with tracked = false")
+      .on(connection.name())
+      .maybe_applied();
+}
+
 JobResult result_of(const Connection& connection, const JobQuestion& question, CommandResult answer, Size max_output) {
   const JobAnswer job = take_answer(connection, question, answer);
   if (job.status.state != JobState::ended) throw unknown_job(connection, question.name, job.status);
+  throw_if_cut(connection, question.name, job);
   JobResult ended;
   ended.no_directory = job.no_directory;
   ended.result = std::move(answer);

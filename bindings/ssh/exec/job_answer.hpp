@@ -29,6 +29,7 @@ struct JobAnswer {
   bool no_directory = false;          ///< it did not start, because `cwd` cannot be entered
   std::uint64_t output_size = 0;      ///< for an ended job: total size of its stdout
   std::uint64_t errors_size = 0;
+  std::string full_folder;  ///< where the output is, if a full disk may have cut it
 };
 /// Removes the state line, and what the login printed before it, from the script's output. Throws
 /// Error("ssh.job_unknown") if there is none; with maybe_applied if the job may have started.
@@ -38,8 +39,11 @@ struct JobResult {
   CommandResult result;
   bool no_directory = false;
 };
-/// Converts the end of a job to the result of a command. Throws Error("ssh.job_unknown") if it has not ended.
+/// Converts the end of a job to the result of a command. Throws Error("ssh.job_unknown") if it has not ended, and like
+/// throw_if_cut.
 JobResult result_of(const Connection& connection, const JobQuestion& question, CommandResult answer, Size max_output);
+/// Throws Error("ssh.no_space") if a full disk may have cut the output.
+void throw_if_cut(const Connection& connection, const std::string& name, const JobAnswer& job);
 Error unknown_job(const Connection& connection, const std::string& name, const JobStatus& status);
 
 /// Allowance for the state line and for text printed by the login, beside the requested output.

@@ -10,12 +10,16 @@ namespace opshost::ssh {
 // if the disk is full by then. If the disk is full at the start, no other place is tried, because a later call would
 // not search there.
 //
+// A full disk cuts the output, and the command may not notice. So room is reserved for the start of each output. If the
+// disk is full at the end, and an output has used up its reserve, the file `code` gets the word "full".
+//
 // Answers: the answer's line starts with the mark, and stderr has a line with only the mark, because a login may print
-// lines before them. After the mark comes "never", "running PID", "ended CODE HOW OUT ERR" (HOW: "-", the signal's
-// name, or "cwd"; OUT and ERR: sizes of the outputs), "unknown WHY" or "noplace WHY". `run`, `wait` and `since` add
-// output. `stream` is a `run` that sends the output while it is written, before that line.
+// lines before them. After the mark comes "never", "running PID", "ended CODE HOW OUT ERR FOLDER" (HOW: "-", the
+// signal's name, or "cwd"; OUT and ERR: sizes of the outputs; FOLDER: only if its disk was full), "unknown WHY" or
+// "noplace WHY". `run`, `wait` and `since` add output. `stream` is a `run` that sends the output while it is written,
+// before that line.
 const std::string kJobScript = R"sh(
-verb=$1 name=$2 mark=$3 job=
+verb=$1 name=$2 mark=$3
 shift 3
 mask=$(umask)
 umask 077
@@ -49,8 +53,8 @@ started() {
 size() { { wc -c <"$1"; } 2>/dev/null || echo 0; }
 piece() { [ "$3" -le "$2" ] || tail -c "+$(($2 + 1))" "$1" | head -c "$(($3 - $2))"; }
 ended() {
-  read -r code how <"$d/code"
-  say "ended $code ${how:--} $(size "$d/out") $(size "$d/err")"
+  read -r code how disk <"$d/code"
+  say "ended $code ${how:--} $(size "$d/out") $(size "$d/err")${disk:+ $d}"
 }
 state() {
   started
@@ -100,7 +104,11 @@ begin() {
     sh -c 'cd -- "$1"' sh "$cwd" 2>"$d/err" || { ends_as 125 cwd; return 0; }
     cd -- "$cwd"
   fi
-  setsid /bin/sh -c '
+  # Not with "&", which would start the command with SIGINT and SIGQUIT ignored. A second setsid forks, because it leads
+  # a process group. `run` waits for the end anyway.
+  forks=setsid
+  [ "$verb" != run ] || forks=
+  { setsid $forks /bin/sh -c '
     d=$1 mask=$2; shift 2
     # Otherwise bash would not report the signal that ends the command.
     [ -z "$BASH_VERSION" ] || set +o posix
@@ -108,14 +116,21 @@ begin() {
     sed "s/.*) //" /proc/$$/stat 2>/dev/null | cut -d" " -f20 1<>"$d/start"
     echo $$ 1<>"$d/pid.new"
     : >"$d/out"; : >"$d/err"
+    reserve=65536
+    { fallocate -n -l $reserve "$d/out" && fallocate -n -l $reserve "$d/err"; } || reserve=0
     exec 2>"$d/said"
     # A stop may come as soon as the pid is stored; it must not reach only this shell.
     (mv "$d/pid.new" "$d/pid" && umask "$mask" && exec "$@") >>"$d/out" 2>>"$d/err"
     code=$? how=
     # Only a message of the shell proves a signal: a program may exit with any number.
     if [ $code -gt 128 ] && [ -s "$d/said" ]; then how=$(kill -l $code); fi
-    echo $code $how 1<>"$d/code.new"; mv "$d/code.new" "$d/code"' job "$d" "$mask" "$@" <&4 4<&- >/dev/null 2>&1 &
-  job=$!
+    disk=
+    if ! printf "%65536s" "" >"$d/probe"; then
+      [ $(wc -c <"$d/out") -lt $reserve ] && [ $(wc -c <"$d/err") -lt $reserve ] || disk=full
+    fi
+    true >"$d/probe"
+    echo $code ${how:--} $disk 1<>"$d/code.new"; mv "$d/code.new" "$d/code"' job "$d" "$mask" "$@" <&4 4<&-
+  } >/dev/null 2>&1
   exec 4<&-
 }
 tell() {
@@ -125,7 +140,6 @@ tell() {
   return 0
 }
 await() {
-  [ -z "$job" ] || wait "$job"
   started
   while alive && [ ! -f "$d/code" ]; do sleep 0.1; done
 }

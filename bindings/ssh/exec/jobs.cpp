@@ -113,7 +113,8 @@ class Follower {
     while (true) {
       if (auto line = take(output_, "stdout")) co_return line;
       if (auto line = take(errors_, "stderr")) co_return line;
-      if (ended_ && last_.state != JobState::ended) throw unknown_job(*connection_, name_, last_);
+      if (ended_ && last_.status.state != JobState::ended) throw unknown_job(*connection_, name_, last_.status);
+      if (ended_) throw_if_cut(*connection_, name_, last_);
       if (ended_) co_return std::nullopt;
       co_await look(call);
       if (ended_ || output_.lines.has_line() || errors_.lines.has_line()) continue;
@@ -141,10 +142,11 @@ class Follower {
     RunOptions how = as_owner_;
     how.max_output = Size{kMostALook + kBesideOutput};
     CommandResult answer = co_await run_quietly(call, connection_, question.command, std::move(how));
-    last_ = take_answer(*connection_, question, answer).status;
+    last_ = take_answer(*connection_, question, answer);
     feed(output_, answer.output);
     feed(errors_, answer.errors);
-    ended_ = last_.state != JobState::running && answer.output.size() < kMostALook && answer.errors.size() < kMostALook;
+    ended_ = last_.status.state != JobState::running && answer.output.size() < kMostALook &&
+             answer.errors.size() < kMostALook;
     if (!ended_) co_return;
     output_.lines.finish();
     errors_.lines.finish();
@@ -159,7 +161,7 @@ class Follower {
   std::string name_;
   RunOptions as_owner_;
   FollowOptions options_;
-  JobStatus last_;
+  JobAnswer last_;
   Output output_;
   Output errors_;
   bool ended_ = false;

@@ -5,6 +5,7 @@
 
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/exec/secret_variables.hpp"
+#include "host/runtime/base/text/output_text.hpp"
 
 namespace opshost::ssh {
 
@@ -32,8 +33,9 @@ RemoteCommand::RemoteCommand(Call& call, Connection& connection, const RunOption
       options_(options),
       token_(token),
       mark_(std::move(mark)),
-      output_(0, "stdout", static_cast<std::size_t>(options.max_output.bytes)),
-      errors_(SSH_EXTENDED_DATA_STDERR, "stderr", static_cast<std::size_t>(options.max_output.bytes)),
+      output_(0, "stdout", static_cast<std::size_t>(options.max_output.bytes), token.output_mark()),
+      errors_(SSH_EXTENDED_DATA_STDERR, "stderr", static_cast<std::size_t>(options.max_output.bytes),
+              options.as_user ? "" : token.errors_mark()),
       input_(options.pty ? typed(net::reveal(options.input)) : input_with_secret_variables(options)) {
   if (options.as_user) sudo_.emplace(connection, *options.as_user, options.as_user_password, token);
 }
@@ -190,12 +192,15 @@ void RemoteCommand::take(Stream& stream, std::string_view bytes) {
     sudo_.reset();
     bytes = *after_sudo;
   }
+  bytes = stream.noise.skip(bytes);
   stream.kept.feed(bytes);
   if (options_.on_line) stream.lines.feed(bytes);
 }
 
 bool RemoteCommand::write() {
   if (input_ended_ || sudo_) return false;
+  // A terminal echoes its input, and an echo before the mark would be skipped.
+  if (options_.pty && !output_.noise.is_over()) return false;
   Session& session = channel_.session();
   if (written_ < input_.size()) {
     if (!session.may_write()) return false;
@@ -238,6 +243,16 @@ CommandResult RemoteCommand::finish() {
         .on(connection_.name())
         .maybe_applied();
   }
+  if (!output_.noise.is_over()) {
+    // A forced command may have done anything with the line.
+    throw Error(
+        "ssh.shell",
+        connection_.name() +
+            ": command: the login did not start it: check the user's login shell, its startup files, and ForceCommand" +
+            what_it_wrote(output_.noise.text(), errors_.noise.text()))
+        .on(connection_.name())
+        .maybe_applied();
+  }
   CommandResult result;
   char* signal = nullptr;
   std::size_t size = 0;
@@ -260,8 +275,9 @@ CommandResult RemoteCommand::finish() {
 
 StoppedCommand RemoteCommand::stopped() {
   StoppedCommand stopped;
-  stopped.output = output_.kept.take();
-  stopped.errors = errors_.kept.take();
+  // If the login itself hangs, its output is the only hint.
+  stopped.output = output_.noise.text() + output_.kept.take();
+  stopped.errors = errors_.noise.text() + errors_.kept.take();
   stopped.duration = Clock::now() - began_;
   return stopped;
 }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "bindings/ssh/exec/command_line.hpp"
+#include "bindings/ssh/exec/login_noise.hpp"
 #include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "bindings/ssh/transport/connection.hpp"
 #include "host/runtime/base/text/output.hpp"
@@ -28,7 +29,8 @@ class RemoteCommand {
   /// True if the command has ended and its output is complete. If a program that it left behind holds the output open:
   /// everything up to the command's end.
   [[nodiscard]] bool complete() const { return complete_; }
-  /// Call when complete. Throws Error("ssh.lost") if the server reported no exit status, Error("ssh.as_user").
+  /// Call when complete. Throws Error("ssh.lost") if the server reported no exit status, Error("ssh.as_user"), and
+  /// Error("ssh.shell") if the login did not start the command.
   CommandResult finish();
   /// For a stopped and killed command: waits for its end until `other` is stopped too. False: it has not ended.
   Awaitable<bool> ends(Call& other);
@@ -38,9 +40,11 @@ class RemoteCommand {
 
  private:
   struct Stream {
-    Stream(int id, const char* name, std::size_t keep) : id(id), name(name), kept(keep) {}
+    Stream(int id, const char* name, std::size_t keep, std::string mark)
+        : id(id), name(name), noise(std::move(mark)), kept(keep) {}
     int id;
     const char* name;
+    LoginNoise noise;
     TailBuffer kept;
     LineSplitter lines;
   };

@@ -30,7 +30,12 @@ std::optional<std::string> SudoDialog::take(std::string_view bytes, const Channe
 
 Error SudoDialog::ended() const {
   const std::string said(trimmed(said_));
-  return refusal("sudo ended: " + one_line(said.empty() ? "it said nothing" : said, kMostSaid));
+  const std::string what = "sudo ended: " + one_line(said.empty() ? "it said nothing" : said, kMostSaid);
+  // "sorry, you must have a tty to run sudo", in the language of the host.
+  const auto has = [&said](const char* word) { return said.find(word) != std::string::npos; };
+  if (gave_password_ || !(has(" tty") || has("erminal") || has("终端"))) return refusal(what);
+  connection_.sudo_needs_terminal = true;
+  return refusal(what + "; install script (util-linux) there, or set `Defaults !requiretty` in sudoers");
 }
 
 Error SudoDialog::refusal(const std::string& what) const {

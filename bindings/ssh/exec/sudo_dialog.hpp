@@ -13,7 +13,7 @@ namespace opshost::ssh {
 class SudoDialog {
  public:
   /// The connection has to outlive it.
-  SudoDialog(const Connection& connection, std::string user, Secret password, const CommandToken& token)
+  SudoDialog(Connection& connection, std::string user, Secret password, const CommandToken& token)
       : connection_(connection),
         user_(std::move(user)),
         password_(std::move(password)),
@@ -23,19 +23,35 @@ class SudoDialog {
   /// Takes bytes of stderr, and sends the password if sudo asks for it. Once the command has started, returns what the
   /// command itself wrote; until then nullopt. Throws Error("ssh.as_user").
   std::optional<std::string> take(std::string_view bytes, const Channel& channel);
-  /// The error if the channel ended before the command started.
+  /// The error if the channel ended before the command started. Sets Connection::sudo_needs_terminal if that is the
+  /// reason.
   [[nodiscard]] Error ended() const;
 
  private:
   [[nodiscard]] Error refusal(const std::string& what) const;
 
-  const Connection& connection_;
+  Connection& connection_;
   std::string user_;
   Secret password_;
   std::string wanted_;
   std::string began_;
   std::string said_;
   bool gave_password_ = false;
+};
+
+/// Create it before an attempt to start a command. A second attempt is safe: if sudo refuses, nothing was started.
+class TerminalRetry {
+ public:
+  explicit TerminalRetry(const Connection& connection)
+      : connection_(connection), had_one_(connection.sudo_needs_terminal) {}
+  /// True if sudo requires a terminal, and the attempt had none.
+  [[nodiscard]] bool may_help(const Error& error) const {
+    return error.code() == "ssh.as_user" && !had_one_ && connection_.sudo_needs_terminal;
+  }
+
+ private:
+  const Connection& connection_;
+  bool had_one_;
 };
 
 }  // namespace opshost::ssh

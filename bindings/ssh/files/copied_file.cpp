@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "bindings/common/extended_attributes.hpp"
 #include "bindings/ssh/files/remote_file.hpp"
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/follow_links.hpp"
@@ -126,6 +127,14 @@ void CopiedFile::write(const std::vector<Piece>& pieces) {
 
 void CopiedFile::put_in_place() {
   const int fd = descriptor_.get();
+  // Not those of another user's file: its ACL could open the copy to that user.
+  struct stat old{};
+  if (stat(path_.c_str(), &old) == 0 && old.st_uid == geteuid()) {
+    if (const auto failed = place::copy_extended_attributes(path_, fd)) {
+      throw local_error(path_, "replace",
+                        "it would lose its attribute " + failed->name + ": " + errno_text(failed->error));
+    }
+  }
   if (fchmod(fd, mode_) != 0 || fsync(fd) != 0 || rename(temporary_.c_str(), path_.c_str()) != 0) {
     throw local_error(path_, "write", errno);
   }

@@ -31,16 +31,18 @@ Awaitable<std::string> checksum(Call& call, std::shared_ptr<Connection> connecti
   how.as_user = options.as_user;
   how.as_user_password = options.as_user_password;
   how.accept = AnyExitCode::any;
-  Command command{{program, "--", path}, {}};
+  Command command{{program, "--", path == "-" ? "./-" : path}, {}};
   const CommandResult result = co_await run_quietly(call, connection, std::move(command), std::move(how));
-  if (result.exit_code != 0) {
+  std::string digits = place::checksum_in(result.output);
+  constexpr std::size_t kShortestChecksum = 32;  // MD5
+  const bool is_checksum =
+      digits.size() >= kShortestChecksum && digits.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (result.exit_code != 0 || !is_checksum) {
     throw Error("ssh.checksum", connection->name() + ": " + program + " there gives none of " +
                                     describe(Value(path), 300) + what_it_wrote(result.output, result.errors))
         .on(connection->name());
   }
-  // Use the last line: the login may print others before it.
-  const std::string_view lines = std::string_view(result.output).substr(0, result.output.find_last_not_of('\n') + 1);
-  co_return place::checksum_in(lines.substr(lines.rfind('\n') + 1));
+  co_return digits;
 }
 
 void check_temp_options(const TempOptions& options) {

@@ -37,15 +37,6 @@ FileInfo info_of(std::string path, const Attributes& attributes) {
   return info;
 }
 
-/// nullopt: the link was deleted meanwhile, or is not readable.
-Awaitable<std::optional<std::string>> link_target(Call& call, std::shared_ptr<SftpClient> client, std::string path) {
-  const Reply reply = co_await client->ask(call, Request::readlink, path_body(path));
-  if (reply.answer != Answer::name) co_return std::nullopt;
-  WireReader reader(reply.body);
-  reader.uint32();
-  co_return std::string(reader.string());
-}
-
 Error too_large(const SftpClient& client, const std::string& path, const std::string& what) {
   return Error("ssh.too_large", client.name() + ": " + describe(Value(path), 300) + " " + what).on(client.name());
 }
@@ -237,7 +228,8 @@ Awaitable<void> write_file(Call& call, std::shared_ptr<Connection> connection, s
   const auto client = co_await SftpClient::of(call, *connection, options);
   const auto owner = co_await find_owner(call, client, options.owner, options.group);
   if (options.parents) co_await make_parents(call, client, path);
-  const auto replacement = co_await Replacement::begin(call, client, path, mode, owner);
+  const Replacement::Wanted wanted{.access = options, .mode = mode, .owner = owner};
+  const auto replacement = co_await Replacement::begin(call, connection, client, path, wanted);
   RemoteWriter writer(client, path, replacement->temporary());
   const WriteTarget target{replacement->handle(), kPiece};
   std::size_t at = 0;

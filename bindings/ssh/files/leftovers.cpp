@@ -53,8 +53,7 @@ std::vector<Leftover> take(const Connection& connection, const SftpClient& clien
 /// False: the temporary file may be the only copy, and stays.
 Awaitable<bool> delete_leftover(Call& call, std::shared_ptr<SftpClient> client, Leftover leftover) {
   const auto there = co_await attributes_of(call, client, leftover.path, true);
-  std::string target = leftover.path;
-  if (there) target = co_await real_path(call, client, leftover.path);
+  const std::string target = co_await written_path(call, client, leftover.path, there.has_value());
   const std::string place = temporary_beside(target, leftover.key);
   if (!there && !client->has("posix-rename@openssh.com")) {
     const auto left = co_await attributes_of(call, client, place, false);

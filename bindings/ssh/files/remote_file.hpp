@@ -61,15 +61,27 @@ Awaitable<std::optional<sftp::Attributes>> attributes_of_file(Call& call, std::s
 /// The path with all links resolved.
 Awaitable<std::string> real_path(Call& call, std::shared_ptr<SftpClient> client, std::string path);
 
+/// The file that a write to `path` replaces or creates: a link stays, even if its target does not exist.
+Awaitable<std::string> written_path(Call& call, std::shared_ptr<SftpClient> client, std::string path, bool exists);
+/// nullopt: it is no link, or is not readable.
+Awaitable<std::optional<std::string>> link_target(Call& call, std::shared_ptr<SftpClient> client, std::string path);
+
 /// Start of the names of temporary files for `name`, in the same directory.
 std::string temporary_prefix(const std::string& name);
 
 /// A temporary file beside `path` that replaces it when complete.
 class Replacement {
  public:
-  /// `mode`: permissions; default is that of the existing file, or 0644. `owner`: the same, or the login.
-  static Awaitable<std::unique_ptr<Replacement>> begin(Call& call, std::shared_ptr<SftpClient> client, std::string path,
-                                                       std::optional<std::uint32_t> mode, place::Owner owner = {});
+  struct Wanted {
+    AccessOptions access{};
+    std::optional<std::uint32_t> mode{};          ///< the script's; default is `default_mode`
+    std::optional<std::uint32_t> default_mode{};  ///< default is that of the existing file, or 0644
+    place::Owner owner{};                         ///< default is that of the existing file, or the login
+  };
+  /// `client`: the connection's, for `wanted.access`.
+  static Awaitable<std::unique_ptr<Replacement>> begin(Call& call, std::shared_ptr<Connection> connection,
+                                                       std::shared_ptr<SftpClient> client, std::string path,
+                                                       Wanted wanted);
   /// Deletes the temporary file, unless it has replaced the target.
   ~Replacement();
   Replacement(const Replacement&) = delete;
@@ -78,7 +90,8 @@ class Replacement {
   [[nodiscard]] const std::string& handle() const { return handle_.text(); }
   /// The temporary file's path.
   [[nodiscard]] const std::string& temporary() const { return temporary_; }
-  /// Sets the mode and flushes to disk. Also throws earlier write errors, which the server reports on closing.
+  /// Sets and checks the mode and the attributes, and flushes to disk. Also throws earlier write errors, which the
+  /// server reports on closing.
   Awaitable<void> complete(Call& call);
   Awaitable<void> put_in_place(Call& call);
 
@@ -88,7 +101,14 @@ class Replacement {
   Awaitable<sftp::Attributes> attributes(Call& call);
   /// `doing`: names the operation in errors.
   Awaitable<void> set(Call& call, std::string doing, sftp::Attributes attributes);
+  Awaitable<void> set_owner(Call& call);
+  /// Some file systems accept a mode or an owner and keep another, and chmod drops setgid silently.
+  Awaitable<void> check_result(Call& call);
+  Awaitable<bool> is_mount_point(Call& call);
 
+  std::shared_ptr<Connection> connection_;
+  Wanted wanted_;
+  std::optional<sftp::Attributes> old_;  ///< of the target; nullopt: it does not exist
   std::shared_ptr<SftpClient> client_;
   std::string target_;
   std::string temporary_;

@@ -8,6 +8,7 @@
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "bindings/ssh/files/leftovers.hpp"
+#include "host/runtime/base/text/output_text.hpp"
 
 namespace opshost::ssh {
 
@@ -50,7 +51,7 @@ class OpeningTurn {
 
 /// Starts sftp-server with sudo: sshd runs its own only as the login. The server's output begins after the token's
 /// `began`, because the files that a shell reads at its start may write something too.
-std::string server_line(const RunOptions& options, const CommandToken& token) {
+std::string server_line(const RunOptions& options, const CommandToken& token, bool sudo_needs_terminal) {
   const Command command{{"/bin/sh", "-c",
                          "for folder in /usr/lib/openssh /usr/libexec/openssh /usr/libexec /usr/lib/ssh "
                          "/usr/lib64/misc /usr/lib/misc /usr/local/libexec; do\n"
@@ -58,7 +59,7 @@ std::string server_line(const RunOptions& options, const CommandToken& token) {
                              token.began() + "; exec $folder/sftp-server 2>/dev/null; }\ndone"},
                         {}};
   check_command(command, options);
-  return command_line(command, options, token);
+  return command_line(command, options, token, sudo_needs_terminal);
 }
 
 /// Returns when the output of server_line has reached the server's. Throws Error("ssh.as_user"), and
@@ -154,15 +155,22 @@ Awaitable<std::shared_ptr<SftpClient>> SftpClient::ready(Call& call, Connection&
     call.saw("");
   }
   const OpeningTurn turn(call, connection, access.as_user);
-  auto opened = co_await open(call, connection, access);
-  co_return opened;
+  for (;;) {
+    const TerminalRetry retry(connection);
+    try {
+      auto result = co_await open(call, connection, access);
+      co_return result;
+    } catch (const Error& error) {
+      if (!retry.may_help(error)) throw;
+    }
+  }
 }
 
 Awaitable<std::shared_ptr<SftpClient>> SftpClient::open(Call& call, Connection& connection, AccessOptions access) {
   const CommandToken token;
   RunOptions how;
   how.as_user = access.as_user;
-  std::string line = access.as_user ? server_line(how, token) : "sftp";
+  std::string line = access.as_user ? server_line(how, token, connection.sudo_needs_terminal) : "sftp";
   std::string kind = access.as_user ? "exec" : "subsystem";
   Channel channel = co_await connection.open_channel(call);
   long answer = 0;
@@ -333,6 +341,13 @@ void SftpClient::pump(bool changes) {
     read_packets();
   }
   if (session.is_lost()) throw lost(session.why_lost(), changes);
+  if (ended_ && !versioned_ && !greeting_.empty()) {
+    throw Error("ssh.shell", name_ +
+                                 ": channel: the login did not start sftp-server: check the user's login shell, its "
+                                 "startup files, and ForceCommand" +
+                                 what_it_wrote(greeting_, ""))
+        .on(name_);
+  }
   if (ended_) throw lost("the server ended its file transfer", changes);
 }
 
@@ -369,10 +384,21 @@ void SftpClient::read_packets() {
       ended_ = (answer != LIBSSH2_ERROR_EAGAIN && answer < 0) || libssh2_channel_eof(channel_.raw()) != 0;
       break;
     }
-    input_.filled(static_cast<std::size_t>(answer));
+    input_.filled(skip_greeting(room.first(static_cast<std::size_t>(answer))));
     while (const auto packet = input_.next()) take_packet(*packet);
     ended_ = ended_ || input_.is_invalid();
   }
+}
+
+// sshd starts an external sftp-server with the login shell, which may print text first. A packet starts with a zero
+// byte.
+std::size_t SftpClient::skip_greeting(std::span<char> bytes) {
+  if (greeted_) return bytes.size();
+  const auto start = std::ranges::find(bytes, '\0');
+  greeted_ = start != bytes.end();
+  if (greeting_.size() < kMostJoined) greeting_.append(bytes.begin(), start);
+  std::shift_left(bytes.begin(), bytes.end(), start - bytes.begin());
+  return static_cast<std::size_t>(bytes.end() - start);
 }
 
 void SftpClient::take_packet(const SftpInput::Packet& packet) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -161,6 +162,8 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
   [[nodiscard]] Error lost(const std::string& why, bool changes) const;
   void append(sftp::Request request, std::uint32_t id, std::string_view body);
   void read_packets();
+  /// Removes text that comes before the first packet. Returns the number of bytes left.
+  std::size_t skip_greeting(std::span<char> bytes);
   void flush();
   void take_packet(const SftpInput::Packet& packet);
   void forget(std::uint32_t id);
@@ -182,6 +185,8 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
   TimePoint gave_up_{};               ///< when the first of them was given up
   std::set<std::string> extensions_;
   std::optional<std::size_t> most_content_;
+  std::string greeting_;
+  bool greeted_ = false;  ///< the first packet has begun
   bool versioned_ = false;
   bool ended_ = false;
 };

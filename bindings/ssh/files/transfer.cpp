@@ -158,7 +158,8 @@ Awaitable<TransferResult> put_file(Call& call, std::shared_ptr<Connection> conne
   auto open = [local_path, checksum = options.checksum] { return CopiedFile::to_read(local_path, checksum); };
   const auto file = co_await call.blocking().run_file_work(call, std::move(open));
   const auto client = co_await SftpClient::of(call, *connection, options);
-  const auto replacement = co_await Replacement::begin(call, client, path, wanted_mode.value_or(file->mode()));
+  const Replacement::Wanted wanted{.access = options, .mode = wanted_mode, .default_mode = file->mode()};
+  const auto replacement = co_await Replacement::begin(call, connection, client, path, wanted);
 
   if (file->size() >= kMayLeave) {
     const std::string name = path.substr(path.rfind('/') + 1);

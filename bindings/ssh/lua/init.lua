@@ -27,6 +27,7 @@ module.record("HostsOptions", "How to work on many hosts", {
 module.method("Host", edit.declaration(module, {
   raises = {
     "ssh.not_found", "ssh.permission", "ssh.wrong_type", "ssh.no_space", "ssh.file", "ssh.lost", "ssh.as_user",
+    "ssh.attributes",
   },
 }, {
   { "as_user", "string", "user whose permissions to use, with sudo; default is the login" },

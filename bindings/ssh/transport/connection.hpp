@@ -87,6 +87,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<std::string> cannot_track;
   /// Users for whom sudo on the host allows only single programs and no shell.
   std::set<std::string> bare_sudo;
+  /// sudo on the host has refused to run without a terminal (requiretty).
+  bool sudo_needs_terminal = false;
+  /// The login has only SFTP.
+  bool runs_no_commands = false;
+  /// A warning that the attributes of files cannot be kept was logged already.
+  bool told_of_attributes = false;
 
  private:
   struct Opening;

@@ -5,6 +5,7 @@
 #include "bindings/net/failure.hpp"
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
+#include "bindings/ssh/exec/login_noise.hpp"
 #include "bindings/ssh/host.hpp"
 #include "bindings/ssh/transport/channel_stream.hpp"
 #include "host/runtime/base/text/output_text.hpp"
@@ -53,8 +54,24 @@ net::Failure unix_failure(const std::string& via, const std::string& path, const
   return {net::Obstacle::other, where + ": " + one_line(said.empty() ? "the helper ended" : said, 200)};
 }
 
-/// Reads the first line of stderr.
-Awaitable<std::string> first_word(Call& call, Channel& channel) {
+/// Reads stdout up to the mark, and no byte more: the socket's server may speak first.
+Awaitable<void> skip_login_noise(Call& call, Channel& channel, std::string mark) {
+  LoginNoise noise(std::move(mark));
+  char byte = 0;
+  const auto attempt = [&]() -> long {
+    const auto answer = libssh2_channel_read(channel.raw(), &byte, 1);
+    return answer == 0 && libssh2_channel_eof(channel.raw()) == 0 ? LIBSSH2_ERROR_EAGAIN : answer;
+  };
+  while (!noise.is_over()) {
+    const long answer = co_await channel.session().repeat(attempt, &call.stop());
+    if (answer <= 0) co_return;
+    noise.skip({&byte, 1});
+  }
+}
+
+/// Reads the first line of stderr after the mark. Without a mark: what the login printed.
+Awaitable<std::string> first_word(Call& call, Channel& channel, std::string mark) {
+  LoginNoise noise(std::move(mark));
   std::string said;
   while (said.find('\n') == std::string::npos) {
     std::array<char, 512> buffer{};
@@ -64,8 +81,8 @@ Awaitable<std::string> first_word(Call& call, Channel& channel) {
       return answer;
     };
     const long answer = co_await channel.session().repeat(attempt, &call.stop());
-    if (answer <= 0) co_return said;
-    said.append(buffer.data(), static_cast<std::size_t>(answer));
+    if (answer <= 0) co_return noise.text() + said;
+    said.append(noise.skip({buffer.data(), static_cast<std::size_t>(answer)}));
   }
   co_return said.substr(0, said.find('\n'));
 }
@@ -94,12 +111,16 @@ Awaitable<std::unique_ptr<net::ByteStream>> Host::open_unix(Call& call, const st
   }
   Channel channel = co_await connection->open_channel(call);
   // Has a token of its own, so that kill_script does not take it for a command that has lost its token.
-  const std::string line = CommandToken().assignment() + " exec /bin/sh -c " + shell_word(helper_script(path, carrier));
+  const CommandToken token;
+  const std::string line = command_line({{"/bin/sh", "-c", helper_script(path, carrier)}, {}}, RunOptions(), token);
+  std::string output_mark = token.output_mark();
+  std::string errors_mark = token.errors_mark();
   std::string said = "the server runs no commands";
   std::optional<Error> lost;
   try {
     const long answer = co_await request_startup(channel, "exec", line, call.stop());
-    if (answer == 0) said = co_await first_word(call, channel);
+    if (answer == 0) said = co_await first_word(call, channel, std::move(errors_mark));
+    if (said == "ready") co_await skip_login_noise(call, channel, std::move(output_mark));
     if (said == "ready") co_await ignore_errors(call, channel);
   } catch (const Error& error) {
     if (error.code() != "ssh.lost") throw;

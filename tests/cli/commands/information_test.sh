@@ -175,7 +175,8 @@ for library in "C library" LuaJIT OpenSSL Boost CLI11 fmt libedit RapidJSON spdl
   holds "asks $library" grep -qE "^  ${library//+/[+]} (glibc )?[0-9]+\.[0-9]" "$TMPDIR/stdout"
 done
 same "libssh2 says what its package has" "$(sed -nE 's/^  libssh2-1-dev ([0-9.]+).*/\1/p' "$TMPDIR/stdout")" \
-  "$(sed -n 's/^  libssh2 //p' "$TMPDIR/stdout")"
+  "$(sed -nE 's/^  libssh2 ([0-9.]+).*/\1/p' "$TMPDIR/stdout")"
+holds "names the limits of libssh2" grep -qE '^  libssh2 .*no FIDO keys\)$' "$TMPDIR/stdout"
 
 mkdir -p needs/lib
 cat >needs/newer.lua <<'END'

@@ -1,4 +1,4 @@
--- Certificates and FIDO keys: libssh2 can log in with some of them; of the others it is said, and the login goes on.
+-- Certificates and FIDO keys: certificates log in; a FIDO key is named, and the login continues.
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"
@@ -9,7 +9,6 @@ local test = t.test
 local rest = ("Host *\n  User keyonly\n  Port %s\n  UserKnownHostsFile %s\n"):format(lab.env "LAB_SSH_PORT",
   lab.env "LAB_SSH_KNOWN_HOSTS")
 local takes = "; it takes publickey,password,keyboard-interactive; not tried: "
-local no_certificate = ": " .. lab.library() .. " cannot log in with certificates other than ecdsa ones"
 local no_fido = ": " .. lab.library() .. " cannot log in with FIDO keys"
 
 local folder = machine.temp()
@@ -50,49 +49,30 @@ local function login_of_ssh(host)
     { accept = "any" }).stdout
 end
 
-test("an ecdsa certificate logs in: beside its key, named, and with the key in the agent", function()
-  machine.run { "cp", folder .. "/ecdsa-cert.pub", folder .. "/elsewhere" }
-  machine.run { "cp", folder .. "/ecdsa", folder .. "/bare" }
-  trusted(function()
-    lab.with_agent({ { folder .. "/bare" } }, function(agent)
-      for number, lines in ipairs {
-        "IdentityFile " .. folder .. "/ecdsa",
-        "IdentityFile " .. folder .. "/bare\nCertificateFile " .. folder .. "/elsewhere",
-        "CertificateFile " .. folder .. "/elsewhere\nIdentityAgent " .. agent,
-      } do
-        lab.with_config(lines .. "\n" .. rest, function()
-          t.equal({ number, login_of_ssh "127.9.0.50" }, { number, "keyonly\n" })
-          t.equal({ number, login "127.9.0.50" }, { number, "keyonly\n" })
-        end)
-      end
-    end)
-    lab.with_agent({ { folder .. "/ecdsa" } }, function(agent)
-      t.equal(lab.connect_bare({ host = "127.9.0.50", user = "keyonly", agent = agent }):alive(), true)
-    end)
-  end)
-end)
-
-test("other certificates are named, and the next key logs in", function()
-  trusted(function()
-    for number, type in ipairs { "ed25519", "rsa" } do
-      local file, host = folder .. "/" .. type, "127.9.0." .. 60 + number
-      lab.with_config("IdentityFile " .. file .. "\nIdentityAgent none\n" .. rest, function()
-        t.equal(login_of_ssh(host), "keyonly\n")
-        local failure = t.raises("ssh.auth", nil, function() login(host) end)
-        t.truthy(failure.message:find(takes .. file .. "-cert.pub" .. no_certificate, 1, true), failure.message)
+for _, type in ipairs { "ed25519", "ecdsa", "rsa" } do
+  test("an " .. type .. " certificate logs in: beside its key, named, and with the key in the agent", function()
+    local key, bare, elsewhere = folder .. "/" .. type, folder .. "/bare", folder .. "/elsewhere"
+    machine.run { "cp", key .. "-cert.pub", elsewhere }
+    machine.run { "cp", key, bare }
+    trusted(function()
+      lab.with_agent({ { bare } }, function(agent)
+        for number, lines in ipairs {
+          "IdentityFile " .. key,
+          "IdentityFile " .. bare .. "\nCertificateFile " .. elsewhere,
+          "CertificateFile " .. elsewhere .. "\nIdentityAgent " .. agent,
+        } do
+          lab.with_config(lines .. "\n" .. rest, function()
+            t.equal({ number, login_of_ssh "127.9.0.50" }, { number, "keyonly\n" })
+            t.equal({ number, login "127.9.0.50" }, { number, "keyonly\n" })
+          end)
+        end
       end)
-      lab.with_config("IdentityFile " .. file .. "\nIdentityFile " .. lab.env "LAB_SSH_KEY" .. "\n" .. rest, function()
-        t.equal(login(host), "keyonly\n")
-      end)
-    end
-    lab.with_agent({ { folder .. "/ed25519" } }, function(agent)
-      t.raises("ssh.auth", "keyonly@127.9.0.51:12222: auth: the server refused agent key ed25519 (ssh-ed25519)" .. takes
-        .. "agent key ed25519 (ssh-ed25519-cert-v01@openssh.com)" .. no_certificate, function()
-        lab.connect_bare({ host = "127.9.0.51", user = "keyonly", agent = agent }):alive()
+      lab.with_agent({ { key } }, function(agent)
+        t.equal(lab.connect_bare({ host = "127.9.0.50", user = "keyonly", agent = agent }):alive(), true)
       end)
     end)
   end)
-end)
+end
 
 local function text(value) return ("\0\0\0" .. string.char(#value)) .. value end
 

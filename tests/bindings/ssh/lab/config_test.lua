@@ -136,8 +136,7 @@ test("known hosts: what hides a key is said", function()
       function() lab.connect({ host = "127.9.0.45", known_hosts = file }):alive() end).message
   end
   machine.write_file(file, "@cert-authority * " .. line .. "\n")
-  has(message(), " is not in " .. file .. " (" .. file .. ":1: a certificate authority vouches for it, and "
-    .. lab.library() .. " cannot check certificates of hosts). Compare it")
+  has(message(), " is not in " .. file .. " (it has no certificate for the @cert-authority). Compare it")
   machine.write_file(file, "[127.9.0.45]:12222\194\160" .. line .. "\n")
   has(message(), " is not in " .. file .. " (" .. file .. ":1: a no-break space (U+00A0) stands here; type an ordinary "
     .. "space instead). Compare it")

@@ -250,13 +250,8 @@ test("a server that keeps out who failed to log in: it says so, and what to do",
   t.equal(lab.connect(options):alive(), false)
 end)
 
-test("an RSA key: libssh2 before 1.11 signs with SHA-1, and the server refuses that", function()
-  local key = lab.key "user_rsa"
-  local function log_in() return lab.connect({ host = "127.9.0.2", key = key }):read({ "true" }).exit_code end
-  if not lab.refuses_rsa() then return t.equal(log_in(), 0) end
-  t.raises("ssh.auth", "keyonly@127.9.0.2:12222" .. refused_login("key " .. key .. " (ssh-rsa), which "
-    .. lab.library() .. " signs with SHA-1 only: servers since OpenSSH 8.8 refuse that; use an ed25519 or ecdsa key"),
-    log_in)
+test("an RSA key", function()
+  t.equal(lab.connect({ host = "127.9.0.2", key = lab.key "user_rsa" }):read({ "true" }).exit_code, 0)
 end)
 
 test("known only by its RSA key, which it does not show the old way, libssh2's before 1.11", function()

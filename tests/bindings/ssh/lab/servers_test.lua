@@ -3,43 +3,20 @@
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"
+local own = require "bindings.ssh.lab.own_server"
 local secret = require "ops.secret"
 local t = require "testing"
 local test = t.test
 
-local PORT = 12290
-
---- Runs fn(connect) with an sshd of these lines; connect as lab.connect_bare. `prepare`: a shell line that changes what
---- is mounted, for this server alone.
-local function with_sshd(lines, fn, prepare)
-  local folder = machine.temp()
-  local config = ("Port %d\nListenAddress 127.0.0.1\nPidFile %s/pid\nStrictModes no\nUsePAM no\nUseDNS no\n"
-    .. "AuthorizedKeysFile %s/authorized_keys\nSubsystem sftp internal-sftp\n%s\n"):format(PORT, folder,
-    lab.env "LAB_SSH_KEYS", table.concat(lines, "\n"))
-  machine.write_file(folder .. "/sshd.conf", config)
-  machine.run { "unshare", "--mount", "bash", "-c", (prepare or "true") .. " && exec /usr/sbin/sshd -f " .. folder
-    .. "/sshd.conf" }
-  ops.wait_until(function() return machine.exists(folder .. "/pid") ~= nil end, { every = "20ms", timeout = "20s" })
-  local ok, failure = pcall(fn, function(options)
-    options.host, options.port = "127.0.0.1", PORT
-    options.host_key, options.known_hosts = options.host_key or "accept-new", folder .. "/known"
-    return lab.connect_bare(options)
-  end)
-  local pid = machine.read_file(folder .. "/pid"):match "%d+"
-  machine.run { "kill", pid }
-  ops.wait_until(function() return machine.exists("/proc/" .. pid) == nil end, { every = "20ms", timeout = "20s" })
-  if not ok then error(failure, 0) end
-end
-
-local function host_key(type) return "HostKey " .. lab.key("host_" .. type) end
+local host_key, with_sshd = own.host_key, own.with_sshd
 
 test("a key and then a password", function()
   with_sshd({ host_key "ed25519", "AuthenticationMethods publickey,password" }, function(connect)
     local key = lab.env "LAB_SSH_KEY"
     t.equal(connect({ user = "lab", key = key, password = secret.env "LAB_SSH_PASSWORD" }):read({ "id", "-un" }).stdout,
       "lab\n")
-    t.raises("ssh.auth", "lab@127.0.0.1:12290: auth: the server refused key " .. key
-      .. " (ssh-ed25519); it takes password", function()
+    t.raises("ssh.auth", "lab@127.0.0.1:12290: auth: the server accepted key " .. key
+      .. " (ssh-ed25519), and requires another factor (AuthenticationMethods there); it takes password", function()
       connect({ user = "lab", key = key }):read { "true" }
     end)
   end)
