@@ -128,13 +128,17 @@ void declare_container(Module& module) {
       .destroy("recreate", &Container::recreate, {{"options", "the differences from the old one"}},
                "Replace it by a new container with the same settings. If that fails, the old one is restored, and the "
                "error describes its state. A warning names containers that link to it or share its network: they have "
-               "to be recreated too",
+               "to be recreated too, which connects them to the new one. For that the new one gets the label "
+               "opshost.dependents. Files outside of mounts are lost, also those that `docker cp` or the inline "
+               "configs of Compose put there",
                Says{"replace the container {self} by a new one[ of the image {image}][ ({grace} to exit)]"}, kNamed,
                Raises{"docker.conflict", "docker.recreate", "docker.timeout"}, kReaches, Returns{"the new container"},
                Reach::servers)
       .observe("wait_exited", &Container::wait_exited, {{"options", "how long"}}, "Wait until it has exited",
                Raises{"wait.timeout"}, kNamed, kReaches)
-      .observe("wait_running", &Container::wait_running, {{"options", "how long"}}, "Wait until it runs",
+      .observe("wait_running", &Container::wait_running, {{"options", "how long"}},
+               "Wait until it runs. With a restart policy it must have run for 1 s, and for 10 s if it has crashed "
+               "before, but at most for half of the timeout. So a crash loop does not count as running",
                Raises{"wait.timeout"}, kNamed, kReaches)
       .observe("wait_healthy", &Container::wait_healthy, {{"options", "how long"}},
                "Wait until its health check succeeds", Raises{"wait.timeout", "docker.no_healthcheck"}, kNamed,
@@ -150,7 +154,9 @@ void declare_container(Module& module) {
               Says{"run {command} in the container {self}[ as {as_user}][ in {cwd}]"}, kRuns, kNamed, kReaches,
               Returns{"its result"}, Reach::anything, Checks{&check_command})
       .observe("read_file", &Container::read_file, {{"path", "the file"}, {"options", "size limit"}},
-               "Read a whole file in it", kFiles, kNamed, kReaches, Returns{"its bytes"}, TouchesPath{1})
+               "Read a whole file in it. Unlike `docker cp`, it reads a file in a bind mount with `cat` in the running "
+               "container, which keeps its old file or directory if the source is replaced on the host",
+               kFiles, kNamed, kReaches, Returns{"its bytes"}, TouchesPath{1})
       .observe("stat", &Container::stat,
                {{"path", "the file, directory or link"}, {"options", "whether to follow links"}},
                "Read type, size and mode of a path in it", kNamed, Raises{"docker.in_memory"}, kReaches, TouchesPath{1})

@@ -7,6 +7,7 @@
 #include "bindings/docker/short_id.hpp"
 #include "host/runtime/base/secrets/revealed.hpp"
 #include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/json/record.hpp"
 
 namespace opshost::docker {
@@ -78,6 +79,7 @@ ValueMap config_of(const CreateOptions& options, int version) {
     config.emplace_back("NetworkingConfig", ValueMap{{"EndpointsConfig", ValueMap{{*options.network, endpoint}}}});
   }
   add_further(config, options.config, "config");
+  check_utf8(revealed(Value(config)), "");
   return config;
 }
 
@@ -99,6 +101,22 @@ Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engin
   const auto* image_name = image != nullptr ? image->get_if<std::string>() : nullptr;
   if (no_image && image_name != nullptr) failed = co_await image_not_found(call, engine, *image_name, *failed);
   throw *failed;
+}
+
+void check_utf8(const Value& value, const std::string& field) {
+  if (const auto* text = value.get_if<std::string>(); text != nullptr && !is_utf8(*text)) {
+    throw Error("usage.argument",
+                "the container's " + field + " has a text that is not UTF-8, and Docker would change it");
+  }
+  if (const auto* list = value.get_if<ValueList>()) {
+    for (const auto& element : *list) check_utf8(element, field);
+  }
+  if (const auto* map = value.get_if<ValueMap>()) {
+    for (const auto& [name, inner] : *map) {
+      check_utf8(Value(name), field);
+      check_utf8(inner, field.empty() || field == "HostConfig" ? name : field);
+    }
+  }
 }
 
 void check_create(const CreateOptions& options) { (void)config_of(options, kCpusSince); }

@@ -61,4 +61,8 @@ Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engin
 /// Throws Error("usage.argument") for options that no engine accepts.
 void check_create(const CreateOptions& options);
 
+/// Throws Error("usage.argument") for a text in a request that is not UTF-8. `field`: its name, empty for the whole
+/// body.
+void check_utf8(const Value& value, const std::string& field);
+
 }  // namespace opshost::docker

@@ -1,18 +1,13 @@
 #pragma once
-// Finds containers that depend on another one. Engines store links and shared networks by id, so recreating a container
-// breaks them.
-#include <string>
-#include <string_view>
-
+// Containers that depend on another one. Engines store links and shared networks by id, so recreating a container
+// breaks them. The new container lists them in a label, so that recreating a dependent connects it to the new one.
+#include "bindings/docker/container/blueprint.hpp"
 #include "bindings/docker/container/container.hpp"
 
 namespace opshost::docker {
 
-/// Reads an engine's list of all containers. Returns a text: "side uses its network, web links to it"; empty: there are
-/// none.
-std::string dependents_in(std::string_view listed, const std::string& id, const std::string& name);
-
-/// Logs a warning that names them, if there are any.
-Awaitable<void> warn_of_dependents(Call& call, Container& container);
+/// Adjusts `config`, the request that creates `container` again, and logs a warning that names its dependents. Throws
+/// Error("docker.conflict") if it shares a namespace with a container that is gone: then it could not be started again.
+Awaitable<void> keep_dependencies(Call& call, Container& container, ValueMap& config);
 
 }  // namespace opshost::docker

@@ -85,7 +85,8 @@ class Recreation {
       co_await keep_image(image_name, image_id);
     }
     set_variables(blueprint_.config, options_.env);
-    co_await warn_of_dependents(call_, *old_);
+    check_utf8(Value(blueprint_.config), "");
+    co_await keep_dependencies(call_, *old_, blueprint_.config);
   }
 
   /// The Config of the container's image. If the image is missing, this is detected before anything is changed.

@@ -45,12 +45,21 @@ struct ProbedConfig {
   std::optional<Probe> healthcheck{};
 };
 OPSHOST_RECORD(ProbedConfig, "Config of an inspected container", (healthcheck, ""))
+struct PolicyName {
+  std::string name{};
+};
+OPSHOST_RECORD(PolicyName, "RestartPolicy of an inspected container", (name, ""))
+struct PolicyConfig {
+  PolicyName restart_policy{};
+};
+OPSHOST_RECORD(PolicyConfig, "HostConfig of an inspected container", (restart_policy, ""))
 struct Inspected {
   State state{};
   std::int64_t restart_count = 0;
   ProbedConfig config{};
+  PolicyConfig host_config{};
 };
-OPSHOST_RECORD(Inspected, "An inspected container", (state, ""), (restart_count, ""), (config, ""))
+OPSHOST_RECORD(Inspected, "An inspected container", (state, ""), (restart_count, ""), (config, ""), (host_config, ""))
 
 std::string time_or_nothing(const std::string& time) { return time == kNever ? std::string() : time; }
 
@@ -68,7 +77,8 @@ ContainerStatus status_from(const Inspected& container) {
   ContainerStatus status;
   status.status = status_name(state);
   status.running = state.running;
-  if (!state.running && status.status != "created") status.exit_code = state.exit_code;
+  // Between two starts by the restart policy, the engine reports Running too.
+  if (state.restarting || (!state.running && status.status != "created")) status.exit_code = state.exit_code;
   if (state.health && !state.health->status.empty()) {
     status.health = state.health->status;
     if (!state.health->log.empty()) status.health_output = state.health->log.back().output;
@@ -91,7 +101,10 @@ bool has_probe(const Inspected& container) {
 
 Inspection inspection_of(const std::string& inspected) {
   const auto container = json::read<Inspected>(inspected);
-  return {.status = status_from(container), .has_probe = has_probe(container)};
+  const auto& policy = container.host_config.restart_policy.name;
+  return {.status = status_from(container),
+          .has_probe = has_probe(container),
+          .has_restart_policy = !policy.empty() && policy != "no"};
 }
 
 }  // namespace opshost::docker

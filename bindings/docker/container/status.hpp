@@ -23,7 +23,8 @@ struct ContainerStatus {
 };
 OPSHOST_RECORD(ContainerStatus, "State of a container",
                (status, "\"created\", \"running\", \"paused\", \"restarting\", \"exited\" or \"dead\""),
-               (running, "true also while it is paused"), (exit_code, "its last exit code; nil while it runs"),
+               (running, "true also while it is paused or restarting"),
+               (exit_code, "its last exit code, also while it is restarting; nil while it runs"),
                (health, "\"starting\", \"healthy\" or \"unhealthy\"; nil without a health check"),
                (health_output, "the last output of its health check"), (pid, "pid of its first process on the host"),
                (started_at, "time of its last start, in the engine's format; empty: never"),
@@ -46,6 +47,7 @@ OPSHOST_RECORD(WaitSeen, "The last state seen by a wait that timed out", (seen, 
 struct Inspection {
   ContainerStatus status{};
   bool has_probe = false;  ///< it has a health check
+  bool has_restart_policy = false;
 };
 
 /// Parses the engine's description of a container. Throws like json::read.

@@ -2,6 +2,7 @@
 #include "bindings/docker/container/container.hpp"
 #include "bindings/docker/container/list.hpp"
 #include "bindings/docker/parsed.hpp"
+#include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/fiber/event.hpp"
 #include "host/runtime/json/record.hpp"
@@ -10,10 +11,16 @@ namespace opshost::docker {
 
 namespace {
 
+/// How long a container with a restart policy must have run to count as running. After a crash it is the time after
+/// which the engine itself regards a start as successful.
+constexpr Duration kStableAfterStart = std::chrono::seconds(1);
+constexpr Duration kStableAfterCrash = std::chrono::seconds(10);
+
 std::string shown(const ContainerStatus& seen) {
   std::string text = "status " + seen.status;
   if (seen.health) text += ", health " + *seen.health;
-  if (seen.exit_code && !seen.running) text += ", exit code " + std::to_string(*seen.exit_code);
+  if (seen.exit_code) text += ", exit code " + std::to_string(*seen.exit_code);
+  if (seen.restart_count > 0) text += ", restart count " + std::to_string(seen.restart_count);
   return text;
 }
 
@@ -27,6 +34,20 @@ struct WaitAnswer {
 };
 OPSHOST_RECORD(WaitAnswer, "What a wait is answered with", (status_code, "the exit code"), (error, ""))
 
+struct EngineClock {
+  std::string system_time{};
+};
+OPSHOST_RECORD(EngineClock, "The engine's description of itself", (system_time, ""))
+
+/// Time since `started_at` by the engine's clock, which may differ from ours. Zero if the engine does not tell.
+Awaitable<Duration> time_since(Call& call, Connection& engine, std::string started_at) {
+  const auto text = co_await engine.get(call, "/info");
+  const auto now = parse_timestamp(parsed(engine.name(), [&] { return json::read<EngineClock>(text).system_time; }));
+  const auto then = parse_timestamp(started_at);
+  const std::chrono::duration<double> seconds(now && then ? std::max(*now - *then, 0.0) : 0.0);
+  co_return std::chrono::duration_cast<Duration>(seconds);
+}
+
 /// Polls a container. Keeps the last state if the engine is unreachable for a while.
 class Watch {
  public:
@@ -35,6 +56,26 @@ class Watch {
 
   [[nodiscard]] const ContainerStatus& seen() const { return *seen_; }
   [[nodiscard]] bool probed() const { return probed_; }
+
+  /// When the present run is no longer a short moment between two crashes. Call it while the container runs.
+  Awaitable<TimePoint> stable_from() {
+    if (!has_restart_policy_) co_return TimePoint();
+    if (measured_start_ != seen_->started_at) {
+      std::optional<Error> failed;
+      Duration age{};
+      try {
+        age = co_await time_since(call_, *container_->engine(), seen_->started_at);
+      } catch (const Error& error) {
+        failed = error;
+      }
+      if (failed) co_await survive(*failed);
+      const Duration needed = seen_->restart_count > 0 ? kStableAfterCrash : kStableAfterStart;
+      // A short timeout must still be able to succeed.
+      stable_from_ = Clock::now() - age + std::min(needed, options_.timeout / 2);
+      measured_start_ = seen_->started_at;
+    }
+    co_return stable_from_;
+  }
 
   /// The engine reported its end and exit code. The wait then succeeds even if the container has been deleted
   /// meanwhile.
@@ -47,6 +88,7 @@ class Watch {
       const auto inspected = parsed(container_->engine()->name(), [&] { return inspection_of(text); });
       seen_ = inspected.status;
       probed_ = inspected.has_probe;
+      has_restart_policy_ = inspected.has_restart_policy;
       away_.clear();
       // It runs again: that was the end of an earlier run.
       if (inspected.status.running) told_exit_code_.reset();
@@ -61,8 +103,8 @@ class Watch {
     call_.saw("container " + container_->name() + ": " + shown(*seen_));
   }
 
-  Awaitable<void> pause() {
-    co_await pause_for(call_, options_.every);
+  Awaitable<void> pause(Duration at_most = Duration::max()) {
+    co_await pause_for(call_, std::min(options_.every, at_most));
     if (call_.stop().stopped()) throw time_out();
   }
 
@@ -96,6 +138,9 @@ class Watch {
   const WaitOptions& options_;
   std::optional<ContainerStatus> seen_;
   bool probed_ = false;
+  bool has_restart_policy_ = false;
+  std::optional<std::string> measured_start_;  ///< the run that stable_from_ belongs to
+  TimePoint stable_from_;
   std::optional<std::int64_t> told_exit_code_;
   std::string away_;  ///< why the engine is unreachable now; empty: it answers
 };
@@ -133,9 +178,15 @@ Awaitable<ContainerStatus> Container::wait_exited(Call& call, WaitOptions option
 Awaitable<ContainerStatus> Container::wait_running(Call& call, WaitOptions options) {
   Watch watch(call, shared_from_this(), "container " + name_ + " to run", options);
   for (;;) {
+    const auto looked_at = Clock::now();
     co_await watch.look();
-    if (watch.seen().status == "running") co_return watch.seen();
-    co_await watch.pause();
+    Duration at_most = Duration::max();
+    if (watch.seen().status == "running") {
+      const auto stable_from = co_await watch.stable_from();
+      if (looked_at >= stable_from) co_return watch.seen();
+      at_most = std::max(std::chrono::ceil<Duration>(stable_from - Clock::now()), Duration::zero());
+    }
+    co_await watch.pause(at_most);
   }
 }
 

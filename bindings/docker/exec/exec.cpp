@@ -343,7 +343,11 @@ void check_command(const Command& command, const RunOptions& options) {
     if (has_nul(command.argv[i])) {
       refuse("word " + std::to_string(i + 1) + " of the command has a NUL byte, which cannot be passed to a program");
     }
+    if (!is_utf8(command.argv[i])) {
+      refuse("word " + std::to_string(i + 1) + " of the command is not UTF-8, and Docker would change it; use stdin");
+    }
   }
+  if (options.cwd && !is_utf8(*options.cwd)) refuse("cwd is not UTF-8, and Docker would change it");
   for (const auto& [name, value] : options.env) {
     if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
       refuse("env: " + describe(Value(name)) + " is no name of a variable");

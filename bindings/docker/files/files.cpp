@@ -4,6 +4,7 @@
 
 #include "bindings/common/accounts.hpp"
 #include "bindings/docker/errors.hpp"
+#include "bindings/docker/exec/exec.hpp"
 #include "bindings/docker/files/file_owner.hpp"
 #include "bindings/docker/files/memory_mounts.hpp"
 #include "bindings/docker/files/tar.hpp"
@@ -12,6 +13,7 @@
 #include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/json/record.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::docker {
 
@@ -218,7 +220,8 @@ Awaitable<void> put_entry(Call& call, Container& container, std::string folder, 
     const std::string path = (folder == "/" ? "" : folder) + "/" + name;
     throw Error("docker.conflict", shown_path(path) + " in container " + container.name() +
                                        " is mounted by itself, so the engine cannot replace it, and nothing was "
-                                       "changed: let a program in the container write it, or change it at its source")
+                                       "changed: let a program in the container write it, or change it at its source "
+                                       "and restart the container")
         .on(container.engine()->name())
         .with(failed->detail());
   }
@@ -272,6 +275,40 @@ Awaitable<void> make_parents(Call& call, Container& container, std::string folde
   }
 }
 
+Error file_too_large(const Container& container, const std::string& path, std::uint64_t size,
+                     const ReadFileOptions& options) {
+  return Error("docker.too_large", shown_path(path) + " in container " + container.name() + " has " +
+                                       std::to_string(size) + " bytes; raise max_size (" +
+                                       format_size(options.max_size) + ") to read it into memory")
+      .on(container.engine()->name());
+}
+
+/// Reads a file as the container's programs see it. nullopt: that is not possible, and the engine has to read it.
+Awaitable<std::optional<std::string>> read_inside(Call& call, Container& container, std::string path,
+                                                  ReadFileOptions options) {
+  Command command;
+  command.argv = {"cat", "--", path};
+  RunOptions reading;
+  reading.as_user = "0";
+  reading.env.emplace("LC_ALL", std::string("C"));
+  reading.max_output = options.max_size;
+  CommandResult result;
+  try {
+    result = co_await container.run(call, std::move(command), std::move(reading));
+  } catch (const Error& error) {
+    // Without `cat`, Docker reports an exit code and Podman an error of its own.
+    const auto& code = error.code();
+    if (code != "docker.exit" && code != "docker.not_running" && code != "docker.server") throw;
+    const auto complaint = text_field(error.detail(), "stderr");
+    if (complaint.starts_with("cat: ") && complaint.ends_with("No such file or directory\n"))
+      throw no_such_path(container, path);
+    co_return std::nullopt;
+  }
+  if (result.output_dropped > 0)
+    throw file_too_large(container, path, result.output.size() + result.output_dropped, options);
+  co_return std::move(result.output);
+}
+
 }  // namespace
 
 void check_path(const std::string& path) {
@@ -300,8 +337,19 @@ Error no_such_path(const Container& container, const std::string& path) {
 
 Awaitable<std::string> Container::read_file(Call& call, std::string path, ReadFileOptions options) {
   check_path(path);
-  co_await refuse_in_memory(call, *this, path);
+  const auto binds = co_await refuse_in_memory(call, *this, path);
   const auto found = co_await follow(call, *this, path);
+  if (binds.contain(found.path) && (!found.stat || type_of_mode(found.stat->mode) == FileType::file)) {
+    std::optional<std::string> inside;
+    if (!binds.is_paused) inside = co_await read_inside(call, *this, path, options);
+    if (inside) co_return std::move(*inside);
+    // Files in a mounted directory are the same for both, unless that whole directory was replaced, which is rare.
+    if (std::ranges::count(binds.destinations, found.path) > 0) {
+      log(Level::warn, shown_path(path) + " in container " + name_ +
+                           " is read at its source on the host, because `cat` in the container cannot read it. If it "
+                           "was replaced there, the container has the old file until it is restarted");
+    }
+  }
   if (!found.stat) throw no_such_path(*this, path);
   if (type_of_mode(found.stat->mode) == FileType::directory) throw wrong_type(*this, path, "a directory, not a file");
   net::HttpRequest request{.target = archive_target(*this, found.path)};
@@ -309,12 +357,7 @@ Awaitable<std::string> Container::read_file(Call& call, std::string path, ReadFi
   std::string content;
   const auto entry = co_await first_entry(call, *engine_, *answer, content);
   if (entry.type != '0') throw wrong_type(*this, path, "not a regular file");
-  if (entry.size > options.max_size.bytes) {
-    throw Error("docker.too_large", shown_path(path) + " in container " + name_ + " has " + std::to_string(entry.size) +
-                                        " bytes; raise max_size (" + format_size(options.max_size) +
-                                        ") to read it into memory")
-        .on(engine_->name());
-  }
+  if (entry.size > options.max_size.bytes) throw file_too_large(*this, path, entry.size, options);
   content.reserve(static_cast<std::size_t>(entry.size));
   // Read to the end of the archive, so that the connection can be reused.
   for (;;) {

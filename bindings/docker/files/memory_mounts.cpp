@@ -30,12 +30,19 @@ struct LabelledConfig {
   std::map<std::string, std::string> labels{};
 };
 OPSHOST_RECORD(LabelledConfig, "Config of an inspected container", (labels, ""))
+struct MountedState {
+  bool running = false;
+  bool paused = false;
+  bool restarting = false;
+};
+OPSHOST_RECORD(MountedState, "State of an inspected container", (running, ""), (paused, ""), (restarting, ""))
 struct Mounted {
+  MountedState state{};
   LabelledConfig config{};
   MountConfig host_config{};
   std::vector<MountedAt> mounts{};
 };
-OPSHOST_RECORD(Mounted, "An inspected container", (config, ""), (host_config, ""), (mounts, ""))
+OPSHOST_RECORD(Mounted, "An inspected container", (state, ""), (config, ""), (host_config, ""), (mounts, ""))
 
 /// Label of containers created by Swarm.
 constexpr const char* kTaskLabel = "com.docker.swarm.task.id";
@@ -111,12 +118,15 @@ Awaitable<bool> may_be_of_swarm(Call& call, Container& container, const Mounted&
   co_return mounted;
 }
 
+Awaitable<Mounted> inspect_mounts(Call& call, Container& container) {
+  const auto text = co_await container.inspect_text(call);
+  co_return parsed(container.engine()->name(), [&] { return json::read<Mounted>(text); });
+}
+
 /// Why the engine does not see the container's file at this path; nullptr: it does.
-Awaitable<const char*> why_unseen(Call& call, Container& container, std::string path) {
+Awaitable<const char*> why_unseen(Call& call, Container& container, const Mounted& inspected, std::string path) {
   constexpr const char* kMemory = "is in a file system in memory (tmpfs, /dev, /proc, /sys)";
   constexpr const char* kSwarm = "is a secret or config of Swarm, or an empty file that looks the same";
-  const auto text = co_await container.inspect_text(call);
-  const auto inspected = parsed(container.engine()->name(), [&] { return json::read<Mounted>(text); });
   const auto mounts = mounts_of(inspected);
   std::string place = normal(path);
   const bool is_task = inspected.config.labels.contains(kTaskLabel);
@@ -138,16 +148,29 @@ Awaitable<const char*> why_unseen(Call& call, Container& container, std::string 
 }  // namespace
 
 Awaitable<bool> is_in_memory(Call& call, Container& container, std::string path) {
-  const char* why = co_await why_unseen(call, container, std::move(path));
+  const auto inspected = co_await inspect_mounts(call, container);
+  const char* why = co_await why_unseen(call, container, inspected, std::move(path));
   co_return why != nullptr;
 }
 
-Awaitable<void> refuse_in_memory(Call& call, Container& container, std::string path) {
-  const char* why = co_await why_unseen(call, container, path);
-  if (why == nullptr) co_return;
-  throw Error("docker.in_memory", describe(Value(path), 300) + " in container " + container.name() + " " + why +
-                                      ", which the engine does not see: let a program in the container do it")
-      .on(container.engine()->name());
+bool LiveBinds::contain(const std::string& path) const {
+  return std::ranges::any_of(destinations, [&](const std::string& one) { return is_below(normal(path), one); });
+}
+
+Awaitable<LiveBinds> refuse_in_memory(Call& call, Container& container, std::string path) {
+  const auto inspected = co_await inspect_mounts(call, container);
+  const char* why = co_await why_unseen(call, container, inspected, path);
+  if (why != nullptr) {
+    throw Error("docker.in_memory", describe(Value(path), 300) + " in container " + container.name() + " " + why +
+                                        ", which the engine does not see: let a program in the container do it")
+        .on(container.engine()->name());
+  }
+  LiveBinds binds{.is_paused = inspected.state.paused};
+  if (!inspected.state.running || inspected.state.restarting) co_return binds;
+  for (const auto& mount : inspected.mounts) {
+    if (mount.type == "bind") binds.destinations.push_back(normal(mount.destination));
+  }
+  co_return binds;
 }
 
 }  // namespace opshost::docker

@@ -65,7 +65,7 @@ test("a file that is mounted by itself, and a path through a file", function()
     local before = container:read_file("/etc/hosts")
     local failure = t.raises("docker.conflict", '"/etc/hosts"' .. where .. " is mounted by itself, so the engine "
       .. "cannot replace it, and nothing was changed: let a program in the container write it, or change it at its "
-      .. "source",
+      .. "source and restart the container",
       function() container:write_file("/etc/hosts", "x") end)
     t.equal({ failure.maybe_applied, container:read_file("/etc/hosts") }, { false, before })
     t.equal(container:exists("/etc/hosts/x"), nil)
