@@ -5,4 +5,6 @@ if(OPSHOST_STATIC)
   # g++ would move "-lc" to the end.
   target_link_libraries(opshost_expat INTERFACE -l:libc.a)
 endif()
+# expat.h declares its limits for entities only with this macro.
+target_compile_definitions(binding_data PRIVATE XML_DTD)
 target_link_libraries(binding_data PRIVATE opshost::fyaml opshost::expat)

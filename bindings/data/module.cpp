@@ -3,12 +3,16 @@
 
 #include "bindings/data/assignments/editor.hpp"
 #include "bindings/data/document_to_lua.hpp"
+#include "bindings/data/in_place.hpp"
+#include "bindings/data/interruptible.hpp"
 #include "bindings/data/inventory/module.hpp"
 #include "bindings/data/properties/editor.hpp"
 #include "bindings/data/xml/editor.hpp"
 #include "bindings/data/yaml/editor.hpp"
 #include "bindings/data/yaml/value.hpp"
 #include "host/cli/binding.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/raw_value.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/document_error.hpp"
@@ -48,6 +52,35 @@ std::shared_ptr<Editor> edit(std::string text, const ReadOptions& options) {
   return std::make_shared<Editor>(std::move(text), options.file);
 }
 
+std::shared_ptr<yaml::Editor> edit_yaml_all(std::string text, const ReadOptions& options) {
+  return std::make_shared<yaml::Editor>(std::move(text), options.file, yaml::Editor::Documents::all);
+}
+
+/// For the parsers in Lua: what those in C++ check before they start.
+void check_text(const RawString& text, const std::string& file) {
+  check_lines(text.text, file);
+  refuse_wide_text(text.text, file);
+}
+
+std::string decoded(std::string text, const std::string& file) {
+  check_lines(text, file);
+  if (const auto problem = decode_text(text)) throw document_error("data.syntax", file, problem->place, problem->text);
+  const std::size_t bad = find_ill_formed(text);
+  if (bad == std::string::npos) return text;
+  throw document_error("data.syntax", file, text_place(text, bad), "this byte is not UTF-8; save the text as UTF-8");
+}
+
+/// The interrupt hook skips opshost's own Lua, so its parsers call this. The argument only provides the Lua thread.
+void poll_interrupt(RawValue any) {
+  if (interrupt_pending()) raise_interrupt(any.state);
+}
+
+void declare_for_lua(Module& module) {
+  module.observe("check_text", check_text, {{"text"}, {"file"}}, "Refuse a text that cannot be edited", Hidden{});
+  module.observe("decoded", decoded, {{"text"}, {"file"}}, "A text as UTF-8, without a byte order mark", Hidden{});
+  module.observe("poll_interrupt", poll_interrupt, {{"any"}}, "Raise the stop if the script must end", Hidden{});
+}
+
 std::string to_yaml(const Document& document) { return yaml::write(document.value); }
 
 OnStack list(RawValue elements) {
@@ -80,12 +113,12 @@ void declare_json(Module& module) {
 
 void declare_yaml(Module& module) {
   const Raises reads{"data.syntax", "data.duplicate_key", "data.number", "data.limit"};
-  module.observe("from_yaml", from_yaml, {{"text", "the document"}, {"options", "source of the text"}},
+  module.observe("from_yaml", interruptible<from_yaml>, {{"text", "the document"}, {"options", "source of the text"}},
                  "Read a YAML document", reads, Returns{"tables, strings, numbers, booleans, ops.null"},
                  Example{"local data = require \"data\"\n"
                          "local document = data.from_yaml(\"name: web-1\\nports: [80, 443]\\n\")\n"
                          "print(document.name, #document.ports)"});
-  module.observe("from_yaml_all", from_yaml_all,
+  module.observe("from_yaml_all", interruptible<from_yaml_all>,
                  {{"text", "documents, separated by ---"}, {"options", "source of the text"}},
                  "Read all documents of a YAML text", reads, Returns{"a list of the documents"});
   module.observe("to_yaml", to_yaml, {{"value", "the value to write"}}, "Write a value as YAML, with sorted names",
@@ -95,7 +128,8 @@ void declare_yaml(Module& module) {
 }
 
 void declare_editor(Module& module) {
-  module.observe("edit_yaml", edit<yaml::Editor>, {{"text", "the document"}, {"options", "source of the text"}},
+  module.observe("edit_yaml", interruptible<edit<yaml::Editor>>,
+                 {{"text", "the document"}, {"options", "source of the text"}},
                  "Edit a YAML text in place: everything else keeps its comments, order and style",
                  Raises{"data.syntax", "data.duplicate_key", "data.number", "data.limit"},
                  Returns{"the document; its text() returns the changed text"},
@@ -103,21 +137,30 @@ void declare_editor(Module& module) {
                          "local document = data.edit_yaml(\"# the web\\nimage: web:1 # pinned\\n\")\n"
                          "document:set(\"image\", \"web:2\")\n"
                          "print(document:text())"});
+  module.observe("edit_yaml_all", interruptible<edit_yaml_all>,
+                 {{"text", "documents, separated by ---"}, {"options", "source of the text"}},
+                 "Edit a YAML text with several documents in place",
+                 Raises{"data.syntax", "data.duplicate_key", "data.number", "data.limit"},
+                 Returns{"the list of the documents, as from_yaml_all counts them: a path begins with a position"},
+                 Example{"local data = require \"data\"\n"
+                         "local documents = data.edit_yaml_all(\"kind: Service\\n---\\nkind: Deployment\\n\")\n"
+                         "documents:set(\"[2].spec.replicas\", 3)\n"
+                         "print(documents:text())"});
   module.type<yaml::Editor>("YamlText", "A YAML text that is being edited", &yaml::Editor::subject)
       .observe("get", &yaml::Editor::get, {{"path", "\"a.b[1]\", or a list of names and positions"}},
                "Read the value at a path", Returns{"nil if there is none"}, Raises{"usage.argument"})
-      .observe("set", &yaml::Editor::set,
+      .observe("set", interruptible<&yaml::Editor::set>,
                {{"path", "the path; one position after the end of a list appends"}, {"value", "the new value"}},
                "Set the value at a path, and create missing maps on the way",
                Raises{"data.edit", "data.unwritable", "usage.argument"})
-      .observe("delete", &yaml::Editor::erase, {{"path", "where"}}, "Delete the value at a path, if there is one",
-               Raises{"data.edit", "usage.argument"})
+      .observe("delete", interruptible<&yaml::Editor::erase>, {{"path", "where"}},
+               "Delete the value at a path, if there is one", Raises{"data.edit", "usage.argument"})
       .observe("text", &yaml::Editor::text, {}, "The current text");
 }
 
 void declare_xml(Module& module) {
   module.observe(
-      "edit_xml", edit<xml::Editor>, {{"text", "the document"}, {"options", "source of the text"}},
+      "edit_xml", interruptible<edit<xml::Editor>>, {{"text", "the document"}, {"options", "source of the text"}},
       "Edit an XML text in place: everything else stays as it is, to the byte", Raises{"data.syntax", "data.limit"},
       Returns{"the document; its text() returns the changed text"},
       Example{"local data = require \"data\"\n"
@@ -126,25 +169,28 @@ void declare_xml(Module& module) {
               "document:set({ \"system\", \"property[name=haState]\" }, \"backup\")\n"
               "print(document:text())"});
   const Param path{"path",
-                   "elements below the root, as \"name\" or \"name[attribute=value]\"; then \"@attribute\" for one"};
+                   "elements below the root, as \"name\", \"name[attribute or child=value]\" or \"name[2]\"; then "
+                   "\"@attribute\" for one"};
   module.type<xml::Editor>("XmlText", "An XML text that is being edited", &xml::Editor::subject)
       .observe("get", &xml::Editor::get, {path}, "Read the text of an element, or an attribute, without escapes",
                Returns{"nil if there is none"}, Raises{"data.duplicate_key", "data.mismatch", "usage.argument"})
-      .observe("set", &xml::Editor::set, {path, {"value", "the new text; it is escaped where XML needs it"}},
+      .observe("set", interruptible<&xml::Editor::set>,
+               {path, {"value", "the new text; it is escaped where XML needs it"}},
                "Set the text of an element, or an attribute, and create missing elements on the way",
-               Raises{"data.duplicate_key", "data.edit", "data.unwritable", "usage.argument"})
-      .observe("delete", &xml::Editor::erase, {path}, "Delete an element or an attribute, if there is one",
-               Raises{"data.duplicate_key", "data.edit", "usage.argument"})
+               Raises{"data.duplicate_key", "data.edit", "data.mismatch", "data.unwritable", "usage.argument"})
+      .observe("delete", interruptible<&xml::Editor::erase>, {path},
+               "Delete an element or an attribute, if there is one",
+               Raises{"data.duplicate_key", "data.edit", "data.mismatch", "usage.argument"})
       .observe("list", &xml::Editor::list, {{"path", "the path; \"*\" is any element"}},
-               "List the elements that fit a path", Raises{"usage.argument"})
+               "List the elements that fit a path", Raises{"data.mismatch", "usage.argument"})
       .observe("text", &xml::Editor::text, {}, "The current text");
 }
 
 void declare_properties(Module& module) {
-  module.observe("edit_properties", edit<properties::Editor>,
+  module.observe("edit_properties", interruptible<edit<properties::Editor>>,
                  {{"text", "the lines"}, {"options", "source of the text"}},
                  "Edit a Java properties text in place: everything else stays as it is, to the byte",
-                 Raises{"data.syntax"}, Returns{"the properties; their text() returns the changed text"},
+                 Raises{"data.syntax", "data.limit"}, Returns{"the properties; their text() returns the changed text"},
                  Example{"local data = require \"data\"\n"
                          "local properties = data.edit_properties(\"# the web\\nserver.port = 80\\n\")\n"
                          "properties:set(\"server.port\", \"8080\")\n"
@@ -154,17 +200,18 @@ void declare_properties(Module& module) {
                                 &properties::Editor::subject)
       .observe("get", &properties::Editor::get, {{"name", "the property"}},
                "Read a value as Java does: of two equal names the last one counts", Returns{"nil if there is none"})
-      .observe("set", &properties::Editor::set,
+      .observe("set", interruptible<&properties::Editor::set>,
                {{"name", "the property"}, {"value", "the new value; it is escaped where Java needs it"}},
-               "Set a property, or add it at the end", Raises{"data.duplicate_key", "data.edit", "data.unwritable"})
-      .observe("delete", &properties::Editor::erase, {{"name", "the property"}}, "Delete a property, if there is one",
-               Raises{"data.duplicate_key", "data.edit"})
+               "Set a property, or add it at the end of a text without sections",
+               Raises{"data.duplicate_key", "data.edit", "data.unwritable"})
+      .observe("delete", interruptible<&properties::Editor::erase>, {{"name", "the property"}},
+               "Delete a property, if there is one", Raises{"data.duplicate_key", "data.edit"})
       .observe("list", &properties::Editor::list, {}, "List all properties, in the order of the text")
       .observe("text", &properties::Editor::text, {}, "The current text");
 }
 
 void declare_assignments(Module& module) {
-  module.observe("edit_assignments", edit<assignments::Editor>,
+  module.observe("edit_assignments", interruptible<edit<assignments::Editor>>,
                  {{"text", "a shell script, or a file such as /etc/default/cron"}, {"options", "source of the text"}},
                  "Edit lines NAME=value of a shell text in place: everything else stays as it is, to the byte",
                  Raises{"data.syntax", "data.limit"}, Returns{"the assignments; their text() returns the changed text"},
@@ -180,12 +227,13 @@ void declare_assignments(Module& module) {
                "Read the value that a variable has at the end of the script",
                Returns{"nil if it is not set; a ShellExpression if only the shell can compute the value"},
                Raises{"data.not_top_level", "usage.argument"})
-      .observe("set", &assignments::Editor::set,
+      .observe("set", interruptible<&assignments::Editor::set>,
                {{"name", "the variable"},
-                {"value", "a text, which is quoted where the shell needs it; or a ShellExpression"}},
+                {"value", "a text, which is quoted where the shell needs it; or a ShellExpression"},
+                {"options", "whether it is exported"}},
                "Set a variable, or add it: in front of the first command, else at the end", refuses,
                Raises{"data.unwritable"})
-      .observe("delete", &assignments::Editor::erase, {{"name", "the variable"}},
+      .observe("delete", interruptible<&assignments::Editor::erase>, {{"name", "the variable"}},
                "Delete an assignment with its line, if there is one", refuses)
       .observe("list", &assignments::Editor::list, {{"options", "which ones"}},
                "List the assignments at the top level, in the order of the text")
@@ -221,6 +269,25 @@ void declare(Module& module) {
       "`data.list` marks one of your own.\n\n"
       "YAML is read by the core schema of YAML 1.2, so `yes` and `no` are texts, and digits with a leading zero (a "
       "file's mode) stay a text too.\n\n"
+      "In an XML path, `property[name=x]` matches by the attribute `name`, or else by the text of the child `<name>` "
+      "without the blanks around it. A new element gets what the text has in such elements, and else an attribute; "
+      "`[@name=x]` always means the attribute and `[./name=x]` the child.\n\n"
+      "The editors differ from each format's own parser in these points:\n\n"
+      "- All: `set` and `delete` refuse a name that is there twice.\n"
+      "- YAML: a change that aliases would repeat, or that would lose a comment, is refused. Into a text that is JSON, "
+      "JSON is written.\n"
+      "- XML: other files are not loaded. A path that needs an external entity is refused, and so is a DOCTYPE with "
+      "parameter entities or default values.\n"
+      "- XML: only UTF-8 and ISO-8859-1 are decoded. In GBK and similar encodings, values beyond ASCII are kept and "
+      "can be set, but not read.\n"
+      "- Shell: a text is read as a shell reads it. Without a `#!` line, `NAME=a b` and `NAME=a;b` are refused, "
+      "because systemd reads the whole line as the value.\n"
+      "- CSV: rows with only blanks are skipped. Names lose the blanks around them; if the header has a blank after a "
+      "separator, values lose their leading blanks.\n\n"
+      "Limits (`data.limit`): 64MiB for a text; 1,000,000 lines, values of YAML, words of a shell text, and elements "
+      "or attributes of XML; 2,000,000 separators of CSV; 60 levels of nesting. XML may have any number of lines and "
+      "levels. `from_json` has 500 levels, and otherwise only the limit of the script's memory. Ctrl-C and deadlines "
+      "interrupt every parser; YAML ends its current line or text first.\n\n"
       "It touches nothing, so a procedure needs no `data` in its `uses`.");
   module.example(
       "local data = require \"data\"\n"
@@ -233,6 +300,7 @@ void declare(Module& module) {
   declare_xml(module);
   declare_properties(module);
   declare_assignments(module);
+  declare_for_lua(module);
   declare_errors(module);
 }
 
@@ -240,10 +308,11 @@ void declare(Module& module) {
 
 cli::Binding binding() {
   return {
-      .modules = {{"data",
-                   "Documents: JSON and YAML to tables and back; YAML, XML, properties and shell texts edited in place",
-                   declare},
-                  {"ops.inventory", "Hosts and groups of a site, from YAML and INI files", inventory::declare}},
+      .modules =
+          {{"data",
+            "Documents: JSON, YAML and CSV as tables; YAML, JSON, XML, INI, properties and shell texts edited in place",
+            declare},
+           {"ops.inventory", "Hosts and groups of a site, from YAML and INI files", inventory::declare}},
       .libraries = {{"libfyaml", [] { return std::string(fy_library_version()); }},
                     {"Expat", [] {
                        const auto version = XML_ExpatVersionInfo();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "bindings/data/assignments/script_reader.hpp"
+#include "bindings/data/limits.hpp"
 
 namespace opshost::data::assignments {
 
@@ -54,10 +55,12 @@ void ScriptReader::run() {
     if (words_.is_at_end()) break;
     const char c = words_.peek();
     if (c == '#') {
+      check_interrupt();
       take_comment();
     } else if (c == '\n') {
       take_line_break();
     } else {
+      count_part();
       note_begin();
       take_part(c);
     }
@@ -68,6 +71,12 @@ void ScriptReader::run() {
   if (open_.empty()) return;
   const Compound& last = open_.back();
   fail(last.begin, "\"" + std::string(last.word) + "\" has no \"" + std::string(last.end) + "\"; add what is missing");
+}
+
+void ScriptReader::count_part() {
+  check_interrupt();
+  if (++parts_ <= kMostParts) return;
+  throw source_.error("data.limit", at(), "there are more than " + std::to_string(kMostParts) + " words");
 }
 
 void ScriptReader::take_part(char c) {
@@ -175,8 +184,8 @@ void ScriptReader::take_redirection() {
 void ScriptReader::note_begin() {
   const bool is_inside = part_ != Part::script || !open_.empty() || !function_.empty();
   if (is_inside || command_.is_begun || connection_ != Connection::none) return;
-  const std::size_t line = line_start(text_, at());
-  if (text_.substr(line, at() - line).find_first_not_of(" \t") == std::string_view::npos) script_.lines.push_back(line);
+  const std::size_t last = text_.substr(0, at()).find_last_not_of(" \t");
+  if (last == std::string_view::npos || text_[last] == '\n') script_.lines.push_back(last + 1);
 }
 
 void ScriptReader::begin_command(std::string_view name, std::size_t begin) {
@@ -271,10 +280,9 @@ bool ScriptReader::take_assignment() {
   const std::size_t value = at();
   const bool is_array = words_.peek() == '(';
   is_array ? words_.skip_group() : words_.skip_word();
-  if (is_element && text_from(value).find("]=") == std::string_view::npos) {
-    words_.move_to(begin);
-    return false;
-  }
+  // The position stays at the end of the word: reading it again would double the time with each level of $( ).
+  if (is_element && text_from(value).find("]=") == std::string_view::npos) return false;
+  if (command_.name.empty() && open_.empty()) place = place_before_semicolon();
   if (is_element || is_array) place = {.text = "is an array"};
   if (is_added) place = {.text = "gets more text with +="};
   if (!command_.is_begun) command_.begin = begin;
@@ -289,13 +297,27 @@ bool ScriptReader::take_assignment() {
   return true;
 }
 
-/// Assignments in front of a command are only for that command. What was noted inside of words stays.
+/// URL=jdbc:sqlserver://db;databaseName=shop, but not PATH=/bin;export PATH.
+Place ScriptReader::place_before_semicolon() const {
+  const bool is_quoted = text_[at() - 1] == '"' || text_[at() - 1] == '\'';
+  if (words_.peek() != ';' || is_quoted || text_.starts_with("#!")) return {};
+  const auto word = WordScanner(source_, at() + 1, 0).peek_word();
+  if (word.empty() || word == "export" || word.starts_with('#')) return {};
+  return {.text = "has a semicolon without quotes", .name = word, .is_before_words = true};
+}
+
+/// Assignments in front of a command are only for that command. What was noted inside of words stays. But in a file
+/// that systemd reads, which has no "#!" line, the command is the rest of a value with blanks: OPTS=-a -b.
 void ScriptReader::leave_to_command(std::string_view command) {
   auto& all = script_.assignments;
   const auto first = all.begin() + static_cast<std::ptrdiff_t>(command_.first);
   if (!is_among(kSpecial, command)) {
     const auto is_assignment = [](const Assignment& one) { return one.value_begin > one.begin + one.name.size(); };
-    all.erase(std::remove_if(first, all.end(), is_assignment), all.end());
+    const bool may_be_value =
+        open_.empty() && connection_ == Connection::none && (!text_.starts_with("#!") || command.starts_with('-'));
+    const bool keeps_first = may_be_value && first != all.end() && is_assignment(*first);
+    if (keeps_first) first->place = {.text = "has blanks without quotes", .name = command, .is_before_words = true};
+    all.erase(std::remove_if(keeps_first ? first + 1 : first, all.end(), is_assignment), all.end());
     return;
   }
   for (auto one = first; one != all.end(); ++one) {
@@ -313,6 +335,7 @@ Place ScriptReader::place_by(std::string_view command) const {
 }
 
 void ScriptReader::note(std::string_view name, const Place& place) {
+  count_part();
   const auto begin = static_cast<std::size_t>(name.data() - text_.data());
   const std::size_t end = begin + name.size();
   script_.assignments.push_back({.name = name, .begin = begin, .value_begin = end, .value_end = end, .place = place});
@@ -350,6 +373,7 @@ std::size_t skip_commands(const Source& source, std::size_t at, std::size_t dept
 }
 
 Script read_script(const Source& source) {
+  check_lines(source.text, source.file);
   ScriptReader reader(source, 0, 0, ScriptReader::Part::script);
   reader.run();
   return std::move(reader).take_script();

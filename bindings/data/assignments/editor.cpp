@@ -70,14 +70,33 @@ bool may_be_empty(const ShellValue& value) {
 
 /// The first $NAME or ${NAME...} in the text that is not in a line with a comment alone.
 std::size_t first_use(std::string_view text, const std::string& name) {
-  for (std::size_t at = text.find('$'); at != std::string_view::npos; at = text.find('$', at + 1)) {
-    auto used = text.substr(at + 1);
-    if (used.starts_with('{')) used.remove_prefix(std::min(used.find_first_not_of("{#!"), used.size()));
-    const std::size_t line = line_start(text, at);
-    const bool is_comment = trimmed(text.substr(line, at - line)).starts_with('#');
-    if (!is_comment && used.substr(0, name_length(used)) == name) return at;
+  for (std::size_t begin = 0; begin < text.size(); begin = next_line(text, begin)) {
+    const auto line = text.substr(begin, next_line(text, begin) - begin);
+    if (trimmed(line).starts_with('#')) continue;
+    for (std::size_t at = line.find('$'); at != std::string_view::npos; at = line.find('$', at + 1)) {
+      auto used = line.substr(at + 1);
+      if (used.starts_with('{')) used.remove_prefix(std::min(used.find_first_not_of("{#!"), used.size()));
+      if (used.substr(0, name_length(used)) == name) return begin + at;
+    }
   }
   return std::string_view::npos;
+}
+
+/// True if the text exports every variable that it sets. Without any, those in its comments decide: hadoop-env.sh.
+bool exports_all(const Script& script) {
+  const auto& all = std::ranges::any_of(script.assignments, is_top_level) ? script.assignments : script.commented;
+  return !all.empty() &&
+         std::ranges::all_of(all, [](const Assignment& one) { return one.is_exported || !is_top_level(one); });
+}
+
+/// Where an assignment begins, with its `export`. Throws Error data.edit if its line has more than a comment beside it.
+std::size_t begin_of_own_line(const Source& source, const Assignment& one, const char* advice) {
+  const auto text = source.text;
+  const std::size_t begin = text.find_first_not_of(" \t", line_start(text, one.begin));
+  const auto before = trimmed(text.substr(begin, one.begin - begin));
+  const auto behind = trimmed(text.substr(one.value_end, next_line(text, one.value_end) - one.value_end));
+  if ((before.empty() || before == "export") && (behind.empty() || behind.starts_with('#'))) return begin;
+  throw source.refusal(one.begin, std::string(one.name) + " shares its line with other commands; " + advice);
 }
 
 void check_name(const std::string& name) {
@@ -173,6 +192,13 @@ const Assignment* Editor::find(const std::string& name, std::optional<bool> is_e
   const auto other = std::find_if(all.begin(), all.end(), may_change);
   if (other == all.end()) return found;
   const Place& place = other->place;
+  if (place.is_before_words) {
+    throw reading_->source.error("data.not_top_level", other->begin,
+                                 name + " " + place.text + ": a shell runs " +
+                                     describe(Value(std::string(place.name))) +
+                                     " as a command, and systemd reads it as a part of the value; put the value in "
+                                     "quotes, or start a script with a #! line");
+  }
   const std::string command = place.name.empty() ? "" : " " + describe(Value(std::string(place.name)));
   throw reading_->source.error("data.not_top_level", other->begin,
                                name + " " + place.text + command + ", and only " + name +
@@ -186,9 +212,13 @@ const Assignment* Editor::find_only(const std::string& name, std::optional<bool>
   const auto first = std::find_if(all.begin(), all.end(),
                                   [&](const Assignment& one) { return one.name == name && is_top_level(one); });
   if (&*first == last) return last;
+  const auto between = std::string_view(reading_->text).substr(first->value_end, last->value_end - first->value_end);
+  const bool is_used = first_use(between, name) != std::string_view::npos;
   throw reading_->source.error(
       "data.duplicate_key", last->begin,
-      name + " is set above already" + reading_->source.in_line(first->begin) + "; delete one of the two lines");
+      name + " is set above already" + reading_->source.in_line(first->begin) +
+          (is_used ? ", and $" + name + " uses that value, so both lines count; change the right one by hand"
+                   : "; delete one of the two lines"));
 }
 
 std::optional<ShellValue> Editor::get(const std::string& name) const {
@@ -197,24 +227,28 @@ std::optional<ShellValue> Editor::get(const std::string& name) const {
   return found == nullptr ? std::nullopt : std::optional(value_of(reading_->text, *found));
 }
 
-void Editor::set(const std::string& name, const ShellValue& value) {
+void Editor::set(const std::string& name, const ShellValue& value, const AssignmentOptions& options) {
   check_name(name);
   const Assignment* known = find_only(name, may_be_empty(value));
-  if (known == nullptr) return add(name, written(value, ""));
   const auto& [text, source, script] = *reading_;
+  if (known == nullptr) return add(name, written(value, ""), options.exported.value_or(exports_all(script)));
+  const bool is_exported = options.exported.value_or(known->is_exported);
+  const bool keeps_export = is_exported == known->is_exported;
   const auto old_word = word_of(text, *known);
   const auto* wanted = std::get_if<std::string>(&value);
-  if (wanted != nullptr && literal_value(old_word, known->is_exported) == *wanted) return;
+  if (keeps_export && wanted != nullptr && literal_value(old_word, is_exported) == *wanted) return;
   const std::string word = written(value, old_word);
+  const std::string line = (is_exported ? "export " : "") + name + "=" + word;
   auto expected = reading_->kept();
-  auto& changed = expected[static_cast<std::size_t>(reading_->position(known->begin))];
-  changed.replace(changed.size() - old_word.size(), old_word.size(), word);
-  replace_if_right(with_cut(text, known->value_begin, known->value_end, word), expected, known->begin);
+  expected[static_cast<std::size_t>(reading_->position(known->begin))] = line;
+  const std::size_t begin =
+      keeps_export ? known->value_begin : begin_of_own_line(source, *known, "change its export by hand");
+  replace_if_right(with_cut(text, begin, known->value_end, keeps_export ? word : line), expected, known->begin);
 }
 
-void Editor::add(const std::string& name, const std::string& word) {
+void Editor::add(const std::string& name, const std::string& word, bool is_exported) {
   const std::string& text = reading_->text;
-  const std::string line = name + "=" + word;
+  const std::string line = (is_exported ? "export " : "") + name + "=" + word;
   const std::size_t place = std::min(reading_->place_of_new(), reading_->line_that_uses(name));
   auto expected = reading_->kept();
   expected.insert(expected.begin() + reading_->position(place), line);
@@ -227,13 +261,8 @@ void Editor::erase(const std::string& name) {
   const Assignment* known = find_only(name, std::nullopt);
   if (known == nullptr) return;
   const auto& [text, source, script] = *reading_;
-  const std::size_t begin = line_start(text, known->begin);
+  const std::size_t begin = line_start(text, begin_of_own_line(source, *known, "delete it by hand"));
   const std::size_t end = next_line(text, known->value_end);
-  const auto before = trimmed(std::string_view(text).substr(begin, known->begin - begin));
-  const auto behind = trimmed(std::string_view(text).substr(known->value_end, end - known->value_end));
-  if ((!before.empty() && before != "export") || (!behind.empty() && !behind.starts_with('#'))) {
-    throw source.refusal(known->begin, name + " shares its line with other commands; delete it by hand");
-  }
   auto expected = reading_->kept();
   expected.erase(expected.begin() + reading_->position(known->begin));
   replace_if_right(with_cut(text, begin, end, ""), expected, known->begin);
@@ -244,7 +273,9 @@ std::vector<ShellAssignment> Editor::list(const AssignmentListOptions& options) 
   std::vector<ShellAssignment> found;
   LineNumbers lines(text);
   for (const Assignment& one : options.commented ? script.commented : script.assignments) {
-    if (!is_top_level(one)) continue;
+    // A shell does make the assignment of NAME=a;b.
+    const bool is_before_semicolon = one.place.is_before_words && text[one.value_end] == ';';
+    if (!is_top_level(one) && !is_before_semicolon) continue;
     found.push_back({.name = std::string(one.name),
                      .value = value_of(text, one),
                      .exported = one.is_exported,
@@ -254,11 +285,13 @@ std::vector<ShellAssignment> Editor::list(const AssignmentListOptions& options) 
 }
 
 void Editor::replace_if_right(std::string text, const std::vector<std::string>& expected, std::size_t offset) {
+  // With a carriage return in a value and no line break, the text would be taken for one of an old Mac.
+  if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos) text += '\n';
   std::unique_ptr<const Reading> changed;
   try {
     changed = std::make_unique<const Reading>(std::move(text), file_);
-  } catch (const Error&) {
-    // Refused below: the old text was valid.
+  } catch (const Error& error) {
+    if (error.code() == "data.limit") throw;
   }
   if (!changed || changed->kept() != expected) {
     throw reading_->source.refusal(offset,

@@ -39,6 +39,14 @@ struct AssignmentListOptions {
 OPSHOST_RECORD(AssignmentListOptions, "Which assignments to list",
                (commented, "those in comments (# NAME=value), in place of those that count"))
 
+struct AssignmentOptions {
+  std::optional<bool> exported{};
+};
+OPSHOST_RECORD(
+    AssignmentOptions, "How to write an assignment",
+    (exported,
+     "write it as `export NAME=value`. By default a line stays as it is, and a new one is exported if all others are"))
+
 /// A text that is being edited. After each edit the text is read again and compared with what was expected. An edit
 /// that would change something else is refused (data.edit), and the text stays as it was.
 class Editor {
@@ -58,7 +66,7 @@ class Editor {
   [[nodiscard]] std::optional<ShellValue> get(const std::string& name) const;
   /// Replaces the value, or adds a line: in front of the first command, else at the end, and always in front of what
   /// uses the variable. Throws Error data.duplicate_key for a variable that is assigned twice.
-  void set(const std::string& name, const ShellValue& value);
+  void set(const std::string& name, const ShellValue& value, const AssignmentOptions& options = {});
   /// Deletes the assignment with its line, if there is one.
   void erase(const std::string& name);
   [[nodiscard]] std::vector<ShellAssignment> list(const AssignmentListOptions& options) const;
@@ -69,7 +77,7 @@ class Editor {
   /// The last assignment at the top level; nullptr: none. `is_empty`: the variable has, or gets, an empty value.
   [[nodiscard]] const Assignment* find(const std::string& name, std::optional<bool> is_empty) const;
   [[nodiscard]] const Assignment* find_only(const std::string& name, std::optional<bool> is_empty) const;
-  void add(const std::string& name, const std::string& word);
+  void add(const std::string& name, const std::string& word, bool is_exported);
   void replace_if_right(std::string text, const std::vector<std::string>& expected, std::size_t offset);
 
   std::string file_;

@@ -17,6 +17,7 @@ struct Place {
   const char* text = nullptr;  ///< nullptr: at the top level
   std::string_view name{};
   Effect effect = Effect::if_later;
+  bool is_before_words = false;  ///< NAME=a b: a command for the shell, one value for systemd
 };
 
 struct Assignment {
@@ -36,7 +37,8 @@ struct Script {
 };
 
 /// Reads a script for bash or a POSIX shell. What follows `exit` or `exec` at the top level never runs and is not read.
-/// Throws Error as WordScanner does, and data.syntax for a word such as "fi" without its beginning.
+/// Throws Error as WordScanner does, and data.syntax for a word such as "fi" without its beginning, and data.limit
+/// beyond the limits of limits.hpp.
 Script read_script(const Source& source);
 
 }  // namespace opshost::data::assignments

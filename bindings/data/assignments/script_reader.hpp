@@ -62,6 +62,8 @@ class ScriptReader {
   }
   [[nodiscard]] std::string_view text_from(std::size_t begin) const { return text_.substr(begin, at() - begin); }
 
+  /// Counts a word, an operator or an assignment. Throws Error data.limit, and Interrupted.
+  void count_part();
   void take_part(char c);
   void take_comment();
   void take_line_break();
@@ -77,6 +79,8 @@ class ScriptReader {
   /// Notes the variables that an argument sets or deletes.
   void note_argument(std::string_view word);
   bool take_assignment();
+  /// Why the value that ends here may continue for systemd; the top level if it does not.
+  [[nodiscard]] Place place_before_semicolon() const;
   void leave_to_command(std::string_view command);
 
   /// Adds an assignment that cannot be edited.
@@ -115,6 +119,7 @@ class ScriptReader {
   std::vector<Compound> open_;
   std::vector<HereDocument> documents_;  ///< their texts begin in the next line
   std::size_t known_defaults_ = 0;
+  std::size_t parts_ = 0;
 };
 
 }  // namespace opshost::data::assignments

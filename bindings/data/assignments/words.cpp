@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "bindings/data/limits.hpp"
+
 namespace opshost::data::assignments {
 
 namespace {
@@ -117,6 +119,10 @@ void WordScanner::skip_piece() {
 }
 
 void WordScanner::enter() {
+  check_interrupt();
+  if (defaults_.size() > kMostParts) {
+    throw source_.error("data.limit", at_, "there are more than " + std::to_string(kMostParts) + " words");
+  }
   if (++depth_ <= kDeepest) return;
   throw source_.error("data.limit", at_, "nested deeper than " + std::to_string(kDeepest) + " levels");
 }

@@ -4,6 +4,7 @@
 #include "bindings/data/inventory/python_literal.hpp"
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/words.hpp"
+#include "bindings/data/limits.hpp"
 #include "bindings/data/yaml/value.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -11,6 +12,9 @@
 namespace opshost::data::inventory {
 
 namespace {
+
+/// Limits the time and memory for the words of one line.
+constexpr std::size_t kLongestLine = std::size_t{1} << 20U;
 
 bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80; }
 
@@ -45,6 +49,8 @@ class IniReader {
   void run() {
     for (std::size_t begin = 0; begin < text_.size();) {
       const std::size_t end = std::min(text_.find('\n', begin), text_.size());
+      check_interrupt();
+      if (end - begin > kLongestLine) model_.fail("data.limit", begin, "this line is longer than 1MiB");
       line(text_.substr(begin, end - begin), begin);
       begin = end + 1;
     }

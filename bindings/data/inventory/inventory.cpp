@@ -2,6 +2,7 @@
 
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
+#include "bindings/data/limits.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/json/document_error.hpp"
@@ -13,6 +14,7 @@ namespace {
 bool is_encrypted(std::string_view text) { return text.starts_with("$ANSIBLE_VAULT;"); }
 
 std::string readable(std::string text, const std::string& file) {
+  check_lines(text, file);
   if (const auto problem = decode_text(text)) {
     throw document_error("inventory.syntax", file, problem->place, problem->text);
   }

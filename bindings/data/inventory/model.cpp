@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "bindings/data/limits.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 
@@ -19,6 +20,20 @@ constexpr std::size_t kMostHosts = 100'000;
 constexpr std::size_t kMostGroups = 10'000;
 constexpr std::size_t kMostVariables = 1'000;
 constexpr std::size_t kMostHostVariables = 1'000'000;
+constexpr std::size_t kMostVariableBytes = std::size_t{256} << 20U;
+
+/// About the memory that a value takes.
+std::size_t bytes_of(const Value& value) {
+  std::size_t bytes = sizeof(Value);
+  if (const auto* text = value.get_if<std::string>()) bytes += text->size();
+  if (const auto* list = value.get_if<ValueList>()) {
+    for (const Value& element : *list) bytes += bytes_of(element);
+  }
+  if (const auto* map = value.get_if<ValueMap>()) {
+    for (const auto& [name, field] : *map) bytes += name.size() + bytes_of(field);
+  }
+  return bytes;
+}
 
 /// Ansible's name for the hosts without another group.
 constexpr const char* kUngrouped = "ungrouped";
@@ -60,6 +75,18 @@ void Model::fail_limit(std::size_t offset, std::size_t most, const char* of_what
   fail("data.limit", offset, "there are more than " + std::to_string(most) + " " + of_what);
 }
 
+void Model::count_name(std::size_t offset) {
+  check_interrupt();
+  if (++names_ > kMostParts) fail_limit(offset, kMostParts, "names of hosts and groups, with repetitions");
+}
+
+/// A range copies a variable for each of its hosts.
+void Model::count_bytes(const Variable& variable) {
+  check_interrupt();
+  variable_bytes_ += variable.name.size() + bytes_of(variable.value);
+  if (variable_bytes_ > kMostVariableBytes) fail_limit(variable.offset, kMostVariableBytes, "bytes of variables");
+}
+
 void Model::check_name(std::string_view name, std::string_view forbidden, const char* of_what,
                        std::size_t offset) const {
   if (const std::size_t blank = find_false_blank(name); blank != std::string_view::npos) {
@@ -70,6 +97,7 @@ void Model::check_name(std::string_view name, std::string_view forbidden, const 
 }
 
 std::size_t Model::group(std::string_view name, std::size_t offset) {
+  count_name(offset);
   const auto [entry, is_new] = group_numbers_.try_emplace(std::string(name), groups_.size());
   if (is_new) {
     check_name(name, " \t,!&@*?[]:=", "group", offset);
@@ -109,6 +137,7 @@ void Model::set_priority(std::size_t group, const Variable& variable) {
 
 void Model::set_variable(std::size_t group, Variable variable) {
   if (variable.name == "ansible_group_priority") return set_priority(group, variable);
+  count_bytes(variable);
   auto& variables = groups_[group].variables;
   const auto known =
       std::find_if(variables.begin(), variables.end(), [&](const auto& one) { return one.name == variable.name; });
@@ -119,6 +148,7 @@ void Model::set_variable(std::size_t group, Variable variable) {
 }
 
 std::size_t Model::host(const std::string& name, std::size_t offset) {
+  count_name(offset);
   const auto [entry, is_new] = host_numbers_.try_emplace(name, hosts_.size());
   if (is_new) {
     check_name(name, " \t,;!&@*?[]=\n", "host", offset);
@@ -158,6 +188,7 @@ std::vector<std::size_t> Model::add_hosts(std::size_t group, std::string_view pa
 }
 
 void Model::set_host_variable(std::size_t number, const Variable& variable) {
+  count_bytes(variable);
   auto& variables = hosts_[number].variables;
   const auto known =
       std::find_if(variables.begin(), variables.end(), [&](const auto& one) { return one.name == variable.name; });

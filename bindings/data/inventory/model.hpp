@@ -96,6 +96,9 @@ class Model {
   enum class Visit : std::uint8_t { none, open, done };
 
   [[noreturn]] void fail_limit(std::size_t offset, std::size_t most, const char* of_what) const;
+  /// Counts the names of hosts and groups, each time that the text, a range or an alias gives one.
+  void count_name(std::size_t offset);
+  void count_bytes(const Variable& variable);
   void check_name(std::string_view name, std::string_view forbidden, const char* of_what, std::size_t offset) const;
   std::size_t host(const std::string& name, std::size_t offset);
   void set_priority(std::size_t group, const Variable& variable);
@@ -106,6 +109,8 @@ class Model {
   std::string file_;
   std::vector<Host> hosts_;
   std::size_t host_variables_ = 0;
+  std::size_t names_ = 0;
+  std::size_t variable_bytes_ = 0;
   std::vector<Group> groups_;
   std::unordered_map<std::string, std::size_t> host_numbers_;
   std::unordered_map<std::string, std::size_t> group_numbers_;

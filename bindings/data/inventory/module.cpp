@@ -1,5 +1,6 @@
 #include "bindings/data/inventory/module.hpp"
 
+#include "bindings/data/interruptible.hpp"
 #include "bindings/data/inventory/inventory.hpp"
 #include "bindings/data/inventory/readers.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
@@ -86,7 +87,8 @@ void declare(Module& module) {
       "local inventory = require \"ops.inventory\"\n"
       "local site = inventory.parse(\"[db]\\ndb[1-3] user=admin\\n[web]\\nweb1 address=10.0.0.9\\n\")\n"
       "for _, host in ipairs(site:hosts(\"@db,!db2\")) do print(host.name, host.user) end");
-  module.observe("parse", parse, {{"text", "the inventory"}, {"options", "source and format of the text"}},
+  module.observe("parse", interruptible<parse>,
+                 {{"text", "the inventory"}, {"options", "source and format of the text"}},
                  "Read an inventory from a text",
                  Raises{"inventory.syntax", "inventory.circle", "inventory.unknown_group", "inventory.value",
                         "inventory.encrypted", "data.syntax", "data.duplicate_key", "data.limit"});
@@ -105,7 +107,7 @@ void declare(Module& module) {
                Returns{"nil if it does not exist"})
       .observe("group", &Inventory::group, {{"name", "its name"}}, "One group", Raises{"inventory.unknown_group"})
       .observe("groups", &Inventory::groups, {}, "The names of all groups")
-      .observe("add_files", &Inventory::add_files, {{"files", "files of group_vars/ and host_vars/"}},
+      .observe("add_files", interruptible<&Inventory::add_files>, {{"files", "files of group_vars/ and host_vars/"}},
                "Add the variables of files", Hidden{})
       .observe("bundled", &Inventory::for_bundle, {{"named", "variables that are no secrets"}},
                "The inventory for `opshost bundle`", Hidden{});

@@ -1,8 +1,10 @@
 #include "bindings/data/properties/editor.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "bindings/data/properties/entries.hpp"
+#include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 
 namespace opshost::data::properties {
@@ -31,6 +33,40 @@ std::string usual_separator(std::string_view text, const std::vector<Entry>& ent
 std::string closed(const std::string& text) {
   const std::string line_break(line_break_of(text));
   return text + (text.ends_with('\n') ? "" : line_break) + line_break;
+}
+
+/// A line after which names count only for a part of the file's readers.
+struct Section {
+  std::size_t begin;
+  std::string problem;
+};
+
+/// Spring Boot starts a new document at a line "#---" or "!---". npos: none.
+std::size_t last_document(std::string_view text) {
+  std::size_t last = std::string_view::npos;
+  for (std::size_t at = 0; at < text.size(); at = next_line(text, at)) {
+    const auto line = trimmed(text.substr(at, next_line(text, at) - at));
+    if (line == "#---" || line == "!---") last = at;
+  }
+  return last;
+}
+
+/// The section that the end of the text belongs to.
+std::optional<Section> last_section(std::string_view text, const std::vector<Entry>& entries) {
+  const std::size_t document = last_document(text);
+  for (const Entry& entry : std::views::reverse(entries)) {
+    const auto line = trimmed(text.substr(entry.begin, entry.end - entry.begin));
+    const auto header = trimmed(line.substr(0, line.find_first_of("#;")));
+    if (header.starts_with('[') && header.ends_with(']') && header.find('=') == std::string_view::npos) {
+      return Section{entry.begin,
+                     "the section " + describe(Value(std::string(header))) + " of an INI file; use data.edit_ini"};
+    }
+    const bool is_condition = entry.name.starts_with("spring.config.activate.") || entry.name == "spring.profiles";
+    if (is_condition && entry.begin > document) {
+      return Section{document, "this document, which counts only with its " + entry.name + "; add the line by hand"};
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -74,9 +110,11 @@ std::optional<std::size_t> Editor::find_only(const std::string& name) const {
   if (first == all.end()) return std::nullopt;
   const auto second = std::find_if(first + 1, all.end(), has_name);
   if (second == all.end()) return static_cast<std::size_t>(first - all.begin());
-  throw reading_->source.error("data.duplicate_key", second->begin,
-                               "the name " + describe(Value(name)) + " stands above already" +
-                                   reading_->source.in_line(first->begin) + "; delete one of the two lines");
+  const char* advice = last_section(reading_->text, all) ? "; the text has sections, so change the right line by hand"
+                                                         : "; delete one of the two lines";
+  throw reading_->source.error(
+      "data.duplicate_key", second->begin,
+      "the name " + describe(Value(name)) + " stands above already" + reading_->source.in_line(first->begin) + advice);
 }
 
 void Editor::set(const std::string& name, const std::string& value) {
@@ -84,6 +122,10 @@ void Editor::set(const std::string& name, const std::string& value) {
   Pairs expected = pairs_of(entries.all);
   const auto known = find_only(name);
   if (!known) {
+    if (const auto section = last_section(text, entries.all)) {
+      throw source.refusal(section->begin,
+                           "the new name " + describe(Value(name)) + " would land in " + section->problem);
+    }
     const std::string separator = usual_separator(text, entries.all);
     expected.emplace_back(name, value);
     const std::string line = written_name(name) + separator + written_value(value, true);
@@ -123,8 +165,8 @@ void Editor::replace_if_right(std::string text, const Pairs& expected, std::size
   std::unique_ptr<const Reading> changed;
   try {
     changed = std::make_unique<const Reading>(std::move(text), file_);
-  } catch (const Error&) {
-    // Refused below: the old text was valid.
+  } catch (const Error& error) {
+    if (error.code() == "data.limit") throw;
   }
   if (!changed || pairs_of(changed->entries.all) != expected) {
     throw reading_->source.refusal(offset, "the change would alter another property too; change it by hand");

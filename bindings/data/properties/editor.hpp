@@ -32,7 +32,8 @@ class Editor {
 
   /// Of two equal names the last one counts, as in Java.
   [[nodiscard]] std::optional<std::string> get(const std::string& name) const;
-  /// Replaces the value, or appends the property. Throws Error data.duplicate_key for a name that is there twice.
+  /// Replaces the value, or appends the property. Throws Error data.duplicate_key for a name that is there twice,
+  /// and data.edit for a new name in a text with sections.
   void set(const std::string& name, const std::string& value);
   /// Does nothing if there is no such property.
   void erase(const std::string& name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "bindings/data/limits.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 
@@ -58,6 +59,7 @@ class Reader {
 
   Entries run() && {
     while (true) {
+      check_interrupt();
       const std::size_t begin = at_;
       skip_blanks();
       if (at_ >= text_.size()) return std::move(entries_);
@@ -97,7 +99,7 @@ class Reader {
       if (!is_in(kBreaks, c)) {
         is_escaped = c == '\\' && !is_escaped;
         line_ += c;
-        offsets_.push_back(at_++);
+        offsets_.push_back(static_cast<std::uint32_t>(at_++));
         continue;
       }
       if (!is_escaped) return false;
@@ -218,8 +220,8 @@ class Reader {
   const bool is_utf8_ = is_utf8(text_);
   std::size_t at_ = 0;
   Entries entries_;
-  std::string line_;                  ///< the entry's lines, joined
-  std::vector<std::size_t> offsets_;  ///< of each byte of line_ in the text
+  std::string line_;                    ///< the entry's lines, joined
+  std::vector<std::uint32_t> offsets_;  ///< of each byte of line_ in the text, whose size is limited
 };
 
 void append_unit(std::string& text, char32_t unit) {
@@ -266,7 +268,10 @@ std::string escaped(const std::string& text, std::string_view first, std::string
 
 }  // namespace
 
-Entries read_entries(const Source& source) { return Reader(source).run(); }
+Entries read_entries(const Source& source) {
+  check_lines(source.text, source.file);
+  return Reader(source).run();
+}
 
 std::string written_name(const std::string& name) { return escaped(name, " =:#!", " =:#!"); }
 

@@ -27,7 +27,7 @@ struct Entries {
 };
 
 /// Bytes that are not ASCII are UTF-8 if the whole text is, else Latin-1, as PropertyResourceBundle reads them. Throws
-/// Error data.syntax where Java fails, or where its versions differ.
+/// Error data.syntax where Java fails, or where its versions differ, and data.limit as check_lines (limits.hpp) does.
 Entries read_entries(const Source& source);
 
 /// A name, or a value, as every Java reader gets it: ASCII, with \uXXXX for all other characters. `is_separated`: "="

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "bindings/data/xml/encoding.hpp"
+#include "bindings/data/xml/search.hpp"
 #include "bindings/data/xml/surgery.hpp"
 #include "bindings/data/xml/tree.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
@@ -12,29 +14,6 @@ namespace opshost::data::xml {
 namespace {
 
 constexpr std::size_t kNone = std::string::npos;
-
-bool fits(const Element& element, const Step& step) {
-  if (step.name != "*" && element.name != step.name) return false;
-  return std::all_of(step.attributes.begin(), step.attributes.end(), [&](const auto& wanted) {
-    const Attribute* attribute = element.attribute(wanted.first);
-    return attribute != nullptr && attribute->value == wanted.second;
-  });
-}
-
-/// Calls `found` for the elements that the first `count` steps lead to, in the order of the text.
-template <typename Found>
-void visit_fitting(const std::vector<Element>& elements, const std::vector<Step>& steps, std::size_t count,
-                   const Found& found) {
-  if (count == 0) return found(elements.front());
-  for (std::size_t i = 1; i < elements.size();) {
-    const Element& element = elements[i];
-    const bool is_fitting = fits(element, steps[element.depth - 1]);
-    const bool is_end = element.depth == count;
-    if (is_fitting && is_end) found(element);
-    // Only elements inside of fitting ones are visited, so a depth is never beyond `count`.
-    i = is_fitting && !is_end ? i + 1 : element.next;
-  }
-}
 
 bool is_equal(const Element& one, const Element& other, bool is_loose) {
   const auto same = [](const Attribute& a, const Attribute& b) { return a.name == b.name && a.value == b.value; };
@@ -68,6 +47,11 @@ struct Editor::Reading {
     return static_cast<std::size_t>(&element - elements.data());
   }
   [[nodiscard]] bool has_elements(const Element& element) const { return element.next > position(element) + 1; }
+  [[nodiscard]] const std::string& text_of(const Element& element) const {
+    check_complete(source, element);
+    check_decoded(source, element.is_undecoded, element.begin);
+    return element.text;
+  }
 
   const std::string text;
   const Source source;
@@ -81,6 +65,11 @@ Editor::Editor(std::string text, std::string file) : file_(std::move(file)) {
     text.erase(0, kUtf8Mark.size());
   }
   reading_ = std::make_unique<const Reading>(std::move(text), file_);
+  const Encoding encoding = encoding_of(reading_->source);
+  if (mark_.empty() || encoding.kind == Encoding::Kind::utf8 || is_ascii_text(reading_->text)) return;
+  throw reading_->source.error(
+      "data.syntax", 0,
+      "the text has the byte order mark of UTF-8, but declares " + encoding.name + "; write encoding=\"UTF-8\" here");
 }
 
 Editor::~Editor() = default;
@@ -88,20 +77,12 @@ Editor::~Editor() = default;
 std::string Editor::text() const { return mark_ + reading_->text; }
 
 const Element* Editor::find_only(const Path& path, std::size_t steps) const {
-  const Element* first = nullptr;
-  const Element* second = nullptr;
-  visit_fitting(reading_->elements, path.steps, steps, [&](const Element& element) {
-    if (first == nullptr) {
-      first = &element;
-    } else if (second == nullptr) {
-      second = &element;
-    }
-  });
-  if (second == nullptr) return first;
-  throw reading_->source.error("data.duplicate_key", second->begin,
+  const auto found = find_elements(reading_->source, reading_->elements, path, steps);
+  if (found.size() < 2) return found.empty() ? nullptr : found.front();
+  throw reading_->source.error("data.duplicate_key", found[1]->begin,
                                "this element fits the path up to " + shown(path, steps) + ", and another one above" +
-                                   reading_->source.in_line(first->begin) +
-                                   " does too; delete one of them, or name an attribute that only one has");
+                                   reading_->source.in_line(found[0]->begin) +
+                                   " does too; choose one by an attribute, a child or its position: [name=value], [2]");
 }
 
 std::optional<std::string> Editor::get(const std::vector<std::string>& path) const {
@@ -110,9 +91,11 @@ std::optional<std::string> Editor::get(const std::vector<std::string>& path) con
   if (element == nullptr) return std::nullopt;
   if (!parsed.attribute.empty()) {
     const Attribute* attribute = element->attribute(parsed.attribute);
-    return attribute == nullptr ? std::nullopt : std::optional(attribute->value);
+    if (attribute == nullptr) return std::nullopt;
+    check_decoded(reading_->source, attribute->is_undecoded, element->begin);
+    return attribute->value;
   }
-  if (!reading_->has_elements(*element)) return element->text;
+  if (!reading_->has_elements(*element)) return reading_->text_of(*element);
   throw reading_->source.error(
       "data.mismatch", element->begin,
       "<" + printable(element->name) + "> has elements inside it, not only a text; add the name of one to the path");
@@ -128,7 +111,7 @@ void Editor::set(const std::vector<std::string>& path, const std::string& value)
   std::vector<Element> expected = elements;
   if (!parsed.attribute.empty()) {
     const Attribute* known = element->attribute(parsed.attribute);
-    if (known != nullptr && known->value == value) return;
+    if (known != nullptr && known->value == value && !known->is_undecoded) return;
     auto& attributes = expected[position].attributes;
     if (known == nullptr) {
       attributes.push_back({.name = parsed.attribute, .value = value});
@@ -142,33 +125,38 @@ void Editor::set(const std::vector<std::string>& path, const std::string& value)
                                              "> has elements inside it, which a text would replace; delete them first, "
                                              "or change it by hand");
   }
-  if (element->text == value) return;
+  check_complete(source, *element);
+  if (element->text == value && !element->is_undecoded) return;
   expected[position].text = value;
   replace_if_right(with_text(source, *element, value), expected, kNone, element->begin);
 }
 
-void Editor::create(const Path& path, const std::string& value) {
+void Editor::create(const Path& wanted, const std::string& value) {
   const auto& [text, source, elements] = *reading_;
   const Element* owner = nullptr;
-  std::size_t known = path.steps.size();
-  while (owner == nullptr) owner = find_only(path, --known);
+  std::size_t known = wanted.steps.size();
+  while (owner == nullptr) owner = find_only(wanted, --known);
+  const Path path = path_to_create(source, elements, *owner, wanted, known);
   const std::size_t position = reading_->position(*owner);
   std::vector<Element> added;
+  std::size_t last = 0;
   for (std::size_t i = known; i < path.steps.size(); ++i) {
-    const Step& step = path.steps[i];
-    if (step.name == "*") {
-      throw Error("usage.argument", "argument 1 \"path\": no element fits \"*\", and a new one needs a name");
-    }
-    Element& element = added.emplace_back(Element{.name = step.name, .depth = owner->depth + 1 + i - known});
-    for (const auto& [name, wanted] : step.attributes) {
-      check_writable(wanted);
-      element.attributes.push_back({.name = name, .value = wanted});
+    const std::size_t depth = owner->depth + 1 + i - known;
+    last = added.size();
+    added.push_back({.name = path.steps[i].name, .depth = depth});
+    for (const Condition& condition : path.steps[i].conditions) {
+      check_writable(condition.value);
+      if (condition.kind == Condition::Kind::child) {
+        added.push_back({.name = condition.name, .depth = depth + 1, .text = condition.value});
+      } else {
+        added[last].attributes.push_back({.name = condition.name, .value = condition.value});
+      }
     }
   }
   if (path.attribute.empty()) {
-    added.back().text = value;
+    added[last].text = value;
   } else {
-    added.back().attributes.push_back({.name = path.attribute, .value = value});
+    added[last].attributes.push_back({.name = path.attribute, .value = value});
   }
   std::vector<Element> expected = elements;
   expected.insert(expected.begin() + static_cast<std::ptrdiff_t>(owner->next), added.begin(), added.end());
@@ -204,13 +192,16 @@ std::vector<ElementInfo> Editor::list(const std::vector<std::string>& path) cons
   }
   std::vector<ElementInfo> found;
   LineNumbers lines(reading_->text);
-  visit_fitting(reading_->elements, parsed.steps, parsed.steps.size(), [&](const Element& element) {
+  for (const Element* element : find_elements(reading_->source, reading_->elements, parsed, parsed.steps.size())) {
     ElementInfo& info = found.emplace_back();
-    info.name = element.name;
-    info.line = lines.of(element.begin);
-    if (!reading_->has_elements(element)) info.text = element.text;
-    for (const Attribute& attribute : element.attributes) info.attributes.emplace(attribute.name, attribute.value);
-  });
+    info.name = element->name;
+    info.line = lines.of(element->begin);
+    if (!reading_->has_elements(*element)) info.text = reading_->text_of(*element);
+    for (const Attribute& attribute : element->attributes) {
+      check_decoded(reading_->source, attribute.is_undecoded, element->begin);
+      info.attributes.emplace(attribute.name, attribute.value);
+    }
+  }
   return found;
 }
 

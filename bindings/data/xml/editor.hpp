@@ -41,7 +41,7 @@ class Editor {
 
   /// The text of an element, or the value of an attribute. Throws Error data.mismatch for an element with elements.
   [[nodiscard]] std::optional<std::string> get(const std::vector<std::string>& path) const;
-  /// Creates missing elements, with the attributes that the path names.
+  /// Creates missing elements, with the attributes and children that the path names.
   void set(const std::vector<std::string>& path, const std::string& value);
   /// Does nothing if the path does not exist.
   void erase(const std::vector<std::string>& path);
@@ -52,7 +52,7 @@ class Editor {
   struct Reading;
 
   [[nodiscard]] const Element* find_only(const Path& path, std::size_t steps) const;
-  void create(const Path& path, const std::string& value);
+  void create(const Path& wanted, const std::string& value);
   /// Blanks between elements may change. `loose`: the position of the element that may have lost its last one.
   void replace_if_right(std::string text, const std::vector<Element>& expected, std::size_t loose, std::size_t offset);
 

@@ -1,6 +1,7 @@
 #include "bindings/data/xml/path.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 #include "host/runtime/base/error.hpp"
 
@@ -19,8 +20,10 @@ bool is_name(std::string_view name) {
 }
 
 [[noreturn]] void bad_step(const std::string& step) {
-  throw Error("usage.argument", "argument 1 \"path\": " + describe(Value(step)) +
-                                    ": a step is a name, or a name with attributes: \"property[name=haState]\"");
+  throw Error(
+      "usage.argument",
+      "argument 1 \"path\": " + describe(Value(step)) +
+          ": a step is a name, with conditions or a position if needed: \"property[name=haState]\", \"Connector[2]\"");
 }
 
 class StepReader {
@@ -28,8 +31,9 @@ class StepReader {
   explicit StepReader(const std::string& text) : step_{.text = text}, rest_(step_.text) {}
 
   Step run() && {
+    skip("./");
     step_.name = name_up_to("[");
-    while (!rest_.empty()) take_attribute();
+    while (skip("[") && !take_position()) take_condition();
     return step_;
   }
 
@@ -45,10 +49,24 @@ class StepReader {
     return name;
   }
 
-  /// [name=value]; also as XPath writes it: [@name='value'].
-  void take_attribute() {
-    rest_.remove_prefix(1);
-    if (rest_.starts_with('@')) rest_.remove_prefix(1);
+  bool skip(std::string_view prefix) {
+    if (!rest_.starts_with(prefix)) return false;
+    rest_.remove_prefix(prefix.size());
+    return true;
+  }
+
+  /// [2], which ends the step.
+  bool take_position() {
+    const auto read = std::from_chars(rest_.data(), rest_.data() + rest_.size(), step_.position);
+    if (read.ptr == rest_.data()) return false;
+    if (step_.position == 0 || rest_.substr(static_cast<std::size_t>(read.ptr - rest_.data())) != "]") fail();
+    return true;
+  }
+
+  /// [name=value]; also as XPath writes it: [@name='value'], [./name='value'].
+  void take_condition() {
+    using Kind = Condition::Kind;
+    const Kind kind = skip("@") ? Kind::attribute : skip("./") ? Kind::child : Kind::either;
     const std::string name = name_up_to("=");
     if (rest_.empty()) fail();
     rest_.remove_prefix(1);
@@ -57,7 +75,7 @@ class StepReader {
     if (is_quoted) rest_.remove_prefix(1);
     const std::size_t length = rest_.find(end);
     if (length == std::string_view::npos) fail();
-    step_.attributes.emplace_back(name, rest_.substr(0, length));
+    step_.conditions.push_back({.kind = kind, .name = name, .value = std::string(rest_.substr(0, length))});
     rest_.remove_prefix(length + end.size());
     if (!rest_.empty() && rest_.front() != '[') fail();
   }

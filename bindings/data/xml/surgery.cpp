@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "bindings/data/xml/encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::xml {
@@ -11,8 +12,29 @@ namespace {
 constexpr std::string_view kCdataBegin = "<![CDATA[";
 constexpr std::string_view kCdataEnd = "]]>";
 
+bool is_in_utf8(const Source& source) { return encoding_of(source).kind == Encoding::Kind::utf8; }
+
+/// Writes the characters beyond ASCII as references.
+std::string as_ascii(std::string_view text) {
+  std::string written;
+  while (const auto character = decode_utf8(text)) {
+    written += character->length == 1 ? std::string(1, text.front())
+                                      : "&#" + std::to_string(static_cast<std::uint32_t>(character->value)) + ";";
+    text.remove_prefix(character->length);
+  }
+  return written;
+}
+
+/// A name cannot have references.
+const std::string& checked_name(const Source& source, const std::string& name) {
+  if (is_ascii_text(name) || is_in_utf8(source)) return name;
+  throw Error("data.unwritable", "the name " + describe(Value(name)) + " is not ASCII, and the text is in " +
+                                     encoding_of(source).name + "; convert the text to UTF-8");
+}
+
 /// `quote`: that of the attribute; 0 for the text of an element, whose line breaks become those of the document.
-std::string escaped(std::string_view value, char quote, std::string_view line_break) {
+std::string escaped(const Source& source, std::string_view value, char quote) {
+  const auto line_break = line_break_of(source.text);
   std::string written;
   for (const char c : value) {
     if (c == '&') {
@@ -34,15 +56,13 @@ std::string escaped(std::string_view value, char quote, std::string_view line_br
       written += c;
     }
   }
-  return written;
+  return is_in_utf8(source) ? written : as_ascii(written);
 }
 
-std::string text_of(const Source& source, const std::string& value) {
-  return escaped(value, 0, line_break_of(source.text));
-}
+std::string text_of(const Source& source, const std::string& value) { return escaped(source, value, 0); }
 
-std::string attribute_text(const std::string& name, const std::string& value) {
-  return " " + name + "=\"" + escaped(value, '"', "") + "\"";
+std::string attribute_text(const Source& source, const std::string& name, const std::string& value) {
+  return " " + checked_name(source, name) + "=\"" + escaped(source, value, '"') + "\"";
 }
 
 /// The blanks in front of the first word in the line.
@@ -82,19 +102,29 @@ class NewElements {
     for (std::size_t i = first_; i < path_.steps.size(); ++i) {
       const Step& step = path_.steps[i];
       const bool is_last = i + 1 == path_.steps.size();
-      written += "<" + step.name;
-      for (const auto& [name, wanted] : step.attributes) written += attribute_text(name, wanted);
-      if (is_last) return written + last_end(step.name, value) + end;
+      written += "<" + checked_name(source_, step.name);
+      std::string children;
+      for (const auto& [kind, name, wanted] : step.conditions) {
+        if (kind == Condition::Kind::child) {
+          children += line_break_ + indent + unit_ + "<" + checked_name(source_, name) + ">" +
+                      text_of(source_, wanted) + end_tag(name);
+        } else {
+          written += attribute_text(source_, name, wanted);
+        }
+      }
+      if (is_last && children.empty()) return written + last_end(step.name, value) + end;
       end.insert(0, line_break_ + indent + end_tag(step.name));
+      if (is_last)
+        return written.append(attribute_text(source_, path_.attribute, value)).append(">").append(children).append(end);
       indent += unit_;
-      written += ">" + line_break_ + indent;
+      written += ">" + children + line_break_ + indent;
     }
     return written;
   }
 
  private:
   [[nodiscard]] std::string last_end(const std::string& name, const std::string& value) const {
-    if (!path_.attribute.empty()) return attribute_text(path_.attribute, value) + "/>";
+    if (!path_.attribute.empty()) return attribute_text(source_, path_.attribute, value) + "/>";
     return ">" + text_of(source_, value) + end_tag(name);
   }
 
@@ -132,8 +162,8 @@ std::string with_text(const Source& source, const Element& element, const std::s
                                             "by hand");
   }
   const auto old = text.substr(element.text_begin, element.text_end - element.text_begin);
-  const bool stays_cdata =
-      is_cdata(old) && value.find(kCdataEnd) == std::string::npos && value.find('\r') == std::string::npos;
+  const bool stays_cdata = is_cdata(old) && value.find(kCdataEnd) == std::string::npos &&
+                           value.find('\r') == std::string::npos && (is_ascii_text(value) || is_in_utf8(source));
   if (!stays_cdata) return with_cut(text, element.text_begin, element.text_end, text_of(source, value));
   std::string lines;
   const auto line_break = line_break_of(text);
@@ -146,10 +176,10 @@ std::string with_attribute(const Source& source, const Element& element, const s
   const Attribute* known = element.attribute(name);
   if (known != nullptr) {
     const char quote = source.text[known->value_end];
-    return with_cut(source.text, known->value_begin, known->value_end, escaped(value, quote, ""));
+    return with_cut(source.text, known->value_begin, known->value_end, escaped(source, value, quote));
   }
   const std::size_t end = end_of_attributes(element);
-  return with_cut(source.text, end, end, attribute_text(name, value));
+  return with_cut(source.text, end, end, attribute_text(source, name, value));
 }
 
 std::string without_attribute(const Source& source, const Element& element, const Attribute& attribute) {

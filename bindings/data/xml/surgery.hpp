@@ -21,7 +21,7 @@ std::string with_attribute(const Source& source, const Element& element, const s
 std::string without_attribute(const Source& source, const Element& element, const Attribute& attribute);
 
 /// Appends the element of the step `first` of the path to `owner`, with those of the further steps inside it. The last
-/// one gets the value.
+/// one gets the value. `path` is from path_to_create (search.hpp).
 std::string with_elements(const Source& source, const std::vector<Element>& elements, const Element& owner,
                           const Path& path, std::size_t first, const std::string& value);
 

@@ -14,6 +14,7 @@ struct Attribute {
   std::size_t begin = 0;        ///< of its name
   std::size_t value_begin = 0;  ///< behind the opening quote
   std::size_t value_end = 0;    ///< of the closing quote
+  bool is_undecoded = false;    ///< see Encoding::Kind::undecoded
 };
 
 struct Element {
@@ -30,7 +31,9 @@ struct Element {
 
   std::size_t text_begin = 0;  ///< where its text stands; an empty range if there is none
   std::size_t text_end = 0;
-  bool is_text_split = false;  ///< something else stands within the text: an element, a comment
+  bool is_text_split = false;                     ///< something else stands within the text: an element, a comment
+  bool is_undecoded = false;                      ///< of its text; see Encoding::Kind::undecoded
+  std::size_t external = std::string_view::npos;  ///< of a reference in it to an entity in another file
 
   [[nodiscard]] bool is_empty_tag() const { return tag_end == end; }
   /// nullptr: none.
@@ -39,9 +42,13 @@ struct Element {
 
 /// Reads the elements in the order of their start tags. The text of `source` must outlive them. Throws Error:
 ///
-///   data.syntax  not well-formed; not UTF-8; entities or a DTD's declarations within the text, which could change what
-///                the text means. A DTD that is only named is not loaded.
-///   data.limit   more than a million elements
+///   data.syntax  not well-formed; an unknown encoding; entities that are unknown or contain elements; default values
+///   of
+///                attributes. A DTD or an entity in another file is not loaded.
+///   data.limit   see limits.hpp; more than 1000 entities, or entities that expand to much more than the text
 std::vector<Element> read_elements(const Source& source);
+
+/// Throws Error data.mismatch if a part of the element's content is in another file.
+void check_complete(const Source& source, const Element& element);
 
 }  // namespace opshost::data::xml

@@ -30,8 +30,11 @@ struct Edited {
 /// comments included. An edit that is not possible in place is refused (data.edit), and the text stays as it was.
 class Editor {
  public:
-  /// Throws Error for invalid YAML, or for several documents.
-  Editor(std::string text, std::string file);
+  /// With `all`, the value of the text is the list of its documents, so a path begins with a position.
+  enum class Documents : std::uint8_t { one, all };
+
+  /// Throws Error for invalid YAML, or for several documents where one is expected.
+  Editor(std::string text, std::string file, Documents documents = Documents::one);
   Editor(const Editor&) = delete;
   Editor& operator=(const Editor&) = delete;
   ~Editor();
@@ -50,11 +53,18 @@ class Editor {
   /// The text and its parsed tree.
   struct Reading;
 
+  /// Parses a path. Throws Error usage.argument if its text splits a name that has points.
+  [[nodiscard]] Path steps_of(const Value& path) const;
+  /// The document that a path leads into, and the rest of the path.
+  [[nodiscard]] std::pair<const Node&, Path> in_document(const Path& path) const;
+  /// The text with one more document.
+  [[nodiscard]] Edited with_document(const Value& value) const;
   void replace_if_right(Edited edited, const Value& expected);
 
   std::string mark_;  ///< byte-order mark, kept in front of the text
   std::unique_ptr<const Reading> reading_;
   std::string file_;
+  Documents documents_;
 };
 
 }  // namespace opshost::data::yaml

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "bindings/data/yaml/json_style.hpp"
 #include "bindings/data/yaml/value.hpp"
 #include "host/runtime/base/error.hpp"
-#include "host/runtime/base/text/json_string.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::data::yaml {
@@ -24,10 +24,10 @@ bool has_block_text(const Node& node) { return node.style == Style::literal || n
 
 class Surgeon {
  public:
-  explicit Surgeon(const Tree& tree) : tree_(tree), text_(tree.text()) {}
+  Surgeon(const Tree& tree, const Node& root) : tree_(tree), root_(root), text_(tree.text()) {}
 
   [[nodiscard]] Spot find(const Path& path) const {
-    Spot spot{.node = tree_.documents().front()};
+    Spot spot{.node = &root_};
     for (const auto& step : path) {
       const Node& owner = *spot.node;
       spot = std::holds_alternative<std::string>(step) ? entry_of(owner, std::get<std::string>(step))
@@ -45,8 +45,12 @@ class Surgeon {
     const bool has_lines = is_block(old) || has_block_text(old);
     const bool has_place = old.end > old.begin && !has_lines;
     const auto edited = [&](std::size_t begin, std::size_t end, const std::string& by) {
-      return Edited{.text = cut(begin, end, by), .own_begin = old.begin, .own_end = std::max(end, old.end)};
+      // Comments above the first line of a block belong to it.
+      return Edited{.text = cut(begin, end, by),
+                    .own_begin = std::min(old.begin, next_line(begin)),
+                    .own_end = std::max(end, old.end)};
     };
+    if (json_) return edited(old.begin, old.end, json_->write(value, json_indent(spot)));
     if (is_short && has_place) return edited(old.begin, old.end, as_before(old, value, in_flow));
     if (in_flow) refuse("it has no place of its own");
     const std::size_t begin = behind_indicator(spot);
@@ -68,6 +72,7 @@ class Surgeon {
     const Value entry(ValueMap{{name, value}});
     if (map.node->entries.empty()) return replace(map, entry);
     const auto& [last_name, last] = map.node->entries.back();
+    if (json_) return add_json(last_name->begin, last->end, json_->write(name, {}) + json_->colon, value);
     if (!is_block(*map.node)) {
       const std::string flow = scalar_text(entry, true);
       const std::size_t end = std::max(last->end, last_name->end);
@@ -83,6 +88,7 @@ class Surgeon {
     if (list.node->is_alias_target) refuse("aliases mean it too");
     if (list.node->elements.empty()) return replace(list, ValueList{value});
     const Node& last = *list.node->elements.back();
+    if (json_) return add_json(last.begin, last.end, "", value);
     if (!is_block(*list.node)) return {.text = cut(last.end, last.end, ", " + scalar_text(value, true))};
     const std::size_t indent = column(dash_of(last));
     const std::size_t end = line_end(end_of_element(last));
@@ -101,6 +107,22 @@ class Surgeon {
  private:
   [[noreturn]] void refuse(const std::string& problem) const {
     throw Error("data.edit", "the change cannot be made in place: " + problem + "; change it by hand");
+  }
+
+  /// The indentation for a JSON value with a line for each member; nullopt: its neighbours share a line, so it does
+  /// too.
+  [[nodiscard]] std::optional<std::string> json_indent(const Spot& spot) const {
+    const Node& old = *spot.node;
+    const bool has_members = !old.entries.empty() || !old.elements.empty();
+    if (json_->unit.empty() || (has_members && !indent_before(text_, first_member(old)))) return std::nullopt;
+    if (spot.owner == nullptr) return "";
+    return indent_before(text_, spot.name != nullptr ? spot.name->begin : old.begin);
+  }
+
+  /// Adds a member after the last one, which is at [begin, end). `name` is empty in a list.
+  [[nodiscard]] Edited add_json(std::size_t begin, std::size_t end, const std::string& name, const Value& value) const {
+    const auto indent = indent_before(text_, begin);
+    return {.text = cut(end, end, (indent ? ",\n" + *indent : json_->comma) + name + json_->write(value, indent))};
   }
 
   [[nodiscard]] Spot entry_of(const Node& owner, const std::string& name) const {
@@ -168,8 +190,12 @@ class Surgeon {
 
   [[nodiscard]] std::size_t dash_of(const Node& element) const {
     if (is_absent(element)) return dash_behind(element.begin);
-    std::size_t at = element.begin;
-    while (at > 0 && std::string_view(" \r\n").find(text_[at - 1]) != std::string_view::npos) --at;
+    const auto before_blanks = [&](std::size_t offset) {
+      return text_.substr(0, offset).find_last_not_of(" \r\n") + 1;
+    };
+    std::size_t at = before_blanks(element.begin);
+    // Such a text begins in the line after its "|".
+    if (has_block_text(element)) at = before_blanks(text_.find_first_of("|>", line_start(at)));
     if (at == 0 || text_[at - 1] != '-') refuse("there is more between \"-\" and the list's element");
     return at - 1;
   }
@@ -267,8 +293,7 @@ class Surgeon {
   static std::string as_before(const Node& old, const Value& value, bool in_flow) {
     const auto* text = value.get_if<std::string>();
     if (text == nullptr || old.kind != NodeKind::scalar) return scalar_text(value, in_flow);
-    std::string json;
-    append_json_bytes(json, *text);
+    std::string json = escaped_text(*text);
     const bool needs_escapes = json.find('\\') != std::string::npos || !is_utf8(*text);
     if (old.style == Style::double_quoted && !needs_escapes) return json;
     if (old.style == Style::single_quoted && !needs_escapes && text->find('\'') == std::string::npos) {
@@ -285,29 +310,31 @@ class Surgeon {
   static std::string write_without_break(const Value& value) { return without_break(write(value)); }
 
   const Tree& tree_;
+  const Node& root_;
   std::string_view text_;
+  std::optional<JsonStyle> json_ = json_style(tree_, root_);
   bool has_carriage_returns_ = text_.find("\r\n") != std::string_view::npos;
 };
 
 }  // namespace
 
-Edited replaced(const Tree& tree, const Path& path, const Value& value) {
-  const Surgeon surgeon(tree);
+Edited replaced(const Tree& tree, const Node& root, const Path& path, const Value& value) {
+  const Surgeon surgeon(tree, root);
   return surgeon.replace(surgeon.find(path), value);
 }
 
-Edited with_entry(const Tree& tree, const Path& path, const std::string& name, const Value& value) {
-  const Surgeon surgeon(tree);
+Edited with_entry(const Tree& tree, const Node& root, const Path& path, const std::string& name, const Value& value) {
+  const Surgeon surgeon(tree, root);
   return surgeon.add_entry(surgeon.find(path), name, value);
 }
 
-Edited with_element(const Tree& tree, const Path& path, const Value& value) {
-  const Surgeon surgeon(tree);
+Edited with_element(const Tree& tree, const Node& root, const Path& path, const Value& value) {
+  const Surgeon surgeon(tree, root);
   return surgeon.add_element(surgeon.find(path), value);
 }
 
-Edited without(const Tree& tree, const Path& path) {
-  const Surgeon surgeon(tree);
+Edited without(const Tree& tree, const Node& root, const Path& path) {
+  const Surgeon surgeon(tree, root);
   const Path owner(path.begin(), path.end() - 1);
   return surgeon.remove(surgeon.find(path), surgeon.find(owner));
 }

@@ -7,6 +7,8 @@
 #include <memory>
 #include <unordered_set>
 
+#include "bindings/data/limits.hpp"
+#include "bindings/data/yaml/long_lines.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/json/document_error.hpp"
@@ -79,12 +81,14 @@ class Parser {
   }
 
   void run() {
+    check_lines(tree_.text_, tree_.file_);
     const std::size_t nul = tree_.text_.find('\0');
     if (nul != std::string_view::npos) fail_at(nul, "data.syntax", "YAML has no NUL byte");
     // libfyaml treats text with invalid UTF-8 as empty.
     const std::size_t bad = find_ill_formed(tree_.text_);
     if (bad != std::string_view::npos) fail_at(bad, "data.syntax", "this byte is no UTF-8, and YAML has nothing else");
     check_blank_lines();
+    check_long_lines(tree_.text_, tree_.file_);
     // libfyaml reads a length of 0 as "up to the NUL".
     if (tree_.text_.empty()) return;
     has_false_blank_ = find_false_blank(tree_.text_) != std::string_view::npos;
@@ -92,6 +96,7 @@ class Parser {
     while (fy_event* event = fy_parser_parse(parser_.get())) {
       const auto free_event = [this](fy_event* done) { fy_parser_event_free(parser_.get(), done); };
       const std::unique_ptr<fy_event, decltype(free_event)> owner(event, free_event);
+      check_interrupt();
       take(*event);
     }
     if (fy_parser_get_stream_error(parser_.get())) fail_with_diagnostics();
@@ -118,6 +123,7 @@ class Parser {
   void check_percent_lines() const {
     for (std::size_t at = tree_.text_.find('%'); at != std::string_view::npos; at = tree_.text_.find('%', at + 1)) {
       const bool begins_line = at == 0 || tree_.text_[at - 1] == '\n';
+      check_interrupt();
       if (!begins_line || is_directive(at) || is_in_scalar(at)) continue;
       fail_at(at, "data.syntax",
               "a line begins with \"%\", which only a directive in front of \"---\" may; put it in quotes");

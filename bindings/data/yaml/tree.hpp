@@ -61,6 +61,13 @@ class Tree {
   /// In the order of the text.
   [[nodiscard]] std::vector<Comment> comments() const;
 
+  /// What all conversions of this tree to values have produced together. Aliases multiply it.
+  struct Expanded {
+    std::size_t values = 0;
+    std::size_t bytes = 0;
+  };
+  [[nodiscard]] Expanded& expanded() const { return expanded_; }
+
   /// Throws an Error with the place of this node.
   [[noreturn]] void fail(const char* code, const Node& node, const std::string& problem) const;
 
@@ -72,6 +79,7 @@ class Tree {
   std::deque<Node> nodes_;
   std::vector<const Node*> documents_;
   std::vector<Alias> aliases_;
+  mutable Expanded expanded_;
 };
 
 }  // namespace opshost::data::yaml

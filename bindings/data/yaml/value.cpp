@@ -9,6 +9,7 @@
 #include <ranges>
 #include <unordered_set>
 
+#include "bindings/data/limits.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/json/document_text.hpp"
 
@@ -127,12 +128,14 @@ class Expansion {
 
  private:
   void count(const Node& node, std::size_t values, std::size_t bytes) {
-    values_ += values;
-    bytes_ += bytes;
-    if (values_ > kMostValues) {
+    check_interrupt();
+    Tree::Expanded& total = tree_.expanded();
+    total.values += values;
+    total.bytes += bytes;
+    if (total.values > kMostValues) {
       tree_.fail("data.limit", node, "its aliases make more than " + std::to_string(kMostValues) + " values of it");
     }
-    if (bytes_ > tree_.text().size() + kMostBytes) {
+    if (total.bytes > tree_.text().size() + kMostBytes) {
       tree_.fail("data.limit", node, "its aliases make it longer by more than 64MiB");
     }
   }
@@ -174,6 +177,7 @@ class Expansion {
   /// The map's own names win; within one "<<" the first source does.
   void merge(ValueMap& map, std::unordered_set<std::string>& known, const Node& source) {
     if (source.kind == NodeKind::list) {
+      count(source, 1, 0);
       for (const Node* element : source.elements) merge(map, known, *element);
       return;
     }
@@ -186,8 +190,6 @@ class Expansion {
 
   const Tree& tree_;
   ScalarValue& scalar_;
-  std::size_t values_ = 0;
-  std::size_t bytes_ = 0;
 };
 
 }  // namespace

@@ -35,6 +35,9 @@ std::string write(const Value& value);
 /// The text after "name:" or, with `in_list`, after "-": from the blank or line break to the final line break.
 std::string write_indented(const Value& value, std::size_t indent, bool in_list);
 
+/// A UTF-8 text in double quotes, as both JSON and YAML read it.
+std::string escaped_text(std::string_view text);
+
 /// A value on one line: lists and maps in [] and {}, texts quoted if necessary. With `in_flow` more texts need quotes.
 std::string scalar_text(const Value& value, bool in_flow);
 

@@ -40,7 +40,7 @@ bool is_word_of_yaml_1_1(std::string_view text) {
 bool is_all_printable(std::string_view text) {
   for (std::size_t offset = 0; offset < text.size();) {
     const auto character = decode_utf8(text.substr(offset));
-    if (!character || !is_printable(character->value)) return false;
+    if (!character || !is_printable(character->value) || (character->value | 1U) == 0xFFFF) return false;
     offset += character->length;
   }
   return true;
@@ -68,7 +68,8 @@ bool is_plain(std::string_view text, bool in_flow) {
   }
   if (text.starts_with("...")) return false;  // the end of a document
   if (text.find(": ") != std::string_view::npos || text.find(" #") != std::string_view::npos) return false;
-  if (in_flow && text.find_first_of(",[]{}") != std::string_view::npos) return false;
+  // PyYAML ends a text at "?" there.
+  if (in_flow && text.find_first_of(",[]{}?") != std::string_view::npos) return false;
   // True only if it would be read back as text, not as a number, boolean or null.
   const auto value = plain_value(text);
   if (!value || value->get_if<std::string>() == nullptr || is_date(text)) return false;
@@ -88,10 +89,7 @@ std::string quoted(const std::string& text, bool in_flow) {
   if (is_plain(text, in_flow)) return text;
   const bool is_simple = is_all_printable(text) && text.find('\\') == std::string::npos;
   if (is_simple && text.find('\'') == std::string::npos) return "'" + text + "'";
-  // JSON escapes are valid in YAML.
-  std::string json;
-  append_json_bytes(json, text);
-  return json;
+  return escaped_text(text);
 }
 
 /// True if a literal block can show this multi-line text unchanged.
@@ -200,6 +198,23 @@ struct ScalarText {
 };
 
 }  // namespace
+
+std::string escaped_text(std::string_view text) {
+  std::string json;
+  append_json_bytes(json, text);
+  // YAML allows no C1 control and no U+FFFE or U+FFFF as it is, and YAML 1.1 breaks lines at U+2028 and U+2029.
+  std::string written;
+  for (std::string_view rest = json; const auto character = decode_utf8(rest); rest.remove_prefix(character->length)) {
+    const char32_t code = character->value;
+    if ((code < 0x80 || code > 0x9F) && code != 0x2028 && code != 0x2029 && code != 0xFFFE && code != 0xFFFF) {
+      written += rest.substr(0, character->length);
+      continue;
+    }
+    written += "\\u";
+    for (const unsigned shift : {12U, 8U, 4U, 0U}) written += "0123456789abcdef"[(code >> shift) & 0xFU];
+  }
+  return written;
+}
 
 std::string scalar_text(const Value& value, bool in_flow) { return std::visit(ScalarText{in_flow}, value.data()); }
 

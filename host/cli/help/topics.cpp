@@ -79,7 +79,7 @@ A YAML file that people maintain can be edited in place: comments, order and quo
     yaml:set("image", "web:2")
     print(yaml:text())
 
-`data.edit_xml`, `data.edit_properties` (Java) and `data.edit_assignments` (shell texts such as /etc/default/cron) do the same for their formats.
+`data.edit_json`, `data.edit_xml`, `data.edit_ini`, `data.edit_properties` (Java) and `data.edit_assignments` (shell texts such as /etc/default/cron) do the same for their formats.
 
 To edit a file, use `edit` of `local`, an ssh host or a container with such a function. A plan shows the diff.
 )";

@@ -8,6 +8,7 @@
 #include "host/runtime/json/document_text.hpp"
 #include "host/runtime/json/sax.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/interrupt.hpp"
 #include "host/runtime/lua/markers.hpp"
 
 namespace opshost::json {
@@ -20,6 +21,7 @@ constexpr int kPending = 128;
 constexpr std::size_t kShallow = 16;
 constexpr int kFewNames = 16;
 constexpr int kRoom = 8;
+constexpr std::size_t kStoresBetweenPolls = 256;
 constexpr const char* kNoRoom = "the document is nested too deeply for Lua's stack";
 
 /// An open table. Its slot on the stack is nil until there is something to store.
@@ -33,7 +35,7 @@ struct Frame {
 
 class Builder {
  public:
-  Builder(lua_State* state, Nulls nulls) : state_(state), nulls_(nulls) {
+  Builder(lua_State* state, Nulls nulls, bool may_stop) : state_(state), nulls_(nulls), may_stop_(may_stop) {
     frames_.reserve(32);
     luaL_checkstack(state, kRoom, kNoRoom);
     lua::push_null(state);
@@ -120,6 +122,7 @@ class Builder {
   }
 
   bool store_pending() {
+    if (may_stop_ && ++stores_ % kStoresBetweenPolls == 0 && lua::interrupt_pending()) lua::raise_interrupt(state_);
     Frame& frame = frames_.back();
     const bool is_new = !frame.is_made;
     if (is_new) make(frame);
@@ -183,6 +186,8 @@ class Builder {
 
   lua_State* state_;
   Nulls nulls_;
+  bool may_stop_;
+  std::size_t stores_ = 0;
   const InPlaceStream* stream_ = nullptr;
   int null_ = 0;
   int list_metatable_ = 0;
@@ -221,14 +226,13 @@ Problem find_duplicate(std::string_view text, Problem fallback) {
   return read_into(finder, text, buffer).value_or(std::move(fallback));
 }
 
-}  // namespace
-
-void push_json(lua_State* state, std::string_view bytes, const std::string& file, Nulls nulls) {
+/// `may_stop`: Ctrl-C and deadlines raise the script's stop. Not for a server's answer, which the journal needs whole.
+void push_tables(lua_State* state, std::string_view bytes, const std::string& file, Nulls nulls, bool may_stop) {
   const int before = lua_gettop(state);
   const DocumentText document(bytes, file);
   const std::string_view text = document.view();
   Buffer buffer(text);
-  Builder builder(state, nulls);
+  Builder builder(state, nulls, may_stop);
   if (auto problem = read_into(builder, text, buffer)) {
     lua_settop(state, before);
     if (problem->code == "data.duplicate_key") problem = find_duplicate(text, std::move(*problem));
@@ -236,6 +240,12 @@ void push_json(lua_State* state, std::string_view bytes, const std::string& file
   }
   lua_replace(state, before + 1);
   lua_settop(state, before + 1);
+}
+
+}  // namespace
+
+void push_json(lua_State* state, std::string_view text, const std::string& file, Nulls nulls) {
+  push_tables(state, text, file, nulls, true);
 }
 
 }  // namespace opshost::json
@@ -247,7 +257,7 @@ namespace {
 /// False: the error to raise was pushed instead.
 bool push_document(lua_State* state, const json::Document& document) {
   try {
-    json::push_json(state, document.text, {}, document.nulls);
+    json::push_tables(state, document.text, {}, document.nulls, false);
     return true;
   } catch (const Error& error) {
     const bool is_syntax = document.error_code == error.code();

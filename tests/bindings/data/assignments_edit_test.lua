@@ -139,6 +139,7 @@ end)
 test("new variables come to the end, or in front of the first command", function()
   becomes("A=1\n# end\n", { { "B", "2" } }, "A=1\n# end\nB=2\n")
   becomes("A=1", { { "B", "2" } }, "A=1\nB=2")
+  becomes("A=1", { { "A", "\r" } }, 'A="\r"\n')
   becomes("#!/bin/sh\n# start\n\nA=1 # a\n\ncd /opt\nC=1\nexec ./run\n", { { "B", "2" } },
     "#!/bin/sh\n# start\n\nA=1 # a\nB=2\n\ncd /opt\nC=1\nexec ./run\n")
   becomes("#!/bin/sh\nstart()\n{\n  A=1\n}\nstart\n", { { "B", "2" } }, "#!/bin/sh\nB=2\nstart()\n{\n  A=1\n}\nstart\n")
@@ -283,6 +284,38 @@ test("a variable that is assigned twice is read from its last line, and not chan
   local problem = "x:3:8: A is set above already (line 1); delete one of the two lines"
   t.raises("data.duplicate_key", problem, function() script:set("A", "4") end)
   t.raises("data.duplicate_key", problem, function() script:delete "A" end)
+end)
+
+test("a variable that a later line extends is not changed, and neither line is called needless", function()
+  t.raises("data.duplicate_key", "line 2, column 1: A is set above already (line 1), and $A uses that value, so both "
+    .. "lines count; change the right one by hand", function() becomes('A=1\nA="$A 2"\n', { { "A", "3" } }) end)
+end)
+
+test("a value with blanks and without quotes is refused, because systemd reads all of it", function()
+  local script = data.edit_assignments("B=1\nA=-Xms1g -Xmx2g\n", { file = "web" })
+  t.raises("data.not_top_level", 'web:2:1: A has blanks without quotes: a shell runs "-Xmx2g" as a command, and '
+    .. "systemd reads it as a part of the value; put the value in quotes, or start a script with a #! line",
+    function() script:set("A", "1") end)
+  for _, text in ipairs { "A=my server\n", "A= x\n", "A=1\nA=a b=2 c\n", "#!/bin/sh\nA=-a -b\n", "A=db;name=x\n" } do
+    t.raises("data.not_top_level", nil, function() data.edit_assignments(text):get "A" end)
+    t.raises("data.not_top_level", nil, function() data.edit_assignments(text):delete "A" end)
+  end
+  t.equal(#data.edit_assignments("A=1;B=2\n"):list(), 2)
+  becomes("A=1;export A\n", { { "A", "2" } }, "A=2;export A\n")
+  becomes("B=1\nA=-a -b\n", { { "B", "2" } }, "B=2\nA=-a -b\n")
+end)
+
+test("a new variable is exported if all others are, or on request", function()
+  becomes("export A=1\n", { { "B", "2" } }, "export A=1\nexport B=2\n")
+  becomes("# export A=1\n", { { "A", "2" } }, "# export A=1\nexport A=2\n")
+  becomes("export A=1\nC=1\n", { { "B", "2" } }, "export A=1\nC=1\nB=2\n")
+  local script = data.edit_assignments("  A=1 # a\nexport B=1\nC=1 D=1\n")
+  script:set("A", "1", { exported = true })
+  script:set("B", "2", { exported = false })
+  script:set("E", "3", { exported = true })
+  t.equal(script:text(), "  export A=1 # a\nB=2\nC=1 D=1\nexport E=3\n")
+  t.raises("data.edit", "line 3, column 5: D shares its line with other commands; change its export by hand",
+    function() script:set("D", "1", { exported = true }) end)
 end)
 
 test("wrong names and values are refused", function()

@@ -79,6 +79,18 @@ test("a name that is there twice is read from its last line, and not changed", f
   t.equal(properties:text(), text)
 end)
 
+test("a new name is not added to a profile or a section", function()
+  local profiles = "a=1\n#---\nspring.config.activate.on-profile=prod\na=2\nb=1\n"
+  t.raises("data.edit", 'line 2, column 1: the new name "c" would land in this document, which counts only with its '
+    .. "spring.config.activate.on-profile; add the line by hand", function() becomes(profiles, { { "c", "1" } }) end)
+  t.raises("data.duplicate_key", 'line 4, column 1: the name "a" stands above already (line 1); the text has sections, '
+    .. "so change the right line by hand", function() becomes(profiles, { { "a", "3" } }) end)
+  t.raises("data.edit", 'line 3, column 1: the new name "c" would land in the section "[mysqldump]" of an INI file; '
+    .. "use data.edit_ini", function() becomes("[mysqld]\na=1\n[mysqldump] # x\nquick\n", { { "c", "1" } }) end)
+  becomes(profiles, { { "b", "2" } }, (profiles:gsub("b=1", "b=2")))
+  becomes("#---\n# title\n#---\n[a]=[1]\n", { { "c", "1" } }, "#---\n# title\n#---\n[a]=[1]\nc=1\n")
+end)
+
 test("what Java does not read, or reads otherwise, is refused", function()
   for text, problem in pairs {
     ["a=1\npath=C:\\users"] = '2:8: "\\users" is no character, and Java does not read the file; four digits of 0 to '

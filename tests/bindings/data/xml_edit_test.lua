@@ -118,7 +118,7 @@ end)
 test("what would touch more than it should is refused", function()
   local twice = "<a>\n<b x='1'>1</b>\n<b x='1'>2</b>\n</a>"
   local problem = 'server.xml:3:1: this element fits the path up to "b", and another one above (line 2) does too; '
-    .. "delete one of them, or name an attribute that only one has"
+    .. "choose one by an attribute, a child or its position: [name=value], [2]"
   refused(twice, { "b" }, "3", "data.duplicate_key", problem)
   refused(twice, { "b" }, nil, "data.duplicate_key", problem)
   refused(twice, { "b", "c" }, "3", "data.duplicate_key", problem)
@@ -140,9 +140,10 @@ test("a wrong path or value is refused", function()
   local document = data.edit_xml("<a/>")
   t.raises("usage.argument", 'argument 1 "path": {}: name the elements below the root: { "system", '
     .. '"property[name=haState]" }', function() document:get {} end)
-  for _, step in ipairs { "", "b c", "b[x]", "b[x=1", "b[=1]", "b[x='1]", "b[x=1]c", "1b", "@", "b/c" } do
-    t.raises("usage.argument", ('argument 1 "path": "%s": a step is a name, or a name with attributes: '
-      .. '"property[name=haState]"'):format(step), function() document:get { step } end)
+  for _, step in ipairs { "", "b c", "b[x]", "b[x=1", "b[=1]", "b[x='1]", "b[x=1]c", "1b", "@", "b/c", "b[0]",
+    "b[1][x=1]" } do
+    t.raises("usage.argument", ('argument 1 "path": "%s": a step is a name, with conditions or a position if needed: '
+      .. '"property[name=haState]", "Connector[2]"'):format(step), function() document:get { step } end)
   end
   t.raises("usage.argument", 'argument 1 "path": no element fits "*", and a new one needs a name',
     function() document:set({ "*" }, "1") end)
@@ -165,11 +166,9 @@ test("a text that is not XML, or not UTF-8, is refused with its line", function(
     ["\n<?xml version='1.0'?><a/>"] = "2:1: something stands in front of <?xml; delete it, blanks and line breaks too",
     ["<a x='1' x='2'/>"] = "1:10: duplicate attribute; correct the text here",
     ["<a>\n\255</a>"] = "2:1: this byte is not UTF-8; save the text as UTF-8 to change it in place",
-    ["<?xml version='1.0' encoding='GBK'?>\n<a>\255</a>"] = "1:1: the text says that its encoding is GBK; save it as "
+    ["<?xml version='1.0' encoding='IBM037'?><a/>"] = "1:1: the text says that its encoding is IBM037; save it as "
       .. 'UTF-8 and write encoding="UTF-8" here to change it in place',
     ["\255\254<\0a\0/\0>\0"] = "1:1: the text is UTF-16; save it as UTF-8 to change it in place",
-    ["<!DOCTYPE a [\n<!ENTITY b 'c'>]><a>&b;</a>"] = "1:13: the DOCTYPE declares entities or attributes in [ ], which "
-      .. "are not expanded here; write what they mean where they are used, and delete the declarations",
     ["<!DOCTYPE a SYSTEM 'a.dtd'>\n<a>&nbsp;</a>"] = "2:4: the entity &nbsp; comes from a DTD, which is not loaded, or "
       .. "is not declared; write the character itself",
     ["<!DOCTYPE a SYSTEM 'a.dtd'>\n<a x='&b;'/>"] = "2:7: the entity &b; comes from a DTD, which is not loaded, or is "

@@ -92,6 +92,20 @@ test("short values become long ones and back", function()
   becomes("- 1\n- 2\n", { { "[2]", { k = "v" } } }, "- 1\n- k: v\n")
 end)
 
+test("a block of lines at the end of the text means the same to every parser", function()
+  becomes("a: 1", { { "b", "x\ny\n" } }, "a: 1\nb: |\n  x\n  y\n")
+  becomes("a: 1\nb: |\n  x", { { "a", 2 } }, "a: 2\nb: |\n  x")
+  becomes("a: |\n  x", { { "a", "y\n" } }, "a: |\n  y\n")
+  refused("a: |\n  x", "b", 1, "the text ends inside a block of lines, whose value a further line would change; end "
+    .. "the text with a line break")
+end)
+
+test("blocks in lists, blocks that begin with a comment, and 64-bit integers are edited", function()
+  becomes("- | # why\n  x\n- >\n  y\n", { { "[3]", 3 }, { "[1]", 1 }, { "[2]" } }, "- 1 # why\n- 3\n")
+  becomes("a:\n  # of b\n  b: 1\nc: 2\n", { { "a", 1 } }, "a: 1\nc: 2\n")
+  becomes("a: 1\n", { { "a", data.from_json("1152921504606846976") } }, "a: 1152921504606846976\n")
+end)
+
 test("lines keep the way they break", function()
   becomes("a: 1\r\nb:\r\n  - x\r\nc: 3\r\n", { { "d", 4 }, { "b[2]", "y" }, { "e.f", { 1 } }, { "a" } },
     "b:\r\n  - x\r\n  - 'y'\r\nc: 3\r\nd: 4\r\ne:\r\n  f:\r\n    - 1\r\n")
@@ -126,6 +140,31 @@ test("a path is a text, or a list where a name has points in it", function()
   t.equal(document:text(), "a: {b: [1, ~]}\n")
 end)
 
+test("a path that splits a name with points is refused", function()
+  local text = "cluster.name: one\ncluster: {x: 1}\nl: [{a.b.c: {d: 1}}]\n"
+  local document = data.edit_yaml(text)
+  t.raises("usage.argument", 'argument 1 "path": "cluster.name": the text has the name "cluster.name", with the points '
+    .. 'in it; write the path as a list: {"cluster.name"}', function() document:set("cluster.name", "two") end)
+  t.raises("usage.argument", 'argument 1 "path": "l[1].a.b.c.d": the text has the name "a.b.c", with the points in it; '
+    .. 'write the path as a list: {"l", 1, "a.b.c", "d"}', function() document:get("l[1].a.b.c.d") end)
+  t.raises("usage.argument", nil, function() document:delete("cluster.name") end)
+  becomes(text, { { "cluster.x", 2 }, { { "cluster", "name" }, 3 } }, (text:gsub("x: 1", "x: 2, name: 3")))
+end)
+
+test("in a text with several documents, a path begins with the position of one", function()
+  local documents = data.edit_yaml_all("# web\na: 1\nb: 1\n--- # db\na: 1\n")
+  documents:set("[2].a", 2)
+  documents:set("[1].c", 3)
+  documents:delete("[1].b")
+  documents:set("[3].a", 4)
+  t.equal(documents:text(), "# web\na: 1\nc: 3\n--- # db\na: 2\n---\na: 4\n")
+  t.equal({ documents:get("[2]"), documents:get("[4].a") }, { { a = 2 } })
+  t.raises("usage.argument", 'argument 1 "path": "a": begin with the position of the document: "[2].spec.replicas"',
+    function() documents:get("a") end)
+  t.raises("data.edit", "a whole document cannot be deleted in place; delete its lines by hand",
+    function() documents:delete("[1]") end)
+end)
+
 test("what would touch more than it should is refused", function()
   local aliases = "base: &b {x: 1}\nuse: *b\nm:\n  <<: *b\n  y: 2\n"
   refused(aliases, "use.x", 5, "the change cannot be made in place: it goes through an alias; change it by hand")
@@ -143,7 +182,8 @@ test("a text that is no YAML, and a value that has no word in it, are refused", 
   t.raises("data.syntax", "site.yml:2:1: flow sequence without a closing bracket", function()
     data.edit_yaml("a: [1", { file = "site.yml" })
   end)
-  t.raises("data.syntax", nil, function() data.edit_yaml("--- 1\n--- 2\n") end)
+  t.raises("data.syntax", "line 2, column 5: a second document begins here; edit_yaml_all edits such a text",
+    function() data.edit_yaml("--- 1\n--- 2\n") end)
   t.raises("data.unwritable", "the value[1] contains itself", function()
     local loop = {}
     loop[1] = loop

@@ -100,7 +100,7 @@ test("a text made to do harm is refused before it does", function()
   refused(table.concat(lines, "\n"), "data.limit", 1, 8, "its aliases make more than 1000000 values of it")
   local long = "a: &a " .. ("x"):rep(1000000) .. "\nb: [" .. ("*a,"):rep(100) .. "]"
   refused(long, "data.limit", 1, 7, "its aliases make it longer by more than 64MiB")
-  refused("[" .. ("1,"):rep(1000001) .. "]", "data.limit", 1, 2000000, "there are more than 1000000 values")
+  refused("[" .. ("1,"):rep(1000000) .. "]", "data.limit", 1, 2000000, "there are more than 1000000 values")
 end)
 
 test("merging big maps takes no longer than reading them", function()
