@@ -276,6 +276,7 @@ void declare(Module& module) {
       "- All: `set` and `delete` refuse a name that is there twice.\n"
       "- YAML: a change that aliases would repeat, or that would lose a comment, is refused. Into a text that is JSON, "
       "JSON is written.\n"
+      "- YAML: a list element with a comment between its `-` and its value may be refused.\n"
       "- XML: other files are not loaded. A path that needs an external entity is refused, and so is a DOCTYPE with "
       "parameter entities or default values.\n"
       "- XML: only UTF-8 and ISO-8859-1 are decoded. In GBK and similar encodings, values beyond ASCII are kept and "

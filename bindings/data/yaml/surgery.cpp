@@ -171,7 +171,10 @@ class Surgeon {
       return end_of_element(*node.elements.back());
     }
     std::size_t end = std::min(node.end, text_.size());
-    while (has_block_text(node) && end > node.begin && (text_[end - 1] == '\n' || text_[end - 1] == ' ')) --end;
+    if (!has_block_text(node)) return end;
+    // The blank lines at the end of a "|+" block are content.
+    if (node.text.ends_with("\n\n")) return line_end(line_start(text_.rfind('\n', end - 1)));
+    while (end > node.begin && std::string_view(" \r\n").find(text_[end - 1]) != std::string_view::npos) --end;
     return end;
   }
 

@@ -106,6 +106,9 @@ bool fits_literal_block(std::string_view text) {
 
 class Writer {
  public:
+  /// An inserted text gets no "|+" block: blank lines after it would become a part of its value.
+  explicit Writer(bool is_inserted) : is_inserted_(is_inserted) {}
+
   std::string take() && { return std::move(yaml_); }
 
   /// Writes a value after "name:" or "-". The line has begun already; the content is indented by `indent`.
@@ -116,7 +119,8 @@ class Writer {
     } else if (const auto* map = value.get_if<ValueMap>(); map != nullptr && !map->empty()) {
       yaml_ += in_list ? ' ' : '\n';
       entries(*map, indent, in_list);
-    } else if (const auto* text = value.get_if<std::string>(); text != nullptr && fits_literal_block(*text)) {
+    } else if (const auto* text = value.get_if<std::string>();
+               text != nullptr && fits_literal_block(*text) && !(is_inserted_ && text->ends_with("\n\n"))) {
       literal(*text, indent);
     } else {
       yaml_ += ' ' + scalar_text(value, false) + '\n';
@@ -169,6 +173,7 @@ class Writer {
     }
   }
 
+  bool is_inserted_;
   std::string yaml_;
 };
 
@@ -219,13 +224,13 @@ std::string escaped_text(std::string_view text) {
 std::string scalar_text(const Value& value, bool in_flow) { return std::visit(ScalarText{in_flow}, value.data()); }
 
 std::string write(const Value& value) {
-  Writer writer;
+  Writer writer(false);
   writer.root(value);
   return std::move(writer).take();
 }
 
 std::string write_indented(const Value& value, std::size_t indent, bool in_list) {
-  Writer writer;
+  Writer writer(true);
   writer.after_indicator(value, indent, in_list);
   return std::move(writer).take();
 }

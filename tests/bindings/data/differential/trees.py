@@ -74,7 +74,7 @@ class JsonAsYaml(Json):
 
 class Yaml(Tree):
     open = "edit_yaml"
-    refusal = "without losing a comment"
+    refusal = 'without losing a comment|there is more between "-"'
 
     def document(self):
         text = yaml.safe_dump(self.root(), default_flow_style=self.pick(False, False, None), indent=self.pick(2, 4),
