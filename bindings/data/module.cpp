@@ -47,6 +47,12 @@ std::vector<Document> from_yaml_all(const RawString& text, const ReadOptions& op
   return documents;
 }
 
+std::vector<Document> from_yaml_marked(const RawString& text, const std::string& file, bool allows_duplicates) {
+  std::vector<Document> documents;
+  for (auto& value : yaml::read_all_marked(text.text, file, allows_duplicates)) documents.push_back({std::move(value)});
+  return documents;
+}
+
 template <class Editor>
 std::shared_ptr<Editor> edit(std::string text, const ReadOptions& options) {
   return std::make_shared<Editor>(std::move(text), options.file);
@@ -121,6 +127,8 @@ void declare_yaml(Module& module) {
   module.observe("from_yaml_all", interruptible<from_yaml_all>,
                  {{"text", "documents, separated by ---"}, {"options", "source of the text"}},
                  "Read all documents of a YAML text", reads, Returns{"a list of the documents"});
+  module.observe("from_yaml_marked", from_yaml_marked, {{"text"}, {"file"}, {"allows_duplicates"}},
+                 "Read all documents, with unquoted texts marked", reads, Hidden{});
   module.observe("to_yaml", to_yaml, {{"value", "the value to write"}}, "Write a value as YAML, with sorted names",
                  Raises{"data.unwritable"}, Returns{"the document, with a final line break"},
                  Example{"local data = require \"data\"\n"

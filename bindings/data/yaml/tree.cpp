@@ -276,7 +276,7 @@ class Parser {
       node.end = std::max(node.end, last_end_);
     }
     last_end_ = std::max(last_end_, node.end);
-    if (node.kind == NodeKind::map) check_names(node);
+    if (node.kind == NodeKind::map && !tree_.allows_duplicates_) check_names(node);
     if (!open.anchor.empty()) anchors_[open.anchor] = &node;
     add(node);
   }
@@ -331,7 +331,10 @@ class Parser {
   bool has_false_blank_ = false;
 };
 
-Tree::Tree(std::string_view text, std::string file) : text_(text), file_(std::move(file)) { Parser(*this).run(); }
+Tree::Tree(std::string_view text, std::string file, bool allows_duplicates)
+    : text_(text), file_(std::move(file)), allows_duplicates_(allows_duplicates) {
+  Parser(*this).run();
+}
 
 bool is_merge(const Node& name) { return name.text == "<<" && name.style == Style::plain; }
 

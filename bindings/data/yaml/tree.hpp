@@ -49,7 +49,7 @@ class Tree {
  public:
   /// Throws Error (host/runtime/json/document_error.hpp); `file` names the text in it. The text has to outlive the
   /// tree.
-  Tree(std::string_view text, std::string file);
+  Tree(std::string_view text, std::string file, bool allows_duplicates = false);
 
   [[nodiscard]] std::string_view text() const { return text_; }
   [[nodiscard]] const std::string& file() const { return file_; }
@@ -76,6 +76,7 @@ class Tree {
 
   std::string_view text_;
   std::string file_;
+  bool allows_duplicates_;  ///< a map may have a name twice
   std::deque<Node> nodes_;
   std::vector<const Node*> documents_;
   std::vector<Alias> aliases_;

@@ -108,6 +108,12 @@ std::string number_problem(std::string_view text) {
 
 namespace {
 
+Value marked_value(const Tree& tree, const Node& node) {
+  Value value = scalar_value(tree, node);
+  if (node.style != Style::plain || !node.tag.empty() || value.get_if<std::string>() == nullptr) return value;
+  return ValueMap{{std::string(1, '\0'), std::move(value)}};
+}
+
 /// One conversion from tree to value.
 class Expansion {
  public:
@@ -231,6 +237,14 @@ std::vector<Value> read_all(std::string_view bytes, const std::string& file) {
   const Tree tree(text.view(), file);
   std::vector<Value> values;
   for (const Node* document : tree.documents()) values.push_back(to_value(tree, *document));
+  return values;
+}
+
+std::vector<Value> read_all_marked(std::string_view bytes, const std::string& file, bool allows_duplicates) {
+  const DocumentText text(bytes, file);
+  const Tree tree(text.view(), file, allows_duplicates);
+  std::vector<Value> values;
+  for (const Node* document : tree.documents()) values.push_back(to_value(tree, *document, marked_value));
   return values;
 }
 

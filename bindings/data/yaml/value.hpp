@@ -27,6 +27,9 @@ Value read(std::string_view text, const std::string& file);
 Value only_document(const Tree& tree);
 /// Reads all documents of a text.
 std::vector<Value> read_all(std::string_view text, const std::string& file);
+/// The same for a caller with other rules for unquoted texts, such as those of YAML 1.1. Each unquoted text is a map
+/// whose only name is a NUL byte. With `allows_duplicates` a map may have a name twice; in Lua the last one wins.
+std::vector<Value> read_all_marked(std::string_view text, const std::string& file, bool allows_duplicates);
 
 /// Writes block style, with names in the map's order and a final line break. Throws Error data.unwritable for an Opaque
 /// and for text that is not UTF-8.
