@@ -74,6 +74,8 @@ Request request_of(const Verb& verb, const Object& object, const Body& body, con
   const bool has_owner = request.method != "DELETE" && *verb.subresource == '\0';
   if (!has_owner) return request;
   request.target += "?fieldManager=" + net::percent_encoded(options.manager.value_or("opshost"));
+  // Without it the server drops a misspelled field. Servers before 1.25 ignore the parameter.
+  request.target += "&fieldValidation=Strict";
   if (options.force.value_or(false)) request.target += "&force=true";
   return request;
 }
@@ -177,6 +179,7 @@ Awaitable<Document> get(Call& call, std::shared_ptr<Object> object, std::string 
   auto answer = token ? object->list_parts().get(call, object->connection(), std::move(request), *token)
                       : ask(call, *object->connection(), std::move(request));
   auto document = co_await std::move(answer);
+  if (options.keep_nulls) document.content.nulls = json::Nulls::keep;
   co_return document;
 }
 
@@ -201,6 +204,7 @@ Awaitable<Document> preview(Call& call, std::shared_ptr<Object> object, std::str
   if (verb == "delete" || verb == "evict") throw Error("internal.declaration", verb + " has no dry run");
   request.target += "&dryRun=All";
   auto document = co_await ask(call, *object->connection(), std::move(request));
+  if (options.keep_nulls.value_or(false)) document.content.nulls = json::Nulls::keep;
   co_return document;
 }
 

@@ -82,20 +82,23 @@ struct Body {
 struct ReadOptions {
   std::string accept = "application/json";
   std::optional<std::string> continue_from{};
+  bool keep_nulls = false;
   std::optional<Duration> timeout{};
 };
 OPSHOST_RECORD(ReadOptions, "How to read", (accept, "the wanted form"),
-               (continue_from, "for a list: the `continue` of its previous part"), (timeout, "timeout"))
+               (continue_from, "for a list: the `continue` of its previous part"),
+               (keep_nulls, "true: a null is ops.null, not an absent field"), (timeout, "timeout"))
 
 struct ChangeOptions {
   std::optional<std::string> manager{};
   std::optional<bool> force{};
   std::optional<std::string> lists{};
+  std::optional<bool> keep_nulls{};
   std::optional<Duration> timeout{};
 };
 OPSHOST_RECORD(ChangeOptions, "How to change", (manager, "the owner of the fields"),
                (force, "true: take fields from other owners"), (lists, "\"merge\": merge lists by their keys"),
-               (timeout, "timeout"))
+               (keep_nulls, "for a dry run: as for a read"), (timeout, "timeout"))
 
 struct Written {
   std::optional<std::string> name{};

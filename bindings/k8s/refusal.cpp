@@ -107,7 +107,8 @@ bool is_before_storage(const StatusDocument& said) { return says(said, "failed c
 
 Error refusal(std::int64_t status, std::string_view body, const RefusedRequest& request, const std::string& cluster) {
   auto said = read_status(body);
-  if (request.text.find("/secrets") != std::string::npos) {
+  // Of other kinds the quoted object would push the reason, such as a misspelled field, out of the shown text.
+  if (request.text.find("/secrets") != std::string::npos || says(said, "patch: Invalid value: \"")) {
     hide_quoted_object(said.message);
     for (auto& cause : said.details.causes) hide_quoted_object(cause.message);
   }

@@ -7,6 +7,7 @@ local documents = {}
 
 -- kubectl's copy of the whole manifest, with the values of a Secret in it.
 local COPY = "kubectl.kubernetes.io/last-applied-configuration"
+documents.COPY = COPY
 
 -- Longer values are no passwords, and searching all output for them is slow.
 local LONGEST_PASSWORD = 4096
@@ -27,6 +28,22 @@ function documents.copy(value)
   for key, element in pairs(value) do copy[key] = documents.copy(element) end
   return native.is_list(value) and data().list(copy) or copy
 end
+
+--- A copy without the fields that are null. Lists keep theirs.
+function documents.without_nulls(value)
+  local copy = documents.copy(value)
+  local function strip(holder)
+    if native.is_unknown(holder) or type(holder) ~= "table" then return end
+    for key, inner in pairs(holder) do
+      if inner == native.null and type(key) == "string" then holder[key] = nil else strip(inner) end
+    end
+  end
+  strip(copy)
+  return copy
+end
+
+--- True where a null is a value, as in custom resources. For the groups without a dot it is an absent field.
+function documents.has_nulls(kind) return kind.group:find(".", 1, true) ~= nil end
 
 function documents.same(one, other)
   if type(one) ~= "table" or type(other) ~= "table" then return one == other end
@@ -93,6 +110,23 @@ function documents.hide_values(document)
   return document
 end
 
+--- Moves the values of a Secret from `stringData` to `data`, as the server does. The server gives the keys that it
+--- moves no owner, so `apply` would never remove them. A value that is no text stays, for the server to refuse.
+function documents.merge_string_data(document)
+  local function is_map(value) return not native.is_unknown(value) and type(value) == "table" end
+  local texts, values = document.stringData, document.data
+  if values == nil or values == native.null then values = {} end
+  if document.kind ~= "Secret" or document.apiVersion ~= "v1" or not is_map(texts) or not is_map(values) then return end
+  for key, value in pairs(texts) do
+    if native.is_unknown(value) or is_secret(value) then
+      values[key], texts[key] = value, nil
+    elseif type(value) == "string" or value == native.null then
+      values[key], texts[key] = hidden.text_to_base64(value == native.null and "" or value), nil
+    end
+  end
+  document.data, document.stringData = next(values) and values or nil, next(texts) and texts or nil
+end
+
 --- Calls fn(entry) for each {name, value} with the name of a secret, such as variables of a container.
 local function each_password(value, fn)
   if native.is_unknown(value) or type(value) ~= "table" then return end
@@ -156,12 +190,12 @@ local OF_SERVER = { "managedFields", "resourceVersion", "generation", "uid", "cr
 local function without_choices(document, manifest)
   if not manifest then return end
   if manifest.metadata.generateName then document.metadata.name = nil end
-  if document.kind ~= "Service" or not document.spec then return end
-  local given = manifest.spec or {}
+  if document.kind ~= "Service" or type(document.spec) ~= "table" then return end
+  local given = documents.without_nulls(manifest).spec or {}
   for _, name in ipairs { "clusterIP", "clusterIPs", "healthCheckNodePort" } do
     if given[name] == nil then document.spec[name] = nil end
   end
-  for i, port in ipairs(document.spec.ports or {}) do
+  for i, port in ipairs(type(document.spec.ports) == "table" and document.spec.ports or {}) do
     if not (given.ports and given.ports[i] and given.ports[i].nodePort) then port.nodePort = nil end
   end
 end
@@ -172,6 +206,7 @@ local function visible(document, manifest)
   local copy = documents.copy(document)
   copy.status = nil
   for _, name in ipairs(OF_SERVER) do copy.metadata[name] = nil end
+  copy.metadata = documents.without_nulls(copy.metadata)
   if copy.metadata.annotations then copy.metadata.annotations[COPY] = nil end
   if copy.metadata.annotations and next(copy.metadata.annotations) == nil then copy.metadata.annotations = nil end
   without_choices(copy, manifest)
@@ -181,7 +216,8 @@ end
 --- The values of passwords by their names, as "NAME=VALUE" -> true.
 local function passwords_of(document)
   local known = {}
-  for name, value in pairs(document and document.kind == "Secret" and document.data or {}) do
+  local values = document and document.kind == "Secret" and document.data
+  for name, value in pairs(type(values) == "table" and values or {}) do
     known[name .. "=" .. tostring(value)] = true
   end
   each_password(document, function(entry) known[entry.name .. "=" .. entry.value] = true end)

@@ -49,6 +49,15 @@ function handles.of(cluster, kind, at, is_plain)
     path = path, is_assumed = at.is_assumed })
 end
 
+--- A handle for a subresource, such as "scale". Plans show it as the object itself.
+function handles.part(handle, name)
+  local object, state = states[handle], {}
+  for key, value in pairs(object) do state[key] = value end
+  state.path, state.whole_path = object.path .. "/" .. name, object.path
+  local subject = handles.subject(object.cluster, object.kind, object.namespace, object.name)
+  return handles.identify(handles.remember(hidden.object(object.cluster.wire, subject, state.path), state), object.uid)
+end
+
 --- "deployment web in shop", for messages.
 function handles.name_of(object)
   return object.kind.kind:lower() .. " " .. object.name .. (object.namespace and " in " .. object.namespace or "")

@@ -162,6 +162,16 @@ function kinds.all(cluster, again)
   return cluster.kinds
 end
 
+--- True if discovery lists the kind in its version.
+function kinds.is_served(cluster, kind)
+  local list = waiting.try(function() return requests.get(cluster, root_of(kind.group, kind.version)) end,
+    { "k8s.not_found", "k8s.protocol" })
+  for _, resource in ipairs(list and list.resources or {}) do
+    if resource.name == kind.name then return true end
+  end
+  return false
+end
+
 -- Names ---------------------------------------------------------------------------------------------------------------
 
 local function has_name(kind, name)

@@ -59,20 +59,25 @@ end
 module.record("DrainOptions", "How to empty a machine", {
   { "grace", "duration", "time for the programs of a pod to end; default: the pod's own" },
   { "scratch", "any", "names of `emptyDir` volumes whose data may be lost, or \"all\"" },
+  { "unowned", "boolean", "true: also evict pods without a controller, which nothing recreates", default = false },
+  { "budgets", '"refuse"|"wait"', "for a budget that never allows an eviction. wait: cordon and try until the timeout, "
+    .. "for operators that lift their budget after the cordon", default = "refuse" },
   { "timeout", "duration", "how long all of it may take", default = "15m" },
-  { "every", "duration", "pause before a pod is evicted again whose budget did not allow it", default = "5s" },
+  { "every", "duration", "pause before a pod is evicted again after a budget or webhook refused", default = "5s" },
 })
 module.record("PodFate", "What a drain does to a pod", {
   { "pod", "string", "\"shop/web-1\"", required = true },
   { "fate", '"evict"|"stay"|"blocked"', "blocked: the drain refuses to begin", required = true },
   { "why", "string", "the reason, if it is not simply evicted" },
   { "budget", "string", "the disruption budget that counts it" },
+  { "returns", "boolean", "true: it ignores the cordon, so its replacement may run on the same machine and stays" },
 })
 module.record("NotEvictable", "What keeps a machine from being emptied", {
   { "pods", "PodFate[]", "the pods that are blocked", required = true },
 })
 module.error("k8s.not_evictable", "pods keep a machine from being emptied",
-  "see node:drain_preview(); name volumes whose data may be lost in `scratch`", "NotEvictable")
+  "see node:drain_preview(); `scratch` names volumes whose data may be lost, `unowned = true` evicts pods without a "
+  .. "controller, and `budgets = \"wait\"` waits until a budget is lifted", "NotEvictable")
 
 local function is_scratch(name, scratch)
   if scratch == "all" then return true end
@@ -93,6 +98,22 @@ local function controller_of(document)
   for _, owner in ipairs(document.metadata.ownerReferences or {}) do
     if owner.controller then return owner end
   end
+end
+
+--- True if a cordon does not keep such a pod away: it tolerates the taint, or was created with the name of its node.
+local function ignores_cordon(document)
+  for _, one in ipairs(document.spec.tolerations or {}) do
+    local key, effect = one.key or "", one.effect or ""
+    if (key == "" or key == "node.kubernetes.io/unschedulable") and (effect == "" or effect == "NoSchedule")
+      and (one.operator == "Exists" or (one.value or "") == "") then
+      return true
+    end
+  end
+  -- A scheduler's binding leaves the field without an owner.
+  for _, entry in ipairs(document.metadata.managedFields or {}) do
+    if ((entry.fieldsV1 or {})["f:spec"] or {})["f:nodeName"] then return true end
+  end
+  return false
 end
 
 --- The budgets that count a pod. In policy/v1beta1 an empty selector takes none.
@@ -117,19 +138,20 @@ local function judge(document, all, options)
   if document.metadata.deletionTimestamp then return "evict", "it is ending" end
   if phase == "Succeeded" or phase == "Failed" then return "evict", "it has ended" end
   if owner and owner.kind == "DaemonSet" then return "stay", "of daemonset " .. owner.name end
-  if not owner then return "blocked", "nobody brings it back: it has no controller" end
+  if not owner and not options.unowned then return "blocked", "nobody brings it back: it has no controller" end
   local volume = lost_data(document, options.scratch)
   if volume then return "blocked", "the data in its volume " .. volume .. " would be lost" end
   if phase == "Pending" then return "evict", "it has not started" end  -- budgets do not count it
   local its = budgets_of(document, all)
   local name = its[1] and its[1].metadata.name
-  if #its > 1 then return "blocked", "two budgets count it, and no server evicts such a pod", name end
+  local by_budget = options.budgets == "wait" and "evict" or "blocked"
+  if #its > 1 then return by_budget, "two budgets count it, and no server evicts such a pod", name end
   if not its[1] then return "evict" end
   local budget = budgets.of(its[1])
   if its[1].spec.unhealthyPodEvictionPolicy == "AlwaysAllow" and not pod_status.of(document).ready then
     return "evict", "it is not ready", name
   end
-  if budget.never then return "blocked", "the budget never allows it: " .. budget.never, name end
+  if budget.never then return by_budget, "the budget never allows it: " .. budget.never, name end
   if budget.allowed == 0 then return "evict", "its budget allows nothing now", name end
   return "evict", nil, name
 end
@@ -142,8 +164,12 @@ local function fates(self, options)
   for i, document in ipairs(objects.list(cluster, kinds.named(cluster, "pods"), on_node(object.name))) do
     local fate, why, budget = judge(document, all, options)
     local name = document.metadata.namespace .. "/" .. document.metadata.name
+    local owner, phase = controller_of(document), document.status.phase
+    local has_ended = phase == "Succeeded" or phase == "Failed"
+    local returns = fate == "evict" and owner and not has_ended and ignores_cordon(document)
     -- The first `name` is for messages about several pods.
-    list[i] = { name = name, document = document, told = { pod = name, fate = fate, why = why, budget = budget } }
+    list[i] = { name = name, document = document, owner = owner and owner.uid,
+      told = { pod = name, fate = fate, why = why, budget = budget, returns = returns or nil } }
   end
   return list
 end
@@ -165,14 +191,16 @@ module.method("Node", { "drain_preview",
 
 local function cordon(self) object_changes.set(self, { spec = { unschedulable = true } }, {}) end
 
---- The pods to evict. Raises if one of them cannot go; `state` says how the machine is then.
-local function leaving(self, options, state)
+--- The pods to evict. Raises if one of them cannot go; `state` says how the machine is then. `returning`: the
+--- uids of controllers whose pods were evicted and ignore the cordon. Their replacements stay.
+local function leaving(self, options, state, returning)
   local object, texts, blocked, going = handles.state_of(self), {}, {}, {}
   for _, one in ipairs(fates(self, options)) do
-    if one.told.fate == "blocked" then
+    local is_back = returning[one.owner] and ignores_cordon(one.document)
+    if one.told.fate == "blocked" and not is_back then
       texts[#texts + 1] = one.told.pod .. ": " .. one.told.why
       blocked[#blocked + 1] = one.told
-    elseif one.told.fate == "evict" then
+    elseif one.told.fate == "evict" and not is_back then
       going[#going + 1] = one
     end
   end
@@ -181,19 +209,22 @@ local function leaving(self, options, state)
     table.concat(texts, "; ")), { pods = blocked })
 end
 
---- Evicts a pod as soon as its budget allows it.
+--- Evicts a pod as soon as its budget allows it. Webhooks also answer 429 for "not yet", as while a VM is migrated.
 local function evict(cluster, one, options, give_up)
   local handle = pods.handle(cluster, one.document)
   while true do
     local done, failure = waiting.try(function()
       pods.evict(handle, options)
       return true
-    end, { "k8s.budget" })
+    end, { "k8s.budget", "k8s.busy", "k8s.invalid" })
     if done then return end
-    if native.now() + options.every >= give_up then raw_error(failure, 0) end
+    local may_pass = failure.code == "k8s.budget" or failure.detail.status == 429
+    if not may_pass or native.now() + options.every >= give_up then raw_error(failure, 0) end
     native.sleep(options.every)
   end
 end
+
+local RETURNS = " ignores the cordon, so its replacement may run on the same node"
 
 local function plan(self, going, options)
   cordon(self)
@@ -201,10 +232,14 @@ local function plan(self, going, options)
   fan_out.each(going, { parallel = math.max(#going, 1), on_error = "stop" }, function(one)
     pods.evict(pods.handle(handles.state_of(self).cluster, one.document), { grace = options.grace })
     local told = one.told
-    if told.why or told.budget then
-      native.plan_diff((told.why or "allowed") .. (told.budget and " (budget " .. told.budget .. ")" or "") .. "\n")
+    if told.why or told.budget or told.returns then
+      native.plan_diff((told.why or "allowed") .. (told.budget and " (budget " .. told.budget .. ")" or "")
+        .. (told.returns and "; it" .. RETURNS or "") .. "\n")
     end
   end)
+  local evicted = {}
+  for i, one in ipairs(going) do evicted[i] = one.told end
+  return evicted
 end
 
 --- Waits until none of the pods is there any more.
@@ -225,8 +260,8 @@ end
 
 --- Empties a cordoned machine. Pods that were on their way when it was cordoned come late, so it looks again.
 local function empty(self, options, give_up)
-  local object = handles.state_of(self)
-  local going = leaving(self, options, "stays cordoned")
+  local object, evicted, returning = handles.state_of(self), {}, {}
+  local going = leaving(self, options, "stays cordoned", returning)
   while #going > 0 do
     if native.now() >= give_up then
       raw_error(native.new_error("wait.timeout", ("pods come back to node %s, such as %s"):format(object.name,
@@ -236,18 +271,27 @@ local function empty(self, options, give_up)
       evict(object.cluster, one, options, give_up)
     end)
     await_gone(object, going, give_up)
-    going = leaving(self, options, "stays cordoned")
+    for _, one in ipairs(going) do
+      evicted[#evicted + 1] = one.told
+      if one.told.returns then
+        returning[one.owner] = true
+        native.warn("pod " .. one.name .. RETURNS)
+      end
+    end
+    going = leaving(self, options, "stays cordoned", returning)
   end
+  return evicted
 end
 
 local function drain(self, options)
   local object = handles.state_of(self)
   change.admit(object)
-  local going = leaving(self, options, "nothing was changed")
+  local going = leaving(self, options, "nothing was changed", {})
   if native.is_plan() then return plan(self, going, options) end
   cordon(self)
-  local ok, failure = native.pcall(empty, self, options, native.now() + options.timeout)
-  if ok then return end
+  local ok, result = native.pcall(empty, self, options, native.now() + options.timeout)
+  if ok then return result end
+  local failure = result
   if native.is_stop(failure) then raw_error(failure, 0) end
   local known = native.to_error(failure)
   if known.code == "k8s.not_evictable" then raw_error(failure, 0) end  -- which says that the machine stays cordoned
@@ -259,6 +303,8 @@ end
 
 module.method("Node", { "drain",
   params = { { "options", "DrainOptions?", "timeout, and which data may be lost" } },
+  returns = "PodFate[]",
+  returns_doc = "the evicted pods",
   effect = "change",
   repeatable = true,
   waits = true,

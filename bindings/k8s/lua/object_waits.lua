@@ -95,7 +95,7 @@ module.method("Cluster", { "wait_exists",
 --- Waits until look(document) is true; `document` is nil while there is none.
 function waits.object(self, options, what, look)
   local object = handles.state_of(self)
-  local source = { object.kind, { namespace = object.namespace, fields = "metadata.name=" .. object.name } }
+  local source = { object.kind, { namespace = object.namespace, fields = requests.by_name(object.name) } }
   return waits.until_true(object.cluster, { source }, options, handles.name_of(object) .. " " .. what, function(found)
     local _, document = next(found)
     return look(document)
@@ -116,8 +116,10 @@ module.record("WaitOptions", "How long to wait", {
 local function condition_of(document, name)
   local one = conditions.find(document.status, name)
   if not one then return nil, "it has no condition " .. name end
-  local seen = one.observedGeneration or document.status.observedGeneration
-  if seen and seen < document.metadata.generation then return nil, name .. " is not told of the last change yet" end
+  -- Some controllers write it as a text, or put a hash there.
+  local seen, generation = tonumber(one.observedGeneration or document.status.observedGeneration),
+    document.metadata.generation
+  if seen and generation and seen < generation then return nil, name .. " is not told of the last change yet" end
   return one
 end
 

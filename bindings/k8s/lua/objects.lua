@@ -24,7 +24,15 @@ local ONLY_NAMES = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;
 function objects.selector(labels)
   if type(labels) ~= "table" then return labels end
   local parts = {}
-  for name, value in pairs(labels) do parts[#parts + 1] = name .. "=" .. tostring(value) end
+  for name, value in pairs(labels) do
+    local text = tostring(value)
+    -- The server would read what follows a comma as a further condition.
+    if type(name) == "string" and (type(value) == "table" or text:find(",", 1, true)) then
+      raw_error(native.new_error("usage.argument", ("labels: %s takes one value; for several write \"%s in (a,b)\"")
+        :format(name, name)), 0)
+    end
+    parts[#parts + 1] = type(name) == "number" and text or name .. "=" .. text
+  end
   table.sort(parts)
   return table.concat(parts, ",")
 end
@@ -158,7 +166,7 @@ local function names_in(cluster, kind, namespace)
 end
 
 local function elsewhere(cluster, kind, namespace, name)
-  local items = part(cluster, kind, { all_namespaces = true, fields = "metadata.name=" .. name, accept = ONLY_NAMES },
+  local items = part(cluster, kind, { all_namespaces = true, fields = requests.by_name(name), accept = ONLY_NAMES },
     { limit = 5 })
   local namespaces = {}
   for _, item in ipairs(items) do
@@ -203,11 +211,11 @@ end
 local STILL = { configmaps = true, secrets = true, serviceaccounts = true, limitranges = true, roles = true,
   rolebindings = true, clusterroles = true, clusterrolebindings = true, storageclasses = true, networkpolicies = true }
 
---- The document behind a handle, as it is now.
-function objects.document(handle)
+--- The document behind a handle, as it is now. `options`: ReadOptions of bindings/k8s/object.hpp.
+function objects.document(handle, options)
   local object = handles.state_of(handle)
   local read = STILL[object.kind.name] and kinds.is_own_group(object.kind.group) and requests.get or requests.read
-  return documents.hide_values(read(object.cluster, object.path, nil, handle))
+  return documents.hide_values(read(object.cluster, object.path, options, handle))
 end
 
 --- The same for a change that only looks whether it fits. The second result: an earlier change of a plan alters it, so

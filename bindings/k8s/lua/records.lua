@@ -11,7 +11,23 @@ of the server; values of Secrets are `ops.secret`, so nothing shows them.
 
 After `kubectl delete pod --force` the containers of a pod run on for some seconds. A node finds the container for
 `Pod:run` by the pod's name, so a program for a new pod of that name may then start in the old container. `delete` and
-`evict` never force.]],
+`evict` never force.
+
+Intended differences from kubectl:
+
+- `apply` is server-side, and a manifest may be partial: a field goes when `apply` has set it and then leaves it out.
+- A field that only `kubectl apply`, `create` or `set` has written stays; for `kubectl apply` a warning names it.
+- A key that is left out of `stringData` is removed from the Secret.
+- `apply` of a value that another tool owns is refused without `take_over` or `force`.
+- Values of YAML are read as by kubectl (`no` is false, `0644` is 420), but keys stay as written: `on` is not "true".
+- Such a word stays a text in metadata, variables, arguments, ConfigMaps and Secrets, where kubectl refuses it.
+- Servers before 1.25 drop a misspelled field of `create`, `set`, `patch` and `edit` without an error.
+- `drain` refuses before it cordons, and always leaves the pods of DaemonSets.
+- `Pod:logs`, `run` and `read` need `container` for a pod with several containers and no default.
+- `Pod:run`, `read` and `forward` use WebSocket, so they need `get` beside `create` on `pods/exec` or `pods/portforward`.
+- The id-token of the auth-provider `oidc` is used until it expires, but not refreshed.
+- A credential plugin gets no terminal. Its stderr is shown, and once it has written there it has 15 minutes, not one.
+- A kubeconfig that everybody may write, or that another file of `KUBECONFIG` contradicts, is refused.]],
   example = [[
 local k8s = require "k8s"
 local cluster = k8s.connect { server = "https://127.0.0.1:1" }

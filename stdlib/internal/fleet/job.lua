@@ -2,6 +2,7 @@
 local native = ...
 
 local documents = native.internal("k8s/documents")
+local manifests = native.internal("k8s/changes/manifests")
 local with_local_reads = native.internal("with_local_reads")
 
 local job = {}
@@ -15,13 +16,12 @@ local REPLACEMENTS = 20
 
 local function read_template(path)
   if not path then return { spec = {} } end
-  local list = native.globals.require("data").from_yaml_all(
-    with_local_reads(native.globals.require("local").read_file, path))
+  local list = manifests.from_yaml(with_local_reads(native.globals.require("local").read_file, path), path)
   if #list ~= 1 or type(list[1]) ~= "table" or list[1].kind ~= "Pod" or type(list[1].spec) ~= "table" then
     error(native.new_error("usage.option", "--pod-template takes one document with `kind: Pod` and a `spec`, which "
       .. path .. " is not"), 0)
   end
-  return documents.copy(list[1])
+  return documents.without_nulls(list[1])
 end
 
 local function add_volume(spec, container, folder)

@@ -3,6 +3,7 @@ local native = ...
 
 local handles = native.internal("k8s/handles")
 local job = native.internal("fleet/job")
+local k8s_pods = native.internal("k8s/pods/pod")
 local pod_status = native.internal("k8s/pods/pod_status")
 local requests = native.internal("k8s/connection/requests")
 local change = native.internal("k8s/changes/change")
@@ -31,7 +32,8 @@ function pods.connect(options, folders)
   local cluster = native.globals.require("k8s").connect { context = context, namespace = options.namespace }
   options.namespace = handles.state_of(cluster).namespace
     or fail("usage.option", ("the context %s has no namespace; name that of the pods with --namespace"):format(context))
-  local self = setmetatable({ cluster = cluster, places = {}, listed = {}, listed_at = -math.huge }, Pods)
+  local self = setmetatable({ cluster = cluster, places = {}, listed = {}, listed_at = -math.huge, removed = {} },
+    Pods)
   self.template, self.container = job.pod(options, folders)
   self.is_indexed = cluster:version().minor >= FIRST_WITH_INDEXES
   local lacking = {}
@@ -94,14 +96,38 @@ local HOPELESS = { ImagePullBackOff = true, ErrImageNeverPull = true, InvalidIma
 -- Dismissed, killed, deleted.
 local ORDINARY_ENDS = { [0] = true, [137] = true, [143] = true }
 
+local function cannot_run(state)
+  return state.terminated and not ORDINARY_ENDS[state.terminated.exitCode]
+    or state.waiting and HOPELESS[state.waiting.reason]
+end
+
 function Pods:check_can_run(document)
-  local state = self:state_of(document)
-  local has_failed = state.terminated and not ORDINARY_ENDS[state.terminated.exitCode]
-  if document.metadata.deletionTimestamp or not (has_failed or state.waiting and HOPELESS[state.waiting.reason]) then
-    return
+  local status = document.status or {}
+  local is_hopeless = cannot_run(self:state_of(document))
+  -- The container waits for the init containers. One that stays beside it is restarted, or ends with the pod.
+  for i, one in ipairs(status.initContainerStatuses or {}) do
+    local state, is_sidecar = one.state or {}, (document.spec.initContainers[i] or {}).restartPolicy == "Always"
+    is_hopeless = is_hopeless or not (is_sidecar and state.terminated) and cannot_run(state)
   end
+  if document.metadata.deletionTimestamp or not is_hopeless then return end
   fail("fleet.image", ("the pod %s does not run `%s shard wait`: %s"):format(document.metadata.name,
     self.container.command[1], pod_status.of(document).problem or "it has ended"))
+end
+
+--- Deletes a pod that only its sidecars keep running. Its Job would not replace it.
+function Pods:remove_if_dead(document)
+  local metadata = document.metadata
+  local is_dead = #document.spec.containers > 1 and self:state_of(document).terminated
+    and document.status.phase ~= "Failed" and document.status.phase ~= "Succeeded"
+  if not is_dead or metadata.deletionTimestamp or self.removed[metadata.uid] then return end
+  local _, refusal = waiting.try(function()
+    k8s_pods.handle(handles.state_of(self.cluster), document):delete()
+  end, { "k8s.forbidden" })
+  if refusal then
+    fail("fleet.no_pod", ("opshost has ended in the pod %s, which a sidecar keeps running, and the user may not delete "
+      .. "pods"):format(metadata.name))
+  end
+  self.removed[metadata.uid] = true
 end
 
 -- A quota or a policy that refuses the pods shows only in the events of the Job.
@@ -132,6 +158,7 @@ function Pods:find(run_id, number)
       if not self.has_served then self:check_can_run(document) end
       local is_running = self:state_of(document).running and not metadata.deletionTimestamp
       if is_running then return { name = metadata.name, uid = metadata.uid } end
+      self:remove_if_dead(document)
       seen = ("%s (pod %s)"):format(pod_status.of(document).problem or "its pod has ended", metadata.name)
     end
   end

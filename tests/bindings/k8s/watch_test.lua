@@ -116,6 +116,17 @@ test("a condition of an older version does not count", function()
   end)
 end)
 
+test("an observedGeneration that is a text", function()
+  for _, seen in ipairs { "1", "5d8f7b" } do
+    with_pod(condition("True", { observedGeneration = seen }), {}, function(one)
+      t.equal(one:wait_condition("Ready").status, "True")
+    end)
+  end
+  with_pod(condition("True", { observedGeneration = "0" }), {}, function(one)
+    t.raises("wait.timeout", nil, function() one:wait_condition("Ready", { timeout = "100ms" }) end)
+  end)
+end)
+
 test("a wait that cannot end well ends at once", function()
   with_pod(condition("False"), { event("MODIFIED", pod("a", "6", { status = { phase = "Failed" } })) }, function(one)
     t.raises("k8s.not_running", "pod a in default has failed, and will not be ready", function() one:wait_ready() end)

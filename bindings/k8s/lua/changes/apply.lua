@@ -4,13 +4,13 @@ local native = ...
 local change = native.internal("k8s/changes/change")
 local conditions = native.internal("k8s/conditions")
 local documents = native.internal("k8s/documents")
+local hand_over = native.internal("k8s/changes/hand_over")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local manifests = native.internal("k8s/changes/manifests")
 local module = native.internal("k8s/records")
 local owners = native.internal("k8s/changes/owners")
 local preview = native.internal("k8s/changes/preview")
-local requests = native.internal("k8s/connection/requests")
 local undo_apply = native.internal("k8s/changes/undo_apply")
 local waiting = native.internal("waiting")
 local object_waits = native.internal("k8s/object_waits")
@@ -22,12 +22,15 @@ local MANAGER = undo_apply.MANAGER
 local NEW_KIND = { timeout = 30, every = 1 }
 -- How long to wait for the end of an object that is being deleted.
 local DELETION = { timeout = 60, every = 5 }
+-- Controllers may write the object between our read of its owners and our write.
+local HAND_OVERS = 5
 
 module.record("ApplyOptions", "How to apply", {
   { "namespace", "string", "for objects whose manifest names none; default: that of the connection" },
   { "manager", "string", "the owner of the given fields; apply under the same name takes back what is left out",
     default = MANAGER },
-  { "take_over", "string[]", "owners from whom fields may be taken: { \"kubectl\" }" },
+  { "take_over", "string[]", "owners from whom fields may be taken: { \"kubectl\" }. A field that is shared with "
+    .. "them goes when the manifest leaves it out" },
   { "force", "boolean", "true: take fields from every owner", default = false },
 })
 module.record("Applied", "What became of an object", {
@@ -39,26 +42,53 @@ module.record("Applied", "What became of an object", {
 })
 
 --- Asks the server what would come of it: the record for the script, the options of the change, and {before, after,
---- reason}: the object now and then, or why nobody can tell.
+--- reason, pending}: the object now and then, or why nobody can tell; and the fields to hand over first.
 local function judge(item, options)
   local object = handles.state_of(item.handle)
   local more = { manager = options.manager ~= MANAGER and options.manager or nil, force = options.force or nil }
   local before = preview.current(item.handle)
-  local function ask() return { preview.of(item.handle, "apply", item.body, more) } end
+  local pending = hand_over.pending(item, before, options)
+  local function ask()
+    local answer, failure = waiting.try(function() return { preview.of(item.handle, "apply", item.body, more) } end,
+      { "k8s.invalid" })
+    if answer then return answer end
+    -- The fields that will go may be the reason, such as the old handler of a probe beside the new one.
+    if #pending == 0 or failure.detail.status ~= 422 then raw_error(failure, 0) end
+    return { nil, "the server refuses it while the object has " .. hand_over.names(pending) .. ": " .. failure.message }
+  end
   local answer, failure = waiting.try(ask, { "k8s.conflict" })
   if failure then
-    if not owners.are_among(failure, options.take_over) then raw_error(owners.explain(object, failure), 0) end
+    -- The server counts what the manager has written with `set` or `create` as another owner's.
+    local allowed = { options.manager, unpack(options.take_over or {}) }
+    if not owners.are_among(failure, allowed) then raw_error(owners.explain(object, failure), 0) end
     more.force = true
     answer = ask()
   end
   local after, reason = answer[1], answer[2]
+  if after and #pending > 0 then after = hand_over.predict(item, before, after, pending) end
   local diff = after and documents.difference(before, after, handles.name_of(object), item.document) or ""
   -- Also the same values under another owner are a change.
-  local is_same = before and after and documents.same(documents.stored(before, options.manager),
+  local is_same = before and after and #pending == 0 and documents.same(documents.stored(before, options.manager),
     documents.stored(after, options.manager))
   local result = { kind = item.kind.kind:lower(), name = item.name, namespace = item.namespace,
     action = not before and "created" or is_same and "unchanged" or "configured", diff = diff ~= "" and diff or nil }
-  return result, next(more) and more or nil, { before = before, after = after, reason = reason }
+  return result, next(more) and more or nil, { before = before, after = after, reason = reason, pending = pending }
+end
+
+--- The same, after the fields that the manifest leaves out have no earlier owner any more.
+local function judge_as_only_owner(item, options)
+  for attempt = 1, HAND_OVERS do
+    local result, more, states = judge(item, options)
+    if #states.pending == 0 then return result, more, states end
+    local _, failure = waiting.try(function() hand_over.send(item, states.before, states.pending, options) end,
+      { "k8s.conflict" })
+    if native.is_plan() then
+      native.plan_diff(options.manager .. " becomes the only owner of " .. hand_over.names(states.pending) .. "\n")
+      return result, more, states
+    end
+    if not failure then return judge(item, options) end
+    if attempt == HAND_OVERS then raw_error(failure, 0) end
+  end
 end
 
 --- What is applied to an object that is being deleted would go with it.
@@ -69,17 +99,16 @@ local function await_end(item)
   object_waits.wait_gone(item.handle, DELETION)
 end
 
---- The server takes objects of a kind some time after its definition.
-local function await_kind(item)
+--- The server takes objects of a kind some time after its definition. Discovery shows when; a list of the objects
+--- would need the conversion webhook, which may come later in the manifest.
+local function await_kind(item, is_changed)
   object_waits.object(item.handle, NEW_KIND, "to be established", function(document)
     local established = conditions.find(document and document.status, "Established")
     return established ~= nil and established.status == "True", "its names are not accepted yet"
   end)
-  for _, kind in ipairs(manifests.kinds_of(item.document)) do
+  for _, kind in ipairs(is_changed and manifests.kinds_of(item.document) or {}) do
     waiting.wait_until(function()
-      local list = waiting.try(function() return requests.get(item.cluster, kinds.path(kind) .. "?limit=1") end,
-        { "k8s.not_found", "k8s.protocol" })
-      return list ~= nil, "the server does not have it yet"
+      return kinds.is_served(item.cluster, kind), "the server does not have it yet"
     end, { timeout = NEW_KIND.timeout, every = 0.2, what = "the kind " .. kind.name .. " " .. kind.version })
   end
   item.cluster.kinds = nil
@@ -89,9 +118,10 @@ local function apply_one(item, options)
   local object = handles.state_of(item.handle)
   change.admit(object)
   await_end(item)
-  local result, more, states = judge(item, options)
-  if result.action == "unchanged" and not object.cluster.planned[object.path] then return result end
   local age = preview.age(object)
+  local result, more, states = judge_as_only_owner(item, options)
+  if result.action == "unchanged" and not object.cluster.planned[object.path] then return result end
+  hand_over.warn_of_leftovers(item, states.before, options)
   local note = undo_apply.note(item, options.manager, states.before, states.after, states.reason)
   local written = change.transmit(item.handle, "apply", item.body, more)
   if native.is_plan() then
@@ -105,6 +135,14 @@ local function apply_one(item, options)
   return result
 end
 
+--- True for a saved document whose object is gone. For the same object, resourceVersion stays a precondition.
+local function is_restored(item)
+  local metadata = item.document.metadata
+  if not metadata.uid and not metadata.resourceVersion then return false end
+  local now = waiting.try(function() return preview.current(item.handle) end, { "k8s.protocol" })
+  return not now or now.metadata.deletionTimestamp ~= nil or metadata.uid ~= nil and metadata.uid ~= now.metadata.uid
+end
+
 --- Calls fn(item) for each object of the manifest, with the kinds that the ones before it bring.
 local function each(cluster, manifest, options, fn)
   local results, namespaces = {}, {}
@@ -115,6 +153,7 @@ local function each(cluster, manifest, options, fn)
         .. " with generateName; use `create`"), 0)
     end
     local item = manifests.prepare(cluster, document, options, coming)
+    if is_restored(item) then item = manifests.prepare(cluster, manifests.detached(document), options, coming) end
     item.may_be_early = namespaces[item.namespace] or false
     for _, kind in ipairs(coming) do item.may_be_early = item.may_be_early or kind == item.kind end
     results[i] = fn(item)
@@ -141,7 +180,9 @@ module.method("Cluster", { "apply",
     local cluster = handles.state_of(self)
     local results, coming = each(cluster, manifest, options, function(item)
       local result = apply_one(item, options)
-      if item.kind.name == "customresourcedefinitions" and not native.is_plan() then await_kind(item) end
+      if item.kind.name == "customresourcedefinitions" and not native.is_plan() then
+        await_kind(item, result.action ~= "unchanged")
+      end
       return result
     end)
     if native.is_plan() then cluster.planned_kinds = coming end
@@ -157,9 +198,14 @@ module.method("Cluster", { "diff",
   doc = "Show what `apply` would do, by a dry run of the server",
   run = function(self, manifest, options)
     return (each(handles.state_of(self), manifest, options, function(item)
-      if not item.may_be_early then return (judge(item, options)) end
+      local function look()
+        local result, _, states = judge(item, options)
+        hand_over.warn_of_leftovers(item, states.before, options)
+        return result
+      end
+      if not item.may_be_early then return look() end
       -- The server may not have its namespace or its kind, which come with the manifest.
-      local result = waiting.try(function() return (judge(item, options)) end, { "k8s.not_found", "k8s.protocol" })
+      local result = waiting.try(look, { "k8s.not_found", "k8s.protocol" })
       local name = handles.name_of(handles.state_of(item.handle))
       return result or { kind = item.kind.kind:lower(), name = item.name, namespace = item.namespace,
         action = "created", diff = documents.difference(nil, item.document, name, item.document) }

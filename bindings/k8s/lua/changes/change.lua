@@ -31,8 +31,9 @@ function change.admit(object)
   identity.confirm(cluster)
 end
 
---- A long body, of which plans show only this name. The journal has all of it, but for secrets.
-function change.body(content, name) return hidden.manifest(content, content, name) end
+--- A long body, of which plans show only this name. The journal has all of it, but for secrets. `written`: the
+--- same content as the script has spelled it, for journals and saved plans.
+function change.body(content, name, written) return hidden.manifest(content, written or content, name) end
 
 --- Which instance of an object is meant, and how it ends: "uid 41f3, grace 30s".
 function change.which(object, options)
@@ -60,6 +61,7 @@ end
 --- Notes a change of a plan, for later looks at the same object. A new object has no path before it has its name.
 function change.note_planned(object)
   if object.path then object.cluster.planned[object.path] = native.planned_changes() end
+  if object.whole_path then object.cluster.planned[object.whole_path] = native.planned_changes() end
 end
 
 --- Sends a change without a preview; `verb` is a function of bindings/k8s/object.hpp. In a plan the result is unknown.

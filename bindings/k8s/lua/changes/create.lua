@@ -2,13 +2,13 @@
 local native = ...
 
 local change = native.internal("k8s/changes/change")
-local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local manifests = native.internal("k8s/changes/manifests")
 local module = native.internal("k8s/records")
 local noted = native.internal("k8s/changes/noted")
 local preview = native.internal("k8s/changes/preview")
+local waiting = native.internal("waiting")
 
 local raw_error = error
 local hidden = native.hidden("k8s")
@@ -62,6 +62,16 @@ local function send(item, object, name)
   return change.send(handles.remember(place, object), "create", item.body, nil, item.document)
 end
 
+--- The server allocates the address and ports of a Service before it checks the name. So it reports an existing Service
+--- as an address that is in use.
+local function raise_refusal(item, failure)
+  local exists = item.kind.name == "services" and failure.message:find("already allocated", 1, true)
+    and waiting.try(function() return preview.current(item.handle) end, { "k8s.forbidden" })
+  if not exists then raw_error(failure, 0) end
+  raw_error(native.new_error("k8s.exists", handles.name_of(handles.state_of(item.handle)) .. " already exists",
+    { target = item.cluster.name, detail = failure.detail, cause = failure }), 0)
+end
+
 --- In a plan nobody knows the name that `generateName` leads to.
 local function plan(cluster, document, options)
   local item = manifests.prepare(cluster, document, options, cluster.planned_kinds)
@@ -82,8 +92,8 @@ local function create(self, manifest, options)
   if #list ~= 1 then
     raw_error(native.new_error("usage.argument", ("create takes one object, and the manifest has %d"):format(#list)), 0)
   end
-  if native.is_plan() then return plan(cluster, list[1], options) end
-  local document = documents.copy(list[1])
+  local document = manifests.detached(list[1])
+  if native.is_plan() then return plan(cluster, document, options) end
   local metadata = document.metadata
   local begun, is_old, path = noted.value(("the new %s %s in %s"):format(document.kind:lower(),
     metadata.name or metadata.generateName .. "*", cluster.name), function()
@@ -96,7 +106,9 @@ local function create(self, manifest, options)
   local object = handles.state_of(item.handle)
   change.admit(object)
   if is_old and is_made(item, begun, path) then return item.handle end
-  handles.identify(item.handle, send(item, object, item.name).uid)
+  local written, failure = waiting.try(function() return send(item, object, item.name) end, { "k8s.invalid" })
+  if failure then raise_refusal(item, failure) end
+  handles.identify(item.handle, written.uid)
   noted.finish(path, object.uid)
   return item.handle
 end

@@ -6,6 +6,7 @@ local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local requests = native.internal("k8s/connection/requests")
+local yaml = native.internal("k8s/yaml")
 
 local manifests = {}
 
@@ -15,11 +16,29 @@ end
 
 local function is_list(value) return native.is_list(value) or #value > 0 end
 
+--- True for a List, RoleList and so on. A custom kind may end in "List" too, but its objects have names.
+local function is_object_list(document)
+  if type(document.kind) ~= "string" or not document.kind:find("List$") then return false end
+  local metadata = type(document.metadata) == "table" and document.metadata or {}
+  return document.kind == "List" or document.items ~= nil and not metadata.name and not metadata.generateName
+end
+
+--- The server leaves kind and apiVersion out of the items of a typed list.
+local function items_of(document)
+  local items = type(document.items) == "table" and documents.copy(document.items) or {}
+  for _, item in ipairs(document.kind ~= "List" and items or {}) do
+    if type(item) == "table" and not item.kind and not item.apiVersion then
+      item.kind, item.apiVersion = document.kind:sub(1, -#"List" - 1), document.apiVersion
+    end
+  end
+  return items
+end
+
 local function add(list, document)
   if document == native.null then return end  -- nothing between two "---"
   if type(document) ~= "table" then refuse("has " .. native.describe(document) .. " in the place of an object") end
-  if document.kind == "List" or is_list(document) then
-    for _, item in ipairs(document.kind == "List" and document.items or document) do add(list, item) end
+  if is_object_list(document) or is_list(document) then
+    for _, item in ipairs(is_object_list(document) and items_of(document) or document) do add(list, item) end
     return
   end
   if type(document.apiVersion) ~= "string" or type(document.kind) ~= "string" then
@@ -35,11 +54,26 @@ local function add(list, document)
   list[#list + 1] = document
 end
 
+local OWN_GROUPS = { [""] = true, apps = true, batch = true }
+-- Fields that are texts, and fields that hold only texts, in these groups. kubectl refuses an unquoted `yes` there.
+local TEXTS = { name = true, namespace = true, value = true, key = true }
+local HOLD_TEXTS = { labels = true, annotations = true, matchLabels = true, nodeSelector = true, selector = true,
+  data = true, stringData = true, args = true, command = true, values = true }
+
+local function stays_text(document, key, parent_key)
+  -- The pod template of a fleet needs no apiVersion.
+  local group = type(document.apiVersion) == "string" and document.apiVersion:match("^(.*)/") or ""
+  return OWN_GROUPS[group] and (TEXTS[key] or HOLD_TEXTS[parent_key]) or false
+end
+
+--- The documents of a YAML text, with the values that kubectl reads. `file` is for messages.
+function manifests.from_yaml(text, file) return yaml.read_all(text, file or "", stays_text) end
+
 --- The objects of a manifest, in their order.
 function manifests.read(manifest)
   local list = {}
   if type(manifest) == "string" then
-    for _, document in ipairs(native.globals.require("data").from_yaml_all(manifest)) do add(list, document) end
+    for _, document in ipairs(manifests.from_yaml(manifest)) do add(list, document) end
   elseif type(manifest) == "table" then
     add(list, manifest)
   else
@@ -51,7 +85,7 @@ end
 
 -- File modes ----------------------------------------------------------------------------------------------------------
 
--- YAML 1.1, which kubectl reads, takes 0644 for a number to the base 8; 1.2 does not.
+-- A manifest that the script has read with `data` has the mode 0644 as a text.
 local function octal(holder, name)
   local digits = type(holder) == "table" and type(holder[name]) == "string" and holder[name]:match("^0o?([0-7]+)$")
   if digits then holder[name] = tonumber(digits, 8) end
@@ -78,8 +112,6 @@ local function file_modes(value)
     end
   end
 end
-
-local OWN_GROUPS = { [""] = true, apps = true, batch = true }
 
 --- Corrects what YAML reads otherwise than kubectl, and drops what only the server writes.
 local function normalize(document, kind)
@@ -140,12 +172,21 @@ function manifests.prepare(cluster, given, options, coming)
   normalize(document, kind)
   document.metadata.namespace = place_of(cluster, kind, document, options.namespace)
   local name, namespace = document.metadata.name, document.metadata.namespace
+  local written = documents.for_server(document, kind)
+  documents.merge_string_data(document)
   return {
     cluster = cluster, document = document, kind = kind, namespace = namespace, name = name,
     handle = name and handles.of(cluster, kind, { namespace = namespace, name = name }, true),
     body = change.body(documents.for_server(document, kind), "the manifest of " .. kind.kind:lower() .. " "
-      .. (name or document.metadata.generateName .. "*")),
+      .. (name or document.metadata.generateName .. "*"), written),
   }
+end
+
+--- A copy without what ties a saved document (`kubectl get -o yaml`) to the object that it was read from.
+function manifests.detached(document)
+  local copy = documents.copy(document)
+  for _, name in ipairs { "uid", "resourceVersion", "selfLink" } do copy.metadata[name] = nil end
+  return copy
 end
 
 return manifests

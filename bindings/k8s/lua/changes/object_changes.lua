@@ -5,6 +5,7 @@ local change = native.internal("k8s/changes/change")
 local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local module = native.internal("k8s/records")
+local nulls = native.internal("k8s/changes/nulls")
 local objects = native.internal("k8s/objects")
 local preview = native.internal("k8s/changes/preview")
 local waiting = native.internal("waiting")
@@ -50,12 +51,15 @@ module.record("EditResult", "The result of an edit", {
 })
 
 local function edited(self, fn)
-  local document = objects.document(self)
-  local result = fn(documents.copy(document))
+  local document = objects.document(self, documents.has_nulls(handles.state_of(self).kind) and { keep_nulls = true }
+    or nil)
+  local copy, with_nulls = nulls.hide(document)
+  local result = fn(copy)
   if type(result) ~= "table" then
     raw_error(native.new_error("usage.argument", "edit: the function returned " .. type(result)
       .. ", not the new document (a missing return?)"), 0)
   end
+  result = with_nulls(result)
   return not documents.same(document, result) and result or nil
 end
 
@@ -95,20 +99,23 @@ end
 
 module.record("DeleteOptions", "How to delete", {
   { "dependents", '"background"|"foreground"|"keep"', "the objects that belong to it: deleted after it, before it, or "
-    .. "kept; default: as its kind does" },
+    .. "kept; default: background" },
   { "grace", "duration", "time for its programs to end; default: the pod's own" },
   { "timeout", "duration", "default: that of the connection" },
 })
 
 local POLICIES = { background = "Background", foreground = "Foreground", keep = "Orphan" }
+-- Without a policy the server keeps the dependents of these, and deletes those of all other kinds in the background.
+local ORPHANING = { ["batch/jobs"] = true, ["batch/cronjobs"] = true, ["/replicationcontrollers"] = true }
 
 --- Deletes what the handle was made for. An object that is gone, or has another one in its place, needs no change.
 function object_changes.delete(self, options)
   local object = handles.state_of(self)
   change.admit(object)
   if change.has_come_back(object) then return end
+  local dependents = options.dependents or ORPHANING[object.kind.group .. "/" .. object.kind.name] and "background"
   local body = change.body({
-    apiVersion = "v1", kind = "DeleteOptions", propagationPolicy = POLICIES[options.dependents],
+    apiVersion = "v1", kind = "DeleteOptions", propagationPolicy = POLICIES[dependents],
     gracePeriodSeconds = change.grace(options),
     preconditions = object.uid and { uid = object.uid } or nil,
   }, change.which(object, options))
@@ -151,7 +158,7 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
     returns = "EditResult",
     effect = "change",
     doc = "Edit its document with a function; written only if nobody changed the object meanwhile, else read again and "
-      .. "edited anew",
+      .. "edited anew. A null of a custom resource looks like an absent field, and stays unless that is assigned",
     run = edit,
   }
   method { "delete",

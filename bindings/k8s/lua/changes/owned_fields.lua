@@ -107,7 +107,7 @@ function part(value, set)
   for name, inner in pairs(set) do
     local field = name:match("^f:(.*)$")
     local known = field and value[field]
-    if known ~= nil and known ~= native.null then found[field] = part(known, inner) end
+    if known ~= nil then found[field] = part(known, inner) end
   end
   return found
 end

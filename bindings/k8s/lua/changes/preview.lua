@@ -16,7 +16,8 @@ local preview = {}
 function preview.current(handle, name)
   local object = handles.state_of(handle)
   return waiting.try(function()
-    return requests.ask(object.cluster, name or "get", object.path, nil, handle).content
+    local options = documents.has_nulls(object.kind) and { keep_nulls = true } or nil
+    return requests.ask(object.cluster, name or "get", object.path, options, handle).content
   end, requests.missing())
 end
 
@@ -62,8 +63,10 @@ end
 --- The object as it would be after the change; nil and the reason where nobody can tell.
 function preview.of(handle, verb, body, options)
   local object = handles.state_of(handle)
+  local all = documents.copy(options or {})
+  all.keep_nulls = documents.has_nulls(object.kind) or nil
   local answer, failure = waiting.try(function()
-    return requests.send(object.cluster, "preview", handle, verb, body, options or {})
+    return requests.send(object.cluster, "preview", handle, verb, body, all)
   end, { "k8s.*" })
   if native.is_unknown(answer) then return nil, "an earlier change gives a part of it" end
   if answer then

@@ -8,6 +8,7 @@
 --   file         the kubeconfig that has the context; nil: none has it
 --   name_in_run, name_in_file   the name in the journal and in known_clusters: contexts of several files may share one
 --   wanted_uid   the option `uid`
+--   timeout      the default timeout of a call, in seconds
 --   wire         the C++ handle for requests about the cluster itself
 --   user         its credentials (credentials.lua); `got`, `expires` and `renewing` tell how fresh they are
 --   identity, kinds, warned   what was found out since
@@ -179,7 +180,7 @@ local function open(access, options)
     fail("config", ("the server %q of %s %s"):format(without_login(access.server), access.name, problem), access.name)
   end
   local user = access.user
-  if server.scheme == "http" and (user.token or user.token_file or user.plugin or user.certificate) then
+  if server.scheme == "http" and (user.token or user.token_file or user.plugin or user.oidc or user.certificate) then
     native.warn(access.name .. ": the server is spoken to without TLS, so no credentials are sent")
     user = { where = user.where, headers = user.headers }
   end
@@ -187,6 +188,7 @@ local function open(access, options)
     name = access.name, server = access.server, ca = access.ca, user = user, for_plugins = access.for_plugins,
     is_named = options.context ~= nil or options.server ~= nil or options.uid ~= nil,
     namespace = options.namespace or access.namespace, wanted_uid = options.uid, warned = {},
+    timeout = options.timeout,
     seen_namespaces = {}, planned = {}, planned_kinds = {}, file = access.file, name_in_run = name_in_run(access),
     name_in_file = access.name .. (access.file and " of " .. absolute(access.file) or ""),
   }

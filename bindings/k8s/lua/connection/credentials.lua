@@ -5,6 +5,7 @@ local native = ...
 local kubeconfig = native.internal("k8s/connection/kubeconfig")
 local plain_text = native.internal("plain_text")
 local times = native.internal("k8s/times")
+local waiting = native.internal("waiting")
 local with_local_reads = native.internal("with_local_reads")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -17,7 +18,8 @@ local credentials = {}
 local TOKEN_FILE_AGE = 60
 -- Seconds before its end at which a credential is renewed.
 local IN_TIME = 30
-local PLUGIN_TIMEOUT = "60s"
+-- Seconds for a plugin. One that has written to stderr may wait for a person, as a device login does.
+local PLUGIN_TIMEOUT, LOGIN_TIMEOUT = 60, 15 * 60
 
 local API = "client.authentication.k8s.io/"
 
@@ -34,16 +36,16 @@ function credentials.pem(entry, name, where)
   return hidden.from_base64(inline) or fail("config", ("%s: %s-data is not base64"):format(where, name), where)
 end
 
--- Client-side replacements of what client-go no longer has.
-local OLD_PROVIDERS = { gcp = "gke-gcloud-auth-plugin", azure = "kubelogin", oidc = "kubelogin (kubectl oidc-login)" }
+-- The plugins that replace what client-go no longer has.
+local OLD_PROVIDERS = { gcp = "gke-gcloud-auth-plugin", azure = "kubelogin" }
 
-local function refuse_old_logins(value, where)
+--- True for the auth-provider "oidc". Raises for all others.
+local function has_oidc(value, where)
   local provider = field(value, "auth-provider")
-  if provider then
-    local name = text(provider, "name", where) or "?"
-    fail("config", ("%s has the auth-provider %q, which is not supported; use a credential plugin (`exec`)%s"):format(
-      where, name, OLD_PROVIDERS[name] and ": " .. OLD_PROVIDERS[name] or ""), where)
-  end
+  local name = provider and (text(provider, "name", where) or "?")
+  if not name or name == "oidc" then return name ~= nil end
+  fail("config", ("%s has the auth-provider %q, which is not supported; use a credential plugin (`exec`)%s"):format(
+    where, name, OLD_PROVIDERS[name] and ": " .. OLD_PROVIDERS[name] or ""), where)
 end
 
 --- A password may stand beside what has replaced it.
@@ -97,7 +99,8 @@ local function impersonation(value, where)
   local headers = {}
   local user, uid = text(value, "as", where), text(value, "as-uid", where)
   local groups, extra = field(value, "as-groups"), field(value, "as-user-extra")
-  if not user and (uid or groups or extra) then
+  if type(groups) == "table" and next(groups) == nil then groups = nil end
+  if not user and (uid or groups or next(extra or {})) then
     fail("config", where .. " has as-uid, as-groups or as-user-extra without `as`", where)
   end
   if user then headers["Impersonate-User"] = { user } end
@@ -107,17 +110,18 @@ local function impersonation(value, where)
   return headers
 end
 
---- The credentials of a user in a kubeconfig: {where, token, token_file, certificate, key, plugin, headers}.
+--- The credentials of a user in a kubeconfig: {where, token, token_file, certificate, key, plugin, oidc, headers}.
 function credentials.of_entry(entry)
   local where = ("the user %q in %s"):format(entry.name, entry.file)
   local value = entry.value
-  refuse_old_logins(value, where)
-  local user = { where = where, headers = impersonation(value, where) }
+  local user = { where = where, oidc = has_oidc(value, where) and entry or nil, headers = impersonation(value, where) }
   user.token_file = kubeconfig.beside(entry.file, text(value, "tokenFile", where))
-  local token = not user.token_file and text(value, "token", where)
+  local token = text(value, "token", where)
   if token then user.token = native.new_secret(token, "the token of " .. where) end
   user.certificate = credentials.pem(entry, "client-certificate", where)
-  local key = credentials.pem(entry, "client-key", where)
+  -- Beside another way to log in, a key without its certificate is ignored.
+  local has_other = token or user.token_file or user.oidc or field(value, "exec")
+  local key = (user.certificate or not has_other) and credentials.pem(entry, "client-key", where) or nil
   if user.certificate and not key then
     fail("config", where .. " has a client certificate, but no client-key", where)
   elseif key and not user.certificate then
@@ -145,9 +149,35 @@ local function plugin_problem(failure)
     return ("it ended with exit code %d and wrote: %s"):format(detail.exit_code,
       plain_text.last_line(detail.stderr or "") or "nothing")
   end
-  if failure.code == "local.timeout" then return "it did not end within " .. PLUGIN_TIMEOUT end
+  if failure.code == "local.timeout" then return "nobody logged in within " .. native.duration_text(LOGIN_TIMEOUT) end
   if failure.code == "local.signal" then return "a signal ended it" end
   return failure.message
+end
+
+--- Returns the results of pcall; nil if the plugin has neither ended nor written to stderr within PLUGIN_TIMEOUT.
+local function call_plugin(plugin, env)
+  local has_written, ended, group, outcome = false, native.latch(), native.group(), nil
+  local function on_line(line, stream)
+    if stream ~= "stderr" or line == "" then return end
+    has_written = true
+    native.warn(plugin.command .. ": " .. line)
+  end
+  native.spawn(group, function()
+    outcome = { raw_pcall(with_local_reads, native.hidden("local").log_in, { plugin.command, unpack(plugin.args) },
+      { env = env, timeout = LOGIN_TIMEOUT, max_output = "1MiB", on_line = on_line }) }
+    native.open_latch(ended)
+  end)
+  local ok, has_ended = raw_pcall(function()
+    local function wait() native.wait_latch(ended, "the plugin " .. plugin.command) end
+    local in_time, failure = raw_pcall(waiting.deadline, PLUGIN_TIMEOUT, wait)
+    if not in_time and (native.is_stop(failure) or failure.code ~= "deadline.exceeded") then raw_error(failure, 0) end
+    if not in_time and has_written then wait() end
+    return outcome ~= nil
+  end)
+  native.stop(group)
+  raw_pcall(native.join, group, 0)
+  if not ok then raw_error(has_ended, 0) end
+  if has_ended then return outcome[1], outcome[2] end
 end
 
 local function run_plugin(cluster, plugin)
@@ -158,8 +188,8 @@ local function run_plugin(cluster, plugin)
   end
   local env = { KUBERNETES_EXEC_INFO = plugin_input(cluster, plugin) }
   for key, value in pairs(plugin.env) do env[key] = value end
-  local ok, result = raw_pcall(with_local_reads, native.hidden("local").log_in,
-    { plugin.command, unpack(plugin.args) }, { env = env, timeout = PLUGIN_TIMEOUT, max_output = "1MiB" })
+  local ok, result = call_plugin(plugin, env)
+  if ok == nil then refuse("it did not end within " .. native.duration_text(PLUGIN_TIMEOUT)) end
   if not ok then
     if native.is_stop(result) or not native.is_error(result) then raw_error(result, 0) end
     refuse(plugin_problem(result))
@@ -172,9 +202,9 @@ local function run_plugin(cluster, plugin)
       plugin.version))
   end
   local status = field(answer, "status") or {}
-  local token, certificate = field(status, "token"), field(status, "clientCertificateData")
+  local token, certificate = text(status, "token", name), text(status, "clientCertificateData", name)
   if not token and not certificate then refuse("it gave neither a token nor a certificate") end
-  if certificate and not field(status, "clientKeyData") then refuse("it gave a certificate without its key") end
+  if certificate and not text(status, "clientKeyData", name) then refuse("it gave a certificate without its key") end
   return {
     token = token and native.new_secret(token, "the token of " .. name),
     certificate = certificate,
@@ -201,10 +231,39 @@ local function read_token_file(user)
   return native.new_secret(token, "the token in " .. user.token_file)
 end
 
+--- The file counts; `token` beside it is for the case that the file cannot be read.
+local function token_of(user)
+  if not user.token_file then return user.token end
+  if not user.token then return read_token_file(user) end
+  return waiting.try(function() return read_token_file(user) end, { "k8s.config", "k8s.credentials" }) or user.token
+end
+
+--- When a JSON web token expires, in seconds since 1970; nil: it does not say.
+local function expiry_of(token)
+  local claims = (token:match("^[^.]*%.([^.]*)%.") or ""):gsub("[-_]", { ["-"] = "+", _ = "/" })
+  local json = hidden.from_base64(claims .. ("="):rep(-#claims % 4)) or ""
+  return tonumber((field(waiting.try(function() return data().from_json(json) end, { "data.*" }), "exp")))
+end
+
+--- The id-token that the kubeconfig has now. It is not refreshed here: an issuer may accept a refresh-token only once,
+--- so the new one would have to be written into the user's kubeconfig.
+local function oidc_token(user)
+  local entry = kubeconfig.load(user.oidc.file).users[user.oidc.name]
+  local token = text(field(field(entry and entry.value, "auth-provider"), "config"), "id-token", user.where)
+  local expires = token and expiry_of(token)
+  if not token or expires and expires <= native.globals.os.time() then
+    fail("credentials", user.where .. ": the id-token of the auth-provider oidc is missing or has expired; refresh it "
+      .. "with any kubectl command, or use the credential plugin kubelogin (`exec`)", user.where)
+  end
+  return { token = native.new_secret(token, "the id-token of " .. user.where), expires = expires,
+    certificate = user.certificate, key = user.key }
+end
+
 local function get(cluster)
   local user = cluster.user
   if user.plugin then return run_plugin(cluster, user.plugin) end
-  local token = user.token_file and read_token_file(user) or user.token
+  if user.oidc then return oidc_token(user) end
+  local token = token_of(user)
   return { token = token, certificate = user.certificate, key = user.key }
 end
 
@@ -245,7 +304,7 @@ end
 
 --- Call it after the server has refused the credentials that were got at the time `used`. False: there are no others.
 function credentials.replace(cluster, used)
-  if not cluster.user.plugin and not cluster.user.token_file then return false end
+  if not cluster.user.plugin and not cluster.user.token_file and not cluster.user.oidc then return false end
   if cluster.got == used then cluster.got = nil end
   credentials.refresh(cluster)
   return true

@@ -1,5 +1,5 @@
 -- Which cluster a server is: the uid of its namespace kube-system, whatever the context is called. For users who may
--- not read that, clusters are told apart by their authority, else by the server's address.
+-- not read that, clusters are told apart by their authority and the server's path, else by the server's address.
 local native = ...
 
 local requests = native.internal("k8s/connection/requests")
@@ -21,7 +21,7 @@ end
 function identity.of(cluster)
   if cluster.identity then return cluster.identity end
   local answer, failure = waiting.try(function()
-    return requests.exchange(cluster, "show", cluster.wire, "/api/v1/namespaces/kube-system")
+    return requests.read_with(requests.exchange, cluster, "show", cluster.wire, "/api/v1/namespaces/kube-system")
   end, { "k8s.forbidden", "k8s.not_found" })
   cluster.identity = { uid = answer and answer.content.metadata.uid, authority = authority_of(cluster),
     server = cluster.server }
@@ -29,17 +29,21 @@ function identity.of(cluster)
   return cluster.identity
 end
 
+--- Clusters behind one gateway, such as Rancher, share its authority and differ in the path.
+local function path_of(known) return (known.server or ""):match("^%w+://[^/]*(.-)/*$") or "" end
+
 --- Compares the best that both know.
 local function is_same(one, other)
-  for _, name in ipairs { "uid", "authority" } do
-    if one[name] and other[name] then return one[name] == other[name] end
+  if one.uid and other.uid then return one.uid == other.uid end
+  if one.authority and other.authority then
+    return one.authority == other.authority and path_of(one) == path_of(other)
   end
   return one.server == other.server
 end
 
 local function text_of(known)
   return known.uid and "the cluster " .. known.uid or known.authority and "a cluster with the authority "
-    .. known.authority or "the server " .. known.server
+    .. known.authority .. (path_of(known) ~= "" and " at " .. path_of(known) or "") or "the server " .. known.server
 end
 
 --- `who` says where the expected cluster is from.

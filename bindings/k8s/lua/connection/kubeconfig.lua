@@ -4,6 +4,7 @@ local native = ...
 
 local same = native.internal("k8s/documents").same
 local with_local_reads = native.internal("with_local_reads")
+local yaml = native.internal("k8s/yaml")
 
 local raw_pcall, raw_error = native.pcall, error
 local getenv = native.globals.os.getenv
@@ -107,13 +108,20 @@ end
 
 local KINDS = { { "clusters", "cluster" }, { "users", "user" }, { "contexts", "context" } }
 
+-- All other fields that are read are texts.
+local BOOLEANS = { ["insecure-skip-tls-verify"] = true, provideClusterInfo = true }
+
 local function parse(content, file)
-  local ok, document = raw_pcall(native.globals.require("data").from_yaml, content, { file = file })
+  local ok, result = raw_pcall(yaml.read_all, content, file, function(_, key) return not BOOLEANS[key] end)
   if not ok then
-    if native.is_stop(document) or not native.is_error(document) then raw_error(document, 0) end
-    fail("config", document.message, file)
+    if native.is_stop(result) or not native.is_error(result) then raw_error(result, 0) end
+    fail("config", result.message, file)
   end
-  if document == native.null then document = {} end  -- an empty file
+  for i = 2, #result do
+    if result[i] ~= native.null then fail("config", file .. " has several YAML documents; split it", file) end
+  end
+  local document = result[1]
+  if document == nil or document == native.null then document = {} end  -- an empty file
   if type(document) ~= "table" then fail("config", file .. " is no kubeconfig: it is a single text", file) end
   local parsed = { file = file, current = text(document, "current-context", file) }
   for _, kind in ipairs(KINDS) do parsed[kind[1]] = by_name(document, file, kind[1], kind[2]) end

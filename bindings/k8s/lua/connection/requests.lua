@@ -33,6 +33,9 @@ function requests.segment(name)
   return escaped(name)
 end
 
+--- The field selector for one object. Names of roles may contain what separates conditions.
+function requests.by_name(name) return "metadata.name=" .. name:gsub("[\\,=]", "\\%0") end
+
 --- "?limit=500&labelSelector=app%3Dweb", sorted; empty without parameters.
 function requests.query(parameters)
   local parts = {}
@@ -81,16 +84,27 @@ function requests.send(cluster, name, object, ...)
   return requests.exchange(cluster, name, object, ...)
 end
 
+-- Seconds before each repetition of a read whose connection was lost, as when a load balancer drops a backend.
+local PAUSES = { 0.1, 0.3, 1 }
+
+--- Reads with `send` or `exchange`, and again after a lost connection while the timeout lasts.
+function requests.read_with(send, cluster, name, object, path, options)
+  local give_up = native.now() + (options and options.timeout or cluster.timeout)
+  for attempt = 1, #PAUSES + 1 do
+    -- Without options there is no argument, not even nil, which plans would show.
+    local ok, answer = raw_pcall(send, cluster, name, object, unpack { path, options })
+    if ok then return answer end
+    local is_lost = not native.is_stop(answer) and native.is_error(answer) and answer.code == "k8s.connection_lost"
+    if not is_lost or not PAUSES[attempt] or native.now() + PAUSES[attempt] >= give_up then raw_error(answer, 0) end
+    native.sleep(PAUSES[attempt])
+  end
+end
+
 --- A Document. `name` is "get", "read" or "show", see bindings/k8s/module.cpp; `object`: whom a plan names, default the
 --- cluster.
 function requests.ask(cluster, name, path, options, object)
-  object = object or cluster.wire
-  local answer
-  if options and next(options) then
-    answer = requests.send(cluster, name, object, path, options)
-  else
-    answer = requests.send(cluster, name, object, path)  -- without a nil, which plans would show
-  end
+  local answer = requests.read_with(requests.send, cluster, name, object or cluster.wire, path,
+    next(options or {}) and options or nil)
   requests.warnings(cluster, answer)
   return answer
 end

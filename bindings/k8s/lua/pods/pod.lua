@@ -195,7 +195,7 @@ function pods.logs(self, options)
     return time < known or time == known and told[line.text]
   end
   local function open()
-    return requests.send(object.cluster, "lines", self, log_path(object, options, container, last),
+    return requests.read_with(requests.send, object.cluster, "lines", self, log_path(object, options, container, last),
       { timeout = options.timeout, accept = "*/*" })
   end
   return function()

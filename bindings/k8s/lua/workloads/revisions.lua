@@ -25,7 +25,7 @@ revisions.is_owned = is_owned
 local function of_replicaset(document)
   local annotations, template = document.metadata.annotations or {}, document.spec.template
   if template.metadata and template.metadata.labels then template.metadata.labels[HASH] = nil end
-  return { revision = tonumber(annotations[NUMBER]) or 0, template = template,
+  return { revision = tonumber(annotations[NUMBER]) or 0, template = template, annotations = annotations,
     cause = annotations["kubernetes.io/change-cause"] }
 end
 
@@ -52,6 +52,22 @@ function revisions.of(cluster, workload)
   end
   table.sort(list, function(one, other) return one.revision < other.revision end)
   return list
+end
+
+-- What a Deployment and its ReplicaSets do not copy from each other.
+local NOT_COPIED = { [NUMBER] = true, [documents.COPY] = true, ["deployment.kubernetes.io/revision-history"] = true,
+  ["deployment.kubernetes.io/desired-replicas"] = true, ["deployment.kubernetes.io/max-replicas"] = true,
+  ["deprecated.deployment.rollback.to"] = true }
+
+--- The merge patch that takes a workload back to a revision; nil: it has that template. A Deployment gets its
+--- annotations back too, or its controller would copy the present change-cause onto the revision.
+function revisions.way_back(workload, revision)
+  local template = documents.merge_patch(workload.spec.template, revision.template)
+  if not next(template) then return nil end
+  local annotations = revision.annotations
+    and documents.merge_patch(workload.metadata.annotations or {}, revision.annotations) or {}
+  for name in pairs(NOT_COPIED) do annotations[name] = nil end
+  return { metadata = next(annotations) and { annotations = annotations } or nil, spec = { template = template } }
 end
 
 --- False while its controller has not made a revision of the newest template: then `newest` is the one before.

@@ -10,6 +10,7 @@ local objects = native.internal("k8s/objects")
 local pod_status = native.internal("k8s/pods/pod_status")
 local requests = native.internal("k8s/connection/requests")
 local revisions = native.internal("k8s/workloads/revisions")
+local waiting = native.internal("waiting")
 local waits = native.internal("k8s/waits")
 local workload_status = native.internal("k8s/workloads/workload_status")
 
@@ -100,14 +101,20 @@ local function progress(object, workload, status, pods, holders, lasts)
   return table.concat(texts, "; ")
 end
 
--- Controllers do not count pods that are ending, so old ones still work when all numbers agree. A StatefulSet may keep
--- old ones on purpose (`partition`).
+--- True for a pod that a StatefulSet keeps at its template on purpose.
+local function is_below_partition(pod, workload)
+  if workload.kind ~= "StatefulSet" then return false end
+  local first = workload.spec.ordinals and workload.spec.ordinals.start or 0
+  return (tonumber(pod.metadata.name:match("%d+$")) or 0) - first < workload_status.partition(workload)
+end
+
+-- Controllers do not count pods that are ending, so old ones still work when all numbers agree.
 local function old_pods(workload, pods, holders)
   local names = {}
   for _, pod in ipairs(pods) do
     local is_over = pod.status.phase == "Succeeded" or pod.status.phase == "Failed"
     local is_old = pod.metadata.deletionTimestamp
-      or workload.kind ~= "StatefulSet" and not revisions.is_new(pod, workload, holders)
+      or not is_below_partition(pod, workload) and not revisions.is_new(pod, workload, holders)
     if is_old and not is_over then names[#names + 1] = pod.metadata.name end
   end
   return names
@@ -136,32 +143,42 @@ module.method("Workload", { "wait_rolled_out",
   returns = "WorkloadStatus",
   waits = true,
   raises = module.raises("wait.timeout", "k8s.rollout_failed", "k8s.paused", "k8s.not_found"),
-  doc = "Wait until the newest template serves in all pods. Ends early when that is known to fail",
+  doc = "Wait until the newest template serves in all pods. Ends early when that is known to fail. Without the right to "
+    .. "list and watch its pods and revisions, only the workload's own counts are checked, with a warning",
   run = function(self, options)
     local object, lasts = handles.state_of(self), new_patience(options.patience)
     if waits.is_in_vain() then return native.unknown("the status of " .. handles.name_of(object)) end
     local cluster, namespace = object.cluster, object.namespace
     local selector = labels.query(objects.document(self).spec.selector)
     local sources = {
-      { object.kind, { namespace = namespace, fields = "metadata.name=" .. object.name } },
+      { object.kind, { namespace = namespace, fields = requests.by_name(object.name) } },
       { kinds.named(cluster, "pods"), { namespace = namespace, labels = selector } },
       { kinds.named(cluster, revisions.holder(object.kind.kind)), { namespace = namespace, labels = selector } },
     }
-    return waits.until_true(cluster, sources, options, handles.name_of(object) .. " to be rolled out",
-      function(workloads, pods, holders)
-        local _, workload = next(workloads)
-        if not workload then requests.fail(cluster, "not_found", handles.name_of(object) .. " was deleted") end
-        local status, its_pods = workload_status.of(workload), revisions.pods_of(pods, workload, holders)
-        if not status.rolled_out then return false, progress(object, workload, status, its_pods, holders, lasts) end
-        local old = options.old_pods == "gone" and old_pods(workload, its_pods, holders) or {}
-        if #old > 0 then return false, "old pods are still ending: " .. table.concat(old, ", ") end
-        local serving = count_serving(its_pods)
-        if serving < status.replicas then
-          return false, ("%d of %d pods are ready, though its controller still counts %d"):format(serving,
-            status.replicas, status.ready)
-        end
-        return true, status
-      end)
+    local what = handles.name_of(object) .. " to be rolled out"
+    -- `pods` and `holders` are nil where the user may not list them.
+    local function look(workloads, pods, holders)
+      local _, workload = next(workloads)
+      if not workload then requests.fail(cluster, "not_found", handles.name_of(object) .. " was deleted") end
+      local status, its_pods = workload_status.of(workload), revisions.pods_of(pods or {}, workload, holders or {})
+      if not status.rolled_out then return false, progress(object, workload, status, its_pods, holders, lasts) end
+      local old = options.old_pods == "gone" and old_pods(workload, its_pods, holders) or {}
+      if #old > 0 then return false, "old pods are still ending: " .. table.concat(old, ", ") end
+      local serving = count_serving(its_pods)
+      if pods and serving < status.replicas then
+        return false, ("%d of %d pods are ready, though its controller still counts %d"):format(serving,
+          status.replicas, status.ready)
+      end
+      if status.kind == "daemonset" and status.replicas == 0 then
+        native.warn(handles.name_of(object) .. " matches no node, so it has no pods")
+      end
+      return true, status
+    end
+    local status, refusal = waiting.try(function() return waits.until_true(cluster, sources, options, what, look) end,
+      { "k8s.forbidden" })
+    if status then return status end
+    native.warn(("the wait for %s does not check its pods: %s"):format(what, refusal.message))
+    return waits.until_true(cluster, { sources[1] }, options, what, look)
   end,
 })
 

@@ -10,6 +10,7 @@ local module = native.internal("k8s/records")
 local noted = native.internal("k8s/changes/noted")
 local object_changes = native.internal("k8s/changes/object_changes")
 local objects = native.internal("k8s/objects")
+local permissions = native.internal("k8s/connection/permissions")
 local pod_status = native.internal("k8s/pods/pod_status")
 local pods = native.internal("k8s/pods/pod")
 local requests = native.internal("k8s/connection/requests")
@@ -64,6 +65,21 @@ module.record("ScaleOptions", "Under which condition", {
   { "from", "integer", "change it only if it has that many replicas" },
 })
 
+--- The handle to which a new size goes: the workload, or its subresource `scale` for a user who may only patch that.
+local function scalable(self)
+  local object = handles.state_of(self)
+  local function may_patch(part)
+    local answer = waiting.try(function()
+      return permissions.ask(object.cluster, "patch", object.kind,
+        { part = part, name = object.name, namespace = object.namespace })
+    end, { "k8s.forbidden", "k8s.not_found", "k8s.protocol" })
+    return answer and answer.allowed
+  end
+  change.admit(object)
+  if may_patch(nil) ~= false or not may_patch("scale") then return self end
+  return handles.part(self, "scale")
+end
+
 method { "scale",
   params = { { "count", "integer", "the wanted number of pods" }, { "options", "ScaleOptions?", "the number before" } },
   effect = "change",
@@ -73,9 +89,9 @@ method { "scale",
     local object = handles.state_of(self)
     if object.kind.name == "daemonsets" then refuse(handles.name_of(object) .. " has one pod for each machine") end
     if count < 0 then refuse(("scale: %d is no number of pods"):format(count)) end
-    local fields = { spec = { replicas = count } }
+    local fields, target = { spec = { replicas = count } }, scalable(self)
     if not options.from or native.is_plan() and object.cluster.planned[object.path] then
-      return object_changes.set(self, fields, {})
+      return object_changes.set(target, fields, {})
     end
     for attempt = 1, TRIES do
       local document = objects.document(self)
@@ -88,7 +104,7 @@ method { "scale",
       fields.metadata = { resourceVersion = document.metadata.resourceVersion }
       if native.is_plan() then native.plan_differs(document.metadata.resourceVersion) end
       local done, failure = waiting.try(function()
-        object_changes.set(self, fields, {})
+        object_changes.set(target, fields, {})
         return true
       end, { "k8s.conflict" })
       if done then return end
@@ -244,7 +260,7 @@ local function target_of(object, document, known, options)
 end
 
 local function wait_until_seen(object)
-  local source = { object.kind, { namespace = object.namespace, fields = "metadata.name=" .. object.name } }
+  local source = { object.kind, { namespace = object.namespace, fields = requests.by_name(object.name) } }
   waits.until_true(object.cluster, { source }, { timeout = 30, every = 5 }, "its controller to see the template",
     function(found)
       local _, document = next(found)
@@ -277,11 +293,11 @@ method { "roll_back",
     change.admit(object)
     if may_fit and not (document and options.revision) then
       -- Behind another change of the plan, "the one before" is not the one of now.
-      return object_changes.set(self, { spec = { template = native.unknown("the template before") } }, {})
+      return object_changes.set(self, native.unknown("the template and annotations before"), {})
     end
     local target = target_of(object, document, revisions.of(object.cluster, document), options)
-    local fields = documents.merge_patch(document.spec.template, target.template)
-    if next(fields) then object_changes.set(self, { spec = { template = fields } }, {}) end
+    local fields = revisions.way_back(document, target)
+    if fields then object_changes.set(self, fields, {}) end
     if object.kind.name ~= "statefulsets" then return end
     local ok, failure = native.pcall(replace_blocking_pods, self, target)
     if ok then return end

@@ -4,6 +4,7 @@
 -- two calls of the iterator. A deadline of the script ends them too, so each call begins those again that are not done.
 local native = ...
 
+local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local labels = native.internal("k8s/labels")
@@ -12,6 +13,7 @@ local objects = native.internal("k8s/objects")
 local pod_status = native.internal("k8s/pods/pod_status")
 local pods = native.internal("k8s/pods/pod")
 local preview = native.internal("k8s/changes/preview")
+local requests = native.internal("k8s/connection/requests")
 local waiting = native.internal("waiting")
 local waits = native.internal("k8s/waits")
 local watch = native.internal("k8s/watch")
@@ -25,12 +27,56 @@ local LOOK = 30
 -- The same for one that waits for a line, which has to ask for the log again afterwards.
 local SILENCE = 300
 
+-- Which container -----------------------------------------------------------------------------------------------------
+
+--- As for kubectl: the named one, the pod's default, or the first.
+local function container_of(document, options)
+  return pods.container_of(document, options) or document.spec.containers[1].name
+end
+
+--- The status of a container that has written something, or may have; else nil.
+local function started(document, container)
+  local status = document.status or {}
+  for _, list in ipairs { "containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses" } do
+    for _, one in ipairs(status[list] or {}) do
+      local state = one.state or {}
+      if one.name == container and (state.running or state.terminated or (one.restartCount or 0) > 0) then
+        return one
+      end
+    end
+  end
+end
+
+--- Raises for a container that neither the template nor a pod has. Pods may have more: a webhook injects sidecars.
+local function check_container(workload, container)
+  local object, document, names, known = handles.state_of(workload), objects.document(workload), {}, {}
+  local all = objects.list(object.cluster, kinds.named(object.cluster, "pods"),
+    { namespace = object.namespace, labels = labels.query(document.spec.selector) })
+  if #all == 0 then return end
+  table.insert(all, 1, document.spec.template)
+  for _, pod in ipairs(all) do
+    for _, list in ipairs { "containers", "initContainers", "ephemeralContainers" } do
+      for _, one in ipairs(pod.spec[list] or {}) do
+        if not known[one.name] then names[#names + 1], known[one.name] = one.name, true end
+      end
+    end
+  end
+  if known[container] then return end
+  requests.fail(object.cluster, "invalid", ("%s has no container %q%s; it has %s"):format(handles.name_of(object),
+    container, native.nearest(container, names), table.concat(names, ", ")))
+end
+
 -- One after the other -------------------------------------------------------------------------------------------------
 
---- The lines of a pod's log. One that never started has none, which should not hide the others.
+--- The lines of a pod's log. One that is gone or never started has none, which should not hide the others.
 local function with_a_log(pod, options)
-  local lines, is_begun = pods.logs(pod, options), false
-  local first, failure = waiting.try(lines, { "k8s.invalid", "k8s.not_found" })
+  local document, own = preview.current(pod, "read"), documents.copy(options)
+  own.container = document and container_of(document, options)
+  local status = document and started(document, own.container)
+  local has_log = status and document.status.phase ~= "Failed" and not document.metadata.deletionTimestamp
+    and (not options.previous or (status.lastState or {}).terminated)
+  local lines, is_begun = pods.logs(pod, own), false
+  local first, failure = waiting.try(lines, has_log and { "k8s.not_found" } or { "k8s.invalid", "k8s.not_found" })
   if failure then native.warn(handles.name_of(handles.state_of(pod)) .. ": " .. failure.message) end
   return function()
     if is_begun then return lines() end
@@ -58,19 +104,6 @@ end
 
 -- Followed ------------------------------------------------------------------------------------------------------------
 
---- True if the container has written something, or may have.
-local function has_started(document, container)
-  local status = document.status or {}
-  for _, list in ipairs { status.containerStatuses or {}, container and status.initContainerStatuses or {} } do
-    for _, one in ipairs(list) do
-      local state = one.state or {}
-      local is_meant = not container or one.name == container
-      if is_meant and (state.running or state.terminated or (one.restartCount or 0) > 0) then return true end
-    end
-  end
-  return false
-end
-
 --- Runs fn() in a fiber until it returns, across the deadlines of the script. An error ends the whole.
 local function keep_running(self, task)
   if task.is_running or task.is_done then return end
@@ -93,7 +126,7 @@ end
 
 local function reader_of(self, held, document)
   -- Of a pod that came later, all is new.
-  local options = { follow = true, container = self.options.container, timeout = SILENCE,
+  local options = { follow = true, container = container_of(document, self.options), timeout = SILENCE,
     since = not self.is_listed and self.options.since or nil, tail = not self.is_listed and self.options.tail or nil }
   local lines, name = pods.logs(pods.handle(self.cluster, document), options), document.metadata.name
   return function()
@@ -121,7 +154,7 @@ local function take(self, held, event)
   if event.type == "deleted" then
     self.there[uid] = nil
   elseif pod_status.owner(document) == self.owner then
-    if not self.readers[uid] and has_started(document, pods.container_of(document, self.options)) then
+    if not self.readers[uid] and started(document, container_of(document, self.options)) then
       self.readers[uid] = { run = reader_of(self, held, document) }
       keep_running(self, self.readers[uid])
     end
@@ -201,8 +234,12 @@ module.method("Workload", { "logs",
     .. "also those of new pods, until the workload is deleted",
   waits = true,
   raises = module.raises("k8s.not_found", "k8s.invalid", "k8s.timeout"),
-  doc = "Iterate over the lines of the logs of all its pods",
-  run = function(self, options) return (options.follow and follow or in_turn)(self, options) end,
+  doc = "Iterate over the lines of the logs of all its pods. Without `container` and a default container, of the first "
+    .. "one",
+  run = function(self, options)
+    if options.container then check_container(self, options.container) end
+    return (options.follow and follow or in_turn)(self, options)
+  end,
 })
 
 return {}

@@ -50,23 +50,31 @@ end
 -- With the strategy OnDelete nobody replaces the pods.
 local ON_DELETE = "%d of %d pods are of an earlier template, and replaced only when somebody deletes them (OnDelete)"
 
+--- The number of pods that a StatefulSet does not update.
+function workload_status.partition(document)
+  local strategy = document.spec.updateStrategy or {}
+  return strategy.rollingUpdate and strategy.rollingUpdate.partition or 0
+end
+
 function JUDGES.statefulset(document, counts)
   local strategy, status = document.spec.updateStrategy or {}, document.status
   if counts.ready < counts.replicas then return ("%d of %d pods are ready"):format(counts.ready, counts.replicas) end
   if counts.total > counts.replicas then
     return ("%d pods too many are not ended"):format(counts.total - counts.replicas)
   end
-  if status.updateRevision == status.currentRevision then return nil end
+  -- currentRevision moves only when an update completes, and with OnDelete never. So it equals updateRevision right
+  -- after a roll back, while pods still have the template in between.
   if strategy.type == "OnDelete" then
     local old = counts.replicas - counts.updated
     return old > 0 and ON_DELETE:format(old, counts.replicas) or nil
   end
-  local wanted = counts.replicas - (strategy.rollingUpdate and strategy.rollingUpdate.partition or 0)
+  -- A partition keeps pods at currentRevision. If that is the newest one too, these count as updated.
+  local kept = status.updateRevision ~= status.currentRevision and workload_status.partition(document) or 0
+  local wanted = counts.replicas - kept
   if counts.updated < wanted then return ("%d of %d new pods are there"):format(counts.updated, wanted) end
 end
 
 function JUDGES.daemonset(document, counts)
-  if counts.replicas == 0 then return "no machine fits it, so it has no pods" end
   if counts.updated < counts.replicas then
     if (document.spec.updateStrategy or {}).type == "OnDelete" then
       return ON_DELETE:format(counts.replicas - counts.updated, counts.replicas)

@@ -175,3 +175,43 @@ test("pods whose namespace is being deleted go with it", function()
     cluster:object("cm", "a"):set { metadata = { finalizers = ops.null } }
   end)
 end)
+
+test("a pod that ignores the cordon is evicted once, and named", function()
+  with_node(function(node, cluster, namespace)
+    deploy(cluster, "tolerant", 1, { nodeSelector = HERE, tolerations = { { operator = "Exists" } } })
+    deploy(cluster, "pinned", 1, { nodeName = NODE })
+    deploy(cluster, "plain", 1, { nodeSelector = HERE })
+    local function returning(list)
+      local found = {}
+      for _, one in ipairs(list) do
+        if one.pod:find(namespace, 1, true) then
+          found[#found + 1] = one.pod:match("/(%a+)") .. " " .. tostring(one.returns)
+        end
+      end
+      table.sort(found)
+      return found
+    end
+    local expected = { "pinned true", "plain nil", "tolerant true" }
+    t.equal(returning(node:drain_preview()), expected)
+    t.equal(returning(node:drain { timeout = "30s" }), expected)
+  end)
+end)
+
+test("on request a drain evicts pods without a controller, and waits until a budget is lifted", function()
+  with_node(function(node, cluster)
+    deploy(cluster, "storage", 1, { nodeSelector = HERE })
+    budget(cluster, "storage", { minAvailable = 1 })
+    cluster:create { apiVersion = "v1", kind = "Pod", metadata = { name = "alone" },
+      spec = { nodeName = NODE, containers = { { name = "a", image = "a:1" } } } }
+    t.raises("k8s.not_evictable", nil, function() node:drain { unowned = true } end)
+    t.raises("k8s.not_evictable", nil, function() node:drain { budgets = "wait" } end)
+    ops.group(function(group)
+      group:spawn(function() node:drain { unowned = true, budgets = "wait", every = "100ms", timeout = "30s" } end)
+      group:spawn(function()
+        ops.wait_until(function() return node:status().cordoned end, { every = "50ms" })
+        cluster:object("pdb", "storage"):delete()
+      end)
+    end)
+    for _, pod in ipairs(cluster:pods()) do t.equal(pod.node, nil) end
+  end)
+end)

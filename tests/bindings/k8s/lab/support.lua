@@ -52,6 +52,66 @@ local function kubectl(...)
     ... }).stdout
 end
 
+local cache
+
+--- The result of kubectl in a namespace, as the administrator. `options`: those of local.run, such as stdin.
+function support.kubectl(namespace, arguments, options)
+  cache = cache or machine.temp()
+  return machine.run({ os.getenv "LAB_K8S_KUBECTL", "--kubeconfig", support.kubeconfig, "--cache-dir", cache,
+    "--namespace", namespace, unpack(arguments) }, options)
+end
+
+--- An object as kubectl prints it, with its nulls and the values of a Secret; nil: there is none.
+function support.stored(namespace, kind, name)
+  local text = support.kubectl(namespace, { "get", kind, name, "-o", "json", "--ignore-not-found" }).stdout
+  return text ~= "" and require("data").from_json(text) or nil
+end
+
+--- Defines the kind Blob, whose spec takes anything. Returns the YAML of an object, up to its spec.
+function support.free_form(cluster, name)
+  cluster:apply [[
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: blobs.test.example}
+spec:
+  group: test.example
+  scope: Namespaced
+  names: {plural: blobs, kind: Blob}
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
+]]
+  return ("apiVersion: test.example/v1\nkind: Blob\nmetadata: {name: %s}\n"):format(name)
+end
+
+--- The result of another opshost that runs this code with `cluster`, for its warnings. `command`: default { "run" }.
+function support.script(namespace, code, command)
+  local program = machine.read(ops.shell "readlink /proc/$PPID/exe").stdout:gsub("\n", "")
+  local file = machine.temp() .. "/script.lua"
+  machine.write_file(file, ("local cluster = require('k8s').connect { kubeconfig = %q, context = 'admin', "
+    .. "namespace = %q }\n%s\n"):format(support.kubeconfig, namespace, code))
+  local argv = { program, unpack(command or { "run" }) }
+  argv[#argv + 1] = file
+  return machine.run(argv, { accept = "any" })
+end
+
+--- A connection as a user who has only these rules in the namespace: each { verbs, group, resource }.
+function support.with_rights(cluster, namespace, user, rules)
+  local role = { apiVersion = "rbac.authorization.k8s.io/v1", kind = "Role", metadata = { name = user }, rules = {} }
+  for i, rule in ipairs(rules) do
+    role.rules[i] = { verbs = rule[1], apiGroups = { rule[2] }, resources = { rule[3] } }
+  end
+  cluster:create(role)
+  cluster:create { apiVersion = role.apiVersion, kind = "RoleBinding", metadata = { name = user },
+    roleRef = { kind = "Role", name = user }, subjects = { { kind = "User", name = user } } }
+  local limited = support.connect { namespace = namespace, as_user = user }
+  ops.wait_until(function() return limited:can(rules[1][1][1], rules[1][3]).allowed end, { every = "50ms" })
+  return limited
+end
+
 --- Takes a pod out of the cluster at once. A kubelet of 1.20 may keep a deleted pod until it next collects containers,
 --- which it does once a minute. The pod's containers run on for a while.
 function support.remove_pod(namespace, name)

@@ -211,3 +211,66 @@ test("a partition keeps old pods on purpose", function()
       t.equal({ status.updated, status.ready, status.rolled_out }, { 1, 2, true })
     end)
 end)
+
+test("a StatefulSet that was rolled back is not rolled out while pods have the template in between", function()
+  with("StatefulSet", { replicas = 1, spec = { updateStrategy = { type = "OnDelete" } } }, function(web, cluster)
+    web:set_image { web = "web:2" }
+    t.raises("k8s.rollout_failed", nil, function() web:wait_rolled_out() end)
+    local old = cluster:pod "web-0"
+    old:delete()
+    old:wait_gone()
+    web:wait_rolled_out()
+    web:roll_back()
+    t.raises("k8s.rollout_failed", nil, function() web:wait_rolled_out() end)
+    t.equal(web:status().rolled_out, false)
+  end)
+  with("StatefulSet", { spec = { updateStrategy = { rollingUpdate = { partition = 1 } } } }, function(web, cluster)
+    web:set_image { web = "web:2" }
+    web:wait_rolled_out()
+    -- The finalizer keeps the pod of web:2.
+    local newer = cluster:pod "web-1"
+    newer:set { metadata = { finalizers = { "test.example/keep" } } }
+    web:roll_back()
+    t.equal(web:status().rolled_out, false)
+    newer:set { metadata = { finalizers = ops.null } }
+    web:wait_rolled_out()
+    t.equal(cluster:pod("web-1"):inspect().spec.containers[1].image, "web:1")
+  end)
+end)
+
+test("roll_back gives a revision its own cause back", function()
+  with("Deployment", { replicas = 1 }, function(web)
+    for i, cause in ipairs { "good", "broken" } do
+      web:set({ metadata = { annotations = { ["kubernetes.io/change-cause"] = cause } },
+        spec = { template = { spec = { containers = { { name = "web", image = "web:" .. i + 1 } } } } } })
+      web:wait_rolled_out()
+    end
+    for _, case in ipairs { { {}, { "web:2", "good" } }, { { revision = 1 }, { "web:1" } } } do
+      web:roll_back(case[1])
+      web:wait_rolled_out()
+      local newest = web:revisions()[3]
+      t.equal({ newest.images.web, newest.cause }, case[2])
+    end
+  end)
+end)
+
+test("a DaemonSet that matches no node is rolled out", function()
+  support.in_namespace(function(cluster)
+    local manifest = support.workload("DaemonSet", "gpu")
+    manifest.spec.template.spec.nodeSelector = { gpu = "none" }
+    cluster:create(manifest)
+    t.equal(cluster:workload("daemonset/gpu"):wait_rolled_out({ timeout = "20s" }).replicas, 0)
+  end)
+end)
+
+test("scale and wait_rolled_out need no more rights than kubectl", function()
+  with("Deployment", nil, function(web, cluster)
+    local limited = support.with_rights(cluster, web:status().namespace, "scaler", {
+      { { "get", "list", "watch" }, "apps", "deployments" }, { { "patch" }, "apps", "deployments/scale" } })
+    local same = limited:workload "deployment/web"
+    same:scale(3)
+    t.equal(same:wait_rolled_out().ready, 3)
+    same:scale(1, { from = 3 })
+    t.equal(web:status().replicas, 1)
+  end)
+end)

@@ -104,3 +104,23 @@ test("a workload is followed over all its pods: new ones join, ended ones leave"
     staying:set { metadata = { finalizers = ops.null } }
   end)
 end)
+
+test("the logs of a workload with a sidecar are those of the first container; a wrong name is refused", function()
+  support.in_namespace(function(cluster, namespace)
+    local manifest = support.workload("Deployment", "web", { replicas = 1 })
+    local spec = manifest.spec.template.spec
+    spec.terminationGracePeriodSeconds = 1
+    for i, name in ipairs { "web", "proxy" } do
+      spec.containers[i] = { name = name, image = IMAGE, command = { "sh", "-c", "echo of " .. name .. "; sleep 100" } }
+    end
+    cluster:create(manifest)
+    local web = cluster:workload "deployment/web"
+    t.equal(web:logs({ follow = true })().text, "of web")
+    t.equal(web:logs({ follow = true, container = "proxy" })().text, "of proxy")
+    t.equal({ texts(web:logs()), texts(web:logs { container = "proxy" }) }, { { "of web" }, { "of proxy" } })
+    for _, follow in ipairs { false, true } do
+      t.raises("k8s.invalid", ('deployment web in %s has no container "prxy"; did you mean "proxy"?; it has web, proxy')
+        :format(namespace), function() web:logs { container = "prxy", follow = follow } end)
+    end
+  end)
+end)

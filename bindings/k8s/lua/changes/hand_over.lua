@@ -1,0 +1,305 @@
+-- Lets `apply` remove a field that it shares with the tool that wrote the object before.
+--
+-- The server removes a field when its last owner leaves it out. After `kubectl apply` or `create`, the first writer
+-- stays an owner for ever. `kubectl apply --server-side` therefore takes all fields of that writer, and deletes what
+-- the manifest lacks. Our manifests may be partial, so only fields that `apply` itself has applied are handed over, at
+-- the moment when a manifest leaves them out. Sets of fields are described in owned_fields.lua; a path is a list of
+-- their names.
+local native = ...
+
+local change = native.internal("k8s/changes/change")
+local documents = native.internal("k8s/documents")
+local handles = native.internal("k8s/handles")
+local owned_fields = native.internal("k8s/changes/owned_fields")
+local preview = native.internal("k8s/changes/preview")
+local undo_apply = native.internal("k8s/changes/undo_apply")
+local waiting = native.internal("waiting")
+
+local hand_over = {}
+
+local CLIENT_SIDE = "kubectl-client-side-apply"
+-- Writers of whole manifests. The server invents the last one for objects that had no owners yet.
+local FIRST_WRITERS = { [CLIENT_SIDE] = true, ["kubectl-create"] = true, ["before-first-apply"] = true }
+
+local function data() return native.globals.require("data") end
+
+-- Paths ---------------------------------------------------------------------------------------------------------------
+
+---@param path string[]
+---@param name string
+---@return string[]
+local function below(path, name)
+  local longer = { unpack(path) }
+  longer[#longer + 1] = name
+  return longer
+end
+
+--- The key under which a value has this member; nil: it has none. A manifest may leave out a key of a list element
+--- that has a default, such as the protocol of a port.
+---@param value any
+---@param name string
+---@return string|integer|nil
+local function key_of(value, name)
+  if type(value) ~= "table" then return nil end
+  local kind, text = name:sub(1, 1), name:sub(3)
+  if kind == "f" then return value[text] ~= nil and text or nil end
+  local wanted = data().from_json(text)
+  if kind == "i" then return value[wanted + 1] ~= nil and wanted + 1 or nil end
+  for i, element in ipairs(value) do
+    local matches = native.is_unknown(element) or kind == "v" and documents.same(element, wanted)
+    if not matches and kind == "k" and type(element) == "table" then
+      matches = true
+      for key, given in pairs(wanted) do
+        local own = element[key]
+        if own == nil and key == "protocol" then own = "TCP" end
+        matches = matches and (own == nil or native.is_unknown(own) or own == given)
+      end
+    end
+    if matches then return i end
+  end
+end
+
+--- The table that holds the value at a path, and its key; nil: there is no such value.
+---@param document table
+---@param path string[]
+---@return any
+---@return any
+local function locate(document, path)
+  local holder, key = { document }, 1 ---@type any, any
+  for _, name in ipairs(path) do
+    holder = holder[key]
+    key = key_of(holder, name)
+    if not key then return nil, nil end
+  end
+  return holder, key
+end
+
+---@param set table?
+---@param path string[]
+---@return table?
+local function subset(set, path)
+  for _, name in ipairs(path) do set = set and set[name] end
+  return set
+end
+
+--- ".spec.containers[name=side]"
+---@param path string[]
+---@return string
+local function text_of(path)
+  local parts = {}
+  for i, name in ipairs(path) do
+    parts[i] = name:find("^f:") and "." .. name:sub(3) or "[" .. name:sub(3):gsub('[{}"]', ""):gsub(":", "=") .. "]"
+  end
+  return table.concat(parts)
+end
+
+--- Calls found(path) for the topmost members of a set that a document lacks.
+---@param set table
+---@param value any
+---@param path string[]
+---@param found fun(path: string[])
+local function each_missing(set, value, path, found)
+  if native.is_unknown(value) then return end
+  for name, inner in pairs(set) do
+    local key = name ~= "." and key_of(value, name)
+    if key then
+      each_missing(inner, value[key], below(path, name), found)
+    elseif name ~= "." then
+      found(below(path, name))
+    end
+  end
+end
+
+-- Sets as the server stores them --------------------------------------------------------------------------------------
+
+--- Adds the members of `more`. Unlike in owned_fields.union, a member with nothing below it does not cover others.
+---@param set table
+---@param more table
+local function add(set, more)
+  for name, inner in pairs(more) do
+    local known = set[name]
+    if not known then
+      set[name] = documents.copy(inner)
+    else
+      if (next(known) == nil) ~= (next(inner) == nil) then known["."] = {} end
+      add(known, inner)
+    end
+  end
+end
+
+--- Removes what is at a path, and returns it as a set of its own.
+---@param set table
+---@param path string[]
+---@param depth integer
+---@return table?
+local function take(set, path, depth)
+  local name = path[depth]
+  local taken = set[name]
+  if taken and depth < #path then taken = take(set[name], path, depth + 1) end
+  if not taken then return nil end
+  if depth == #path or next(set[name]) == nil then set[name] = nil end
+  return { [name] = taken }
+end
+
+-- Which fields --------------------------------------------------------------------------------------------------------
+
+---@param entry table of managedFields
+---@param options table ApplyOptions
+---@return "own"|"earlier"|"other"
+local function role_of(entry, options)
+  if entry.subresource then return "other" end
+  if entry.manager == options.manager then return entry.operation == "Apply" and "own" or "earlier" end
+  for _, manager in ipairs(options.take_over or {}) do
+    if entry.manager == manager then return "earlier" end
+  end
+  -- Another manager adds its fields to an object that stays somebody else's.
+  return options.manager == undo_apply.MANAGER and FIRST_WRITERS[entry.manager] and "earlier" or "other"
+end
+
+--- The keys of a Secret that were applied as `stringData`. The server gives the resulting keys of `data` no owner.
+---@param own table
+---@return table
+local function from_string_data(own) return { ["f:data"] = documents.copy(own["f:stringData"]) } end
+
+--- The object after it is changed to `wanted`, with the server's defaults; nil: the server does not say.
+---@param item table
+---@param before table
+---@param wanted table
+---@return table?
+local function with_defaults(item, before, wanted)
+  local patch = documents.merge_patch(before, wanted)
+  if patch.metadata then patch.metadata.managedFields = nil end
+  local body = change.body(documents.for_server(patch, item.kind, item.name), "a dry run")
+  return (waiting.try(function() return (preview.of(item.handle, "set", body)) end,
+    { "k8s.invalid", "k8s.forbidden", "k8s.conflict" }))
+end
+
+--- True if the value at a path consists of the applied fields and of defaults. The first writer owns the defaults.
+---@param item table
+---@param before table
+---@param path string[]
+---@param applied table the applied fields below the path
+---@return boolean
+local function is_all_applied(item, before, path, applied)
+  local reduced = documents.copy(before)
+  local holder, key = locate(reduced, path)
+  local whole = holder[key]
+  holder[key] = owned_fields.part(whole, applied)
+  if documents.same(holder[key], whole) then return true end
+  holder, key = locate(with_defaults(item, before, reduced) or {}, path)
+  return holder ~= nil and documents.same(holder[key], whole)
+end
+
+--- The paths that the manifest leaves out, and that only an earlier writer would keep.
+---@param item table from manifests.prepare
+---@param before table? the object
+---@param options table ApplyOptions
+---@return string[][]
+function hand_over.pending(item, before, options)
+  local sets, paths = { own = {}, earlier = {}, other = {} }, {}
+  if not before then return paths end
+  for _, entry in ipairs(before.metadata.managedFields or {}) do
+    add(sets[role_of(entry, options)], entry.fieldsV1 or {})
+  end
+  if before.kind == "Secret" then
+    add(sets.earlier, from_string_data(sets.own))
+    add(sets.own, from_string_data(sets.own))
+  end
+  local function consider(path)
+    if not subset(sets.earlier, path) or not locate(before, path) then return end
+    local applied = subset(sets.own, path) or {}
+    if not subset(sets.other, path) and is_all_applied(item, before, path, applied) then
+      paths[#paths + 1] = path
+    elseif path[#path]:find("^f:") then  -- a list element with fields of others stays whole
+      for name in pairs(applied) do
+        if name ~= "." then consider(below(path, name)) end
+      end
+    end
+  end
+  each_missing(sets.own, item.document, {}, consider)
+  -- kubectl's copy of its last manifest has the values of the keys that go.
+  local copy = { "f:metadata", "f:annotations", "f:" .. documents.COPY }
+  if #paths > 0 and before.kind == "Secret" and subset(sets.earlier, copy) then paths[#paths + 1] = copy end
+  return paths
+end
+
+--- Makes the manager the only owner of these paths. No value changes. Raises k8s.conflict if `before` is outdated.
+---@param item table
+---@param before table
+---@param paths string[][]
+---@param options table ApplyOptions
+function hand_over.send(item, before, paths, options)
+  local entries, taken, own = data().list {}, {}, {}
+  for _, entry in ipairs(documents.copy(before.metadata.managedFields)) do
+    local role = role_of(entry, options)
+    if role == "own" then own = entry.fieldsV1 end
+    local fields = role == "own" and from_string_data(own) or role == "earlier" and entry.fieldsV1 or {}
+    for _, path in ipairs(paths) do add(taken, take(fields, path, 1) or {}) end
+    if next(entry.fieldsV1 or {}) then entries[#entries + 1] = entry end
+  end
+  add(own, taken)
+  local patch = { metadata = { managedFields = entries, resourceVersion = before.metadata.resourceVersion } }
+  change.transmit(item.handle, "set", change.body(patch, "the owners of its fields"))
+end
+
+---@param paths string[][]
+---@return string
+function hand_over.names(paths)
+  local names = {}
+  for i, path in ipairs(paths) do names[i] = text_of(path) end
+  table.sort(names)
+  return table.concat(names, ", ")
+end
+
+--- For `diff` and plans, which hand nothing over: the result of the dry run without these paths.
+---@param item table
+---@param before table
+---@param after table
+---@param paths string[][]
+---@return table
+function hand_over.predict(item, before, after, paths)
+  local expected = documents.copy(after)
+  for _, path in ipairs(paths) do
+    local holder, key = locate(expected, path)
+    if type(key) == "number" then
+      table.remove(holder, key)
+    elseif key then
+      holder[key] = nil
+    end
+  end
+  return with_defaults(item, before, expected) or expected
+end
+
+--- At the first `apply` of an object: warns of fields that kubectl's last manifest had and this one lacks.
+---@param item table
+---@param before table?
+---@param options table ApplyOptions
+function hand_over.warn_of_leftovers(item, before, options)
+  local text = before and (before.metadata.annotations or {})[documents.COPY]
+  if not before or not text or options.manager ~= undo_apply.MANAGER then return end
+  if next((owned_fields.of(before, options.manager))) then return end
+  local last, paths = waiting.try(function() return data().from_json(text) end, { "data.*" }), {}
+  if type(last) ~= "table" then return end
+  documents.merge_string_data(last)
+  local function collect(set, path)
+    local holder, key = locate(last, path)
+    if not holder or path[#path] == "f:" .. documents.COPY then return end
+    if path[#path] ~= "f:annotations" and holder[key] ~= native.null then
+      paths[#paths + 1] = path
+      return
+    end
+    for name in pairs(subset(set, path) or {}) do
+      if name ~= "." then collect(set, below(path, name)) end
+    end
+  end
+  for _, entry in ipairs(before.metadata.managedFields or {}) do
+    local set = entry.manager == CLIENT_SIDE and entry.fieldsV1 or {}
+    each_missing(set, item.document, {}, function(path) collect(set, path) end)
+  end
+  if #paths == 0 then return end
+  native.warn(("%s keeps fields that `kubectl apply` set and this manifest lacks: %s. To remove them, apply the "
+    .. "manifest once with them and then without, or use `set` with ops.null"):format(
+    handles.name_of(handles.state_of(item.handle)), hand_over.names(paths)))
+end
+
+return hand_over
