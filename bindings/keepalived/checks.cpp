@@ -1,6 +1,7 @@
 // Problems that are not of one value alone.
 #include <algorithm>
 #include <array>
+#include <initializer_list>
 #include <map>
 #include <set>
 #include <tuple>
@@ -113,18 +114,92 @@ Problem problem_of(const Record& record, const char* code, Severity severity, co
   return {.code = code, .severity = severity, .text = text, .line = record.line, .file = record.file};
 }
 
-void check_vrids(Configuration& configuration) {
-  std::map<std::tuple<std::string, std::uint32_t, int>, const VrrpInstance*> seen;
+/// The names of the top-level blocks of a kind that have one of the keywords, and its value there.
+std::map<std::string, std::string> blocks_with(const Tree& tree, std::string_view kind,
+                                               std::initializer_list<std::string_view> keywords) {
+  std::map<std::string, std::string> found;
+  tree.each(0, [&](std::size_t position, const Statement& block) {
+    if (!block.is(kind)) return;
+    tree.each(position, [&](std::size_t, const Statement& statement) {
+      for (const auto keyword : keywords) {
+        if (statement.is(keyword)) found[block.word(1)] = statement.word(1);
+      }
+    });
+  });
+  return found;
+}
+
+/// Where the adverts of an instance go. Newer versions let instances share a VRID if none of these is the same.
+std::vector<std::string> destinations_of(const VrrpInstance& instance,
+                                         const std::map<std::string, std::string>& multicast) {
+  std::vector<std::string> destinations;
+  destinations.reserve(instance.unicast_peers.size() + 1);
+  for (const auto& peer : instance.unicast_peers)
+    destinations.push_back(instance.unicast_source.value_or("") + '>' + peer);
+  const auto group = multicast.find(instance.name);
+  if (destinations.empty()) destinations.push_back(group == multicast.end() ? "" : group->second);
+  return destinations;
+}
+
+void check_vrids(const Tree& tree, Configuration& configuration) {
+  struct Users {
+    const VrrpInstance* first = nullptr;
+    std::map<std::string, const VrrpInstance*> by_destination{};
+  };
+  const auto multicast = blocks_with(tree, "vrrp_instance", {"mcast_dst_ip"});
+  std::map<std::tuple<std::string, std::uint32_t, int>, Users> seen;
   for (const auto& instance : configuration.instances) {
     if (!instance.vrid) continue;
     const int family = instance.addresses.empty() ? 4 : address_family(instance.addresses.front().address);
-    const auto [first, is_new] =
-        seen.emplace(std::tuple(instance.interface.value_or(""), *instance.vrid, family), &instance);
-    if (is_new) continue;
-    configuration.problems.push_back(problem_of(
-        instance, "duplicate_vrid", Severity::error,
-        "\"" + instance.name + "\" and \"" + first->second->name + "\" have the same \"virtual_router_id\", " +
-            std::to_string(*instance.vrid) + ", and keepalived ends; give each its own"));
+    Users& users = seen[std::tuple(instance.interface.value_or(""), *instance.vrid, family)];
+    const VrrpInstance* rival = nullptr;
+    for (auto& destination : destinations_of(instance, multicast)) {
+      const VrrpInstance* user = users.by_destination.emplace(std::move(destination), &instance).first->second;
+      if (user != &instance) rival = user;
+    }
+    if (users.first == nullptr) {
+      users.first = &instance;
+      continue;
+    }
+    std::optional<std::string> since;
+    if (rival == nullptr) {
+      rival = users.first;
+      since = rival->unicast_peers.empty() == instance.unicast_peers.empty() ? "2.2.5" : "2.1.0";
+    }
+    Problem problem =
+        problem_of(instance, "duplicate_vrid", Severity::error,
+                   "\"" + instance.name + "\" and \"" + rival->name + "\" have the same \"virtual_router_id\", " +
+                       std::to_string(*instance.vrid) + ", and keepalived" + (since ? " before " + *since : "") +
+                       " ends; give each its own");
+    problem.since = std::move(since);
+    configuration.problems.push_back(std::move(problem));
+  }
+}
+
+/// keepalived drops scripts with a weight where the priority must not change.
+void check_weights(const Tree& tree, Configuration& configuration) {
+  constexpr std::uint32_t kOwnerPriority = 255;
+  const auto allowing = blocks_with(tree, "vrrp_sync_group", {"sync_group_tracking_weight", "global_tracking"});
+  std::map<std::string_view, std::string_view> group_of;
+  for (const auto& group : configuration.sync_groups) {
+    if (allowing.contains(group.name)) continue;
+    for (const auto& name : group.instances) group_of.emplace(name, group.name);
+  }
+  for (const auto& instance : configuration.instances) {
+    const auto group = group_of.find(instance.name);
+    if (group == group_of.end() && instance.priority != kOwnerPriority) continue;
+    const std::string why = group == group_of.end() ? "has priority 255; set a lower priority"
+                                                    : "is in the vrrp_sync_group \"" + std::string(group->second) +
+                                                          "\"; add `sync_group_tracking_weight` to the group";
+    for (const auto& script : instance.scripts) {
+      if (script.weight == 0) continue;
+      Problem problem =
+          problem_of(instance, "not_tracked", Severity::error,
+                     "keepalived ignores the script \"" + script.name + "\", because it has a weight and \"" +
+                         instance.name + "\" " + why + ", or delete the weight");
+      problem.line = script.line;
+      configuration.problems.push_back(std::move(problem));
+    }
   }
 }
 
@@ -136,7 +211,8 @@ void check_statements(const Findings& findings, Configuration& configuration) {
 
 void check_relations(const Findings& findings, Configuration& configuration) {
   const auto& instances = configuration.instances;
-  check_vrids(configuration);
+  check_vrids(findings.tree(), configuration);
+  check_weights(findings.tree(), configuration);
   if (!findings.tree().is_whole) return;
   for (const auto& instance : instances) {
     if (!instance.addresses.empty()) continue;

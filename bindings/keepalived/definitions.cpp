@@ -13,7 +13,7 @@ namespace {
 
 /// keepalived's limit of a line; a longer one is not expanded further.
 constexpr std::size_t kLongestExpanded = 1023;
-constexpr int kMostReplacements = 1000;
+constexpr std::size_t kMostReplacements = 1000;
 constexpr std::size_t kMostLines = 100'000;
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
@@ -203,7 +203,6 @@ void Definitions::add_line(const std::string& name, std::string line) {
 std::optional<Expansion> Definitions::expand(std::string_view line) const {
   std::string first(line);
   std::vector<std::string> others;
-  int replacements = 0;
   Expansion expansion;
   for (std::size_t at = 0; (at = first.find('$', at)) != std::string::npos;) {
     const auto reference = reference_at(first, at);
@@ -214,14 +213,14 @@ std::optional<Expansion> Definitions::expand(std::string_view line) const {
     }
     const auto& lines = found->second.lines;
     const std::string value = lines.empty() ? std::string() : lines.front();
-    expansion.is_endless = ++replacements > kMostReplacements || first.size() + value.size() > kLongestExpanded ||
-                           others.size() > kMostLines;
+    expansion.is_endless = ++expansion.replacements > kMostReplacements ||
+                           first.size() + value.size() > kLongestExpanded || others.size() > kMostLines;
     if (expansion.is_endless) break;
     first.replace(at, reference->end - at, value);
     if (lines.size() > 1) others.insert(others.begin(), lines.begin() + 1, lines.end());
     if (trimmed(value).starts_with('~')) break;
   }
-  if (replacements == 0) return std::nullopt;
+  if (expansion.replacements == 0) return std::nullopt;
   expansion.lines.push_back(std::move(first));
   expansion.lines.insert(expansion.lines.end(), others.begin(), others.end());
   return expansion;

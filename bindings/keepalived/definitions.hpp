@@ -11,6 +11,7 @@ namespace opshost::keepalived {
 /// What a line became.
 struct Expansion {
   std::vector<std::string> lines{};
+  std::size_t replacements = 0;
   bool is_endless = false;  ///< a definition leads back to itself, or the line gets too long; the rest stays as it was
 };
 

@@ -185,15 +185,15 @@ bool adds_problem(const Tree& before, const Tree& now, std::string_view code) {
 }  // namespace
 
 struct Editor::Reading {
-  Reading(std::string given, const ConfOptions& options)
-      : text(std::move(given)), tree(read_statements(text, options)) {}
+  Reading(std::string given, const ConfOptions& options, MustStop must_stop = nullptr)
+      : text(std::move(given)), tree(read_statements(text, options, must_stop)) {}
 
   const std::string text;
   const Tree tree;
 };
 
-Editor::Editor(std::string text, ConfOptions options)
-    : options_(std::move(options)), reading_(std::make_unique<const Reading>(std::move(text), options_)) {}
+Editor::Editor(std::string text, ConfOptions options, MustStop must_stop)
+    : options_(std::move(options)), reading_(std::make_unique<const Reading>(std::move(text), options_, must_stop)) {}
 
 Editor::~Editor() = default;
 
@@ -373,7 +373,8 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
 std::unique_ptr<const Editor::Reading> Editor::read_again(std::string text) const {
   try {
     return std::make_unique<const Reading>(std::move(text), options_);
-  } catch (const Error&) {
+  } catch (const Error& error) {
+    if (error.code() == "data.limit") throw;
     return nullptr;
   }
 }

@@ -21,8 +21,8 @@ using ValueWord = std::variant<std::string, Secret>;
 /// change something else is refused (keepalived.edit), and the text stays as it was.
 class Editor {
  public:
-  /// Throws Error keepalived.syntax.
-  Editor(std::string text, ConfOptions options);
+  /// Throws Error keepalived.syntax and data.limit. `must_stop` counts for this first reading.
+  Editor(std::string text, ConfOptions options, MustStop must_stop = nullptr);
   Editor(const Editor&) = delete;
   Editor& operator=(const Editor&) = delete;
   ~Editor();

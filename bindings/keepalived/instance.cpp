@@ -293,7 +293,8 @@ void settle(Draft& draft, const Statement& statement) {
   const auto is_ipv6 = [&] {
     return !instance.addresses.empty() && address_family(instance.addresses.front().address) == 6;
   };
-  instance.version = is_ipv6() ? 3 : draft.version.value_or(draft.surroundings.version);
+  instance.version = draft.version.value_or(is_ipv6() ? 3 : draft.surroundings.version);
+  if (is_ipv6() && draft.surroundings.strict) instance.version = 3;
   instance.initial = draft.is_primary ? InitialState::primary : InitialState::backup;
   instance.priority = static_cast<std::uint32_t>(draft.priority.value_or(draft.is_primary ? kOwner : kUsualPriority));
   for (auto& address : instance.addresses) {

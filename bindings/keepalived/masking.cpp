@@ -1,6 +1,7 @@
 #include "bindings/keepalived/masking.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
@@ -28,16 +29,54 @@ std::size_t find_keyword(std::string_view line, std::string_view keyword) {
   return kNowhere;
 }
 
-/// The password in a command of a script: "mysqladmin -uroot -pWORD ping".
-std::size_t find_client_password(std::string_view line) {
-  const std::size_t client = std::min(line.find("mysql"), line.find("mariadb"));
-  if (client == kNowhere) return kNowhere;
-  for (const std::string_view option : {" -p", " --password="}) {
-    const std::size_t at = line.find(option, client);
-    const std::size_t value = at + option.size();
-    if (at != kNowhere && value < line.size() && !is_blank(line[value])) return value;
+/// An option whose value has a password. Short options mean something else to other programs.
+struct PasswordOption {
+  std::string_view program;  ///< a part of its name; empty: any program
+  std::string_view option;
+  bool is_attached = false;  ///< without a value right behind it, the program prompts for the password
+};
+constexpr std::array<PasswordOption, 20> kPasswordOptions{{{"mysql", " -p", true},
+                                                           {"mariadb", " -p", true},
+                                                           {"", " --password=", true},
+                                                           {"", "-password "},
+                                                           {"", " --pass "},
+                                                           {"", " --pass="},
+                                                           {"", " --token"},
+                                                           {"", "Authorization:"},
+                                                           {"redis-cli", " -a"},
+                                                           {"valkey-cli", " -a"},
+                                                           {"curl", " -u"},
+                                                           {"curl", " --user "},
+                                                           {"curl", " -U"},
+                                                           {"curl", " --proxy-user "},
+                                                           {"etcdctl", " --user"},
+                                                           {"mongo", " -p"},
+                                                           {"sshpass", " -p"},
+                                                           {"ipmitool", " -P"},
+                                                           {"ldap", " -w"},
+                                                           {"rabbitmqadmin", " -p"}}};
+
+/// The user option of curl behind other short options: "curl -sfu user:WORD".
+std::size_t find_joined_user(std::string_view line) {
+  for (std::size_t at = line.find("curl"); at != kNowhere && (at = line.find(" -", at)) != kNowhere;) {
+    at += 2;
+    const std::size_t end = std::min(line.find_first_not_of("fgiIkLsSv46", at), line.size());
+    if (line.substr(end).starts_with('u')) return end + 1;
   }
   return kNowhere;
+}
+
+/// The first password in a command of a script: "mysqladmin -uroot -pWORD ping", "PGPASSWORD=WORD psql".
+std::size_t find_client_password(std::string_view line) {
+  std::size_t first = find_joined_user(line);
+  for (const auto& [program, option, is_attached] : kPasswordOptions) {
+    const std::size_t at = line.find(option, line.find(program));
+    if (at == kNowhere) continue;
+    const std::size_t value = at + option.size();
+    if (value < line.size() && !(is_attached && is_blank(line[value]))) first = std::min(first, value);
+  }
+  for (const auto& range : find_secret_values(line)) first = std::min(first, range.begin);
+  return first;
 }
 
 /// Passwords that are not read as statements: in comments, in lines for other hosts, behind another statement.

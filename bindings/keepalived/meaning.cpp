@@ -19,19 +19,24 @@ void read_globals(const Findings& findings, std::size_t block, Configuration& co
       const auto version = findings.number(statement, 2, 3, "keepalived ignores it; correct it");
       if (version) configuration.vrrp_version = static_cast<std::uint32_t>(*version);
     }
-    if (statement.is("vrrp_strict")) {
+    const bool is_strict = statement.is("vrrp_strict");
+    if (!is_strict && !statement.is("enable_script_security")) return;
+    const std::string& value = statement.word(1);
+    const bool says_off = value == "0" || value == "off" || value == "no" || value == "false";
+    // From 2.3.0 on `vrrp_strict` has a value.
+    const auto since = is_strict && says_off && value != "0" ? std::optional<std::string>("2.3.0") : std::nullopt;
+    if (is_strict) {
       configuration.strict = true;
       findings.add(
           statement, "strict_blocks", Severity::warning,
-          "\"vrrp_strict\" drops packets to the virtual addresses, and refuses unicast and passwords; delete it");
+          "\"vrrp_strict\" drops packets to the virtual addresses, and refuses unicast and passwords; delete it",
+          since);
     }
-    const bool is_switch = statement.is("vrrp_strict") || statement.is("enable_script_security");
-    const std::string& value = statement.word(1);
-    if (is_switch && (value == "0" || value == "off" || value == "no" || value == "false")) {
-      findings.add(
-          statement, "switched_on", Severity::warning,
-          "\"" + statement.keyword() + " " + value + "\" switches it on: only the keyword counts; delete the line");
-    }
+    if (!says_off) return;
+    findings.add(
+        statement, "switched_on", Severity::warning,
+        "\"" + statement.keyword() + " " + value + "\" switches it on: only the keyword counts; delete the line",
+        since);
   });
 }
 
@@ -74,8 +79,8 @@ SyncGroup read_group(const Findings& findings, std::size_t position) {
 
 }  // namespace
 
-Configuration read_configuration(std::string_view text, const ConfOptions& options) {
-  const Tree tree = read_statements(text, options);
+Configuration read_configuration(std::string_view text, const ConfOptions& options, MustStop must_stop) {
+  const Tree tree = read_statements(text, options, must_stop);
   Configuration configuration{.includes = tree.includes, .problems = tree.problems};
   const Findings findings(tree, configuration.problems);
   Surroundings surroundings;
@@ -89,6 +94,7 @@ Configuration read_configuration(std::string_view text, const ConfOptions& optio
   };
   each_block("global_defs", [&](std::size_t i, const Statement&) { read_globals(findings, i, configuration); });
   surroundings.version = configuration.vrrp_version;
+  surroundings.strict = configuration.strict;
   each_block("vrrp_script", [&](std::size_t i, const Statement& block) {
     if (!has_good_name(findings, block, scripts)) return;
     const VrrpScript& script = configuration.scripts.emplace_back(read_script(findings, i));

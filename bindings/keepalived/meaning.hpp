@@ -12,12 +12,13 @@
 
 namespace opshost::keepalived {
 
-/// Throws Error keepalived.syntax.
-Configuration read_configuration(std::string_view text, const ConfOptions& options);
+/// Throws Error keepalived.syntax and data.limit.
+Configuration read_configuration(std::string_view text, const ConfOptions& options, MustStop must_stop = nullptr);
 
 /// What blocks take from the rest of the file.
 struct Surroundings {
   std::uint32_t version = 2;
+  bool strict = false;
   struct Script {
     std::int64_t weight = 0;
     bool reverse = false;

@@ -5,6 +5,7 @@
 #include "host/runtime/declare/raw_value.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/document_error.hpp"
+#include "host/runtime/lua/interrupt.hpp"
 
 namespace opshost::keepalived {
 
@@ -12,12 +13,25 @@ namespace {
 
 using namespace lua;
 
-Configuration from_conf(const RawString& text, const ConfOptions& options) {
-  return read_configuration(text.text, options);
+/// Lets Ctrl-C and deadlines stop `read`, as they stop Lua code.
+template <class Read>
+auto until_interrupted(lua_State* state, const Read& read) {
+  try {
+    return read([] { return interrupt_pending(); });
+  } catch (const Interrupted&) {  // NOLINT(bugprone-empty-catch): a Lua error must not start in a handler
+  }
+  raise_interrupt(state);
 }
 
-std::shared_ptr<Editor> edit_conf(std::string text, ConfOptions options) {
-  return std::make_shared<Editor>(std::move(text), std::move(options));
+Configuration from_conf(const RawString& source, const ConfOptions& options) {
+  return until_interrupted(source.state,
+                           [&](MustStop must_stop) { return read_configuration(source.text, options, must_stop); });
+}
+
+std::shared_ptr<Editor> edit_conf(const RawString& source, const ConfOptions& options) {
+  return until_interrupted(source.state, [&](MustStop must_stop) {
+    return std::make_shared<Editor>(std::string(source.text), options, must_stop);
+  });
 }
 
 /// Scripts cannot compare secrets, and a cluster has to know whether its members have the same password.
@@ -25,8 +39,8 @@ bool have_same_value(const Secret& one, const Secret& other) { return one.reveal
 
 void declare_editor(Module& module) {
   module.observe("edit_conf", edit_conf, {{"text", "the keepalived.conf"}, {"options", "source of the text"}},
-                 "Edit a keepalived.conf in place: everything else keeps its bytes", Raises{"keepalived.syntax"},
-                 Returns{"the text; its text() returns the changed one"},
+                 "Edit a keepalived.conf in place: everything else keeps its bytes",
+                 Raises{"keepalived.syntax", "data.limit"}, Returns{"the text; its text() returns the changed one"},
                  Example{"local keepalived = require \"keepalived\"\n"
                          "local conf = keepalived.edit_conf(\"vrrp_instance VI_1 {\\n  priority 100 # db1\\n}\\n\")\n"
                          "conf:set({ \"vrrp_instance VI_1\", \"priority\" }, 90)\n"
@@ -69,7 +83,8 @@ void declare(Module& module) {
       "print(conf.instances[1].name, conf.instances[1].priority)\n"
       "for _, problem in ipairs(conf.problems) do print(problem.severity, problem.line, problem.text) end");
   module.observe("from_conf", from_conf, {{"text", "the keepalived.conf"}, {"options", "source of the text"}},
-                 "Read a keepalived.conf", Raises{"keepalived.syntax"}, Returns{"its instances, scripts and problems"});
+                 "Read a keepalived.conf", Raises{"keepalived.syntax", "data.limit"},
+                 Returns{"its instances, scripts and problems"});
   module.observe("same_secret", have_same_value, {{"one", "a secret"}, {"other", "another one"}}, "Compare two secrets",
                  Hidden{});
   declare_editor(module);

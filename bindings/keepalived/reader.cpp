@@ -16,6 +16,12 @@ namespace {
 /// keepalived reads a line into 1024 bytes, with its line break and a zero.
 constexpr std::size_t kLongestLine = 1022;
 constexpr std::size_t kDeepestBlock = 64;
+/// Limits that keep a text below a second and some hundred megabytes.
+constexpr std::size_t kLongestReadLine = std::size_t{1} << 20;
+constexpr std::size_t kMostEntries = 500'000;  ///< statements and problems
+constexpr std::size_t kMostSpent = std::size_t{64} << 20;
+constexpr std::size_t kCostOfLine = 8;
+constexpr std::size_t kCostOfWord = 32;
 
 /// The width of the blanks in front of a line.
 std::size_t indent_of(std::string_view line) {
@@ -48,8 +54,8 @@ bool is_template_mark(std::string_view word) {
 
 }  // namespace
 
-Reader::Reader(const ConfOptions& options)
-    : options_(options), folder_(folder_of(options.file.value_or(""))), open_(1) {}
+Reader::Reader(const ConfOptions& options, MustStop must_stop)
+    : options_(options), must_stop_(must_stop), folder_(folder_of(options.file.value_or(""))), open_(1) {}
 
 Tree Reader::read(std::string_view text) {
   tree_.files.push_back(options_.file.value_or(""));
@@ -77,7 +83,9 @@ void Reader::read_file(std::size_t file, std::string_view text) {
   }
   for (number_ = 1; begin < text.size(); ++number_) {
     const std::size_t end = std::min(text.find('\n', begin), text.size());
-    if (file != 0 && ++replaced_lines_ > kMostReplacedLines) break;
+    if (file != 0) count_replaced(1);
+    if (end - begin > kLongestReadLine) throw limit("the line is longer than 1 MiB");
+    spend(kCostOfLine + end - begin);
     read_line(begin, end);
     begin = end + 1;
   }
@@ -170,6 +178,7 @@ void Reader::read_part(Part part) {
 }
 
 Statement& Reader::add(StatementKind kind, const Part& part, std::vector<Word> words) {
+  spend(words.size() * kCostOfWord + part.condition.size());
   Statement statement{.kind = kind, .origin = part.origin, .condition = part.condition, .file = file_, .line = number_};
   const bool is_written = part.origin == Origin::written;
   statement.is_conditional = has_condition_;
@@ -238,7 +247,8 @@ void Reader::open_block(const Part& part) {
            "no line above defines the ${NAME} here, so its } ends the block around it; add $NAME=TEXT above");
   }
   if (open_.size() > kDeepestBlock) throw syntax(number_, "the blocks are nested too deeply");
-  if (!trimmed(part.text.substr(1)).empty()) report_inner_brace();
+  const bool is_glued = before != '\0' && before != '$' && before != '"' && !is_blank(before);
+  if (is_glued || !trimmed(part.text.substr(1)).empty()) report_inner_brace();
   Statement& statement = tree_.statements[awaiting_];
   statement.is_conditional |= has_condition_;
   statement.open = part.origin == Origin::written ? part.at : line_.last - 1;
@@ -315,6 +325,25 @@ void Reader::report_once(Feature feature, const char* what, const char* since) {
       "needs_version", Severity::note,
       std::string("keepalived before ") + since + " does not read " + what + "; update it, or write the line without",
       since);
+}
+
+void Reader::spend(std::size_t bytes) {
+  if (must_stop_ != nullptr && must_stop_()) throw Interrupted();
+  spent_ += bytes;
+  if (spent_ > kMostSpent) throw limit("the text is too large, with what its definitions and includes add");
+  if (tree_.statements.size() + tree_.problems.size() > kMostEntries) {
+    throw limit("there are more than " + std::to_string(kMostEntries) + " statements");
+  }
+}
+
+void Reader::count_replaced(std::size_t lines) {
+  replaced_lines_ += lines;
+  if (replaced_lines_ <= kMostReplacedLines) return;
+  throw limit("definitions, sequences and includes make more than " + std::to_string(kMostReplacedLines) + " lines");
+}
+
+Error Reader::limit(const std::string& problem) const {
+  return document_error("data.limit", tree_.files[file_], {.line = number_}, problem);
 }
 
 Error Reader::syntax(std::size_t line, const std::string& problem) const {

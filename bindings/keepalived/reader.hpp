@@ -13,9 +13,9 @@ namespace opshost::keepalived {
 
 class Reader {
  public:
-  explicit Reader(const ConfOptions& options);
+  Reader(const ConfOptions& options, MustStop must_stop);
 
-  /// Throws Error keepalived.syntax.
+  /// Throws Error keepalived.syntax and data.limit.
   Tree read(std::string_view text);
 
  private:
@@ -69,8 +69,14 @@ class Reader {
   void report_inner_brace();
   [[nodiscard]] Error syntax(std::size_t line, const std::string& problem) const;
   void refuse_open_block() const;
+  /// Counts work, in bytes of text that take as long to read. Throws Error data.limit, and Interrupted.
+  void spend(std::size_t bytes);
+  /// The same for lines that definitions, sequences and includes make.
+  void count_replaced(std::size_t lines);
+  [[nodiscard]] Error limit(const std::string& problem) const;
 
   const ConfOptions& options_;
+  const MustStop must_stop_;
   const std::string folder_;
   Definitions definitions_;
   Tree tree_;
@@ -86,6 +92,7 @@ class Reader {
   std::bitset<kFeatures> reported_;
   std::string collecting_;  ///< the name of the definition that the next line continues
   std::size_t replaced_lines_ = 0;
+  std::size_t spent_ = 0;
   std::size_t conflict_line_ = 0;  ///< the first one
   std::size_t template_line_ = 0;  ///< the last one
 

@@ -10,7 +10,9 @@ namespace opshost::keepalived {
 
 namespace {
 constexpr int kDeepestDefinition = 32;
-constexpr std::size_t kCostOfEndless = 1000;
+/// For Reader::spend.
+constexpr std::size_t kCostOfReplacement = 64;
+constexpr std::size_t kCostOfInclude = 8192;
 }  // namespace
 
 bool Reader::take_condition(Part& part) {
@@ -62,7 +64,7 @@ bool Reader::take_sequence(const Part& part) {
   } else {
     report_once(Feature::sequence, "~SEQ", "2.0.9");
   }
-  const auto sequence = read_sequence(part.text, definitions_, kMostReplacedLines);
+  const auto sequence = read_sequence(part.text, definitions_, kMostReplacedLines - replaced_lines_ + 1);
   if (!sequence || part.depth > kDeepestDefinition) {
     report("invalid_sequence", Severity::error,
            "keepalived skips the line, because it cannot read its ~SEQ or ~LST; write ~SEQ(NAME, FIRST, STEP, LAST) "
@@ -71,7 +73,7 @@ bool Reader::take_sequence(const Part& part) {
   }
   for (const auto& values : sequence->values) {
     for (std::size_t i = 0; i < values.size(); ++i) definitions_.define(sequence->names[i], values[i], false);
-    if (replaced_lines_ > kMostReplacedLines) break;
+    spend(values.size() * kCostOfReplacement);
     read_replaced(sequence->rest, part, Origin::sequence, false);
   }
   return true;
@@ -81,10 +83,9 @@ bool Reader::take_expansion(const Part& part) {
   if (part.is_final || part.text.front() == '~' || part.text.find('$') == std::string_view::npos) return false;
   const auto expansion = definitions_.expand(part.text);
   if (!expansion) return false;
+  spend(expansion->replacements * kCostOfReplacement);
   const bool is_endless = expansion->is_endless || part.depth > kDeepestDefinition;
   if (is_endless) {
-    // It took as long as many lines.
-    replaced_lines_ += kCostOfEndless;
     report("endless_definition", Severity::error,
            "a definition leads back to itself, or makes the line longer than 1023 bytes; correct the definition");
   }
@@ -94,10 +95,8 @@ bool Reader::take_expansion(const Part& part) {
 }
 
 void Reader::read_replaced(const std::string& text, const Part& from, Origin origin, bool is_final) {
-  if (++replaced_lines_ > kMostReplacedLines) {
-    return report("too_many_lines", Severity::error,
-                  "definitions, sequences and includes make more than 100000 lines; the rest of them is not read");
-  }
+  count_replaced(1);
+  spend(text.size());
   const Line line = scan_line(text, 0, text.size());
   if (line.has_open_quote)
     throw syntax(number_, "a quote (\") is not closed in what a definition puts here; add the second one");
@@ -114,6 +113,7 @@ bool Reader::take_include(const Part& part) {
   IncludeLine include;
   if (!read_include(part.text, include)) return false;
   if (include.check != 0) report_once(Feature::check, "an include that reports failures", "2.2.0");
+  spend(kCostOfInclude);
   add(StatementKind::include, part, whole_line(part.text));
   IncludedFiles record{.path = path_from(folder_of(path_of(file_)), std::string(include.path)), .line = number_};
   if (file_ != 0) record.file = tree_.files[file_];
@@ -136,6 +136,7 @@ void Reader::read_included(const std::string& name) {
   if (std::any_of(including_.begin(), including_.end(), is_open)) {
     return report("include_loop", Severity::error, "\"" + name + "\" includes itself; delete the line");
   }
+  count_replaced(1);
   tree_.files.push_back(name);
   read_file(tree_.files.size() - 1, options_.files->at(name));
 }

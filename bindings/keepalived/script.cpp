@@ -1,5 +1,6 @@
 // vrrp_script, the entries of track_script, and commands.
 #include <algorithm>
+#include <cmath>
 #include <cstdlib>
 
 #include "bindings/keepalived/meaning.hpp"
@@ -51,6 +52,25 @@ void check_is_above(const Findings& findings, const Statement& entry, std::size_
   }
 }
 
+/// The value of `interval` or `timeout`.
+std::optional<Duration> read_script_time(const Findings& findings, const Statement& statement) {
+  constexpr double kMilliseconds = 1000;
+  const std::string& text = statement.word(1);
+  double seconds = 0;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), seconds, std::chars_format::fixed);
+  const bool is_number = read.ec == std::errc() && read.ptr == text.data() + text.size();
+  if (is_number && text.find('.') != std::string::npos && seconds * kMilliseconds >= 1 && seconds <= kMostSeconds) {
+    findings.add(statement, "wrong_value", Severity::warning,
+                 "\"" + statement.keyword() + "\" is " + text +
+                     ", and keepalived before 2.3.2 has whole seconds only; write a whole number",
+                 "2.3.2");
+    return std::chrono::milliseconds(std::llround(seconds * kMilliseconds));
+  }
+  const auto whole = findings.number(statement, 0, kMostSeconds, "correct it");
+  if (!whole) return std::nullopt;
+  return std::chrono::seconds(std::max<std::int64_t>(*whole, 1));
+}
+
 }  // namespace
 
 std::vector<std::string> read_command(const Findings& findings, const Statement& statement) {
@@ -97,13 +117,9 @@ VrrpScript read_script(const Findings& findings, std::size_t position) {
   findings.tree().each(position, [&](std::size_t, const Statement& statement) {
     if (statement.is("script")) script.command = read_command(findings, statement);
     if (statement.is("user")) script.user = findings.value(statement);
-    if (statement.is("interval")) {
-      if (const auto seconds = whole(statement, 0, kMostSeconds))
-        script.interval = std::chrono::seconds(std::max<std::int64_t>(*seconds, 1));
-    }
+    if (statement.is("interval")) script.interval = read_script_time(findings, statement).value_or(script.interval);
     if (statement.is("timeout")) {
-      if (const auto seconds = whole(statement, 0, kMostSeconds))
-        script.timeout = std::chrono::seconds(std::max<std::int64_t>(*seconds, 1));
+      if (const auto timeout = read_script_time(findings, statement)) script.timeout = timeout;
     }
     if (statement.is("rise")) script.rise = static_cast<std::uint32_t>(whole(statement, 1, kMostSeconds).value_or(1));
     if (statement.is("fall")) script.fall = static_cast<std::uint32_t>(whole(statement, 1, kMostSeconds).value_or(1));

@@ -52,6 +52,8 @@ Words statement_words(std::string_view text) {
   return is_command ? command_words(text) : plain_words(text);
 }
 
-Tree read_statements(std::string_view text, const ConfOptions& options) { return Reader(options).read(text); }
+Tree read_statements(std::string_view text, const ConfOptions& options, MustStop must_stop) {
+  return Reader(options, must_stop).read(text);
+}
 
 }  // namespace opshost::keepalived

@@ -1,6 +1,7 @@
 #pragma once
 // The statements and blocks of a keepalived.conf, with their places in the text.
 #include <cstdint>
+#include <exception>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,8 +70,13 @@ struct Tree {
   [[nodiscard]] std::optional<std::string> file_of(const Statement& statement) const;
 };
 
-/// Throws Error keepalived.syntax for braces and quotes that have no counterpart, and for UTF-16.
-Tree read_statements(std::string_view text, const ConfOptions& options);
+/// Polled while a text is read. If it returns true, Interrupted is thrown.
+using MustStop = bool (*)();
+struct Interrupted : std::exception {};
+
+/// Throws Error keepalived.syntax for braces and quotes that have no counterpart, and for UTF-16; data.limit for a
+/// text that is too large.
+Tree read_statements(std::string_view text, const ConfOptions& options, MustStop must_stop = nullptr);
 
 /// The words of a statement; what a command's quotes and escapes mean depends on the keyword.
 Words statement_words(std::string_view text);

@@ -21,7 +21,7 @@ bool changed(Editor& editor, const Change& change) {
     change();
     return true;
   } catch (const opshost::Error& error) {
-    holds(error.code() == "keepalived.edit" || error.code() == "usage.argument",
+    holds(error.code() == "keepalived.edit" || error.code() == "usage.argument" || error.code() == "data.limit",
           "a change is refused for one of these reasons");
     holds(editor.text() == before, "what is refused changes nothing");
     return false;
@@ -68,7 +68,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     (void)opshost::keepalived::read_configuration(text, options);
     (void)editor->masked();
   } catch (const opshost::Error& error) {
-    holds(error.code() == "keepalived.syntax", "a text is refused for its syntax only");
+    holds(error.code() == "keepalived.syntax" || error.code() == "data.limit",
+          "a text is refused for its syntax or size only");
     return 0;
   }
   if (changed(*editor, [&] { editor->set(path, value); })) {

@@ -4,9 +4,13 @@ local native = ...
 local addresses = native.internal("keepalived/addresses")
 local in_place = native.internal("place")
 local look = native.internal("keepalived/look")
+local look_script = native.internal("keepalived/look_script")
 local module = native.internal("keepalived/records")
 local node = native.internal("keepalived/node").handle
 local status = native.internal("keepalived/status")
+
+-- For cluster:edit.
+local address_change = {}
 
 module.error("keepalived.not_holder", "the host does not have the address",
   "call it on the holder: cluster:find_holder()")
@@ -32,6 +36,22 @@ command -v arping >/dev/null || exit 99
 if arping -h 2>&1 | grep -q Habets; then $2 arping -U -c 3 -i "$1" -S "$0" "$0" || [ $? = 1 ]
 else $2 arping -U -c 3 -I "$1" "$0"; fi]]
 
+function address_change.announce(state, address)
+  address = addresses.normal(address)
+  local seen = look.at(state)
+  local known = seen.addresses[address]
+  if not known or known.flaw then
+    look.fail(state.target, "not_holder", ("%s: the kernel does not serve %s%s"):format(state.target, address,
+      known and ": " .. known.flaw or ""))
+  end
+  require_interface(state, address, known)
+  local result = in_place.call(state.place, "run", { "sh", "-c", ANNOUNCE, address, known.interface,
+    seen.enter or "" }, look.how(state, { repeatable = true, accept = { 0, 99 } }))
+  if not native.is_plan() and result.exit_code == 99 then
+    look.fail(state.target, "no_arping", state.target .. " has no program arping")
+  end
+end
+
 node.method { "announce",
   params = { { "address", "string", "the virtual address, IPv4" } },
   effect = "change",
@@ -42,25 +62,29 @@ node.method { "announce",
   raises = { "keepalived.not_holder", "keepalived.no_arping" },
   says = "tell the neighbours where the address {address} is",
   doc = "Tell the neighbours which hardware address the virtual address has now (gratuitous ARP)",
-  run = function(state, address)
-    address = addresses.normal(address)
-    local seen = look.at(state)
-    local known = seen.addresses[address]
-    if not known or known.flaw then
-      look.fail(state.target, "not_holder", ("%s: the kernel does not serve %s%s"):format(state.target, address,
-        known and ": " .. known.flaw or ""))
-    end
-    require_interface(state, address, known)
-    local result = in_place.call(state.place, "run", { "sh", "-c", ANNOUNCE, address, known.interface,
-      seen.enter or "" }, look.how(state, { repeatable = true, accept = { 0, 99 } }))
-    if not native.is_plan() and result.exit_code == 99 then
-      look.fail(state.target, "no_arping", state.target .. " has no program arping")
-    end
-  end,
+  run = address_change.announce,
 }
 
+-- Shell: find_daemon sets `pid`, empty: there is none in this network namespace.
+local FIND_DAEMON = look_script.IS_DAEMON .. [=[
+parent_of() { while read -r key value; do [ "$key" != PPid: ] || echo "$value"; done <"/proc/$1/status"; }
+find_daemon() {
+  own_net=$(readlink /proc/self/ns/net)
+  for known in /run/keepalived.pid /var/run/keepalived.pid /run/keepalived/keepalived*.pid; do
+    [ -r "$known" ] && read -r pid <"$known" && is_daemon "$pid" && return
+  done
+  for process in /proc/[0-9]*; do
+    pid=${process#/proc/}
+    is_daemon "$pid" && ! is_daemon "$(parent_of "$pid")" || continue
+    net=$(readlink "/proc/$pid/ns/net")
+    [ -n "$net" ] && [ "$net" != "$own_net" ] || return
+  done
+  pid=
+}
+]=]
+
 -- A daemon may have started since the look. 98: there is one.
-local DELETE = look.FIND_DAEMON .. [[
+local DELETE = FIND_DAEMON .. [[
 find_daemon 2>/dev/null
 [ -z "$pid" ] || exit 98
 PATH=$PATH:/usr/sbin:/sbin
@@ -106,3 +130,5 @@ node.method { "delete_address",
     if not native.is_plan() and result.exit_code == 98 then fail_in_use(state, address) end
   end,
 }
+
+return address_change

@@ -1,12 +1,13 @@
 -- Changes on one host: edit, reload, start, stop.
 local native = ...
 
-local addresses = native.internal("keepalived/addresses")
+local applied = native.internal("keepalived/applied")
 local conf_test = native.internal("keepalived/conf_test")
 local edit = native.internal("edit")
 local files = native.internal("keepalived/files")
 local in_place = native.internal("place")
 local look = native.internal("keepalived/look")
+local look_script = native.internal("keepalived/look_script")
 local module = native.internal("keepalived/records")
 local nodes = native.internal("keepalived/node")
 local planned = native.internal("procedure/planned")
@@ -26,15 +27,17 @@ module.record("NotApplied", "A setting that differs", {
 })
 module.error("keepalived.not_applied", "keepalived runs with other values than its configuration has",
   "correct what the message names; some settings need a restart", "NotApplied")
+module.error("keepalived.address_lost", "after a change an address has no holder, or an instance is in FAULT",
+  "undo the change, or repair what the message names; cluster:edit has written the old files again")
 module.record("ConfEditOptions", "How to edit the configuration", {
   { "backup", "string", "ending of a backup copy beside the file, with the same permissions: \".bak\"" },
-  { "accept_changes", "boolean", "true: also take lines that keepalived reads otherwise than they are written",
+  { "accept_changes", "boolean", "true: the edit may add lines that keepalived reads otherwise than they are written",
     default = false },
 })
 module.record("ReloadOptions", "How to reload", {
   { "timeout", "duration", "how long to wait until the daemon runs with the file", default = "60s" },
-  { "accept_changes", "boolean", "true: also take lines that keepalived reads otherwise than they are written",
-    default = false },
+  { "accept_changes", "boolean", "true: also take lines that keepalived reads otherwise than they are written; not "
+    .. "needed for those that the file had before the last `edit` of this Node", default = false },
 })
 module.record("EditResult", "The result of an edit", {
   { "changed", "boolean", "false: the text was already right, nothing was written", required = true },
@@ -56,7 +59,7 @@ end
 --- a remark: the run tests what the change leaves.
 local function require_file(state, seen, behind, accept_changes, is_reload)
   local ok, failure = native.pcall(function()
-    conf_test.require_usable(state, seen, nil, accept_changes)
+    conf_test.require_usable(state, seen, nil, accept_changes, state.baseline)
     if is_reload then conf_test.require_reloadable(state, seen) end
   end)
   if ok then return end
@@ -65,26 +68,30 @@ local function require_file(state, seen, behind, accept_changes, is_reload)
     .. "after it"):format(behind, failure.message))
 end
 
--- A ConfText of the text.
-local function editor(seen, text)
-  return native.globals.require("keepalived").edit_conf(text,
-    { file = seen.file, config_id = seen.config_id, files = seen.files })
-end
-
 local function edited(seen, text, fn)
-  local conf_text = editor(seen, text)
+  local conf_text = look.editor(seen, text)
   fn(conf_text)
   return conf_text:text()
 end
 
+-- Raises unless the new text may be written. Only changed lines that the edit adds are refused.
+local function require_editable(state, seen, before, after, options)
+  if seen.has_own_mounts and after ~= before then
+    look.fail(state.target, "edit", ("%s: keepalived (process %d) has its own %s, as in a container, and a change of "
+      .. "the host's file would not reach it. Edit the file in the container, or the one that is mounted there")
+      :format(state.target, seen.pid, seen.file))
+  end
+  conf_test.require_usable(state, seen, after ~= before and after or nil, options.accept_changes, before)
+end
+
 --- Calls fn(conf_text) on the host's text and tests the result, so that the daemon can start with it. Nothing is
---- written. Returns the text that is there.
+--- written. Returns the text that is there, and whether the edit may change it.
 function change.prepare(state, fn, options)
-  local seen = look_at(state)
+  local seen, behind = look_before(state)
   local before = status.text_of(state, seen)
   local after = edited(seen, before, fn)
-  conf_test.require_usable(state, seen, after ~= before and after or nil, options.accept_changes)
-  return before
+  require_editable(state, seen, before, after, options)
+  return { text = before, changes = after ~= before or behind ~= nil }
 end
 
 --- Raises if keepalived could not start with the file that is there.
@@ -100,11 +107,20 @@ end
 function change.edit(state, fn, options)
   local seen = look_at(state)
   status.text_of(state, seen)
-  return edit.apply(files.around(state, seen.file), seen.file, function(text)
+  local path = seen.file
+  local function new_text(text)
     local after = edited(seen, text, fn)
-    if after ~= text then conf_test.require_usable(state, seen, after, options.accept_changes) end
+    if after ~= text then require_editable(state, seen, text, after, options) end
+    -- The reload that follows accepts the changed lines that the file had.
+    state.baseline = text
     return after
-  end, { backup = options.backup, mask = function(text) return editor(seen, text):masked() end })
+  end
+  if seen.has_own_mounts then
+    new_text(seen.files[path])
+    return { changed = false }
+  end
+  return edit.apply(files.around(state, path), path, new_text,
+    { backup = options.backup, mask = function(text) return look.editor(seen, text):masked() end })
 end
 
 node.method { "edit",
@@ -146,107 +162,13 @@ node.method { "conf",
 
 -- Reload --------------------------------------------------------------------------------------------------------------
 
-local function listed(entries, field)
-  local names = {}
-  for i, entry in ipairs(entries) do names[i] = entry[field] end
-  table.sort(names)
-  return #names > 0 and table.concat(names, ", ") or "none"
-end
-
-local function normal_list(entries)
-  local list = {}
-  for i, entry in ipairs(entries) do list[i] = { address = addresses.normal(entry.address) } end
-  return list
-end
-
--- Settings that a reload may drop without a word: {name in the file, the file's value, the running value}.
-local function settings_of(wanted, running)
-  -- With `state MASTER` it has no effect, and versions below 2.0 show it all the same.
-  local is_nopreempt = nil
-  if wanted.initial ~= "primary" then is_nopreempt = wanted.preempt == false end
-  return {
-    { "priority", wanted.priority, running.priority },
-    { "virtual_router_id", wanted.vrid, running.vrid },
-    { "interface", wanted.interface, running.interface },
-    { "nopreempt", is_nopreempt, running.preempt == false },
-    { "advert_int", wanted.advert_every, running.advert_every },
-    { "virtual_ipaddress", listed(normal_list(wanted.addresses), "address"), listed(running.addresses, "address") },
-    { "track_script", listed(wanted.scripts, "name"), listed(running.scripts, "name") },
-  }
-end
-
---- The first difference between the running instances and the file, a NotApplied; nil: there is none.
-local function difference(instances, conf)
-  local by_name = {}
-  for _, instance in ipairs(instances) do by_name[instance.name] = instance end
-  for _, wanted in ipairs(conf.instances) do
-    local running = by_name[wanted.name]
-    if not running then
-      return { instance = wanted.name, setting = "vrrp_instance", wanted = "configured", running = "not there" }
-    end
-    for _, setting in ipairs(settings_of(wanted, running)) do
-      local name, in_file, now = unpack(setting, 1, 3)
-      if in_file ~= nil and now ~= nil and in_file ~= now then
-        return { instance = wanted.name, setting = name, wanted = tostring(in_file), running = tostring(now) }
-      end
-    end
-    by_name[wanted.name] = nil
-  end
-  local left = next(by_name)
-  if left then return { instance = left, setting = "vrrp_instance", wanted = "not there", running = "configured" } end
-end
-
 local function fail_not_running(state, result)
   look.fail(state.target, "not_running", state.target .. ": keepalived does not run"
     .. (#result.addresses > 0 and ", and its kernel still has " .. table.concat(result.addresses, ", ") or ""))
 end
 
-local function fail_ended(state, result)
-  look.fail(state.target, "not_running", state.target .. ": the reload ended keepalived"
-    .. (#result.addresses > 0 and ", and the kernel still has " .. table.concat(result.addresses, ", ") or ""),
-    { maybe_applied = true })
-end
-
--- Waits until the daemon runs with the file; returns the NodeStatus.
-local function wait_applied(state, options)
-  local result, more, left
-  local function is_applied()
-    result, more = status.of(state, true)
-    if not result.running then return true end
-    left = more.conf and more.seen.data and difference(result.instances, more.conf)
-    return more.conf ~= nil and more.seen.data ~= nil and not left
-  end
-  -- The wait may have ended in the middle of a look; the last one tells what is wrong.
-  local reached = waiting.until_true(options.timeout, 0.2, is_applied) or is_applied()
-  if not result.running then fail_ended(state, result) end
-  if reached then return result end
-  if not left then
-    look.fail(state.target, "no_answer", ("%s: keepalived was told to reload, and what it runs with is unknown: %s")
-      :format(state.target, status.why_no_details(more.seen)),
-      { maybe_applied = true })
-  end
-  look.fail(state.target, "not_applied", ("%s: %s after the reload, %s of %s is %s, and the file has %s"):format(
-    state.target, native.duration_text(options.timeout), left.setting, left.instance, left.running, left.wanted),
-    { detail = left })
-end
-
--- Up to 1.2.19 nobody can ask the daemon what it runs with. A file that it does not take ends it at once, so it is
--- watched for so many seconds. The NodeStatus has a problem that says what is unknown.
-local WATCHED = 1
-
-local function watch_unasked(state)
-  local result
-  waiting.until_true(WATCHED, 0.2, function()
-    result = status.of(state, true)
-    return not result.running
-  end)
-  result = result or status.of(state, true)
-  if not result.running then fail_ended(state, result) end
-  return result
-end
-
 -- The process may have ended since the look, and its number may be another's now: 98.
-local RELOAD = look.IS_DAEMON .. [[
+local RELOAD = look_script.IS_DAEMON .. [[
 is_daemon "$0" || exit 98
 kill -s HUP "$0" || exit 99]]
 
@@ -276,8 +198,7 @@ function change.reload(state, options, told)
   require_file(state, seen, behind, options.accept_changes, true)
   tell(state, seen.pid, told or {})
   if native.is_plan() then return native.unknown("the status of keepalived on " .. state.target) end
-  if status.is_too_old(seen) then return watch_unasked(state) end
-  return wait_applied(state, options)
+  return applied.wait(state, seen, options.timeout)
 end
 
 node.method { "reload",
@@ -288,9 +209,10 @@ node.method { "reload",
   touches = "the host",
   waits = true,
   raises = { "keepalived.conf", "keepalived.not_running", "keepalived.needs_restart", "keepalived.not_applied",
-    "keepalived.no_answer" },
+    "keepalived.no_answer", "keepalived.address_lost" },
   says = "have keepalived read its configuration again",
-  doc = "Have the daemon read its configuration again: tested before, and compared with what runs after it",
+  doc = "Have the daemon read its configuration again: tested before, and compared with what runs after it. After "
+    .. "a change of a script without a weight it waits until the script could have failed",
   run = function(state, options) return change.reload(state, options) end,
 }
 
@@ -338,6 +260,12 @@ function change.stop(state, options)
     -- Without a daemon nobody takes an address away any more: it is stale, and the status says so.
     return not seen.pid or #result.addresses == 0, "the kernel still has " .. table.concat(result.addresses, ", ")
   end)
+end
+
+--- Stops a daemon whose VRRP process has ended. Its addresses stay in the kernel until the next start.
+function change.end_process(state, options)
+  service(state, "stop")
+  wait_until(state, "to stop keepalived", options, false, function(result) return not result.running, "it runs" end)
 end
 
 for _, verb in ipairs {

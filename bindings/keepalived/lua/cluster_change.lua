@@ -1,8 +1,11 @@
 -- Changes on several hosts: one edit for all of them, and what to do when a change of several hosts fails.
 local native = ...
 
+local address_change = native.internal("keepalived/address_change")
+local applied = native.internal("keepalived/applied")
 local change = native.internal("keepalived/change")
 local clusters = native.internal("keepalived/cluster")
+local holders = native.internal("keepalived/holders")
 local look = native.internal("keepalived/look")
 local module = native.internal("keepalived/records")
 
@@ -79,10 +82,14 @@ local function names_where(result, is_running)
   return names
 end
 
--- Whether the daemon still runs. One that cannot be asked may, and may have the address.
-local function may_run(node)
-  local ok, seen = shielded(look.at, node)
-  return not ok or seen.pid ~= nil
+-- Whether the daemon still runs and has an address that it had. One that cannot be asked may.
+local function may_serve(state, work)
+  local ok, seen = shielded(look.at, state.members[work.holder])
+  if not ok then return true end
+  local had = cluster_change.member_named(work.status, work.holder).status.addresses
+  local has = #had == 0
+  for _, address in ipairs(had) do has = has or seen.addresses[address] ~= nil end
+  return seen.pid ~= nil and has
 end
 
 -- The holder has the new settings, and the edit failed later. With their old files the others would take the address as
@@ -105,17 +112,62 @@ local function go_on(state, work, fn, options)
   return note .. cluster_change.start_again(state, ready, options)
 end
 
--- The holder has its old settings, or ended with the new ones: all get their old files back.
-local function go_back(state, work, options)
-  local left = {}
+-- Options for a reload or start with a file that was tested, or that ran before.
+local function tested(options) return { timeout = options.timeout, accept_changes = true } end
+
+-- Has the holder read its old file. A VRRP process that has ended needs a start.
+local function reload_old(node, options)
+  local seen = look.at(node)
+  if seen.has_no_vrrp then
+    change.end_process(node, options)
+  elseif seen.pid then
+    change.reload(node, tested(options))
+  end
+end
+
+-- After a split the neighbours may still send to the host that has given the address up.
+local function announce_all(state)
+  for _, entry in ipairs(clusters.status(state, {}).addresses) do
+    if #entry.holders == 1 and not entry.address:find(":", 1, true) then
+      address_change.announce(state.members[entry.holders[1]], entry.address)
+    end
+  end
+end
+
+-- All get their old files back. As on the way there, only the holder runs while the settings differ.
+local function go_back(state, work, options, was_split)
+  local notes, left, is_left = {}, {}, {}
+  local function try(what, fn, ...)
+    local ok, failure = shielded(fn, ...)
+    if not ok then notes[#notes + 1] = what .. ": " .. tostring(native.is_error(failure) and failure.message or failure) end
+    return ok
+  end
+  local patient = { timeout = math.max(options.timeout, SHORTEST_START) }
+  for _, name in ipairs(work.started) do
+    try("keepalived could not be stopped on " .. name, change.stop, state.members[name], patient)
+  end
   for name in pairs(work.begun) do
-    if not shielded(change.restore, state.members[name], work.before[name]) then left[#left + 1] = name end
+    if not shielded(change.restore, state.members[name], work.before[name]) then
+      left[#left + 1], is_left[name] = name, true
+    end
   end
   table.sort(left)
+  if work.told.yes then
+    try("The reload of the old settings failed", reload_old, state.members[work.holder], patient)
+  end
   local note = "All files have the old settings"
   if #left > 0 then note = "The old settings could not be written again on " .. table.concat(left, ", ") end
-  local started = cluster_change.start_again(state, work.running, options)
-  return note .. (started and ", and " .. started or "")
+  -- A host that keeps the new file would take the address as well.
+  local ready = {}
+  for _, name in ipairs(work.running) do
+    if name == work.holder or not is_left[name] then ready[#ready + 1] = name end
+  end
+  local started = cluster_change.start_again(state, ready, options)
+  local is_whole = not work.told.yes
+    or try("The addresses are not as before", holders.require_one, state, work.status, patient.timeout)
+  if is_whole and was_split then try("Clients may still use the wrong host", announce_all, state) end
+  table.insert(notes, 1, note .. (started and ", and " .. started or ""))
+  return table.concat(notes, ". ")
 end
 
 -- Hosts with different settings each take the address, so only the holder runs while the files differ. `work` says how
@@ -131,28 +183,53 @@ local function edit_in_turn(state, work, fn, options)
   end
   for _, name in ipairs(others) do change.stop(state.members[name], options) end
   edit(work.holder)
-  if work.is_running then change.reload(state.members[work.holder], options, work.told) end
+  if work.is_running then change.reload(state.members[work.holder], tested(options), work.told) end
   for _, name in ipairs(state.names) do
     if name ~= work.holder then edit(name) end
   end
-  for _, name in ipairs(others) do change.start(state.members[name], options) end
+  for _, name in ipairs(others) do
+    work.started[#work.started + 1] = name
+    change.start(state.members[name], tested(options))
+  end
+  if #work.running > 0 then holders.require_one(state, work.status, options.timeout) end
+end
+
+-- True if a daemon runs with other values than its file has, as after an edit without a reload.
+local function needs_reload(looks)
+  for _, answer in ipairs(looks) do
+    local more = answer.value
+    if more.seen.data and more.conf and applied.difference(more.status.instances, more.conf) then return true end
+  end
+  return false
+end
+
+-- Failures that say that the new settings do not work.
+local HARMFUL = { ["keepalived.address_lost"] = true, ["keepalived.split_brain"] = true,
+  ["keepalived.not_running"] = true }
+
+local function recover(state, work, fn, options, failure)
+  local code = native.is_error(failure) and failure.code or ""
+  if work.told.yes and not HARMFUL[code] and may_serve(state, work) then return go_on(state, work, fn, options) end
+  return go_back(state, work, options, code == "keepalived.split_brain")
 end
 
 local function edit_all(state, fn, options)
-  local work = { before = {}, begun = {}, edits = {}, told = {}, is_other = {} }
+  local work = { before = {}, begun = {}, edits = {}, told = {}, is_other = {}, started = {} }
+  local changes, unchanged = false, {}
   for _, answer in ipairs(clusters.each(state, function(node) return change.prepare(node, fn, options) end)) do
     if not answer.ok then error(answer.error, 0) end
-    work.before[answer.name] = answer.value
+    work.before[answer.name], unchanged[answer.name] = answer.value.text, { changed = false }
+    changes = changes or answer.value.changes
   end
-  local result = cluster_change.healthy_status(state)
-  work.running = names_where(result, true)
+  local result, looks = cluster_change.healthy_status(state)
+  if not changes and not needs_reload(looks) then return unchanged end
+  work.status, work.running = result, names_where(result, true)
   work.holder = clusters.first_holder(result.addresses) or work.running[1] or state.names[1]
   work.is_running = cluster_change.member_named(result, work.holder).status.running
   local ok, failure = native.pcall(edit_in_turn, state, work, fn, options)
   if not ok then
     if native.is_plan() then error(failure, 0) end
-    local is_new = work.told.yes and may_run(state.members[work.holder])
-    cluster_change.fail_with(failure, is_new and go_on(state, work, fn, options) or go_back(state, work, options))
+    cluster_change.fail_with(failure, recover(state, work, fn, options, failure))
   end
   local stopped = names_where(result, false)
   if #work.running > 0 and #stopped > 0 then
@@ -163,7 +240,7 @@ end
 
 module.record("ClusterEditOptions", "How to edit the configuration of all hosts", {
   { "backup", "string", "ending of a backup copy beside each file, with the same permissions: \".bak\"" },
-  { "accept_changes", "boolean", "true: also take lines that keepalived reads otherwise than they are written",
+  { "accept_changes", "boolean", "true: the edit may add lines that keepalived reads otherwise than they are written",
     default = false },
   { "timeout", "duration", "how long each stop, reload and start may take", default = "60s" },
 })
@@ -179,9 +256,10 @@ cluster.method { "edit",
   touches = "hosts",
   waits = true,
   raises = { "keepalived.conf", "keepalived.edit", "keepalived.unknown", "keepalived.split_brain",
-    "keepalived.not_applied" },
+    "keepalived.not_applied", "keepalived.address_lost" },
   doc = "Change what all hosts need to have equal, such as the password: the others are stopped while the holder "
-    .. "changes",
+    .. "changes. It returns when each address has one holder; if one is lost or split, or an instance goes to FAULT, "
+    .. "the old files are restored. An edit that changes nothing stops nothing",
   run = edit_all,
 }
 

@@ -5,6 +5,7 @@ local addresses = native.internal("keepalived/addresses")
 local change = native.internal("keepalived/change")
 local cluster_change = native.internal("keepalived/cluster_change")
 local clusters = native.internal("keepalived/cluster")
+local holders = native.internal("keepalived/holders")
 local look = native.internal("keepalived/look")
 local module = native.internal("keepalived/records")
 
@@ -40,11 +41,16 @@ local function why_not_ready(instance)
   for _, script in ipairs(instance.scripts) do
     if script.passing == false then return ("the script %s of %s fails there"):format(script.name, instance.name) end
   end
-  if instance.state ~= "backup" then return ("%s is %s there"):format(instance.name, instance.state) end
+  -- A daemon that cannot be asked gets its chance: the old holder is started again if it does not take the address.
+  if instance.state == "backup" or instance.state == "unknown" then return nil end
+  return ("%s is %s there"):format(instance.name, instance.state)
 end
 
 local function check_ready(state, member, wanted)
   local why = not member.status.running and "keepalived does not run there" or nil
+  for _, problem in ipairs(member.status.problems) do
+    if problem.code == "vrrp_ended" then why = "its VRRP process has ended" end
+  end
   for _, instance in ipairs(instances_with(member, wanted)) do why = why or why_not_ready(instance) end
   if why then look.fail(state.target, "not_ready", member.name .. " cannot take the address: " .. why) end
 end
@@ -169,6 +175,14 @@ local function check_switch(state, result, looks, name, holder, wanted, further)
   change.require_startable(state.members[holder])
 end
 
+-- Nobody has the address during this wait, so a host whose state is unknown gets only what VRRP needs.
+local function takeover_timeout(result, name, options)
+  for _, instance in ipairs(cluster_change.member_named(result, name).status.instances) do
+    if instance.state == "unknown" then return math.min(options.timeout, 3 * holders.takeover_time(result)) end
+  end
+  return options.timeout
+end
+
 local function switch(state, name, options)
   clusters.check_name(state, name)
   local address = options.address and addresses.normal(options.address)
@@ -182,7 +196,8 @@ local function switch(state, name, options)
     check_switch(state, result, looks, name, holder, wanted, further)
     local ok, failure = native.pcall(function()
       if holder then change.stop(state.members[holder], start) end
-      clusters.wait_held_by(state, name, held)
+      clusters.wait_held_by(state, name, { address = address, steady = 0, every = held.every,
+        timeout = takeover_timeout(result, name, options) })
       if holder then change.start(state.members[holder], start) end
     end)
     if not ok then
@@ -190,7 +205,8 @@ local function switch(state, name, options)
       cluster_change.fail_with(failure, cluster_change.start_again(state, { holder }, start))
     end
   end
-  held.steady = 2
+  -- The stop has moved the further addresses too, and a host that has started may not hear the holder.
+  holders.require_one(state, result, options.timeout)
   return clusters.wait_held_by(state, name, held)
 end
 
@@ -205,7 +221,8 @@ cluster.method { "switch",
   touches = "hosts",
   waits = true,
   raises = { "keepalived.conf", "keepalived.would_return", "keepalived.never_takes_over", "keepalived.not_ready",
-    "keepalived.unknown", "keepalived.split_brain", "wait.timeout" },
-  doc = "Give the virtual address to another host: keepalived is stopped on the holder, and started again",
+    "keepalived.unknown", "keepalived.split_brain", "keepalived.address_lost", "wait.timeout" },
+  doc = "Give the virtual address to another host: keepalived is stopped on the holder, and started again. It returns "
+    .. "when each address has one holder",
   run = switch,
 }

@@ -15,25 +15,56 @@ local function add(result, severity, code, members, text, ...)
   result.problems[#result.problems].members = members
 end
 
--- The instances that belong together, by their VRID: lists of {name, node, instance, counters, conf}.
+local function share_address(one, other)
+  for _, entry in ipairs(one.addresses) do
+    for _, its in ipairs(other.addresses) do
+      if entry.address == its.address then return true end
+    end
+  end
+  return false
+end
+
+local function same_vrid(one, other) return (one.vrid or one.name) == (other.vrid or other.name) end
+
+local function belong_together(group, other, is_related)
+  local related = false
+  for _, member in ipairs(group) do
+    for _, its in ipairs(other) do
+      if member.name == its.name then return false end
+      related = related or is_related(member.instance, its.instance)
+    end
+  end
+  return related
+end
+
+local function joined(groups, is_related)
+  local result = {}
+  for _, group in ipairs(groups) do
+    local home
+    for _, earlier in ipairs(result) do home = home or belong_together(earlier, group, is_related) and earlier end
+    if not home then result[#result + 1] = group end
+    for _, member in ipairs(home and group or {}) do table.insert(home, member) end
+  end
+  return result
+end
+
+-- The instances that belong together, at most one of each host: lists of {name, node, instance, counters, conf}. A VRID
+-- may be used on several interfaces, so it only decides for instances without a common address.
 local function groups_of(state, looks)
-  local groups, by_vrid = {}, {}
+  local groups = {}
   for _, answer in ipairs(looks) do
     for _, instance in ipairs(answer.ok and answer.value.status.instances or {}) do
-      local vrid = instance.vrid or instance.name
-      if not by_vrid[vrid] then
-        by_vrid[vrid] = {}
-        groups[#groups + 1] = by_vrid[vrid]
-      end
       local counters
       for _, counted in ipairs(answer.value.counters or {}) do
         if counted.name == instance.name then counters = counted end
       end
-      table.insert(by_vrid[vrid], { name = answer.name, node = state.members[answer.name], instance = instance,
-        counters = counters, conf = answer.value.conf })
+      groups[#groups + 1] = { { name = answer.name, node = state.members[answer.name], instance = instance,
+        counters = counters, conf = answer.value.conf } }
     end
   end
-  return groups
+  groups = joined(groups, share_address)
+  groups = joined(groups, function(one, other) return same_vrid(one, other) and one.interface == other.interface end)
+  return joined(groups, same_vrid)
 end
 
 local function names_of(group)
@@ -159,7 +190,9 @@ end
 
 -- What keepalived refuses, but does not count. VRRP 3 does not compare intervals.
 local function add_uncounted(result, group)
-  if differ(group, "version") then
+  if differ(group, "vrid") then
+    add_refused(result, group, "vrid_differs", "VRID", "virtual_router_id")
+  elseif differ(group, "version") then
     add_refused(result, group, "version_differs", "version of VRRP", "vrrp_version")
   elseif group[1].instance.version ~= 3 and differ(group, "advert_every") then
     add_refused(result, group, "timing_differs", "interval", "advert_int")

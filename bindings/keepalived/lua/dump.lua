@@ -8,6 +8,7 @@ local STATES = { MASTER = "primary", BACKUP = "backup", FAULT = "fault", INIT = 
 -- Lines of a script. Up to 1.3 they stand inside of its instance.
 local SCRIPT = {
   ["Init state"] = function(script, value) script.is_new = value == "INIT" end,
+  Command = function(script, value) script.command = value end,
   Weight = function(script, value) script.weight = tonumber(value:match("^%-?%d+")) end,
   Status = function(script, value)
     if script.is_new then return end
@@ -109,6 +110,14 @@ function dump.instances(text)
     instance.tracked = nil
   end
   return state.instances
+end
+
+--- The commands of the scripts in keepalived.data by name, as the daemon prints them.
+function dump.commands(text)
+  local state, commands = { instances = {}, scripts = {} }, {}
+  for line in text:gmatch("[^\n]+") do read_line(state, line) end
+  for name, script in pairs(state.scripts) do commands[name] = script.command end
+  return commands
 end
 
 --- The global settings in keepalived.data: "Network namespace" -> "(default)".

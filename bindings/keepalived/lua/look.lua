@@ -4,152 +4,9 @@ local native = ...
 
 local in_place = native.internal("place")
 local addresses = native.internal("keepalived/addresses")
+local look_script = native.internal("keepalived/look_script")
 
 local look = {}
-
---- Shell: is_daemon PID. Other programs have names that begin alike, such as keepalived_exporter.
-look.IS_DAEMON = [=[
-is_daemon() {
-  [ -n "$1" ] && read -r comm <"/proc/$1/comm" || return 1
-  case $comm in keepalived | keepalived_vrrp | keepalived_lvs | keepalived_bfd) return 0 ;; esac
-  case $(readlink "/proc/$1/exe") in */keepalived | */keepalived' (deleted)') return 0 ;; esac
-  return 1
-}
-]=]
-
---- Shell: find_daemon sets `pid`, empty: there is none in this network namespace.
-look.FIND_DAEMON = look.IS_DAEMON .. [=[
-parent_of() { while read -r key value; do [ "$key" != PPid: ] || echo "$value"; done <"/proc/$1/status"; }
-find_daemon() {
-  own_net=$(readlink /proc/self/ns/net)
-  for known in /run/keepalived.pid /var/run/keepalived.pid /run/keepalived/keepalived*.pid; do
-    [ -r "$known" ] && read -r pid <"$known" && is_daemon "$pid" && return
-  done
-  for process in /proc/[0-9]*; do
-    pid=${process#/proc/}
-    is_daemon "$pid" && ! is_daemon "$(parent_of "$pid")" || continue
-    net=$(readlink "/proc/$pid/ns/net")
-    [ -n "$net" ] && [ "$net" != "$own_net" ] || return
-  done
-  pid=
-}
-]=]
-
--- Arguments: the configuration file, empty: the running daemon's; what is wanted ("conf", "data"). The first line of
--- the answer is the mark that stands before each part. It comes from the host, so that two plans have the same lines.
---
--- The daemon is found by its pid file, else among the processes of this network namespace. Up to 1.2.19 SIGUSR1 ends
--- the daemon, so only a known version gets a signal. A signal is sent again after half a second: a daemon that is
--- starting ignores it.
---
--- The text comes by stdin, so that an error names a short command. The braces make the shell read all of it first.
-local SCRIPT = [=[
-{
-file=$1 want=$2 mark=opshost-$$-$(date +%s)
-echo "$mark"
-PATH=$PATH:/usr/sbin:/sbin:/usr/local/sbin
-part() { printf '\n%s %s\n' "$mark" "$1"; }
-
-]=] .. look.FIND_DAEMON .. [=[
-
-# option_of SHORT LONG: the value of this option of the daemon.
-option_of() {
-  [ -z "$pid" ] || tr '\0' '\n' <"/proc/$pid/cmdline" |
-    sed -n "s/^--$2=//p; s/^-$1\(..*\)/\1/p; /^--$2\$/{n;p;}; /^-[A-Za-z]*$1\$/{n;p;}" | head -n 1
-}
-version_of() { "$@" --version 2>&1 | sed -n 's/^Keepalived v\([0-9.]*\).*/\1/p'; }
-number_of() {
-  echo "$1" | { IFS=. read -r major minor patch rest; echo $((major * 10000 + minor * 100 + ${patch:-0})); }
-}
-
-# is_hidden FILE: this login cannot see what is in its folder.
-is_hidden() {
-  folder=$(dirname -- "$1")
-  [ -d "$folder" ] && { [ ! -r "$folder" ] || [ ! -x "$folder" ]; }
-}
-conf() (
-  if [ ! -e "$1" ]; then
-    if is_hidden "$1"; then part "unreadable $1"; else part "missing $1"; fi
-    exit
-  fi
-  mode=$(ls -lLd -- "$1")
-  case ${mode%% *} in -*[xst]*) part "executable $1" ;; esac
-  part "file $1"
-  cat -- "$1" || { part "unreadable $1"; exit; }
-  cd "$(dirname -- "$1")" && [ "$2" -lt 9 ] || exit
-  sed -n 's/^[[:blank:]]*\(@[^[:blank:]]*[[:blank:]]*\)\{0,1\}include[rmwba]\{0,1\}[[:blank:]]\{1,\}//p' -- "$1" |
-    while read -r pattern rest; do
-      pattern=${pattern#[\"\']} pattern=${pattern%[\"\']}
-      for included in $pattern; do
-        case $included in /*) ;; *) included=$(pwd)/$included ;; esac
-        if [ -f "$included" ] || is_hidden "$included"; then conf "$included" $(($2 + 1)); fi
-      done
-    done
-)
-
-dump() {
-  rm -f -- "$folder/$2"
-  tries=0 size=
-  while [ $tries -lt 60 ]; do
-    [ $((tries % 10)) -ne 0 ] || kill -s "$1" "$pid" || return
-    sleep 0.05 2>/dev/null || sleep 1
-    tries=$((tries + 1))
-    [ -s "$folder/$2" ] || continue
-    now=$(wc -c <"$folder/$2")
-    [ "$now" != "$size" ] || break
-    size=$now
-  done
-  [ -n "$size" ] || return
-  part "$2"
-  sed '/[Pp]assword/d' "$folder/$2"
-  rm -f -- "$folder/$2"
-}
-
-find_daemon 2>/dev/null
-part user; id -u
-[ -r /proc/1/comm ] || part hidden
-part pid; echo "$pid"
-enter=
-if [ -n "$pid" ]; then
-  version=$(version_of "/proc/$pid/exe")
-  net=$(readlink "/proc/$pid/ns/net")
-  [ -z "$net" ] || [ "$net" = "$own_net" ] || enter="nsenter --net=/proc/$pid/ns/net"
-elif command -v keepalived >/dev/null; then
-  version=$(version_of keepalived)
-  part installed
-fi
-part enter; echo "$enter"
-part version; echo "$version"
-[ -n "$file" ] || file=$(option_of f use-file)
-file=${file:-/etc/keepalived/keepalived.conf}
-part conf-file; echo "$file"
-id=$(option_of i config-id)
-part config-id; echo "${id:-$(uname -n | sed 's/[.].*//')}"
-if command -v ip >/dev/null; then
-  part links; $enter ip -o link show 2>&1 || part "failed ip -o link show"
-  part addresses; $enter ip -o addr show 2>&1 || part "failed ip -o addr show"
-else
-  part routes; cat "/proc/${pid:-self}/net/fib_trie" 2>&1 || part "failed cat /proc/net/fib_trie"
-  # A kernel without IPv6 has no such file.
-  inet6=/proc/${pid:-self}/net/if_inet6
-  part inet6; [ ! -e "$inet6" ] || cat "$inet6" 2>&1 || part "failed cat /proc/net/if_inet6"
-fi
-case $want in *conf*) conf "$file" 0 2>/dev/null ;; esac
-case $want in *data*)
-  if [ -n "$pid" ] && [ -n "$version" ] && [ "$(number_of "$version")" -ge 10220 ] && [ "$(id -u)" = 0 ]; then
-    folder=
-    [ "$(number_of "$version")" -lt 20205 ] ||
-      folder=$(tr '\0' '\n' <"/proc/$pid/environ" | sed -n 's/^TMPDIR=//p')
-    folder=/proc/$pid/root${folder:-/tmp}
-    dump USR1 keepalived.data
-    dump USR2 keepalived.stats
-    rm -f -- "$folder/keepalived_parent.data" "$folder/keepalived_check.data" "$folder/keepalived_bfd.data"
-  fi ;;
-esac
-part end
-exit
-} </dev/null
-]=]
 
 -- Splits the answer into its parts: "pid" -> text. "file PATH" becomes files[PATH].
 local function parts_of(text)
@@ -218,10 +75,16 @@ local function seen_of(parts, files)
   local has_ip = parts.routes == nil
   local unreadable = marked(parts, "unreadable")
   for _, path in ipairs(unreadable) do files[path] = nil end
+  local version = first_line(parts.version)
+  -- Up to 1.3.7 the name of the host is no default for -i.
+  local has_no_id = parts["no-config-id"] and version and look.version_number(version) < 10308
   return {
     pid = tonumber(parts.pid),
     enter = first_line(parts.enter),  -- the command that leads into the daemon's network namespace
-    version = first_line(parts.version),
+    version = version,
+    program = first_line(parts.program),
+    has_own_mounts = parts["own-mounts"] ~= nil,  -- the files are not those that commands on the host see
+    has_no_vrrp = parts["no-vrrp"] ~= nil,  -- only known below 2.0
     installed = parts.installed ~= nil or tonumber(parts.pid) ~= nil,
     is_root = tonumber(parts.user) == 0,
     file = file,
@@ -229,7 +92,7 @@ local function seen_of(parts, files)
     missing = parts["missing " .. file] ~= nil,
     unreadable = unreadable,
     executable = marked(parts, "executable"),
-    config_id = first_line(parts["config-id"]),
+    config_id = has_no_id and "" or first_line(parts["config-id"]),
     interfaces = has_ip and addresses.interfaces(parts.links) or nil,
     addresses = has_ip and addresses.from_ip(parts.links, parts.addresses)
       or addresses.from_kernel(parts.routes, parts.inet6 or ""),
@@ -238,10 +101,11 @@ local function seen_of(parts, files)
   }
 end
 
---- Looks once. `want` has the words "conf" and "data" for what is wanted besides the daemon and the addresses.
-function look.at(node, want)
-  local result = in_place.call(node.place, "read",
-    { "sh", "-s", "--", node.file or "", want or "" }, look.how(node, { stdin = SCRIPT, accept = "any" }))
+local function ask(node, want, patterns)
+  local command = { "sh", "-s", "--", node.file or "", want, node.service, node.program or "" }
+  for _, pattern in ipairs(patterns) do command[#command + 1] = pattern end
+  local result = in_place.call(node.place, "read", command,
+    look.how(node, { stdin = look_script.TEXT, accept = "any" }))
   local parts, files = parts_of(result.stdout)
   if not parts["end"] then
     look.fail(node.target, "no_answer", ("%s: the look was cut off after %d bytes, with exit code %s: %s"):format(
@@ -252,7 +116,111 @@ function look.at(node, want)
     look.fail(node.target, "no_answer", node.target .. ": this login cannot see the processes of others, so it is "
       .. "unknown whether keepalived runs")
   end
-  return seen_of(parts, files)
+  local seen = seen_of(parts, files)
+  -- Once the daemon is stopped, nothing else may say where a program outside of PATH is.
+  node.program = seen.program or node.program
+  return seen
+end
+
+local function conf_options(seen) return { file = seen.file, config_id = seen.config_id, files = seen.files } end
+
+--- A ConfText of the text, which stands for the file of this look.
+function look.editor(seen, text) return native.globals.require("keepalived").edit_conf(text, conf_options(seen)) end
+
+--- The Configuration of the files of a look, as the newest version reads them.
+function look.from_conf(seen)
+  return native.globals.require("keepalived").from_conf(seen.files[seen.file], conf_options(seen))
+end
+
+-- The same if a file has this Lua pattern, else nil. Also nil for a text that cannot be read: who needs it reports that.
+local function conf_with(seen, pattern)
+  for _, text in pairs(seen.files[seen.file] and seen.files or {}) do
+    if text:find(pattern) then
+      local ok, conf = native.pcall(look.from_conf, seen)
+      if not ok and not native.is_error(conf) then error(conf, 0) end
+      return ok and conf or nil
+    end
+  end
+end
+
+local MOST_PATTERNS = 1000
+
+-- "a{b,c}" adds "ab" and "ac".
+local function add_without_braces(list, pattern)
+  local head, choices, tail = pattern:match("^(.-){([^{}]*)}(.*)$")
+  if not head then return table.insert(list, pattern) end
+  for choice in (choices .. ","):gmatch("([^,]*),") do
+    if #list < MOST_PATTERNS then add_without_braces(list, head .. choice .. tail) end
+  end
+end
+
+-- The patterns of includes, where the shell cannot find all of them: it knows neither definitions nor braces.
+local function include_patterns(seen)
+  local conf = conf_with(seen, "include[^\n]*[${]") or conf_with(seen, "[=)][ \t]*include")
+  local list = {}
+  for _, include in ipairs(conf and conf.includes or {}) do add_without_braces(list, include.path) end
+  return list
+end
+
+-- An address on lo belongs to a server behind a load balancer, unless the configuration puts it there.
+local function accept_loopback(seen)
+  local conf = conf_with(seen, "%f[%w]lo%f[%W]")
+  for _, instance in ipairs(conf and conf.instances or {}) do
+    for _, entry in ipairs(instance.addresses) do
+      local known = seen.addresses[addresses.normal(entry.address)]
+      if known and known.interface == "lo" and entry.interface == "lo" then known.flaw = nil end
+    end
+  end
+end
+
+local function has_foreign_loopback(seen)
+  for address, known in pairs(seen.addresses) do
+    if known.interface == "lo" and not address:find("^127%.") and address ~= "0:0:0:0:0:0:0:1" then return true end
+  end
+  return false
+end
+
+local DEEPEST_INCLUDE = 9
+
+--- Looks once. `want` has the words "conf" and "data" for what is wanted besides the daemon and the addresses. `text`
+--- is a configuration that will replace the file: what it includes is read as well.
+function look.at(node, want, text)
+  want = want or ""
+  if not want:find("conf") then
+    local seen = ask(node, want, {})
+    return has_foreign_loopback(seen) and look.at(node, want .. " conf") or seen
+  end
+  local seen
+  local patterns = not text and node.patterns or {}
+  for _ = 0, DEEPEST_INCLUDE do
+    seen = ask(node, want, patterns)
+    local asked = table.concat(patterns, "\n")
+    patterns = include_patterns(seen)
+    local future = text and conf_with(look.with_text(seen, text), "include")
+    for _, include in ipairs(future and future.includes or {}) do add_without_braces(patterns, include.path) end
+    if table.concat(patterns, "\n") == asked then break end
+  end
+  if not text then node.patterns = patterns end
+  if has_foreign_loopback(seen) then accept_loopback(seen) end
+  return seen
+end
+
+--- The line with this number; nil: the text is shorter.
+function look.line_of(text, number)
+  for line in (text .. "\n"):gmatch("([^\n]*)\n") do
+    number = number - 1
+    if number == 0 then return line end
+  end
+end
+
+--- A copy of the look in which the file has this text.
+function look.with_text(seen, text)
+  local copy = {}
+  for name, value in pairs(seen) do copy[name] = value end
+  copy.files, copy.missing = {}, false
+  for path, content in pairs(seen.files) do copy.files[path] = content end
+  copy.files[seen.file] = text
+  return copy
 end
 
 return look

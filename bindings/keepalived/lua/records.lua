@@ -13,7 +13,8 @@ module.error("keepalived.conf_missing", "there is no configuration, or it cannot
   "use as_user = \"root\", or name the file with the option `file`")
 
 module.record("NodeOptions", "How to reach keepalived on a host", {
-  { "file", "string", "its configuration; default: that of the running daemon, else /etc/keepalived/keepalived.conf" },
+  { "file", "string", "its configuration, which also chooses among several daemons; default: that of the running "
+    .. "daemon, else /etc/keepalived/keepalived.conf" },
   { "service", "string", "its name in the service manager", default = "keepalived" },
   { "as_user", "string", "run all commands as this user: \"root\"" },
   { "as_user_password", "secret", "the password for sudo" },

@@ -4,6 +4,7 @@ local native = ...
 local addresses = native.internal("keepalived/addresses")
 local dump = native.internal("keepalived/dump")
 local look = native.internal("keepalived/look")
+local reading = native.internal("keepalived/reading")
 local waiting = native.internal("waiting")
 
 local status = {}
@@ -47,23 +48,10 @@ end
 function status.configuration(node, seen)
   local failure = unread(node, seen)
   if failure then return nil, failure end
-  local from_conf = native.globals.require("keepalived").from_conf
-  local ok, conf = native.pcall(from_conf, seen.files[seen.file],
-    { file = seen.file, config_id = seen.config_id, files = seen.files })
+  local ok, conf = native.pcall(reading.of, seen)
   if ok then return conf end
   if not native.is_error(conf) then error(conf, 0) end
   return nil, conf
-end
-
---- The problems of the Configuration that this version has. `since` names the first version without one.
-function status.problems_of(conf, version)
-  local list = {}
-  local number = look.version_number(version)
-  for _, problem in ipairs(conf.problems) do
-    local is_solved = problem.since and number >= look.version_number(problem.since)
-    if not is_solved then list[#list + 1] = problem end
-  end
-  return list
 end
 
 -- The running instances, else those of the file.
@@ -84,6 +72,13 @@ local function mark_present(instance, kernel)
     if entry.present then count = count + 1 end
   end
   return count
+end
+
+--- The InstanceStatus list of a look; empty without the daemon's data.
+function status.running_instances(seen)
+  local instances = instances_of(seen)
+  for _, instance in ipairs(instances) do mark_present(instance, seen.addresses) end
+  return instances
 end
 
 --- The addresses that keepalived could have on this host: of the running instances and of the file, in order.
@@ -137,7 +132,12 @@ function status.why_no_details(seen)
   return "it did not write keepalived.data into its folder for temporary files within 3s"
 end
 
-local function find_stale(result, node)
+--- True where the first process of keepalived runs, and the one for the instances has ended.
+function status.has_vrrp_ended(seen, conf)
+  return seen.has_no_vrrp and not seen.data and conf ~= nil and #conf.instances > 0
+end
+
+local function find_stale(result, node, has_ended)
   for _, address in ipairs(result.addresses) do
     local owner
     for _, instance in ipairs(result.instances) do
@@ -150,6 +150,10 @@ local function find_stale(result, node)
       status.add(result.problems, "error", "stale_address", "%s: the kernel still has %s, and keepalived does not run: "
         .. "another host takes the address as well. Start keepalived there, or delete the address", node.target,
         address)
+    elseif has_ended then
+      result.stale[#result.stale + 1] = address
+      status.add(result.problems, "error", "stale_address", "%s: the kernel still has %s, and no VRRP process runs: "
+        .. "another host takes the address as well. Restart keepalived there", node.target, address)
     elseif owner and (owner.state == "backup" or owner.state == "fault") then
       result.stale[#result.stale + 1] = address
       status.add(result.problems, "error", "stale_address", "%s: the kernel still has %s, and keepalived is %s in %s. "
@@ -166,6 +170,32 @@ local function find_missing(result, node)
           .. "not serve %s: something else took the address away, such as a network manager. Restart keepalived there",
           node.target, instance.name, entry.address)
       end
+    end
+  end
+end
+
+--- Why an instance is in FAULT, as far as its status shows.
+function status.why_fault(instance)
+  for _, script in ipairs(instance.scripts) do
+    if script.passing == false and (script.weight or 0) == 0 then return ("the script %s fails"):format(script.name) end
+  end
+  return "check its interfaces, `unicast_src_ip` and the log of keepalived"
+end
+
+--- The first instance of the NodeStatus `now` that is in FAULT, and was not in `before`.
+function status.new_fault(before, now)
+  local was_faulty = {}
+  for _, instance in ipairs(before.instances) do was_faulty[instance.name] = instance.state == "fault" end
+  for _, instance in ipairs(now.instances) do
+    if instance.state == "fault" and not was_faulty[instance.name] then return instance end
+  end
+end
+
+local function find_faults(result, node)
+  for _, instance in ipairs(result.instances) do
+    if instance.state == "fault" then
+      status.add(result.problems, "warning", "fault", "%s: %s is in FAULT, so this host cannot take its addresses: %s",
+        node.target, instance.name, status.why_fault(instance))
     end
   end
 end
@@ -210,8 +240,8 @@ local function find_untracked(result, conf, node)
     for _, script in ipairs(running[instance.name] and instance.scripts or {}) do
       if not running[instance.name][script.name] then
         status.add(result.problems, "error", "not_tracked", "%s: %s does not watch the script %s, though the file says "
-          .. "so: its block stands behind the instance, or its user does not exist", node.target, instance.name,
-          script.name)
+          .. "so. Reload keepalived; if that changes nothing, check that the script and its user exist", node.target,
+          instance.name, script.name)
       end
     end
   end
@@ -219,14 +249,19 @@ end
 
 local function find_problems(result, seen, conf, failure, node, details)
   if failure then status.add(result.problems, "error", "conf", "%s", failure.message) end
-  if details and result.running and not seen.data then
+  local has_ended = status.has_vrrp_ended(seen, conf)
+  if has_ended then
+    status.add(result.problems, "error", "vrrp_ended", "%s: keepalived runs without its VRRP process, so it moves no "
+      .. "address. Its log says why that process ended; then restart keepalived", node.target)
+  elseif details and result.running and not seen.data then
     status.add(result.problems, "warning", "no_details", "%s: the daemon's own state is unknown: %s", node.target,
       status.why_no_details(seen))
   end
   find_not_done(result, seen, conf, node)
-  find_stale(result, node)
+  find_stale(result, node, has_ended)
+  find_faults(result, node)
   if seen.data then find_missing(result, node) end
-  for _, problem in ipairs(conf and status.problems_of(conf, seen.version) or {}) do
+  for _, problem in ipairs(conf and conf.problems or {}) do
     if problem.severity ~= "note" then result.problems[#result.problems + 1] = problem end
   end
   -- The reader names the line, where the text alone is the reason.

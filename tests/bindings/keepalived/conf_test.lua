@@ -94,3 +94,16 @@ test("passwords are secrets, and masked however short they are", function()
   conf:set(path, conf:get(path)[1])
   t.equal(conf:text(), CONF)
 end)
+
+test("passwords in the commands of scripts are masked", function()
+  for _, command in ipairs {
+    "redis-cli -a WORD ping", "curl -u user:WORD localhost", "curl -sfu user:WORD localhost", "curl --user u:WORD x",
+    "curl http://user:WORD@localhost/", "curl -H 'Authorization: Basic WORD' x", "env PGPASSWORD=WORD psql",
+    "mongosh -u a -p WORD", "check --password WORD", "sshpass -p WORD ssh db", "ipmitool -P WORD power status",
+  } do
+    local masked = keepalived.edit_conf(('vrrp_script s {\n  script "%s"\n}\n'):format(command)):masked()
+    t.truthy(not masked:find "WORD[^=]", masked)
+  end
+  local harmless = 'vrrp_script chk_password {\n  script "pgrep -u root -a sshd"\n}\n'
+  t.equal(keepalived.edit_conf(harmless):masked(), harmless)
+end)

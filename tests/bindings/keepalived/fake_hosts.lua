@@ -12,6 +12,8 @@ vrrp_instance %s {
   interface eth0
   virtual_router_id %d
   priority 100
+  version 3
+  advert_int 0.05
   virtual_ipaddress {
     %s/24
   }
@@ -19,12 +21,12 @@ vrrp_instance %s {
 ]]
 local DATA = [[
  VRRP Instance = %s
-   VRRP Version = 2
+   VRRP Version = 3
    State = %s
    %s = eth0
    Virtual Router ID = %d
    Priority = 100
-   Advert interval = 1 sec
+   Advert interval = 50 milli-sec
    Preempt = disabled
    Virtual IP (1):
      %s/24 dev eth0 scope global
@@ -58,13 +60,15 @@ local function look_of(host, want)
   part("conf-file", "/k.conf\n")
   part("config-id", host.name .. "\n")
   part("links", "2: eth0: <BROADCAST,UP,LOWER_UP> mtu 1500\n")
-  local kernel = ""
+  for _, name in ipairs(host.parts or {}) do part(name) end
+  local kernel = "2: eth0    inet 192.0.2.1/24 scope global eth0\n"
   for address in pairs(host.has) do
     kernel = kernel .. "2: eth0    inet " .. address .. "/24 scope global secondary eth0\n"
   end
   part("addresses", kernel)
   part("file /k.conf", conf_of(host))
-  if host.running and want:find "data" and host.version > "1.2.2" then part("keepalived.data", data_of(host)) end
+  local answers = host.running and host.version > "1.2.2" and not host.is_mute
+  if answers and want:find "data" then part("keepalived.data", data_of(host)) end
   part "end"
   return text .. "\n"
 end
@@ -84,7 +88,8 @@ end
 --- Makes places by name: hosts.new { a = { has = { "192.0.2.9" } }, b = {} }. Fields: `version`, `running`, `state` in
 --- the file, `addresses` of its instances VI_1, VI_2, `has`, `fault` (an address it cannot take), `conf` (another
 --- text), `tests` (what `keepalived -t` says), `refuses` (a service command that fails once), `is_deaf` (it
---- takes no address). `did` lists its changes.
+--- takes no address), `takes_at_start` (it hears no adverts), `is_mute` (it writes no data), `test_exit`, `parts`
+--- (further marks of a look). `did` lists its changes.
 function hosts.new(list)
   local all, places = {}, {}
   for name, host in pairs(list) do
@@ -99,7 +104,9 @@ function hosts.new(list)
     function host.read(command)
       local line = table.concat(command, " ")
       if line:find "^sh %-s" then return answer(look_of(host, command[5])) end
-      if line:find "keepalived %-t" then return answer((host.tests or "/.opshost-1\n") .. "\nexit 0\n") end
+      if line:find " %-t %-i " then
+        return answer((host.tests or "/.opshost-1\n") .. "\nexit " .. (host.test_exit or 0) .. "\n")
+      end
       if line:find "run/systemd" then return answer "systemd\n" end
       if line:find "^systemctl show" then return answer "LoadState=loaded\nActiveState=active\nSubState=running\n" end
       error("nobody expected " .. line)
@@ -114,6 +121,7 @@ function hosts.new(list)
       end
       if verb == "stop" then stop(all, host) end
       if verb == "start" then host.running = true end
+      if verb == "start" and host.takes_at_start then host.has[host.addresses[1]] = true end
       return answer ""
     end
   end

@@ -95,3 +95,27 @@ test("a total outage is an error", function()
   t.equal(problems[3].text, "no host has 192.0.2.9, so clients reach nothing there: a is not running, b is not "
     .. "running. Start keepalived, or repair what keeps it from taking the address")
 end)
+
+test("a switch to a host that cannot be asked for its state", function()
+  local pair, places = cluster_of { a = { has = { ONE }, version = "1.2.13" }, b = { version = "1.2.13" } }
+  t.equal({ pair:switch("b").addresses[1].holders, places.a.did }, { { "b" }, { "stop", "start" } })
+end)
+
+test("a switch fails if the old holder takes the address as well", function()
+  local pair = cluster_of { a = { has = { ONE }, takes_at_start = true }, b = {} }
+  t.raises("keepalived.split_brain", ONE .. " is on a and b at the same time", function() pair:switch "b" end)
+end)
+
+test("a standby in FAULT is a warning", function()
+  t.equal(cluster_of({ a = { has = { ONE } }, b = { fault = ONE } }):status().problems, { { code = "fault",
+    severity = "warning", members = { "b" }, text = "b: VI_1 is in FAULT, so this host cannot take its addresses: check "
+    .. "its interfaces, `unicast_src_ip` and the log of keepalived" } })
+end)
+
+test("an edit of all hosts that changes nothing stops nothing", function()
+  local both = { ONE, TWO }
+  local pair, places = cluster_of { a = { addresses = both, has = { ONE } }, b = { addresses = both, has = { TWO } } }
+  t.equal(pair:edit(function(conf) conf:set({ "vrrp_instance VI_1", "priority" }, 100) end),
+    { a = { changed = false }, b = { changed = false } })
+  t.equal({ places.a.did, places.b.did }, { {}, {} })
+end)

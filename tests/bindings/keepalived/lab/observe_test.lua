@@ -28,8 +28,17 @@ test("without details no signal is sent, and the state is unknown", function()
   local status = keepalived.node(lab.a):status { details = false }
   t.equal({ status.running, status.addresses, status.instances[1].state }, { true, { lab.address }, "unknown" })
   t.equal(lab.a:stat("/tmp/keepalived.data").size, 0)
+  lab.a:delete "/tmp/keepalived.data"
+end)
+
+test("dump files that were there stay, and others are removed", function()
+  local function left() return lab.a:read({ "sh", "-c", "cd /tmp; echo keepalived*" }).stdout end
+  lab.a:run { "sh", "-c", "echo old >/tmp/keepalived.data; echo old >/tmp/keepalived_check.data" }
+  t.equal(keepalived.node(lab.a):status().instances[1].state, "primary")
+  t.equal(left(), "keepalived.data keepalived_check.data\n")
+  lab.a:run { "rm", "/tmp/keepalived.data", "/tmp/keepalived_check.data" }
   keepalived.node(lab.a):status()
-  t.equal(lab.a:list("/tmp", { match = "keepalived*" }), {})
+  t.equal(left(), "keepalived*\n")
 end)
 
 test("holds asks the kernel alone, in any spelling", function()
