@@ -139,7 +139,9 @@ local function go_back(state, work, options, was_split)
   local notes, left, is_left = {}, {}, {}
   local function try(what, fn, ...)
     local ok, failure = shielded(fn, ...)
-    if not ok then notes[#notes + 1] = what .. ": " .. tostring(native.is_error(failure) and failure.message or failure) end
+    if not ok then
+      notes[#notes + 1] = what .. ": " .. tostring(native.is_error(failure) and failure.message or failure)
+    end
     return ok
   end
   local patient = { timeout = math.max(options.timeout, SHORTEST_START) }

@@ -132,7 +132,7 @@ function look.from_conf(seen)
   return native.globals.require("keepalived").from_conf(seen.files[seen.file], conf_options(seen))
 end
 
--- The same if a file has this Lua pattern, else nil. Also nil for a text that cannot be read: who needs it reports that.
+-- The same if a file has this Lua pattern, else nil. Also nil for a syntax error, which status reports.
 local function conf_with(seen, pattern)
   for _, text in pairs(seen.files[seen.file] and seen.files or {}) do
     if text:find(pattern) then

@@ -70,7 +70,9 @@ local function as_old_version(seen, written)
   for path in pairs(is_read) do
     local text, altered = old_syntax.rewrite(seen.files[path], look.version_number(seen.version), seen.config_id)
     files[path] = text
-    for _, line in ipairs(altered) do places[#places + 1] = { line = line, file = path ~= seen.file and path or nil } end
+    for _, line in ipairs(altered) do
+      places[#places + 1] = { line = line, file = path ~= seen.file and path or nil }
+    end
   end
   if #places == 0 then return written end
   table.sort(places, function(a, b)

@@ -108,8 +108,8 @@ end)
 
 test("a standby in FAULT is a warning", function()
   t.equal(cluster_of({ a = { has = { ONE } }, b = { fault = ONE } }):status().problems, { { code = "fault",
-    severity = "warning", members = { "b" }, text = "b: VI_1 is in FAULT, so this host cannot take its addresses: check "
-    .. "its interfaces, `unicast_src_ip` and the log of keepalived" } })
+    severity = "warning", members = { "b" }, text = "b: VI_1 is in FAULT, so this host cannot take its addresses: "
+    .. "check its interfaces, `unicast_src_ip` and the log of keepalived" } })
 end)
 
 test("an edit of all hosts that changes nothing stops nothing", function()

@@ -89,7 +89,9 @@ end)
 
 test("1.3.5 reads lines for one host only with -i", function()
   local text = changed("  interface eth0", "%0\n@a priority 150")
-  local function priority(version, parts) return node_with(version, text, { parts = parts }):conf().instances[1].priority end
+  local function priority(version, parts)
+    return node_with(version, text, { parts = parts }):conf().instances[1].priority
+  end
   t.equal({ priority("1.3.5", { "no-config-id" }), priority("1.3.5", {}), priority("2.2.7", { "no-config-id" }) },
     { 100, 150, 150 })
 end)
@@ -112,7 +114,9 @@ test("lines that newer versions accept", function()
 end)
 
 test("IPv6 has VRRP 3 unless the instance says otherwise", function()
-  local function version(...) return keepalived.from_conf(changed("192.0.2.9/24", "fe80::9/64", ...)).instances[1].version end
+  local function version(...)
+    return keepalived.from_conf(changed("192.0.2.9/24", "fe80::9/64", ...)).instances[1].version
+  end
   t.equal({ version(), version("interface eth0", "%0\n  version 2"),
     version("interface eth0", "%0\n  version 2", "router_id a", "%0\n  vrrp_strict") }, { 3, 2, 3 })
 end)
@@ -128,7 +132,8 @@ test("a script with a weight is dropped where the priority must not change", fun
 end)
 
 test("a test that cannot be run is no test", function()
-  local result = node_with("2.2.7", changed("eth0", "eth9"), { tests = "/.o\nnot found\n", test_exit = 127 }):test_conf()
+  local host = { tests = "/.o\nnot found\n", test_exit = 127 }
+  local result = node_with("2.2.7", changed("eth0", "eth9"), host):test_conf()
   t.equal({ result.tested_by, result.fatal, result.changed },
     { "opshost", { "the interface eth9 of VI_1 does not exist" }, {} })
 end)
