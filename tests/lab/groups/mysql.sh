@@ -103,7 +103,7 @@ drop_foreign() {
 
 # All versions use the same names and addresses, so a lab can have only one of these groups.
 group_up() {
-  mkdir "$LAB_DIR/mysql" || die "a lab has one of the groups mysql, mysql9 and mariadb11"
+  mkdir "$LAB_DIR/mysql" || die "a lab has one of the groups mysql, mysql57, mysql80, mysql84, mysql9 and mariadb11"
   install_certificates
   add_pam_account
   start_mysql primary "$MYSQL_PRIMARY_PORT" 1 "${MYSQL_WITHOUT_TLS[@]}"

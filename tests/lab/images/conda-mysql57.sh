@@ -1,0 +1,6 @@
+# Server and clients of MySQL 5.7.
+
+# shellcheck source=../lib/conda.sh
+source "$LAB_SOURCE/lib/conda.sh"
+inputs() { echo "file lib/conda.sh"; }
+make_it() { install_from_conda "$1" mysql=5.7.20; }
