@@ -126,7 +126,12 @@ Error connect_error(const sql::SQLException& failure, const std::string& target,
   const Value detail = value_of(failure_of(failure, "", "connect"));
   const std::string said = words_of(failure) + meaning_of_errno(failure.what(), out_of_time) + numbered(failure);
   if (number == 2026) {
-    return Error("mysql.tls", "no encrypted connection: " + said).on(target).with(detail);
+    const bool is_old = said.find("legacy renegotiation") != std::string::npos ||
+                        said.find("unsupported protocol") != std::string::npos;
+    const std::string advice = is_old ? "; the server's TLS is too old (opshost needs TLS 1.2): upgrade the server, or "
+                                        "connect through SSH with `via` instead of `tls`"
+                                      : "";
+    return Error("mysql.tls", "no encrypted connection: " + said + advice).on(target).with(detail);
   }
   if (is_lost(failure) || number == 2002 || number == 2003 || number == 2005 || number == 0) {
     return Error("mysql.unreachable",

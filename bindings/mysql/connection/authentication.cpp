@@ -63,9 +63,11 @@ Digest fast_answer(std::string_view password, const Scramble& scramble) {
   return answer;
 }
 
+bool has_tls(const MYSQL* mysql) { return mysql->net.pvio->ctls != nullptr; }
+
 /// True if nobody can eavesdrop: TLS, or a Unix socket of the server itself. Behind `via` a Unix socket may lead on
 /// over a network, so the socket alone proves nothing.
-bool is_private(const MYSQL* mysql) { return mysql->net.pvio->ctls != nullptr || opens_on_private_connection(); }
+bool is_private(const MYSQL* mysql) { return has_tls(mysql) || opens_on_private_connection(); }
 
 std::vector<unsigned char> encrypt(EVP_PKEY* key, const std::vector<unsigned char>& text) {
   const KeyContext context(EVP_PKEY_CTX_new(key, nullptr));
@@ -90,7 +92,7 @@ int send_whole_password(MYSQL_PLUGIN_VIO* vio, const char* password) {
 /// Sends the password encrypted with the server's RSA key, after xor with the nonce. `request` is the byte that asks
 /// for the key.
 int send_encrypted_password(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql, const Scramble& scramble, unsigned char request) {
-  if (!opens_with_any_public_key()) {
+  if (!opens_with_any_public_key() && !is_private(mysql)) {
     return refuse_handshake(mysql,
                             "the server asks for the password, and the connection is not encrypted; use TLS, or set "
                             "get_server_public_key if nobody can intercept the connection");
@@ -147,8 +149,9 @@ int sha256_method(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql) {
   constexpr unsigned char kRequestKey = 1;
   Scramble scramble{};
   if (!read_scramble(vio, scramble)) return CR_ERROR;
-  if (!has_password(mysql)) return send_empty(vio);
-  if (is_private(mysql)) return send_whole_password(vio, mysql->passwd);
+  if (!has_password(mysql)) return send_whole_password(vio, "");
+  // Unlike caching_sha2_password, this method expects an encrypted password on a Unix socket too.
+  if (has_tls(mysql)) return send_whole_password(vio, mysql->passwd);
   return send_encrypted_password(vio, mysql, scramble, kRequestKey);
 }
 

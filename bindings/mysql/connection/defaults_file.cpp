@@ -78,6 +78,35 @@ bool is_read_by_every_client(std::string_view section) {
   return std::ranges::find(kSections, syntax::upper(section)) != kSections.end();
 }
 
+bool is_read_by_mysql_alone(std::string_view section) {
+  const std::string name = syntax::upper(section);
+  return name == "MYSQL" || name == "MARIADB-CLIENT";
+}
+
+/// The name as MariaDB's client reads it: in any case, and abbreviated as far as it stays unambiguous. MySQL's client
+/// refuses both forms. Ignoring them would lead to another server or account.
+std::string full_option_name(std::string_view written) {
+  struct Abbreviation {
+    std::string_view shortest;
+    std::string_view name;
+  };
+  constexpr std::array<Abbreviation, 8> kAbbreviations = {{{"ho", "host"},
+                                                           {"por", "port"},
+                                                           {"so", "socket"},
+                                                           {"us", "user"},
+                                                           {"pas", "password"},
+                                                           {"da", "database"},
+                                                           {"prot", "protocol"},
+                                                           {"default-c", "default-character-set"}}};
+  std::string name = lower_case(written);
+  std::ranges::replace(name, '_', '-');
+  if (name.starts_with("loose-")) name.erase(0, std::string_view("loose-").size());
+  for (const Abbreviation& known : kAbbreviations) {
+    if (name.starts_with(known.shortest) && known.name.starts_with(name)) return std::string(known.name);
+  }
+  return name;
+}
+
 struct Include {
   std::string path;
   bool is_folder = false;
@@ -131,17 +160,19 @@ class Parser {
     const auto name = line.substr(0, end);
     refuse_false_blank(name);
     in_section_ = true;
-    ours_ = is_read_by_every_client(name.substr(0, name.find_last_not_of(" \t") + 1));
+    const auto section = name.substr(0, name.find_last_not_of(" \t") + 1);
+    for_terminal_ = is_read_by_mysql_alone(section);
+    ours_ = for_terminal_ || is_read_by_every_client(section);
   }
 
   void take_option(std::string_view line) {
     const auto equals = line.find('=');
-    std::string name(trimmed(line.substr(0, equals), kSpace));
+    const auto written = trimmed(line.substr(0, equals), kSpace);
     const auto value = equals == std::string_view::npos ? std::string_view() : trimmed(line.substr(equals + 1), kSpace);
-    refuse_false_blank(name);
+    refuse_false_blank(written);
     if (!is_quoted(value)) refuse_false_blank(value, ", or put the value in quotes if it belongs to it");
-    std::replace(name.begin(), name.end(), '_', '-');
-    if (name.starts_with("loose-")) name.erase(0, std::string_view("loose-").size());
+    const std::string name = full_option_name(written);
+    if (for_terminal_ && name == "default-character-set") return;
     if (name == "password" && !value.empty()) has_password_ = true;
     options_[name] = value_of_option(value);
   }
@@ -161,6 +192,7 @@ class Parser {
   std::size_t line_ = 1;
   bool in_section_ = false;
   bool ours_ = false;
+  bool for_terminal_ = false;
   bool has_password_ = false;
 };
 

@@ -12,9 +12,10 @@ namespace opshost::mysql {
 
 using Defaults = std::map<std::string, std::string>;
 
-/// The options that every client reads: sections [client], [client-server] and [client-mariadb], later ones override
-/// earlier ones. Names have "-" instead of "_" and no "loose-". Follows includes. A file with a password must be
-/// readable only by its owner. Throws mysql.defaults_file.
+/// The options that the mysql client reads: sections [client], [client-server], [client-mariadb], [mysql] and
+/// [mariadb-client]; later ones override earlier ones. The character set of the last two is a terminal's, and is left
+/// out. Names are complete and in lower case, with "-" instead of "_" and no "loose-". Follows includes. A file with a
+/// password must be readable only by its owner. Throws mysql.defaults_file.
 Defaults read_defaults(const std::string& path);
 
 /// Like read_defaults, for a text without a file; ignores includes. `path` is only for messages.

@@ -136,15 +136,6 @@ void Link::wait_without_end() {
   pvio->methods->set_timeout(pvio, PVIO_WRITE_TIMEOUT, 0);
 }
 
-// The Connector sets REPEATABLE READ, whatever the server's default is.
-void Link::set_session_defaults() {
-  try {
-    statement_->execute("SET SESSION tx_isolation = DEFAULT");
-  } catch (const sql::SQLException&) {
-    run("SET SESSION transaction_isolation = DEFAULT");  // the only name known to MySQL 8 and MariaDB 11.1
-  }
-}
-
 void Link::fail(const sql::SQLException& failure, const std::string& statement, bool changes) {
   // Our duplicate of the socket would keep the session, with its locks, on a server that is still there.
   if (is_lost(failure)) cut();

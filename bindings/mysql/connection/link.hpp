@@ -143,6 +143,7 @@ class Link {
   void open_plain(const std::string& address, Handshake& handshake);
   [[noreturn]] void refuse_old_login() const;
   void set_session_defaults();
+  void set_charset();
   /// Removes the timeouts that apply while the connection opens: a statement may take any time.
   void wait_without_end();
   void allow_queries_on_loop();

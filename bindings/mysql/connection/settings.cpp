@@ -9,6 +9,7 @@
 #include "bindings/mysql/syntax/lexer.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/account.hpp"
+#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::mysql {
 
@@ -87,10 +88,10 @@ void take_tls(Settings& settings, const ConnectOptions& options, const Defaults&
 // which reads bytes.
 void take_charset(Settings& settings, const ConnectOptions& options, const Defaults& defaults) {
   const auto charset = options.charset ? options.charset : find_default(defaults, "default-character-set");
-  if (charset && (!charset->empty()) && (options.charset || *charset != "auto")) settings.charset = *charset;
+  if (charset && !charset->empty() && lower_case(*charset) != "auto") settings.charset = lower_case(*charset);
   for (const char* ambiguous : {"big5", "cp932", "gb18030", "gbk", "sjis"}) {
-    if (syntax::upper(settings.charset) != syntax::upper(ambiguous)) continue;
-    refuse("the charset " + settings.charset +
+    if (settings.charset != ambiguous) continue;
+    refuse("the charset " + charset.value_or(settings.charset) +
            " has characters that contain the byte of a backslash, so statements cannot be parsed reliably; use "
            "utf8mb4: the server converts what it stores, and files can be converted by iconv");
   }

@@ -60,12 +60,16 @@ OPSHOST_RECORD(
     (get_server_public_key,
      "true: without TLS, encrypt the password of caching_sha2_password and sha256_password with the key "
      "that the server sends. A man in the middle can send his own key. By default this case is an error"),
-    (charset, "character set of the connection; default is utf8mb4"),
+    (charset,
+     "character set of the connection; default is utf8mb4. Unlike the mysql client, opshost sets it after the login, "
+     "so that the server's init_connect cannot change it"),
     (connect_timeout, "timeout for opening one connection; default is 10s"),
     (timeout, "default timeout of a call, except scripts, dumps and restores; default is 60s"),
     (defaults_file,
-     "an option file of the mysql client (mode 0600). Its [client] section fills in what is not given here, "
-     "with the client's TLS options (ssl-mode, ssl-ca, ...); an unknown TLS option is an error"),
+     "an option file of the mysql client (mode 0600). Its sections [client] and [mysql] fill in what is not given "
+     "here, "
+     "with the client's TLS options (ssl-mode, ssl-ca, ...); an unknown TLS option is an error. Unlike the client, "
+     "opshost ignores default-character-set in [mysql], which describes a terminal"),
     (plain,
      "true: for admin ports of proxies, which know few statements. Nothing is sent but the login and your "
      "statements: no session settings, no `values`, no warnings, no KILL QUERY at a timeout. The handle has "

@@ -67,8 +67,6 @@ TEST_CASE("the password itself goes out over a private way alone") {
   CHECK(seen.heard.size() == 1);
   CHECK(seen.error == kRefused);
 
-  seen = authenticate("sha256_password", {kScramble}, {.private_connection = true});
-  CHECK(seen.heard == std::vector<std::string>{kWholePassword});
   seen = authenticate("sha256_password", {kScramble}, {});
   CHECK(seen.heard.empty());
   CHECK(seen.error == kRefused);
@@ -101,6 +99,14 @@ TEST_CASE("where it was said so, an unencrypted server's own key encrypts the pa
   seen = authenticate("sha256_password", {kScramble, pem}, {.take_public_key = true});
   REQUIRE(seen.heard.size() == 2);
   CHECK(seen.heard[0] == "\1");
+  CHECK(decrypted(key.get(), seen.heard[1]) == kWholePassword);
+}
+
+TEST_CASE("sha256_password encrypts the password on a Unix socket too") {
+  const Key key(EVP_RSA_gen(2048), EVP_PKEY_free);
+  const auto seen =
+      authenticate("sha256_password", {kScramble, public_text_of(key.get())}, {.private_connection = true});
+  REQUIRE(seen.heard.size() == 2);
   CHECK(decrypted(key.get(), seen.heard[1]) == kWholePassword);
 }
 

@@ -57,6 +57,19 @@ TEST_CASE("a section ends at its ], and those of all clients count") {
         "the option file \"my.cnf\" has an option before the first section in line 1");
 }
 
+TEST_CASE("the sections of the mysql client count, except for the terminal's character set") {
+  CHECK(read("[client]\nuser=a\ndefault-character-set=latin1\n[mysql]\nuser=b\ndefault-character-set=gbk\n"
+             "[mariadb-client]\nport=1\n[mysqldump]\nuser=c\n") ==
+        Defaults{{"user", "b"}, {"port", "1"}, {"default-character-set", "latin1"}});
+}
+
+TEST_CASE("names may be in capitals or abbreviated, as for MariaDB's client") {
+  CHECK(read("[client]\nHOST=Db1\nLOOSE_Port=1\npass=X\nsock=/s\npager=less\nSSL_CA=/A\n") ==
+        Defaults{
+            {"host", "Db1"}, {"port", "1"}, {"password", "X"}, {"socket", "/s"}, {"pager", "less"}, {"ssl-ca", "/A"}});
+  CHECK(refusal_of("[mysql]\nPASS=a\n", 0644) != "none");
+}
+
 TEST_CASE("what a file includes counts where it stands") {
   std::filesystem::create_directory("conf.d");
   write("conf.d/b.cnf", "[client]\nuser=b\nport=2\n", 0644);
