@@ -193,7 +193,10 @@ void declare(Module& module) {
   module.reads(Reach::servers);
   module.doc(
       "Speaks to MySQL and MariaDB servers. A connection opens on first use; each call draws a free one of the same "
-      "arguments, so calls of several fibers run at once. Values are bound by the server, never put into the text.\n\n"
+      "arguments, so calls of several fibers run at once. Values are bound by the server, never put into the text. "
+      "MySQL 8 refuses bound text that a column cannot hold, where the mysql client may store it with \"?\".\n\n"
+      "Unlike in the mysql client, SET and USE belong in `session()`: outside of it they stay on one connection, and "
+      "reach some later calls but not others.\n\n"
       "Integers are exact (beyond 2^53 they are `ops.int64`), BIT and YEAR too. DECIMAL, dates, times and JSON are the "
       "server's text, BLOBs its bytes, FLOAT and DOUBLE numbers. NULL is nil: `row.columns` lists the names.");
   module.observe("connect", connect, {{"options", "the server and the login"}},

@@ -25,15 +25,16 @@ struct ReplicationFailure {
   std::optional<std::string> statement{};
   bool in_worker = false;
 };
-OPSHOST_RECORD(ReplicationFailure, "Why a thread of a replica stopped, or cannot connect",
-               (errno_value, "1062 duplicate entry, 1032 row not found, 1236 binary log missing, ...", named("errno")),
-               (message, "the server's message"), (at, "when, in the server's format"),
-               (table, "the table concerned: \"app.orders\"; nil if the message does not name it"),
-               (key, "for a duplicate entry: the key, \"PRIMARY\""), (entry, "for a duplicate entry: the value"),
-               (statement, "the statement, if the primary logs statements"),
-               (in_worker,
-                "true: a parallel worker failed, and this is only the coordinator's error. The workers' errors are in "
-                "performance_schema.replication_applier_status_by_worker"))
+OPSHOST_RECORD(
+    ReplicationFailure, "Why a thread of a replica stopped, or cannot connect",
+    (errno_value, "1062 duplicate entry, 1032 row not found, 1236 binary log missing, ...", named("errno")),
+    (message, "the server's message"), (at, "when, in the server's format"),
+    (table, "the table concerned: \"app.orders\"; nil if the message does not name it"),
+    (key, "for a duplicate entry: the key, \"PRIMARY\""), (entry, "for a duplicate entry: the value"),
+    (statement, "the statement, if the primary logs statements"),
+    (in_worker,
+     "true: a parallel worker of MySQL failed. `message` ends with the worker's error, if the account may read "
+     "performance_schema.replication_applier_status_by_worker"))
 
 struct LogPosition {
   std::string file{};

@@ -43,6 +43,50 @@ begin_report() {
 end_report() { kill "$reporter" 2>/dev/null || :; }
 knows() { "$client" --no-defaults --help 2>/dev/null | grep -e "--$1" >/dev/null; }
 is_complete() { tail -c 256 "$1" | grep -q '^-- Dump completed'; }
+# Clients try TLS unasked, and give up if the handshake fails, as it does with the TLS 1.1 of old servers. Unless the
+# connection has TLS, a second attempt goes without it; $no_tls then has the option. Only for calls that change nothing.
+no_tls=
+read_by_client() {
+  code=0
+  { said=$("$client" --defaults-file=/dev/fd/9 $no_tls "$@" </dev/null 2>&1 >&7) || code=$?; } 7>&1
+  case $code:$no_tls:$said in
+    [1-9]::*'ERROR 2026 '* | [1-9]::*'Got error: 2026:'*)
+      if ! grep -q '^ssl-ca=' /dev/fd/9; then
+        if knows ssl-mode; then no_tls=--ssl-mode=DISABLED; else no_tls=--skip-ssl; fi
+        read_by_client "$@"
+        return
+      fi
+  esac
+  [ -z "$said" ] || printf '%s\n' "$said" >&2
+  return "$code"
+}
+# column_faults FILE: prints "generated TABLE.COLUMN" where the dump has values for a generated column, and "missing
+# TABLE.COLUMN" where it has none for a stored one. A mysqldump of another product or an older version does both.
+column_faults() {
+  awk '
+    function name_in(text) { match(text, /`([^`]|``)*`/); return substr(text, RSTART, RLENGTH) }
+    NR == 4 && !is_dump { exit }
+    NR < 4 && /^-- (MySQL|MariaDB) dump / { is_dump = 1 }
+    /^CREATE TABLE .*[(]$/ { table = name_in($0); count = 0; in_table = 1; next }
+    in_table && /^  `/ {
+      columns[++count] = name_in($0)
+      rest = substr($0, RSTART + RLENGTH)
+      gsub(/\047[^\047]*\047/, "", rest)
+      generated[count] = rest ~ / GENERATED ALWAYS AS /
+      invisible[count] = rest ~ / INVISIBLE/
+    }
+    /^[)]/ { in_table = 0 }
+    count && index($0, "INSERT INTO " table " ") == 1 {
+      listed = ""
+      rest = substr($0, length(table) + 14)
+      if (match(rest, /^[(](`([^`]|``)*`(, )?)+[)]/)) listed = ", " substr(rest, 2, RLENGTH - 2) ", "
+      for (i = 1; i <= count; i++) {
+        has_values = listed == "" ? !invisible[i] : index(listed, ", " columns[i] ", ") > 0
+        if (has_values == generated[i]) print (has_values ? "generated " : "missing ") table "." columns[i]
+      }
+      count = 0
+    }' <"$1"
+}
 ]]
 
 -- Arguments: FILE, then those of mysqldump.
@@ -58,8 +102,12 @@ if knows column-statistics; then set -- --skip-column-statistics "$@"; fi
 place() { stat -c %s "$part" 2>/dev/null || echo 0; }
 begin_report
 trap 'end_report; rm -f "$part"' EXIT
-"$client" --defaults-file=/dev/fd/9 --result-file="$part" "$@" </dev/null
+read_by_client --result-file="$part" "$@"
 is_complete "$part" || exit 65
+faults=$(column_faults "$part")
+# MariaDB ignores values for generated columns, MySQL refuses them.
+if head -n 8 "$part" | grep '^-- Server version.*MariaDB' >/dev/null; then faults=$(echo "$faults" | sed '/^generated/d'); fi
+[ -z "$faults" ] || { printf 'fault %s\n' "$faults" | head -n 1; exit 72; }
 sum=$(sha256sum <"$part")
 size=$(stat -c %s "$part")
 sync "$part"
@@ -85,16 +133,31 @@ fi
 # Dumps of a MySQL server with GTIDs begin with this line by default.
 log=
 if head -c 65536 "$file" | grep -i '^SET @@SESSION.SQL_LOG_BIN *= *0' >/dev/null; then log=" unlogged"; fi
+version=$(read_by_client "$@" --skip-column-names --execute='SELECT VERSION()' && echo "tls $no_tls") || exit
+no_tls=${version##*tls }
+case $version in
+  *MariaDB*) ;;
+  *)
+    faults=$(column_faults "$file")
+    if printf '%s\n' "$faults" | sed -n 's/^generated/fault &/p' | head -n 1 | grep .; then exit 72; fi
+esac
+# MariaDB's dumps of 2024 begin with a command that other clients refuse. It forbids client commands, as --binary-mode
+# does too. Its line end stays, so that errors have the right line.
+sandbox='/*!999999\- enable the sandbox mode */'
+if [ "$(head -c ${#sandbox} "$file")" = "$sandbox" ]; then dd bs=1 count=${#sandbox} <&8 >/dev/null 2>&1; fi
+# The server's init_connect may replace the character set, and not every file has a SET NAMES of its own.
+charset="SET character_set_client = utf8mb4, character_set_results = utf8mb4, collation_connection =
+  IF(@@character_set_connection = 'utf8mb4', @@collation_connection, COLLATION(_utf8mb4''))"
 place() { sed -n "s/^pos:[^0-9]*\\([0-9]*\\)/\\1 $seen/p" /proc/self/fdinfo/8; }
 begin_report
 trap end_report EXIT
-"$client" --defaults-file=/dev/fd/9 "$@" <&8
+"$client" --defaults-file=/dev/fd/9 $no_tls --init-command="$charset" "$@" <&8
 echo "done $seen$log"
 exit
 }
 ]]
 
-local NO_CLIENT, INCOMPLETE, UNREADABLE, OTHER_SIZE, OTHER_SUM = 69, 65, 66, 70, 71
+local NO_CLIENT, INCOMPLETE, UNREADABLE, OTHER_SIZE, OTHER_SUM, COLUMN_FAULT = 69, 65, 66, 70, 71, 72
 
 module.record("DumpOptions", "What to dump", {
   { "tables", "string[]", "only these tables of the connection's database", default = {} },
@@ -141,9 +204,11 @@ module.error("mysql.restore", "mysql stopped in the middle of a dump",
   "repair the statement at err.detail.line; everything before that line was executed", "ClientFailure")
 module.error("mysql.incomplete_dump", "a dump is incomplete, or has another size or checksum; nothing was sent",
   "create or copy the dump again")
+module.error("mysql.incompatible_dump", "a dump has values for a generated column, which MySQL refuses; nothing was sent",
+  "create the dump with MySQL's own mysqldump, or restore it on MariaDB")
 module.error("mysql.dump_file", "a dump cannot be read", "correct the path, which is on the machine behind `via`")
 module.error("mysql.no_client", "mysql or mysqldump is missing on the machine that needs it",
-  "install the client's package (default-mysql-client, mariadb-client)")
+  "install the client of the server's product and version (mysql-client, mariadb-client)")
 
 -- Where the programs run ---------------------------------------------------------------------------------------------
 
@@ -252,7 +317,8 @@ module.fn { "dump",
   returns = "DumpResult", effect = "change", repeatable = true, touches = "the dump", waits = true, timeout = "1h",
   raises = { "mysql.dump", "mysql.incomplete_dump", "mysql.no_client", "mysql.timeout" },
   doc = "Dump databases or tables with mysqldump. Tables with transactions are consistent. If the "
-    .. "connection has a `via`, the file is on that machine",
+    .. "connection has a `via`, the file is on that machine. Unlike mysqldump, it raises if the dump lacks a column's "
+    .. "values or has values that the server would refuse, as happens with the client of another product or version",
   run = function(db, path, options)
     refuse_plain(db, "dump")
     local settings = {
@@ -267,6 +333,12 @@ module.fn { "dump",
     check_client(db, result, "mysqldump")
     if result.exit_code == INCOMPLETE then
       fail(db, "mysql.incomplete_dump", ("the dump is incomplete (%q) and was deleted"):format(path))
+    elseif result.exit_code == COLUMN_FAULT then
+      local kind, column = result.stdout:match("fault (%a+) ([^\n]*)")
+      local said = (kind == "generated" and "mysqldump wrote values for the generated column %s, which MySQL refuses in "
+        .. "a restore" or "mysqldump left out the values of the column %s"):format(column)
+      fail(db, "mysql.dump", said .. ", so the dump was deleted; install the mysqldump of the server's product and version",
+        { detail = { exit_code = 0, message = said } })
     elseif result.exit_code ~= 0 then
       local failure = failure_of(result)
       fail(db, "mysql.dump", "mysqldump " .. how_it_ended(result) .. ": " .. failure.message, { detail = failure })
@@ -294,6 +366,9 @@ local function check_whole(db, path, result, options)
   elseif code == OTHER_SUM then
     fail(db, "mysql.incomplete_dump", ("%shas the SHA-256 %s instead of %s; nothing was sent"):format(named,
       result.stdout:match("sum (%x+)"), options.sha256))
+  elseif code == COLUMN_FAULT then
+    fail(db, "mysql.incompatible_dump", ("%shas values for the generated column %s, which MySQL refuses; nothing was "
+      .. "sent. Create the dump with MySQL's own mysqldump"):format(named, result.stdout:match("fault %a+ ([^\n]*)")))
   end
 end
 
@@ -305,7 +380,8 @@ module.fn { "restore",
   },
   says = "restore the dump {path}[ into {database}]",
   returns = "RestoreResult", effect = "change", touches = "the server", waits = true, timeout = "1h",
-  raises = { "mysql.restore", "mysql.incomplete_dump", "mysql.dump_file", "mysql.no_client", "mysql.timeout" },
+  raises = { "mysql.restore", "mysql.incomplete_dump", "mysql.incompatible_dump", "mysql.dump_file",
+    "mysql.no_client", "mysql.timeout" },
   doc = "Restore a dump with the mysql client, until the first error; an incomplete dump is refused",
   run = function(db, path, options)
     refuse_plain(db, "restore")

@@ -209,7 +209,8 @@ module.method("Database", { "transaction",
   end,
 })
 
-native.internal("mysql/replication")
+native.internal("mysql/variables")
+native.internal("mysql/catch_up")
 module.exports.topology = native.internal("mysql/topology")
 
 return module.seal()

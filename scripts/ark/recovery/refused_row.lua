@@ -10,7 +10,8 @@ function M.parse(message)
   local name, entry, key = message:match("event on table ([^;]+); Duplicate entry '(.-)' for key '([^']+)'")
   local position = message:match("end_log_pos (%d+)")
   if not name or not position then return nil end
-  local log = message:match("master log ([^,]+), end_log_pos")
+  -- MySQL says "source log" since 8.0.26. A parallel worker names the log first, and may call it FIRST later.
+  local log = message:match("master log ([^,]+), end_log_pos") or message:match("source log ([^,]+), end_log_pos")
   return {
     table = name, key = key:match("[^.]+$"), entry = entry, position = tonumber(position),
     log = log ~= "FIRST" and log or nil,

@@ -74,6 +74,15 @@ test("a dump that switches the binary log off is restored, and told to be one", 
   end)
 end)
 
+test("the sandbox line of MariaDB's dumps stops no client, and is counted as a line", function()
+  local path = machine.temp() .. "/dump.sql"
+  machine.write_file(path, "/*!999999\\- enable the sandbox mode */ \nCREATE TABLE t (id INT);\n-- Dump completed\n")
+  local db = fresh_database("dump_to")
+  mysql.restore(db, path)
+  local failure = t.raises("mysql.restore", nil, function() mysql.restore(db, path) end)
+  t.equal({ failure.detail.errno, failure.detail.line }, { 1050, 2 })
+end)
+
 test("who has a database alone may dump it", function()
   local db = support.connect()
   support.with_table(db, "id INT", function(name)
@@ -147,6 +156,44 @@ test("what stops a dump leaves no file, what stops a restore is told with its li
   failure = t.raises("mysql.dump_file", ('the dump "%s.no" cannot be read: cannot open %s.no: No such file')
     :format(path, path), function() mysql.restore(to, path .. ".no") end)
   t.equal(failure.target, tostring(to))
+end)
+
+test("values for a generated column, which MySQL refuses, stop the dump and the restore before data is lost", function()
+  local db = fresh_database("dump_from")
+  db:execute("CREATE TABLE t (id INT PRIMARY KEY, twice INT AS (id * 2) STORED)")
+  db:execute("INSERT INTO t (id) VALUES (1), (2)")
+  local path = machine.temp() .. "/dump.sql"
+  local dumped = support.eval(("mysql.dump(db, %q)"):format(path),
+    { database = "dump_from", clients = support.MARIADB_CLIENTS, may_fail = true })
+  if not support.is_mariadb then
+    t.equal(dumped.stderr:match("mysqldump wrote[^\n]*version"), "mysqldump wrote values for the generated column "
+      .. "`t`.`twice`, which MySQL refuses in a restore, so the dump was deleted; install the mysqldump of the server's "
+      .. "product and version")
+    t.equal({ machine.exists(path), machine.exists(path .. ".part") }, {})
+    machine.run({ "/usr/bin/mysqldump", "--no-defaults", "--user=root", "--result-file=" .. path,
+      "--socket=" .. support.env("LAB_MYSQL_PRIMARY_SOCKET"), "dump_from" })
+    local failure = t.raises("mysql.incompatible_dump", ("the dump %q has values for the generated column `t`.`twice`, "
+      .. "which MySQL refuses; nothing was sent. Create the dump with MySQL's own mysqldump"):format(path),
+      function() mysql.restore(db, path) end)
+    t.equal(failure.maybe_applied, false)
+    mysql.dump(db, path)
+  end
+  mysql.restore(db, path)
+  t.equal(db:one("SELECT SUM(twice) AS sum FROM t").sum, "6")
+end)
+
+-- The mysqldump of MySQL 5.7 takes MySQL 8's DEFAULT_GENERATED for a generated column.
+test("a dump without the values of a column is refused", function()
+  local folder = machine.temp()
+  machine.write_file(folder .. "/written", table.concat({ "-- MySQL dump 10.13  Distrib 5.7.20", "CREATE TABLE `t` (",
+    "  `id` int NOT NULL,", "  `at` timestamp NULL DEFAULT CURRENT_TIMESTAMP", ") ENGINE=InnoDB;",
+    "INSERT INTO `t` (`id`) VALUES (1);", "-- Dump completed", "" }, "\n"))
+  machine.write_file(folder .. "/mysqldump", '#!/bin/sh\ncase $2 in --result-file=*) cp "${0%/*}/written" "${2#*=}"; esac\n',
+    { mode = "0755" })
+  local dumped = support.eval(("mysql.dump(db, %q)"):format(folder .. "/dump.sql"),
+    { database = "app", clients = folder .. ":" .. support.MARIADB_CLIENTS, may_fail = true })
+  t.equal(dumped.stderr:match("mysqldump left[^\n]*deleted"),
+    "mysqldump left out the values of the column `t`.`at`, so the dump was deleted")
 end)
 
 local function files_of(folder)

@@ -1,11 +1,14 @@
 -- Replication as a script sees it; other servers' answers are in tests/bindings/mysql.
 local mysql = require "mysql"
+local refused_row = require "ark.recovery.refused_row"
 local support = require "bindings.mysql.lab.support"
 local t = require "testing"
 local test = t.test
 
 local primary, replica = support.administrator("PRIMARY"), support.administrator("REPLICA")
 local PRIMARY_PORT = support.port
+-- Parallel appliers are the default since MySQL 8.0.27.
+local HAS_WORKERS = not support.is_mariadb and not support.is_mysql57
 
 local function wait_for(what, look) return support.wait_for_replica(replica, what, look) end
 
@@ -38,10 +41,19 @@ test("a duplicate key is told with its table, key and entry", function()
   primary:execute("INSERT INTO replication_test.t VALUES (7)")
   local status = wait_for("the error", function(now) return now.applier_error ~= nil and now.applier == "stopped" end)
   local failure = status.applier_error
-  t.equal({ status.applier, failure.errno, failure.in_worker }, { "stopped", 1062, not support.is_mariadb })
-  -- A MySQL has that in a table of its performance_schema.
-  if support.is_mariadb then
-    t.equal({ failure.table, failure.key, failure.entry }, { "replication_test.t", "PRIMARY", "7" })
+  t.equal({ status.applier, failure.errno, failure.in_worker }, { "stopped", 1062, HAS_WORKERS })
+  t.equal({ failure.table, failure.key, failure.entry }, { "replication_test.t", "PRIMARY", "7" })
+  local refused = refused_row.parse(failure.message)
+  t.equal({ refused.table, refused.entry, refused.log }, { "replication_test.t", "7", status.applied.file })
+  if HAS_WORKERS then
+    replica:session(function(session)
+      session:execute("SET sql_log_bin = 0")
+      support.recreate(session, "USER", "watcher@localhost")
+      session:execute("GRANT REPLICATION CLIENT ON *.* TO watcher@localhost")
+    end)
+    local limited = support.administrator("REPLICA", { user = "watcher" }):replica_status().applier_error
+    t.equal({ limited.errno, limited.table, limited.message:match("The worker's error.- denied") },
+      { 1062, nil, "The worker's error cannot be read: SELECT command denied" })
   end
   local seen = mysql.topology({ primary = primary, replica = replica })
   t.equal(seen.writable, { "primary" })
@@ -65,7 +77,7 @@ test("a row that is missing is told with its table", function()
   primary:execute("UPDATE replication_test.u SET v = 1")
   local status = wait_for("the error", function(now) return now.applier_error ~= nil and now.applier == "stopped" end)
   t.equal({ status.applier, status.applier_error.errno, status.applier_error.table },
-    { "stopped", 1032, support.is_mariadb and "replication_test.u" or nil })
+    { "stopped", 1032, "replication_test.u" })
   local failure = t.raises("mysql.replication_broken", nil, function() replica:wait_caught_up(primary) end)
   t.equal({ failure.detail.applier, failure.detail.applier_error.errno }, { "stopped", 1032 })
   replica:session(function(session)
@@ -80,7 +92,7 @@ test("a binary log that is not there: the io thread stops and says so", function
   support.follow(replica, { file = "bin.999999", position = 4 })
   local status = wait_for("the error", function(now) return now.io_error ~= nil and now.io == "stopped" end)
   t.equal({ status.io_error.errno, status.applier, status.uses_gtid },
-    { support.is_mariadb and 1236 or 13114, "running", false })
+    { (support.is_mariadb or support.is_mysql57) and 1236 or 13114, "running", false })
   t.truthy(status.io_error.message:find("binary log", 1, true), status.io_error.message)
   local seen = mysql.topology({ primary = primary, replica = replica })
   t.equal(seen.problems[1]:sub(1, 66), "replica: the thread that fetches from primary is stopped: Got fata")
@@ -90,8 +102,9 @@ end)
 
 test("told no channel, start and stop leave the others of a MySQL alone", function()
   if support.is_mariadb then return end  -- see replication_faults_test.lua
-  replica:execute(("CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %d, SOURCE_USER = 'x' "
-    .. "FOR CHANNEL 'other'"):format(tonumber(support.env("LAB_MYSQL_TLS_PORT"))))
+  local change = ("CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %d, SOURCE_USER = 'x' "
+    .. "FOR CHANNEL 'other'"):format(tonumber(support.env("LAB_MYSQL_TLS_PORT")))
+  replica:execute(support.is_mysql57 and change:gsub("REPLICATION ", ""):gsub("SOURCE", "MASTER") or change)
   local function appliers()
     return { replica:replica_status({ channel = "" }).applier, replica:replica_status({ channel = "other" }).applier }
   end
@@ -102,14 +115,14 @@ test("told no channel, start and stop leave the others of a MySQL alone", functi
   replica:stop_replica({ channel = "other" })
   replica:start_replica()
   t.equal(appliers(), { "running", "stopped" })
-  replica:execute("RESET REPLICA ALL FOR CHANNEL 'other'")
+  replica:execute("RESET " .. (support.is_mysql57 and "SLAVE" or "REPLICA") .. " ALL FOR CHANNEL 'other'")
 end)
 
-test("a primary that is older than its replica is asked in its own words", function()
+test("a server of the other product is queried with its own commands, and is not the primary", function()
   if support.is_mariadb then return end  -- it has one statement for all versions
   local older = mysql.connect({ socket = support.env("LAB_MYSQL_OLDER_SOCKET"), user = "root" })
   support.follow(replica, replica:replica_status().applied)
-  t.equal(replica:wait_caught_up(older, { timeout = "20s", every = "50ms" }).uses_gtid, false)
+  t.raises("mysql.other_primary", nil, function() replica:wait_caught_up(older, { timeout = "20s", every = "50ms" }) end)
   support.follow(replica)
   replica:wait_caught_up(primary, { timeout = "20s", every = "50ms" })
 end)

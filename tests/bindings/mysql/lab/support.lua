@@ -34,9 +34,34 @@ end
 local version = support.administrator():one("SELECT VERSION() AS version").version
 support.is_mariadb = version:find("MariaDB", 1, true) ~= nil
 support.major = tonumber(version:match("^%d+"))
+support.is_mysql57 = version:find("^5%.7%.") ~= nil
+support.has_modern_tls = not support.is_mysql57
+
+--- PATH with Debian's clients, which are MariaDB's in every lab.
+support.MARIADB_CLIENTS = "/usr/bin:/bin"
+
+local OPSHOST = machine.read({ "sh", "-c", "readlink /proc/$PPID/exe" }).stdout:gsub("\n$", "")
+
+--- Runs Lua code in another opshost, with `mysql` and with `db`, a server as root. `options`: {server, database,
+--- clients = its PATH, may_fail}.
+function support.eval(code, options)
+  local start = ("local mysql = require 'mysql'; local db = mysql.connect{ socket = %q, user = 'root', database = %q }; ")
+    :format(env("LAB_MYSQL_" .. (options.server or "PRIMARY") .. "_SOCKET"), options.database or "")
+  return machine.run({ OPSHOST, "eval", start .. code }, { env = { PATH = options.clients },
+    accept = options.may_fail and { 0, 2 } or nil })
+end
+
+--- The end of a server's binary log, {file = NAME, position = N}.
+function support.end_of_log(db)
+  local is_new = not support.is_mariadb and not support.is_mysql57 and not version:find("^8%.0%.")
+  local row = db:one(is_new and "SHOW BINARY LOG STATUS" or "SHOW MASTER STATUS")
+  return { file = row.File, position = row.Position }
+end
 
 --- A table's primary key, as errors name it.
-function support.key(name) return support.is_mariadb and "'PRIMARY'" or ("'%s.PRIMARY'"):format(name) end
+function support.key(name)
+  return (support.is_mariadb or support.is_mysql57) and "'PRIMARY'" or ("'%s.PRIMARY'"):format(name)
+end
 
 --- Drops and makes anew: "TABLE", "a.t", "(id INT)". Not every server has CREATE OR REPLACE.
 function support.recreate(db, kind, name, definition)
@@ -47,6 +72,7 @@ end
 --- Has a replica go on from that place of the binary log, {file = NAME, position = N}; without one by GTID.
 function support.follow(replica, place)
   local words = support.is_mariadb and { "MASTER", "MASTER", "MASTER_USE_GTID = no", "MASTER_USE_GTID = slave_pos" }
+    or support.is_mysql57 and { "MASTER", "MASTER", "MASTER_AUTO_POSITION = 0", "MASTER_AUTO_POSITION = 1" }
     or { "REPLICATION SOURCE", "SOURCE", "SOURCE_AUTO_POSITION = 0", "SOURCE_AUTO_POSITION = 1" }
   replica:stop_replica()
   replica:execute("CHANGE " .. words[1] .. " TO " .. (place and ("%s, %s_LOG_FILE = '%s', %s_LOG_POS = %d"):format(

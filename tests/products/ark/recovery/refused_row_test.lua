@@ -16,6 +16,14 @@ test("the error of an applier", function()
   t.equal(refused_row.parse("Could not execute Update_rows event on table lab.note; Can't find record"), nil)
 end)
 
+test("the error of a parallel worker of MySQL 8, as replica_status() reports it", function()
+  local failed = "Worker 1 failed executing transaction 'ANONYMOUS' at source log bin.000002, end_log_pos 1234"
+  local message = "Coordinator stopped because there were error(s) in the worker(s). The most recent failure being: "
+    .. failed .. ". The worker's error: " .. failed .. "; " .. MESSAGE:gsub("master", "source"):format("FIRST")
+  t.equal(refused_row.parse(message),
+    { table = "lab.note", key = "PRIMARY", entry = "900", log = "bin.000002", position = 1234 })
+end)
+
 -- A server whose key has these columns, and that finds this row. `asked` gets what it was asked.
 local function server(keys, row, asked)
   return { query = function(sql)
