@@ -34,9 +34,9 @@ start_mysql() {
     --report-host=127.0.0.1 --report-port="$port" "${files[@]}" "${MYSQL_OPTIONS[@]}" "$@"
 }
 
-# sql NAME STATEMENTS: runs statements as root over the server's socket.
-sql() { timeout 60 mariadb --no-defaults --batch --skip-column-names -uroot -S "$LAB_DIR/mysql/$1/mysqld.sock" -e "$2"; }
-mysql_answers() { mariadb-admin --no-defaults --connect-timeout=1 -uroot -S "$LAB_DIR/mysql/$1/mysqld.sock" ping; }
+# sql NAME STATEMENTS: runs statements as root over the server's socket. No TLS: that of MySQL 5.7 is too old.
+sql() { timeout 60 mariadb --no-defaults --skip-ssl --batch --skip-column-names -uroot -S "$LAB_DIR/mysql/$1/mysqld.sock" -e "$2"; }
+mysql_answers() { mariadb-admin --no-defaults --skip-ssl --connect-timeout=1 -uroot -S "$LAB_DIR/mysql/$1/mysqld.sock" ping; }
 await_mysql() { wait_ready "mysql-$1" mysql_answers "$1"; }
 
 # Checks the threads too: MySQL may report a lag of 0 seconds while it cannot reach its primary.
