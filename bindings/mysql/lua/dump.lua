@@ -106,7 +106,9 @@ read_by_client --result-file="$part" "$@"
 is_complete "$part" || exit 65
 faults=$(column_faults "$part")
 # MariaDB ignores values for generated columns, MySQL refuses them.
-if head -n 8 "$part" | grep '^-- Server version.*MariaDB' >/dev/null; then faults=$(echo "$faults" | sed '/^generated/d'); fi
+if head -n 8 "$part" | grep '^-- Server version.*MariaDB' >/dev/null; then
+  faults=$(echo "$faults" | sed '/^generated/d')
+fi
 [ -z "$faults" ] || { printf 'fault %s\n' "$faults" | head -n 1; exit 72; }
 sum=$(sha256sum <"$part")
 size=$(stat -c %s "$part")
@@ -142,7 +144,7 @@ case $version in
     if printf '%s\n' "$faults" | sed -n 's/^generated/fault &/p' | head -n 1 | grep .; then exit 72; fi
 esac
 # MariaDB's dumps of 2024 begin with a command that other clients refuse. It forbids client commands, as --binary-mode
-# does too. Its line end stays, so that errors have the right line.
+# does too.
 sandbox='/*!999999\- enable the sandbox mode */'
 if [ "$(head -c ${#sandbox} "$file")" = "$sandbox" ]; then dd bs=1 count=${#sandbox} <&8 >/dev/null 2>&1; fi
 # The server's init_connect may replace the character set, and not every file has a SET NAMES of its own.
@@ -204,7 +206,8 @@ module.error("mysql.restore", "mysql stopped in the middle of a dump",
   "repair the statement at err.detail.line; everything before that line was executed", "ClientFailure")
 module.error("mysql.incomplete_dump", "a dump is incomplete, or has another size or checksum; nothing was sent",
   "create or copy the dump again")
-module.error("mysql.incompatible_dump", "a dump has values for a generated column, which MySQL refuses; nothing was sent",
+module.error("mysql.incompatible_dump",
+  "a dump has values for a generated column, which MySQL refuses; nothing was sent",
   "create the dump with MySQL's own mysqldump, or restore it on MariaDB")
 module.error("mysql.dump_file", "a dump cannot be read", "correct the path, which is on the machine behind `via`")
 module.error("mysql.no_client", "mysql or mysqldump is missing on the machine that needs it",
@@ -335,9 +338,11 @@ module.fn { "dump",
       fail(db, "mysql.incomplete_dump", ("the dump is incomplete (%q) and was deleted"):format(path))
     elseif result.exit_code == COLUMN_FAULT then
       local kind, column = result.stdout:match("fault (%a+) ([^\n]*)")
-      local said = (kind == "generated" and "mysqldump wrote values for the generated column %s, which MySQL refuses in "
+      local said = (kind == "generated"
+        and "mysqldump wrote values for the generated column %s, which MySQL refuses in "
         .. "a restore" or "mysqldump left out the values of the column %s"):format(column)
-      fail(db, "mysql.dump", said .. ", so the dump was deleted; install the mysqldump of the server's product and version",
+      fail(db, "mysql.dump", said
+        .. ", so the dump was deleted; install the mysqldump of the server's product and version",
         { detail = { exit_code = 0, message = said } })
     elseif result.exit_code ~= 0 then
       local failure = failure_of(result)

@@ -194,7 +194,8 @@ local function check_result(db, name, wanted, warnings, options)
   elseif in_background then
     native.warn(("%s: %s, because the server is still resizing the buffer pool%s"):format(tostring(db), values, reason))
   else
-    error(native.new_error("mysql.variable_differs", values .. reason .. "; choose a value within the variable's limits",
+    error(native.new_error("mysql.variable_differs", values .. reason
+      .. "; choose a value within the variable's limits",
       { target = tostring(db), maybe_applied = true, detail = { name = name, value = actual_text } }), 0)
   end
 end

@@ -46,7 +46,8 @@ test("a server of another pair is refused although it has the primary's server_i
   local ok, failure = pcall(function()
     local applied = diverge().applied
     local why = support.is_mariadb and refusal(1, "the replica has received more than that server has written") or nil
-    if support.is_mariadb then t.raises("mysql.other_primary", why, function() replica:wait_caught_up(other, SOON) end) end
+    if support.is_mariadb then t.raises("mysql.other_primary", why, function() replica:wait_caught_up(other, SOON)
+      end) end
     support.follow(replica, applied)
     t.raises("mysql.other_primary", why, function() replica:wait_caught_up(other, SOON) end)
     support.follow(replica)

@@ -25,7 +25,8 @@ local INIT_CONNECT = { "", "", "SET NAMES latin1", "SET NAMES utf8", "SET NAMES 
   "SET character_set_results = latin1", "SET NAMES gbk", "SET time_zone = '+08:00'" }
 local MODES = { "STRICT_TRANS_TABLES", "NO_BACKSLASH_ESCAPES", "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_ZERO_DATE",
   "PAD_CHAR_TO_FULL_LENGTH", "NO_AUTO_VALUE_ON_ZERO", "ALLOW_INVALID_DATES", "REAL_AS_FLOAT" }
-local PIECES = { "a", "Z", " ", "'", '"', "\\", "\n", "\r\n", "\t", "\0", "%", "?", ";", "-- ", "/*", "é", "中", "🚀", "\26" }
+local PIECES = { "a", "Z", " ", "'", '"', "\\", "\n", "\r\n", "\t", "\0", "%", "?", ";", "-- ", "/*", "é", "中", "🚀",
+  "\26" }
 
 local function text()
   local parts = {}
@@ -53,7 +54,8 @@ local TYPES = {
   { "BIGINT", one_of(-2 ^ 53, "9007199254740993", "-9223372036854775808") },
   { "BIGINT UNSIGNED", one_of(1, "18446744073709551615") },
   { "DECIMAL(40, 12)", one_of("0.1", "-1234567890123456789012345678.123456789012", 7, "1e3") },
-  { "DOUBLE", one_of(0.1, -1.5e300, 1 / 3, 5e-300), is_float = true }, { "FLOAT", one_of(0.1, 16777217), is_float = true },
+  { "DOUBLE", one_of(0.1, -1.5e300, 1 / 3, 5e-300), is_float = true }, { "FLOAT", one_of(0.1, 16777217),
+    is_float = true },
   { "DATE", one_of("2024-02-29", "2023-02-29", "0000-00-00", "9999-12-31") },
   { "DATETIME(6)", one_of("2024-02-29 23:59:59.999999", "1000-01-01 00:00:00") },
   { "TIMESTAMP(3) NULL DEFAULT CURRENT_TIMESTAMP(3)", one_of("2001-09-09 01:46:40.5", "2038-01-19 03:14:07") },
@@ -75,7 +77,8 @@ local function generate()
     case.columns[i] = pick(TYPES)
     definitions[i] = ("c%d %s"):format(i, case.columns[i][1])
   end
-  case.create = ("CREATE TABLE t (id INT PRIMARY KEY, %s%s)"):format(table.concat(definitions, ", "), pick(EXTRA_COLUMNS))
+  case.create = ("CREATE TABLE t (id INT PRIMARY KEY, %s%s)"):format(table.concat(definitions, ", "),
+    pick(EXTRA_COLUMNS))
   for id = 1, 6 do
     case.rows[id] = {}
     for i, column in ipairs(case.columns) do case.rows[id][i] = math.random(8) == 1 and ops.null or column[2]() end
@@ -86,7 +89,8 @@ end
 local function literal(case, column, value)
   if value == ops.null then return "NULL" end
   if type(value) == "boolean" then return tostring(value) end
-  if type(value) == "number" then return (value % 1 == 0 and math.abs(value) <= 2 ^ 53 and "%.0f" or "%.17e"):format(value) end
+  if type(value) == "number" then return (value % 1 == 0 and math.abs(value) <= 2 ^ 53 and "%.0f"
+    or "%.17e"):format(value) end
   if column.is_binary then return "X'" .. value:gsub(".", function(c) return ("%02x"):format(c:byte()) end) .. "'" end
   if not case.sql_mode:find("NO_BACKSLASH_ESCAPES") then
     value = value:gsub("\\", "\\\\"):gsub("%z", "\\0")
@@ -230,7 +234,8 @@ local function compare_variable()
   local name, block = unpack(pick(VARIABLES))
   local wanted = math.floor(2 ^ (math.random() * 33)) + pick { -1, 0, 0, 1 }
   local before = admin:variables(name)[name]
-  local expected = client(("SET GLOBAL %s = %.0f; SELECT @@GLOBAL.%s; SET GLOBAL %s = %s;"):format(name, wanted, name, name,
+  local expected = client(("SET GLOBAL %s = %.0f; SELECT @@GLOBAL.%s; SET GLOBAL %s = %s;"):format(name, wanted, name,
+    name,
     before)).stdout:match("%d+")
   local _, failure = ops.try(function() admin:set_global(name, pick { wanted, ("%.0f"):format(wanted) }) end,
     { "mysql.variable_differs" })

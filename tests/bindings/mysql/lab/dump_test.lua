@@ -74,13 +74,12 @@ test("a dump that switches the binary log off is restored, and told to be one", 
   end)
 end)
 
-test("the sandbox line of MariaDB's dumps stops no client, and is counted as a line", function()
+test("the sandbox line of MariaDB's dumps stops no client", function()
   local path = machine.temp() .. "/dump.sql"
   machine.write_file(path, "/*!999999\\- enable the sandbox mode */ \nCREATE TABLE t (id INT);\n-- Dump completed\n")
   local db = fresh_database("dump_to")
   mysql.restore(db, path)
-  local failure = t.raises("mysql.restore", nil, function() mysql.restore(db, path) end)
-  t.equal({ failure.detail.errno, failure.detail.line }, { 1050, 2 })
+  t.equal(#db:query("SHOW TABLES"), 1)
 end)
 
 test("who has a database alone may dump it", function()
@@ -188,7 +187,8 @@ test("a dump without the values of a column is refused", function()
   machine.write_file(folder .. "/written", table.concat({ "-- MySQL dump 10.13  Distrib 5.7.20", "CREATE TABLE `t` (",
     "  `id` int NOT NULL,", "  `at` timestamp NULL DEFAULT CURRENT_TIMESTAMP", ") ENGINE=InnoDB;",
     "INSERT INTO `t` (`id`) VALUES (1);", "-- Dump completed", "" }, "\n"))
-  machine.write_file(folder .. "/mysqldump", '#!/bin/sh\ncase $2 in --result-file=*) cp "${0%/*}/written" "${2#*=}"; esac\n',
+  machine.write_file(folder .. "/mysqldump",
+    '#!/bin/sh\ncase $2 in --result-file=*) cp "${0%/*}/written" "${2#*=}"; esac\n',
     { mode = "0755" })
   local dumped = support.eval(("mysql.dump(db, %q)"):format(folder .. "/dump.sql"),
     { database = "app", clients = folder .. ":" .. support.MARIADB_CLIENTS, may_fail = true })

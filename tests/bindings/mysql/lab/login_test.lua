@@ -12,7 +12,8 @@ local SOCKET, PORT = support.env("LAB_MYSQL_TLS_SOCKET"), tonumber(support.env("
 support.recreate(admin, "USER", "visitor@'%'", "IDENTIFIED BY 'lab-visitor'")
 admin:execute("GRANT ALL ON app.* TO visitor@'%'")
 local function visitor(charset)
-  return support.administrator("TLS", { user = "visitor", password = "lab-visitor", database = "app", charset = charset })
+  return support.administrator("TLS", { user = "visitor", password = "lab-visitor", database = "app",
+    charset = charset })
 end
 
 local function with_init_connect(statement, fn)
@@ -78,7 +79,8 @@ test("a server with an old TLS: `tls` says why it fails, and dumps work without 
     .. "; mysql.dump(app, %q); mysql.restore(app, %q)"):format(PORT, path, path), { clients = support.MARIADB_CLIENTS })
   login.tls = { ca = support.env("LAB_MYSQL_CA") }
   local failure = t.raises("mysql.tls", nil, function() support.connect(login):query("SELECT 1") end)
-  t.equal(failure.message:match("; the server's.*"), "; the server's TLS is too old (opshost needs TLS 1.2): upgrade the "
+  t.equal(failure.message:match("; the server's.*"),
+    "; the server's TLS is too old (opshost needs TLS 1.2): upgrade the "
     .. "server, or connect through SSH with `via` instead of `tls`")
   -- A connection with `tls` never falls back to an unencrypted dump.
   local result = support.eval(("mysql.dump(mysql.connect{ port = %d, user = 'visitor', password = 'lab-visitor', "

@@ -122,7 +122,8 @@ test("a server of the other product is queried with its own commands, and is not
   if support.is_mariadb then return end  -- it has one statement for all versions
   local older = mysql.connect({ socket = support.env("LAB_MYSQL_OLDER_SOCKET"), user = "root" })
   support.follow(replica, replica:replica_status().applied)
-  t.raises("mysql.other_primary", nil, function() replica:wait_caught_up(older, { timeout = "20s", every = "50ms" }) end)
+  t.raises("mysql.other_primary", nil, function() replica:wait_caught_up(older, { timeout = "20s", every = "50ms" })
+    end)
   support.follow(replica)
   replica:wait_caught_up(primary, { timeout = "20s", every = "50ms" })
 end)
