@@ -24,7 +24,7 @@ Intended differences from kubectl:
 - Servers before 1.25 drop a misspelled field of `create`, `set`, `patch` and `edit` without an error.
 - `drain` refuses before it cordons, and always leaves the pods of DaemonSets.
 - `Pod:logs`, `run` and `read` need `container` for a pod with several containers and no default.
-- `Pod:run`, `read` and `forward` use WebSocket, so they need `get` beside `create` on `pods/exec` or `pods/portforward`.
+- `Pod:run`, `read` and `forward` use WebSocket: they need `get` beside `create` on `pods/exec` or `pods/portforward`.
 - The id-token of the auth-provider `oidc` is used until it expires, but not refreshed.
 - A credential plugin gets no terminal. Its stderr is shown, and once it has written there it has 15 minutes, not one.
 - A kubeconfig that everybody may write, or that another file of `KUBECONFIG` contradicts, is refused.]],

@@ -12,4 +12,5 @@ group_obstacle() { conda_obstacle conda-mysql80; }
 MYSQL_DATADIR=mysql80-datadir
 mysql_home() { echo "$(artefact conda-mysql80)/usr"; }
 # This build defaults to utf8mb3, unlike Oracle's.
+# shellcheck disable=SC2031  # the subshells of the library change it only for one server
 MYSQL_OPTIONS+=(--character-set-server=utf8mb4 --collation-server=utf8mb4_0900_ai_ci)

@@ -25,8 +25,8 @@ function differential.with_names(fn)
   if not ok then error(failure, 0) end
 end
 
--- Each setting has the flags of `docker run`, and the options of Engine:create if there are any. At most one setting of a
--- group is used.
+-- Each setting has the flags of `docker run`, and the options of Engine:create if there are any. At most one setting
+-- of a group is used.
 local function settings(folder, neighbour)
   local text = ({ "a b", "中文", "x=y", "'\"\\", "two\nlines", "", "$HOME" })[math.random(7)]
   return {
@@ -83,7 +83,8 @@ local function choose(all, only_with_options)
   return flags, options
 end
 
-local SEEN_INSIDE = [[id; pwd; ulimit -n; ulimit -Hn; grep -E '^(Cap|NoNewPrivs)' /proc/1/status; tr '\0' ' ' </proc/1/cmdline
+local SEEN_INSIDE = [[id; pwd; ulimit -n; ulimit -Hn; grep -E '^(Cap|NoNewPrivs)' /proc/1/status
+  tr '\0' ' ' </proc/1/cmdline
   tr '\0' '\n' </proc/1/environ | grep -v '^HOSTNAME=\|^DB_NAME=' | sort; cat /etc/resolv.conf /proc/1/oom_score_adj
   grep -w 'db\|db.test' /etc/hosts; cut -d ' ' -f 5,6 /proc/1/mountinfo | sort; ls /sys/class/net; cat /etc/file; true]]
 

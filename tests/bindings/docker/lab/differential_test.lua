@@ -12,7 +12,9 @@ differential.test(1, 5)
 test("a container in a crash loop has an exit code, and does not count as running", function()
   lab.with_container({ restart = "always", command = { "sh", "-c", "sleep 0.3; exit 3" } }, function(container)
     differential.wait_for(container:name(), "{{gt .RestartCount 0}}", "true")
-    local failure = t.raises("wait.timeout", nil, function() container:wait_running { timeout = "8s", every = "20ms" } end)
+    local failure = t.raises("wait.timeout", nil, function()
+      container:wait_running { timeout = "8s", every = "20ms" }
+    end)
     t.truthy(failure.message:find(", restart count %d"), failure.message)
     differential.wait_for(container:name(), "{{.State.Status}} {{gt .RestartCount 4}}", "restarting true")
     local status = container:status()
@@ -68,14 +70,19 @@ end)
 test("read_file gives what the container reads, after a mounted file or directory was replaced on the host", function()
   local folder = machine.temp()
   machine.mkdir(folder .. "/release")
-  for _, file in ipairs { "/alone", "/release/file", "/release/removed" } do machine.write_file(folder .. file, "old\0\255") end
+  for _, file in ipairs { "/alone", "/release/file", "/release/removed" } do
+    machine.write_file(folder .. file, "old\0\255")
+  end
   lab.with_container({ volumes = { folder .. "/alone:/etc/alone", folder .. "/release:/app" } }, function(container)
     container:run { "ln", "-s", "/etc/alone", "/link" }
     machine.run { "mv", folder .. "/release", folder .. "/release.old" }
     machine.mkdir(folder .. "/release")
-    for _, file in ipairs { "/alone", "/release/file", "/release/added" } do machine.write_file(folder .. file, "new") end
+    for _, file in ipairs { "/alone", "/release/file", "/release/added" } do
+      machine.write_file(folder .. file, "new")
+    end
     for _, path in ipairs { "/etc/alone", "/link", "/app/file", "/app/removed" } do
-      t.equal({ container:read_file(path), docker { "exec", container:name(), "cat", path } }, { "old\0\255", "old\0\255" })
+      t.equal({ container:read_file(path), docker { "exec", container:name(), "cat", path } },
+        { "old\0\255", "old\0\255" })
     end
     t.raises("docker.not_found", nil, function() container:read_file("/app/added") end)
     t.raises("docker.too_large", nil, function() container:read_file("/app/file", { max_size = 4 }) end)

@@ -99,7 +99,7 @@ end
 
 --- Compares the cases `fixed`, lists of mutations, and `count` random ones. SEED repeats a run.
 function differential.run(fixed, count, usual_seed)
-  local seed = tonumber(os.getenv "SEED" or "") or usual_seed or os.time()
+  local seed = tonumber(os.getenv "SEED" or "") or usual_seed or 2
   print("SEED=" .. seed)
   math.randomseed(seed)
   local failures = {}

@@ -1,7 +1,6 @@
 -- Differential test against the mysql client: random server settings, tables and values go to opshost and to the
 -- client, and the resulting states are compared. SEED=N repeats a run.
 local machine = require "local"
-local mysql = require "mysql"
 local ops = require "ops"
 local support = require "bindings.mysql.lab.support"
 local t = require "testing"
@@ -203,7 +202,8 @@ local function compare_dumps(case)
     support.recreate(admin, "DATABASE", database, "CHARACTER SET " .. case.default)
   end
   machine.run({ "sh", "-c", [[PATH=$1 mysqldump --no-defaults -uroot -S "$3" --loose-set-gtid-purged=OFF --hex-blob \
-    --default-character-set=utf8mb4 by_client | PATH=$2 mysql --no-defaults -uroot -S "$3" --binary-mode copy_by_client]],
+    --default-character-set=utf8mb4 by_client |
+    PATH=$2 mysql --no-defaults -uroot -S "$3" --binary-mode copy_by_client]],
     "sh", dumper, restorer, SOCKET }, { accept = { 0, 1 } })
   local path = folder .. "/dump.sql"
   local dumped = support.eval(("mysql.dump(db, %q)"):format(path),

@@ -166,8 +166,8 @@ test("values for a generated column, which MySQL refuses, stop the dump and the 
     { database = "dump_from", clients = support.MARIADB_CLIENTS, may_fail = true })
   if not support.is_mariadb then
     t.equal(dumped.stderr:match("mysqldump wrote[^\n]*version"), "mysqldump wrote values for the generated column "
-      .. "`t`.`twice`, which MySQL refuses in a restore, so the dump was deleted; install the mysqldump of the server's "
-      .. "product and version")
+      .. "`t`.`twice`, which MySQL refuses in a restore, so the dump was deleted; install the mysqldump of the "
+      .. "server's product and version")
     t.equal({ machine.exists(path), machine.exists(path .. ".part") }, {})
     machine.run({ "/usr/bin/mysqldump", "--no-defaults", "--user=root", "--result-file=" .. path,
       "--socket=" .. support.env("LAB_MYSQL_PRIMARY_SOCKET"), "dump_from" })

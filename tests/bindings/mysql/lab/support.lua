@@ -45,7 +45,8 @@ local OPSHOST = machine.read({ "sh", "-c", "readlink /proc/$PPID/exe" }).stdout:
 --- Runs Lua code in another opshost, with `mysql` and with `db`, a server as root. `options`: {server, database,
 --- clients = its PATH, may_fail}.
 function support.eval(code, options)
-  local start = ("local mysql = require 'mysql'; local db = mysql.connect{ socket = %q, user = 'root', database = %q }; ")
+  local start = ("local mysql = require 'mysql'; "
+    .. "local db = mysql.connect{ socket = %q, user = 'root', database = %q }; ")
     :format(env("LAB_MYSQL_" .. (options.server or "PRIMARY") .. "_SOCKET"), options.database or "")
   return machine.run({ OPSHOST, "eval", start .. code }, { env = { PATH = options.clients },
     accept = options.may_fail and { 0, 2 } or nil })

@@ -73,7 +73,8 @@ local function apply_locally(uid, root, cases)
     local cases = data.from_json(os.getenv "CASES")
     print(data.to_json(loadstring(%q)(call, %q, cases)))]]):format(APPLY, root)
   -- By its descriptor, because the user may have no access to the folder of the binary.
-  local line = 'cd / && exec setpriv --reuid "$0" --regid "$0" --clear-groups /proc/self/fd/3 eval "$1" 3</proc/$PPID/exe'
+  local line = 'cd / && exec setpriv --reuid "$0" --regid "$0" --clear-groups '
+    .. '/proc/self/fd/3 eval "$1" 3</proc/$PPID/exe'
   return data.from_json(machine.run({ "sh", "-c", line, tostring(uid), script },
     { env = { CASES = data.to_json(cases), HOME = "/nonexistent" }, timeout = "5m" }).stdout)
 end
@@ -112,8 +113,8 @@ function compared.writes(count)
   end
 end
 
-local PIECES = { "a", " ", "'", '"', "\\", "\\\\", "\n", "\n\n", "\t", "!", "!!", "$HOME", "`id`", "$(id)", "*", "~", "#",
-  ";", "&", "|", "{a,b}", "(", "%s", "=", "-n", "中", "\255", "\r", "^", "\\\n" }
+local PIECES = { "a", " ", "'", '"', "\\", "\\\\", "\n", "\n\n", "\t", "!", "!!", "$HOME", "`id`", "$(id)", "*", "~",
+  "#", ";", "&", "|", "{a,b}", "(", "%s", "=", "-n", "中", "\255", "\r", "^", "\\\n" }
 
 local function random_text()
   local pieces = {}
@@ -133,9 +134,11 @@ end
 
 -- The reference is ssh with a silent bash as the login.
 local function result_of_ssh(command, options)
-  local words = { options.as_user and "sudo -u " .. options.as_user or "", "env", quoted("VALUE=" .. options.env.VALUE) }
+  local words = { options.as_user and "sudo -u " .. options.as_user or "", "env",
+    quoted("VALUE=" .. options.env.VALUE) }
   for _, word in ipairs(command) do words[#words + 1] = quoted(word) end
-  return machine.run({ "ssh", "-F", "none", "-o", "BatchMode=yes", "-o", "UserKnownHostsFile=" .. lab.env "LAB_SSH_KNOWN_HOSTS",
+  return machine.run({ "ssh", "-F", "none", "-o", "BatchMode=yes",
+    "-o", "UserKnownHostsFile=" .. lab.env "LAB_SSH_KNOWN_HOSTS",
     "-i", lab.env "LAB_SSH_KEY", "-p", lab.env "LAB_SSH_PORT", "keyonly@127.9.0.1", table.concat(words, " ") },
     { stdin = options.stdin, accept = "any" })
 end

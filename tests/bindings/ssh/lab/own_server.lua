@@ -35,7 +35,7 @@ end
 local STARTUP_FILES = { ".bashrc", ".zshenv", ".cshrc", ".config/fish/config.fish" }
 
 --- A `prepare` for with_sshd that changes the login of the user keyonly, which gets an empty home.
---- login.shell: its shell; login.startup: a line for the shell's startup file; login.sudoers: a further line of sudoers.
+--- login.shell: its shell; login.startup: a line for the shell's startup file; login.sudoers: one more line of sudoers.
 function own.login(login)
   local folder = machine.temp()
   local passwd = machine.read_file "/etc/passwd"
