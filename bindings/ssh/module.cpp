@@ -261,7 +261,7 @@ void declare(Module& module) {
       "Differences from ssh and from `local`:\n\n"
       "- FIDO keys do not work. With libssh2 1.10 (`opshost version --libs`) a host needs a key other than RSA.\n"
       "- A host's certificate takes a second connection, and has to name the host.\n"
-      "- What a login prints before the command starts (.bashrc) is not part of the output.\n"
+      "- What a login (.bashrc) or sudo prints before the command starts is not part of the output.\n"
       "- A login that does not start the command (nologin, ForceCommand) raises ssh.shell.\n"
       "- A tracked command that SIGINT or SIGPIPE ends has the exit code 128 + the signal's number. With requiretty in "
       "sudoers, every command with as_user has this for all signals.\n"

@@ -296,9 +296,10 @@ Awaitable<std::optional<std::string>> read_inside(Call& call, Container& contain
   try {
     result = co_await container.run(call, std::move(command), std::move(reading));
   } catch (const Error& error) {
-    // Without `cat`, Docker reports an exit code and Podman an error of its own.
+    // The error for a missing `cat` depends on the engine.
     const auto& code = error.code();
-    if (code != "docker.exit" && code != "docker.not_running" && code != "docker.server") throw;
+    if (code != "docker.exit" && code != "docker.not_found" && code != "docker.not_running" && code != "docker.server")
+      throw;
     const auto complaint = text_field(error.detail(), "stderr");
     if (complaint.starts_with("cat: ") && complaint.ends_with("No such file or directory\n"))
       throw no_such_path(container, path);

@@ -89,7 +89,7 @@ local SEEN_INSIDE = [[id; pwd; ulimit -n; ulimit -Hn; grep -E '^(Cap|NoNewPrivs)
   grep -w 'db\|db.test' /etc/hosts; cut -d ' ' -f 5,6 /proc/1/mountinfo | sort; ls /sys/class/net; cat /etc/file; true]]
 
 local function without_empty(value)
-  if type(value) ~= "table" then return (value ~= "" and value ~= 0 and value) or nil end
+  if type(value) ~= "table" then return (value ~= "" and value ~= 0 and value ~= ops.null and value) or nil end
   local kept = {}
   for key, inner in pairs(value) do kept[key] = without_empty(inner) end
   return next(kept) and kept or nil
@@ -108,7 +108,7 @@ local function state(name)
   for _, mount in ipairs(inspected.Mounts) do mounts[mount.Destination] = { mount.Type, mount.Source, mount.RW } end
   for network, joined in pairs(inspected.NetworkSettings.Networks) do
     local aliases = {}
-    for _, alias in ipairs(joined.Aliases or {}) do aliases[alias] = alias ~= inspected.Id:sub(1, 12) end
+    for _, alias in ipairs(without_empty(joined.Aliases) or {}) do aliases[alias] = alias ~= inspected.Id:sub(1, 12) end
     networks[network] = { joined = true, aliases = aliases, address = joined.IPAMConfig }
   end
   return without_empty { config = config, host = host, mounts = mounts, networks = networks,

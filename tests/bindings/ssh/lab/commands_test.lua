@@ -33,8 +33,8 @@ end)
 test("env and cwd", function()
   local result = host:read(ops.shell "echo $GREETING; pwd", { env = { GREETING = "it's me" }, cwd = "/usr/lib" })
   t.equal(result.stdout, "it's me\n/usr/lib\n")
-  t.raises("ssh.cwd", name .. ': cwd "/no/such" cannot be entered; stderr: bash: line 1: cd: /no/such: '
-    .. "No such file or directory", function() host:read({ "pwd" }, { cwd = "/no/such" }) end)
+  t.raises("ssh.cwd", name .. ': cwd "/no/such" cannot be entered; stderr: /bin/sh: 1: cd: '
+    .. "can't cd to /no/such", function() host:read({ "pwd" }, { cwd = "/no/such" }) end)
 end)
 
 test("an exit code that is not accepted raises, with the result as detail", function()
@@ -202,7 +202,7 @@ test("what no shell can be given is refused before anything is sent", function()
 end)
 
 test("a command that is too long to be sent", function()
-  t.raises("usage.argument", "the command is 40051B with all that goes with it, and 32KiB can be sent: give what is "
+  t.raises("usage.argument", "the command is 40213B with all that goes with it, and 32KiB can be sent: give what is "
     .. "large by stdin or in a file", function() host:run({ "echo", ("x"):rep(40000) }) end)
   t.equal(#host:run({ "echo", ("x"):rep(32000) }).stdout, 32001)
 end)

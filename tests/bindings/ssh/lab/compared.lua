@@ -145,6 +145,11 @@ end
 
 local function essence(result) return { result.exit_code, result.stdout, result.stderr } end
 
+-- An intended difference: what sudo prints before the command starts is left out.
+local function without_sudo_warning(result)
+  return { result.exit_code, result.stdout, (result.stderr:gsub("^sudo: unable to resolve host [^\n]*\n", "")) }
+end
+
 --- Runs `count` commands in each login shell, with a random greeting and random settings of sudo.
 function compared.commands(count)
   for _, shell in ipairs { "/bin/bash", "/bin/dash", "/usr/bin/zsh", "/usr/bin/tcsh", "/usr/bin/fish" } do
@@ -155,7 +160,8 @@ function compared.commands(count)
       for _ = 1, count do
         local command, options = random_command()
         local case = { login, command, options.env, options.as_user or false, options.tracked }
-        t.equal({ case, essence(host:run(command, options)) }, { case, essence(result_of_ssh(command, options)) })
+        t.equal({ case, essence(host:run(command, options)) },
+          { case, without_sudo_warning(result_of_ssh(command, options)) })
       end
     end)
   end

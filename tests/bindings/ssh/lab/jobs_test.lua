@@ -121,8 +121,9 @@ test("what a login prints by itself is no answer and no output of a tracked comm
     -- Who gets no answer cannot tell what was done.
     host:write_file(home .. "/.bashrc", "echo not here; exit 0\n")
     local key = unique "unanswered"
-    local unanswered = t.raises("ssh.job_unknown", name .. ": job " .. key .. ": the host does not answer for it; "
-      .. "nothing on stderr; stdout: not here", function() host:run({ "true" }, { tracked = key }) end)
+    local unanswered = t.raises("ssh.shell", name .. ": command: the login did not start it: check the user's login "
+      .. "shell, its startup files, and ForceCommand; nothing on stderr; stdout: not here",
+      function() host:run({ "true" }, { tracked = key }) end)
     t.equal(unanswered.maybe_applied, true)
   end)
   host:delete(home .. "/.bashrc")
