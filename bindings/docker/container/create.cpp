@@ -1,6 +1,7 @@
 #include "bindings/docker/container/create.hpp"
 
 #include "bindings/docker/container/cpu_limit.hpp"
+#include "bindings/docker/container/ports.hpp"
 #include "bindings/docker/created.hpp"
 #include "bindings/docker/engine/images.hpp"
 #include "bindings/docker/parsed.hpp"
@@ -20,15 +21,6 @@ Value map_of(const std::map<std::string, std::string>& texts) {
   ValueMap map;
   for (const auto& [name, text] : texts) map.emplace_back(name, text);
   return map;
-}
-
-/// Converts "127.0.0.1:80", "[::1]:80" or "80" to a port binding.
-Value binding_of(const std::string& text) {
-  const auto colon = text.rfind(':');
-  if (colon == std::string::npos) return ValueMap{{"HostPort", text}};
-  std::string ip = text.substr(0, colon);
-  if (ip.starts_with('[') && ip.ends_with(']')) ip = ip.substr(1, ip.size() - 2);
-  return ValueMap{{"HostIp", ip}, {"HostPort", text.substr(colon + 1)}};
 }
 
 /// Fields set by the script override ours.
@@ -51,8 +43,7 @@ ValueMap host_config_of(const CreateOptions& options, int version) {
   if (options.memory) host.emplace_back("Memory", options.memory->bytes);
   if (options.cpus) add_cpu_limit(host, *options.cpus, version >= kCpusSince);
   if (options.init) host.emplace_back("Init", true);
-  ValueMap bindings;
-  for (const auto& [port, at] : options.ports) bindings.emplace_back(port, ValueList{binding_of(at)});
+  ValueMap bindings = port_bindings(options.ports);
   if (!bindings.empty()) host.emplace_back("PortBindings", std::move(bindings));
   add_further(host, options.host_config, "host_config");
   return host;
@@ -69,7 +60,7 @@ ValueMap config_of(const CreateOptions& options, int version) {
   for (const auto& [name, value] : options.env) env.emplace_back(name + "=" + net::reveal(value));
   if (!env.empty()) config.emplace_back("Env", std::move(env));
   ValueMap exposed;
-  for (const auto& [port, at] : options.ports) exposed.emplace_back(port, ValueMap{});
+  for (const auto& [port, at] : port_bindings(options.ports)) exposed.emplace_back(port, ValueMap{});
   if (!exposed.empty()) config.emplace_back("ExposedPorts", std::move(exposed));
   config.emplace_back("HostConfig", host_config_of(options, version));
   if (options.ip) {

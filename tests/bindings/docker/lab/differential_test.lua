@@ -105,3 +105,24 @@ test("text that is not UTF-8 is refused, because Docker would change it", functi
       function() container:recreate { env = { A = "\255" } } end)
   end)
 end)
+
+test("ports are published as by docker create, and never on all addresses by mistake", function()
+  differential.with_names(function(name)
+    local ours, theirs = name "ours", name "theirs"
+    engine:create { name = ours, image = lab.image, command = { "true" },
+      ports = { ["90-92/udp"] = "127.0.0.1:18090-18092", ["80/tcp"] = "[::1]:18080", ["70-71/tcp"] = "127.0.0.1:" } }
+    docker { "create", "--name", theirs, "-p", "127.0.0.1:18090-18092:90-92/udp", "-p", "[::1]:18080:80",
+      "-p", "127.0.0.1::70-71", lab.image, "true" }
+    local template = "{{json .HostConfig.PortBindings}} {{json .Config.ExposedPorts}}"
+    t.equal(docker { "inspect", "-f", template, ours }, docker { "inspect", "-f", template, theirs })
+  end)
+  for published, why in pairs {
+    ["localhost:80-81"] = '"localhost" is not an IP address; write it like "127.0.0.1:8080"',
+    ["127.0.0.1:8080:80"] = '"127.0.0.1:8080" is not an IP address; write it like "127.0.0.1:8080"',
+    ["8080-8089"] = "both ranges have to have the same number of ports",
+  } do
+    t.raises("usage.argument", ('ports["80-81/tcp"] = "%s": %s'):format(published, why), function()
+      engine:create { image = lab.image, ports = { ["80-81/tcp"] = published } }
+    end)
+  end
+end)
