@@ -49,7 +49,8 @@ local CLASSES = {
     "already been used", "unterminated quote", "unmatched quote", "missing terminating", "missing '}'s",
     "no vip specified", "both use vrid", "unknown interface!", "not supported in strict mode", "if interface omitted",
     "must have unicast_src_ip or interface" } },
-  { "notes", { "security violation", "since own interface", "without any unicast peers", "deprecated" } },
+  { "notes", { "security violation", "since own interface", "without any unicast peers", "deprecated",
+    "cannot track route", "rule has no preference" } },
   { "skipped", { "^starting ", "^opening file", "^running on ", "^command line", "^configuration file",
     "^keepalived v", "^%s*$",
     -- What the shell says of a test that 2.2.7 ends itself, where scripts run as another user.

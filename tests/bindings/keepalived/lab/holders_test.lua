@@ -64,3 +64,12 @@ test("an edit refuses only the changed lines that it adds", lab.mended(function(
   end)
   t.truthy(not failure.message:find "nat_mask", failure.message)
 end))
+
+test("routes and rules that keepalived only comments on are not refused", lab.mended(function()
+  lab.write_conf("a", { "  track_script", "  virtual_routes {\n    192.0.2.0/24 via 10.92.0.1\n  }\n"
+    .. "  virtual_rules {\n    from 10.92.0.100 table 5\n  }\n%0" })
+  local a = lab.pair().a
+  t.equal({ a:test_conf().changed, #a:reload().instances[1].addresses }, { {}, 1 })
+  lab.write_conf("a", { "  virtual_routes.-  track_script", "  track_script" })
+  a:reload()
+end))

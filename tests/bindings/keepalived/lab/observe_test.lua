@@ -24,7 +24,8 @@ test("the backup names the primary", function()
 end)
 
 test("without details no signal is sent, and the state is unknown", function()
-  lab.a:run { "touch", "/tmp/keepalived.data" }
+  -- A daemon that another test has frozen writes its dump later, when nobody waits for it.
+  lab.a:run { "sh", "-c", "rm -f /tmp/keepalived*; touch /tmp/keepalived.data" }
   local status = keepalived.node(lab.a):status { details = false }
   t.equal({ status.running, status.addresses, status.instances[1].state }, { true, { lab.address }, "unknown" })
   t.equal(lab.a:stat("/tmp/keepalived.data").size, 0)
