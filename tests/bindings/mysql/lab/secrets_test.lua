@@ -36,10 +36,10 @@ end)
 
 test("the password of replication", function()
   local replica = support.administrator("REPLICA")
-  local statement = support.is_mariadb and "CHANGE MASTER TO MASTER_PORT = ?, MASTER_PASSWORD = ?"
+  local statement = (support.is_mariadb or support.is_mysql57) and "CHANGE MASTER TO MASTER_PORT = ?, MASTER_PASSWORD = ?"
     or "CHANGE REPLICATION SOURCE TO SOURCE_PORT = ?, SOURCE_PASSWORD = ?"
   replica:stop_replica()
   replica:execute(statement, { support.port, ops.secret.env("LAB_MYSQL_REPLICATION_PASSWORD") })
   replica:start_replica()
-  t.equal(replica:replica_status().io, "running")
+  support.wait_for_replica(replica, "a login at the primary", function(status) return status.io == "running" end)
 end)
