@@ -161,7 +161,8 @@ local function check_interfaces(seen, instance, result)
     add_once(result.fatal, "the interface of %s is lo, which cannot send adverts", instance.name)
   end
   local is_ipv4 = instance.addresses[1] and not instance.addresses[1].address:find(":", 1, true)
-  if is_old and is_ipv4 and seen.interfaces[instance.interface] and not instance.unicast_source
+  -- Every host has a loopback address, so an empty list means that the addresses are not known.
+  if is_old and is_ipv4 and next(seen.addresses) and seen.interfaces[instance.interface] and not instance.unicast_source
     and not has_address_on(seen, instance.interface) then
     add_once(result.fatal, "the interface %s of %s has no IPv4 address", instance.interface, instance.name)
   end
