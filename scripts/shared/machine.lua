@@ -1,5 +1,5 @@
 -- One machine that is reached by ssh and used as root: what the machines of all products have in common. The login
--- needs sudo without a password, unless it is root.
+-- needs sudo, unless it is root.
 local ssh = require "ssh"
 
 local M = {}
@@ -45,7 +45,10 @@ end
 --- free.
 function Machine:disk(path)
   while path ~= "/" and not self:exists(path) do path = path:match("^(/.*)/[^/]+/*$") or "/" end
-  local size, free = self:read({ "df", "-B1", "--output=size,avail", path }).stdout:match("(%d+)%s+(%d+)%s*$")
+  -- The POSIX format, because df of CentOS 6 has no --output.
+  local text = self:read({ "df", "-P", "-B1", path }).stdout
+  local size, free = text:match("%s(%d+)%s+%d+%s+(%d+)%s+%d+%%%s+/[^\n]*\n$")
+  if not size then error(("%s: df printed no size for %s: %q"):format(self.name, path, text), 0) end
   return { size = tonumber(size), free = tonumber(free) }
 end
 
