@@ -24,6 +24,7 @@ struct ConnectOptions {
   std::optional<std::string> key{};
   Secret passphrase{};
   Secret password{};
+  Secret as_user_password{};
   std::optional<AgentChoice> agent{};
   net::Via via{};
   std::optional<std::string> known_hosts{};
@@ -45,6 +46,9 @@ OPSHOST_RECORD(
      "file of the private key, or of a public key whose private key is in the agent; default is ssh_config's "
      "IdentityFile, or ~/.ssh/id_*"),
     (passphrase, "passphrase of the private key, an ops.secret"), (password, "password for the login, an ops.secret"),
+    (as_user_password,
+     "password for sudo in all calls with as_user that give none, an ops.secret. In an inventory: "
+     "ssh_as_user_password or ansible_become_password"),
     (agent,
      "true: use the agent in SSH_AUTH_SOCK, or give the path of its socket; false: use none. Default is ssh_config's "
      "IdentityAgent, or the one in SSH_AUTH_SOCK. With `key`, or with IdentitiesOnly in ssh_config, only those keys "

@@ -15,7 +15,10 @@ std::optional<std::string> SudoDialog::take(std::string_view bytes, const Channe
   said_.append(bytes);
   if (const std::size_t at = said_.find(wanted_); at != std::string::npos) {
     said_.erase(0, at + wanted_.size());
-    if (password_.empty()) throw refusal("sudo asks for a password: set as_user_password");
+    if (password_.empty())
+      throw refusal(
+          "sudo asks for a password: set as_user_password, or in the inventory ssh_as_user_password to "
+          "env:NAME, file:PATH or input");
     if (gave_password_) throw refusal("sudo rejects the password");
     gave_password_ = true;
     const std::string line = password_.reveal() + "\n";

@@ -16,7 +16,7 @@ class SudoDialog {
   SudoDialog(Connection& connection, std::string user, Secret password, const CommandToken& token)
       : connection_(connection),
         user_(std::move(user)),
-        password_(std::move(password)),
+        password_(password.empty() ? connection.options().as_user_password : std::move(password)),
         wanted_(token.password_wanted()),
         began_(token.began()) {}
 

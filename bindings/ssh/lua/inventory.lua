@@ -14,6 +14,22 @@ local function check_ssh(host)
     "ansible_ssh_extra_args" } do refused_variables.check(host, name) end
 end
 
+local ANSIBLE_SUDO_PASSWORDS = { "ansible_become_password", "ansible_become_pass", "ansible_sudo_pass" }
+
+-- Ansible's variables often hold a template or a value from its vault. Those are skipped here, because the login may
+-- need no sudo; if sudo asks, its error names the variable to set.
+local function sudo_password(host)
+  local own = inventory_host.secret(host, "ssh_as_user_password", value_of(host, "ssh_as_user_password"))
+  if own then return own end
+  for _, name in ipairs(ANSIBLE_SUDO_PASSWORDS) do
+    local reference = not (host.refused and host.refused[name]) and rawget(host.vars, name)
+    if type(reference) == "string" and not reference:find("{{", 1, true) then
+      return inventory_host.secret(host, name, reference)
+    end
+  end
+  return nil
+end
+
 local function ssh_options(host, given)
   check_ssh(host)
   local options = { host = host.address, name = host.name }
@@ -22,6 +38,7 @@ local function ssh_options(host, given)
   if given.passphrase == nil then
     options.passphrase = inventory_host.secret(host, "ssh_passphrase", value_of(host, "ssh_passphrase"))
   end
+  if given.as_user_password == nil then options.as_user_password = sudo_password(host) end
   options.via = inventory_host.way_to(host, given)
   return inventory_host.variables(host, "ssh", {}, options)
 end

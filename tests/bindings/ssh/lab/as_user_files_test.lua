@@ -105,7 +105,8 @@ test("sudo's password goes over stdin, where no list of processes shows it", fun
   local password = ops.secret.env "LAB_SSH_PASSWORD"
   local other = lab.connect_bare { user = lab.env "LAB_SSH_PASSWORD_USER", password = password }
   local before = "lab@127.9.0.1:12222: command: cannot become root: "
-  t.raises("ssh.as_user", before .. "sudo asks for a password: set as_user_password",
+  t.raises("ssh.as_user", before .. "sudo asks for a password: set as_user_password, or in the inventory "
+    .. "ssh_as_user_password to env:NAME, file:PATH or input",
     function() other:read_file("/etc/shadow", ROOT) end)
   t.raises("ssh.as_user", before .. "sudo rejects the password", function()
     other:read_file("/etc/shadow", as_root { as_user_password = ops.secret.command { "echo", "wrong" } })
@@ -157,4 +158,28 @@ test("a host without the program sftp-server says so", function()
   host:run({ "umount", place }, ROOT)
   t.equal({ ok, failure.code, failure.message }, { false, "ssh.channel", "keyonly@127.9.0.39:12222: channel: the host "
     .. "has no sftp-server, which as_user needs for files: install openssh-sftp-server" })
+end)
+
+test("the inventory gives sudo's password to all calls of a connection", function()
+  local function connect(variables)
+    local file = machine.temp() .. "/hosts.ini"
+    machine.write_file(file, ("db address=127.9.0.1 port=%s user=lab key=%s known_hosts=%s %s\n"):format(
+      lab.env "LAB_SSH_PORT", lab.env "LAB_SSH_KEY", lab.env "LAB_SSH_KNOWN_HOSTS", variables))
+    return require("ssh").connect(require("ops.inventory").load(file):host "db")
+  end
+  for _, name in ipairs { "ssh_as_user_password", "ansible_become_password", "ansible_become_pass" } do
+    local db = connect(name .. "=env:LAB_SSH_PASSWORD")
+    t.truthy(db:read_file("/etc/shadow", ROOT):find "root:")
+    t.equal(db:run({ "id", "-un" }, { as_user = "root", tracked = true }).stdout, "root\n")
+    t.raises("ssh.as_user", "lab@127.9.0.1:12222: command: cannot become root: sudo rejects the password", function()
+      db:read({ "id" }, { as_user = "root", as_user_password = ops.secret.hide "wrong" })
+    end)
+  end
+  -- What only Ansible can use does not stop a login that needs no sudo.
+  for _, value in ipairs { '"{{ vault_sudo }}"', "plain" } do
+    local db = connect("ansible_become_password=" .. value)
+    t.equal(db:read({ "id", "-un" }).stdout, "lab\n")
+    t.raises("ssh.as_user", nil, function() db:read({ "id" }, ROOT) end)
+  end
+  t.raises("inventory.plain_secret", nil, function() connect "ssh_as_user_password=plain" end)
 end)

@@ -94,7 +94,10 @@ TEST_CASE_FIXTURE(SudoFixture, "sudo: a wrong password, and none") {
   const std::string before = "lab@127.9.0.1:12222: command: cannot become root: ";
   Error error = error_of([&] { run({"id"}); });
   CHECK(error.code() == "ssh.as_user");
-  CHECK(error.message() == before + "sudo asks for a password: set as_user_password");
+  CHECK(error.message() ==
+        before +
+            "sudo asks for a password: set as_user_password, or in the inventory ssh_as_user_password to "
+            "env:NAME, file:PATH or input");
 
   as_root.as_user_password = Secret("not the password", "test");
   error = error_of([&] { run({"id"}); });
