@@ -1,6 +1,7 @@
 -- opshost run tianqing.cdn_cache --inventory FILE --target CLUSTER: has darwin-cdn keep its cache on the machines'
 -- disks, with one pod on each machine, for emergencies in which updates of the clients use up the network. A rollback
 -- of the run gives the deployment its old settings; the folders stay.
+local assumptions = require "tianqing.assumptions"
 local deployment_steps = require "tianqing.deployment_steps"
 local ops = require "ops"
 local procedure = require "ops.procedure"
@@ -122,6 +123,7 @@ local function run(ctx, p)
     local replicas = cdn:inspect().spec.replicas
     return replicas <= #world.app, ("%d pods, %d application servers"):format(replicas, #world.app)
   end)
+  assumptions:require(ctx, world, { "root" })
   site_access.each(ctx, world.app, function(machine)
     ctx:step("make the folder", {
       done = function() return machine:exists(site.cdn_folder), site.cdn_folder end,

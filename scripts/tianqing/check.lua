@@ -11,7 +11,7 @@ local function run(ctx, p)
   local route = ctx:call("tianqing.route", { target = p.target, current = p.current, first = p.first })
   if route.is_there then return end
   local world = site_access.open(ctx, p.target)
-  local found = checks.run(ctx, world, { current = route.current, first = route.first,
+  local found = checks.run(ctx, world, { current = route.current, first = route.first, old_folder = p.old_folder,
     backup = p.backup ~= "none" and p.backup or nil, package_size = ops.bytes(site.package_size) })
   if #found.old_sabre > 0 then
     ctx:log(("the old sabre is still there (%s), and its ports clash with those of the new one; tianqing.upgrade "
@@ -28,9 +28,12 @@ return procedure.define {
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
     current = param.string { optional = true, doc = "the version that runs; default is what the site tells" },
+    old_folder = param.string {
+      optional = true, doc = "where the package of the version that runs is unpacked; default: its usual folder",
+    },
     first = param.string { optional = true, doc = "the version that was installed first; default: it is asked" },
     backup = param.string { default = site.data, doc = "the folder for the installer's backup; none: without one" },
   },
-  uses = { ssh = "observe", k8s = "observe", ["local"] = "observe" },
+  uses = { ssh = "observe", k8s = "observe", http = "observe", ["local"] = "observe" },
   run = run,
 }

@@ -24,11 +24,19 @@ local function options(more)
   return all
 end
 
---- The value of a key; nil: there is none.
-function M.get(machine, key)
-  -- The key on a line, then the value.
-  return machine:read(command(key, "get", key), options()).stdout:match("^[^\n]*\n(.*)\n$")
+--- Reads the output of "etcdctl get KEY": nothing if there is no such key, else the key on a line and then the value.
+function M.value_in(text, key)
+  if text == "" then return nil end
+  local name, value = text:match("^([^\n]*)\n(.*)\n$")
+  if name ~= key then
+    error(("the output of etcdctl for %s has an unknown format: %q; check etcdctl in tianqing.site"):format(key,
+      text:sub(1, 200)), 0)
+  end
+  return value
 end
+
+--- The value of a key; nil: there is none.
+function M.get(machine, key) return M.value_in(machine:read(command(key, "get", key), options()).stdout, key) end
 
 --- Sets a key, or deletes it if the value is nil. Call it in a step.
 function M.set(machine, key, value)

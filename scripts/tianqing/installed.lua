@@ -1,4 +1,5 @@
 -- Which versions a site has and had, as far as the first application server and the images tell. Changes nothing.
+local paths = require "tianqing.paths"
 local site = require "tianqing.site"
 local versions = require "tianqing.versions"
 
@@ -15,6 +16,27 @@ function M.from_logs(machine)
     if versions.is_version(version) then list[#list + 1] = version end
   end
   return versions.sort(list)
+end
+
+--- Whether a package was installed directly in `site.packages`. Its folder does not tell its version.
+function M.has_unnamed(machine) return machine:exists(paths.in_folder(site.packages).log) end
+
+--- The folder with the package of the version that runs; or nil and the reason. `given`: by the operator, or nil.
+function M.find_folder(machine, current, given)
+  local folder = given or paths.of(current).folder
+  if not given and not machine:exists(folder) and #M.from_logs(machine) == 0 then folder = site.packages end
+  local client = paths.in_folder(folder).saas .. "/darwin-client"
+  if folder:find("^/") and machine:exists(client) then return folder end
+  return nil, ("%s has no %s; give the absolute path of the folder in which the package of %s was unpacked with "
+    .. "--old-folder"):format(machine.name, client, current)
+end
+
+--- The same as a fact; refuses if there is none.
+function M.folder(ctx, world, current, given)
+  return ctx:fact("folder of the old package", function()
+    local folder, problem = M.find_folder(world.first, current, given)
+    return folder or ctx:refuse(problem)
+  end)
 end
 
 --- The product's versions in the names of images, oldest first, and how many workloads have each: two tables.
@@ -39,12 +61,14 @@ end
 function M.read(machine, workloads)
   local logs = M.from_logs(machine)
   local images, counts = M.from_images(workloads)
-  local parts = {}
+  local parts, has_unnamed = {}, M.has_unnamed(machine)
   for i, version in ipairs(images) do parts[i] = ("%s (%d workloads)"):format(version, counts[version]) end
   return {
-    newest = logs[#logs], oldest = logs[1], agreed = #logs > 0 and #images == 1 and images[1] == logs[#logs],
+    newest = logs[#logs], oldest = not has_unnamed and logs[1] or nil,
+    agreed = #logs > 0 and #images == 1 and images[1] == logs[#logs],
     seen = ("installed from %s: %s; in names of images: %s"):format(site.packages,
-      #logs > 0 and table.concat(logs, ", ") or "nothing", #parts > 0 and table.concat(parts, ", ") or "no version"),
+      #logs > 0 and table.concat(logs, ", ") or "nothing", #parts > 0 and table.concat(parts, ", ") or "no version")
+      .. (has_unnamed and "; a package of an unknown version was installed directly in that folder" or ""),
   }
 end
 

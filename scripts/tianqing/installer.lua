@@ -110,8 +110,8 @@ local function watch(world, about, over)
 end
 
 local function install(world, about)
-  local new, old = paths.of(about.to), paths.of(about.from)
-  return world.first:run({ "sh", "-ec", INSTALL, new.update, old.folder, new.folder, about.template, about.user,
+  local new = paths.of(about.to)
+  return world.first:run({ "sh", "-ec", INSTALL, new.update, about.old_folder, new.folder, about.template, about.user,
     ("%d"):format(about.port), about.backup or "false", new.begun }, {
     -- Tracked or not at all: it must not depend on the connection.
     stdin = about.password(), max_output = "64KiB", timeout = "7d", tracked = true,
@@ -155,7 +155,8 @@ local function changes_so_far(world, before)
 end
 
 --- Runs the installer. Fields of `about`:
----   from, to, template   the version that runs, the new one, and the path of the last installation's template
+---   old_folder           where the package of the version that runs is
+---   to, template         the new version, and the path of the last installation's template
 ---   user, port           the login on all machines; `password()` returns its password
 ---   backup               the folder for its backup; nil: it makes none
 ---   before               the workloads before

@@ -2,6 +2,7 @@
 -- services take, for emergencies after an upgrade. `--no-enable` takes the limit away. A rollback of the run puts the
 -- values from before back.
 local arguments = require "tianqing.arguments"
+local assumptions = require "tianqing.assumptions"
 local deployment_steps = require "tianqing.deployment_steps"
 local etcd = require "tianqing.etcd"
 local ops = require "ops"
@@ -105,6 +106,7 @@ local function run(ctx, p)
   if p.requests and p.requests < 1 then ctx:refuse("--requests has to be 1 or more") end
   local world = site_access.open(ctx, p.target)
   site_access.check_nodes(ctx, world)
+  assumptions:require(ctx, world, { "etcd" })
   local limited = p.service and limit_service(ctx, world, p) or limit_all(ctx, world, p)
   if p.enable then look_at_logs(ctx, limited) end
 end

@@ -21,12 +21,19 @@ function Machine:unit(name)
   return status and status.state
 end
 
---- Reads the output of "ss -ltnp": a list of {port, program}, each port once.
+local function unknown_output(program, text)
+  error(("the output of %s has an unknown format: %q"):format(program, text:sub(1, 200)), 0)
+end
+
+--- Reads the output of "ss -ltnp": a list of {port, program}, each port once. Raises for any other text, which must not
+--- count as "nothing listens".
 function M.listeners(text)
   local list, known = {}, {}
-  for line in text:gmatch("[^\n]+") do
-    local port = tonumber(line:match("^LISTEN%s+%d+%s+%d+%s+%S+:(%d+)%s"))
-    if port and not known[port] then
+  local rows = text:match("^State%s+Recv%-Q[^\n]*\n(.*)$")
+  if not rows or not text:find("\n$") then unknown_output("ss", text) end
+  for line in rows:gmatch("[^\n]+") do
+    local port = tonumber(line:match("^LISTEN%s+%d+%s+%d+%s+%S+:(%d+)%s")) or unknown_output("ss", line)
+    if not known[port] then
       list[#list + 1] = { port = port, program = line:match('users:%(%("([^"]+)"') or "unknown" }
       known[port] = true
     end
@@ -40,6 +47,7 @@ function Machine:listeners() return M.listeners(self:read({ "ss", "-ltnp" }).std
 
 --- How many containers a list of processes has ("STATE WORDS..."), by their shims. These survive Docker.
 function M.containers(text)
+  if not text:find("^STAT%s+COMMAND *\n.*\n$") then unknown_output("ps", text) end
   local count = 0
   for line in text:gmatch("[^\n]+") do
     if line:find("^[^Z%s]%S*%s+%S*containerd%-shim") then count = count + 1 end
@@ -54,6 +62,17 @@ function Machine:containers() return M.containers(self:read({ "ps", "-eo", "stat
 function Machine:answers()
   local answers = self.ssh:alive()
   return answers, self.name .. (answers and " answers" or " does not answer")
+end
+
+--- Reads the answer of `docker info` for LiveRestoreEnabled.
+function M.has_live_restore(text)
+  if text ~= "true\n" and text ~= "false\n" then unknown_output("docker info", text) end
+  return text == "true\n"
+end
+
+--- Whether containers run on when Docker stops. Docker has to run: a client would start it.
+function Machine:has_live_restore()
+  return M.has_live_restore(self:read({ "docker", "info", "--format", "{{.LiveRestoreEnabled}}" }).stdout)
 end
 
 --- How far its clock is from that of this machine, in seconds, how exact that is, and its time zone: "+0800".

@@ -10,8 +10,10 @@ local M = {}
 ---   saas          the folder with darwin-client, which checks the platform and installs services
 ---   log           what the installation of the services has logged
 ---   begun         an empty file that is there once tianqing.upgrade has begun the installer
-function M.of(version)
-  local folder = site.packages .. "/" .. version
+function M.of(version) return M.in_folder(site.packages .. "/" .. version) end
+
+--- The same for a package that is unpacked in this folder.
+function M.in_folder(folder)
   return {
     folder = folder, plan_client = folder .. "/" .. site.plan_client, update = folder .. "/" .. site.plan_client
       .. "/update.sh", saas = folder .. "/tq_saas", log = folder .. "/tq_saas/install_saas.log",

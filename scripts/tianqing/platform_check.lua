@@ -31,11 +31,11 @@ function M.read(output)
   return found
 end
 
---- Runs the check with the version that runs, and returns {exit_code, output}.
-function M.run(machine, current, template)
+--- Runs the check of the package in `old_folder`, and returns {exit_code, output}.
+function M.run(machine, old_folder, template)
   local result = machine:read({ "./darwin-client", "install", "--data.source=local", "--execute.type=k8s",
     "--template.file=" .. template, "--actions=paas_check" },
-    { cwd = paths.of(current).saas, accept = "any", timeout = site.times.platform_check })
+    { cwd = paths.in_folder(old_folder).saas, accept = "any", timeout = site.times.platform_check })
   return { exit_code = result.exit_code, output = result.stdout .. result.stderr }
 end
 
@@ -88,9 +88,9 @@ end
 
 --- Checks the platform. Returns true if the new installer has to leave its own check out, because components fail that
 --- the site does not need. Refuses if others fail.
-function M.require_well(ctx, world, current, template)
+function M.require_well(ctx, world, old_folder, template)
   return acceptance.look(ctx, "platform check", function()
-    return accept(ctx, M.run(world.first, current, template))
+    return accept(ctx, M.run(world.first, old_folder, template))
   end)
 end
 

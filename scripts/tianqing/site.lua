@@ -1,5 +1,5 @@
--- Settings of a Tianqing V10 site: paths, units, ports, limits and times. To change them, copy this file to
--- /etc/opshost/scripts/tianqing/site.lua and edit the copy, which then replaces this one.
+-- Settings of a Tianqing V10 site: paths, units, ports, limits and times. To change one, return it from
+-- /etc/opshost/scripts/tianqing/site.lua (`opshost help overrides`).
 local site = {}
 
 -- Groups and variables of the inventory:

@@ -21,10 +21,17 @@ end
 ---   all                all machines, each once
 ---   first              the first application server
 ---   cluster            the cluster, as `k8s`
+---   is_upgrading       set by tianqing.upgrade, for which the console may be down
 function M.open(ctx, target, groups)
+  local world, problem = M.of_hosts(ctx:fact("hosts", inventory.hosts), target, groups)
+  return world or ctx:refuse(problem)
+end
+
+--- The same outside of a procedure. Returns the world, or nil and the reason.
+function M.of_hosts(hosts, target, groups)
   groups = groups or site.groups
   local world = { name = target, app = {}, db = {}, bigdata = {}, data = {}, all = {} }
-  for _, host in ipairs(ctx:fact("hosts", inventory.hosts)) do
+  for _, host in ipairs(hosts) do
     local one
     if host.name == target then world.cluster = k8s.connect(host) end
     for _, role in ipairs { "app", "db", "bigdata" } do
@@ -38,33 +45,34 @@ function M.open(ctx, target, groups)
       table.insert(world.data, one)
     end
   end
-  if not world.cluster then ctx:refuse("the inventory has no host " .. target) end
-  if #world.app == 0 then
-    ctx:refuse(("the group %s of the inventory is empty or missing"):format(groups.app))
-  end
+  if not world.cluster then return nil, "the inventory has no host " .. target end
+  if #world.app == 0 then return nil, ("the group %s of the inventory is empty or missing"):format(groups.app) end
   world.first = world.app[1]
   return world
 end
 
---- Checks that the nodes of the cluster are the application servers. It finds a wrong context, a wrong inventory, and a
---- node that nobody listed.
+--- Whether the nodes of the cluster are the application servers, and what was seen. It finds a wrong context, a wrong
+--- inventory, and a node that nobody listed.
+function M.nodes_match(world)
+  local wanted, problems = {}, {}
+  for _, one in ipairs(world.app) do wanted[one.address] = one.name end
+  for _, node in ipairs(world.cluster:nodes()) do
+    if not wanted[node.address] then
+      problems[#problems + 1] = ("the node %s (%s) is none of them"):format(node.name, node.address or "no address")
+    end
+    wanted[node.address or ""] = nil
+  end
+  for address, name in pairs(wanted) do
+    problems[#problems + 1] = ("%s (%s) is no node"):format(name, address)
+  end
+  table.sort(problems)
+  return #problems == 0, #problems == 0 and ("%d nodes"):format(#world.app) or table.concat(problems, "; ")
+    .. "; check --inventory, --limit, k8s_context, and tianqing_address of the hosts"
+end
+
+--- Requires `nodes_match`.
 function M.check_nodes(ctx, world)
-  ctx:require("the nodes of the cluster are the application servers", function()
-    local wanted, problems = {}, {}
-    for _, one in ipairs(world.app) do wanted[one.address] = one.name end
-    for _, node in ipairs(world.cluster:nodes()) do
-      if not wanted[node.address] then
-        problems[#problems + 1] = ("the node %s (%s) is none of them"):format(node.name, node.address or "no address")
-      end
-      wanted[node.address or ""] = nil
-    end
-    for address, name in pairs(wanted) do
-      problems[#problems + 1] = ("%s (%s) is no node"):format(name, address)
-    end
-    table.sort(problems)
-    return #problems == 0, #problems == 0 and ("%d nodes"):format(#world.app) or table.concat(problems, "; ")
-      .. "; check --inventory, --limit, k8s_context, and tianqing_address of the hosts"
-  end)
+  ctx:require("the nodes of the cluster are the application servers", function() return M.nodes_match(world) end)
 end
 
 --- Calls fn(machine) for each, at the same time. Returns the results in their order; the first error is raised.

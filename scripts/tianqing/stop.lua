@@ -4,6 +4,7 @@
 -- After a stop that did not finish, `opshost resume RUN` goes on with it. To bring the site back instead, give it up
 -- with `opshost resume RUN --rollback`, which starts nothing, and run tianqing.start.
 local acceptance = require "tianqing.acceptance"
+local assumptions = require "tianqing.assumptions"
 local bm_steps = require "tianqing.bm_steps"
 local installed = require "tianqing.installed"
 local levels = require "tianqing.levels"
@@ -97,6 +98,7 @@ local function choose_way(ctx, world, given)
     if given == "scripts" then
       return problem and ctx:refuse(("the scripts cannot stop this site: %s; use --way units"):format(problem)) or given
     end
+    if installed.has_unnamed(world.first) then return "units" end
     local oldest = installed.from_logs(world.first)[1]
     return (problem or oldest and not versions.has("stop_scripts", oldest)) and "units" or "scripts"
   end)
@@ -110,8 +112,7 @@ local function check_docker(ctx, world)
         local count = machine:containers()
         return count > 0 and ("%d containers run without Docker, and nothing here would stop them"):format(count) or nil
       end
-      local answer = machine:read({ "docker", "info", "--format", "{{.LiveRestoreEnabled}}" }).stdout
-      return answer:find("true", 1, true) and "it has live-restore; switch that off in /etc/docker/daemon.json, and "
+      return machine:has_live_restore() and "it has live-restore; switch that off in /etc/docker/daemon.json, and "
         .. "reload Docker" or nil
     end)
   end)
@@ -156,6 +157,7 @@ local function run(ctx, p)
     ctx:log(world.name .. " is stopped already")
     return
   end
+  assumptions:require(ctx, world, { "root", "tools" })
   check_docker(ctx, world)
   local way = choose_way(ctx, world, p.way)
   local state = state_before(ctx, world, earlier)

@@ -49,10 +49,15 @@ function M.of_upgrade(machine, folders)
   return M.choose(list)
 end
 
---- The path of the template, a fact; a person chooses between several. `current`: the version that runs.
-function M.find(ctx, world, current)
+--- The templates that may be the last installation's, as a list of paths. `old_folder`: of the version that runs.
+function M.candidates(machine, old_folder)
+  return M.choose(files(machine, { paths.last_plan_client(), paths.in_folder(old_folder).plan_client }))
+end
+
+--- The path of the template, a fact; a person chooses between several.
+function M.find(ctx, world, old_folder)
   local found = ctx:fact("templates", function()
-    local list = M.choose(files(world.first, { paths.last_plan_client(), paths.of(current).plan_client }))
+    local list = M.candidates(world.first, old_folder)
     if #list > 0 then return list end
     -- Refused in here, nothing is recorded, and a resume looks again.
     return ctx:refuse(("%s has no template of the last installation: there is neither darwin_update_template_*.yaml "

@@ -131,6 +131,7 @@ local function run(ctx, p)
     if not is_finished(ctx, world) then finish(ctx, p, world, {}, nil) end
     return
   end
+  world.is_upgrading = true
   local earlier = look_at_earlier(ctx, world)
   local secret
   local function password()
@@ -141,7 +142,7 @@ local function run(ctx, p)
   local backup = choose_way_back(ctx, p)
   local package = package_steps.find(ctx, world, versions.target, p.package)
   local found = checks.run(ctx, world, { current = route.current, first = route.first, backup = backup,
-    package_size = package.size, before = earlier.workloads })
+    package_size = package.size, before = earlier.workloads, old_folder = p.old_folder })
   package_steps.read_checksum(ctx, world, versions.target, package)
   local check_was_left_out = ctx:fact("the check was left out", function()
     return installer.check_is_left_out(world, versions.target)
@@ -161,8 +162,8 @@ local function run(ctx, p)
     installer.put_check_back(ctx, world, versions.target)
   end
   if #found.old_sabre > 0 then old_sabre.delete(ctx, world) end
-  install(ctx, world, earlier, { from = route.current, to = versions.target, template = found.template, user = p.user,
-    port = p.port, password = password, backup = backup, before = found.before })
+  install(ctx, world, earlier, { old_folder = found.old_folder, to = versions.target, template = found.template,
+    user = p.user, port = p.port, password = password, backup = backup, before = found.before })
   finish(ctx, p, world, found.before, route.current)
 end
 
@@ -180,6 +181,9 @@ return procedure.define {
     port = param.integer { default = 22, doc = "the ssh port of all machines" },
     backup = param.string { default = site.data, doc = "the folder for the installer's backup" },
     current = param.string { optional = true, doc = "the version that runs; default is what the site tells" },
+    old_folder = param.string {
+      optional = true, doc = "where the package of the version that runs is unpacked; default: its usual folder",
+    },
     first = param.string { optional = true, doc = "the version that was installed first; default: it is asked" },
   },
   uses = { ssh = "change", k8s = "destroy", http = "observe", ["local"] = "change" },

@@ -38,20 +38,48 @@ local function left_behind(before, now, from)
   return texts
 end
 
+-- How many workloads of before have another image now.
+local function count_changed(before, now)
+  local count, last = 0, nil
+  for _, row in ipairs(workloads.compare(before, now)) do
+    if row.change:find("^image of ") and row.workload ~= last then count, last = count + 1, row.workload end
+  end
+  return count
+end
+
+local function has_new_version(now) return select(2, installed.from_images(now))[versions.target] ~= nil end
+
 -- Whether every workload of before is there, those of before and the new ones run, and none has an image of the old
 -- version.
 local function look_at_workloads(world, before, from)
   local now = workloads.read(world.cluster)
   local broken = workloads.broken(before, now)
   if #broken > 0 then return false, table.concat(broken, "; ") end
+  if #before > 0 and not has_new_version(now) and count_changed(before, now) == 0 then
+    return false, "no image has changed, and none names the new version"
+  end
   local left = left_behind(before, now, from)
   if #left == 0 then return true, ("%d workloads"):format(#now) end
   return false, table.concat(left, "; ") .. "; if the new version is meant to be so, name them in left_behind of "
     .. "tianqing.site, and resume"
 end
 
--- Whether the page of the console answers, seen from the first application server.
-local function look_at_page(world)
+-- The guide does not say that the tags of images have the product's version. Without it only a person can tell.
+local function ask_for_version(ctx, world, before)
+  local doubt = #before > 0 and ctx:fact("images name no version", function()
+    local now = workloads.read(world.cluster)
+    return not has_new_version(now) and ("%d of %d"):format(count_changed(before, now), #before)
+  end, { assume = false })
+  if not doubt then return end
+  ctx:manual("version in the console", {
+    text = ("%s workloads have a new image, but no image names version %s. Check the version in the console."):format(
+      doubt, versions.target),
+    answer = versions.target,
+  })
+end
+
+--- Whether the page of the console answers, seen from the first application server.
+function M.look_at_page(world)
   local answer, failure = ops.try(function()
     return http.get(site.web, { via = world.first.ssh, proxy = "none", follow = false, accept = "any", verify = false,
       timeout = "10s" })
@@ -68,10 +96,11 @@ function M.run(ctx, world, before, from)
     timeout = site.times.rollout, every = "5s",
   })
   ctx:step("the console answers", {
-    done = function() return look_at_page(world) end,
+    done = function() return M.look_at_page(world) end,
     run = function() end,
     timeout = site.times.start, every = "5s",
   })
+  ask_for_version(ctx, world, before)
 end
 
 return M

@@ -40,15 +40,44 @@ function M.with_s3(new, old)
   return document:text()
 end
 
+-- The paths of the settings darwincdn in the section `web`: the entry with that key, or a map whose `name` it is.
+local function cdn_places(value, path, is_in_web, found)
+  if type(value) ~= "table" then return found end
+  is_in_web = is_in_web or value.name == "web"
+  for key, inner in pairs(value) do
+    local here = { unpack(path) }
+    here[#here + 1] = key
+    if is_in_web and key == "darwincdn" and type(inner) ~= "table" then found[#found + 1] = here end
+    cdn_places(inner, here, is_in_web or key == "web", found)
+  end
+  return found
+end
+
 --- The text of a template whose section `web` names the right place of the cache of updates.
 function M.with_cdn(text)
   local document = data.edit_yaml(text)
-  for _, web in ipairs(places_of(data.from_yaml(text), "web")) do
-    for _, place in ipairs(places_of(document:get(web), "darwincdn", web)) do
-      if document:get(place) ~= CDN then document:set(place, CDN) end
-    end
+  for _, place in ipairs(cdn_places(data.from_yaml(text), {}, false, {})) do
+    if document:get(place) ~= CDN then document:set(place, CDN) end
   end
   return document:text()
+end
+
+--- Whether `with_cdn` finds the setting.
+function M.has_cdn(text) return #cdn_places(data.from_yaml(text), {}, false, {}) > 0 end
+
+-- The guide shows the setting only in a picture, so a template may have it in a form that is not known here.
+local function ask_for_cdn(ctx, world, path)
+  local is_known = ctx:fact("darwincdn was found", function()
+    local text = world.first:text(path)
+    -- A plan has no new template yet.
+    return text == nil or M.has_cdn(text)
+  end)
+  if is_known then return end
+  ctx:manual("darwincdn", {
+    text = ("No darwincdn was found in the section web of %s on %s. Find it there, and set it to %s."):format(path,
+      world.first.name, CDN),
+    answer = "checked",
+  })
 end
 
 --- The template of the first installation, whose name has the id of the licence.
@@ -142,6 +171,7 @@ function M.make(ctx, world, new, current)
       world.first.ssh:edit(copy, M.with_cdn, { sensitive = true, repeatable = true, as_user = world.first.root })
     end,
   })
+  ask_for_cdn(ctx, world, copy)
   return copy
 end
 

@@ -1,6 +1,7 @@
 -- opshost run tianqing.access_point.upgrade --inventory FILE --target CLUSTER --version NEW --current OLD: upgrades an
 -- access point that runs in a cluster, from version 10.3.0.3201 on. Its machines are the group access_point of the
 -- inventory.
+local assumptions = require "tianqing.assumptions"
 local cluster_checks = require "tianqing.cluster_checks"
 local images = require "tianqing.access_point.images"
 local package_steps = require "tianqing.package_steps"
@@ -107,6 +108,7 @@ local function run(ctx, p)
     ctx:log(("%s has version %s already"):format(world.name, p.version))
     return p.version
   end
+  assumptions:require(ctx, world, { "root", "tools" })
   local before = cluster_checks.read_workloads(ctx, world)
   local package = package_steps.find(ctx, world, p.version, p.package)
   package_steps.read_checksum(ctx, world, p.version, package)

@@ -71,7 +71,7 @@ test("containers that run, by their shims", function()
     "STAT COMMAND", "Ssl  /usr/bin/containerd", "Sl   /usr/bin/containerd-shim-runc-v2 -namespace moby -id 1a",
     "Sl   docker-containerd-shim 2b /var/run/docker", "Z    [containerd-shim] <defunct>",
     "S    sh -c ls containerd-shim",
-  }, "\n")), 2)
+  }, "\n") .. "\n"), 2)
 end)
 
 test("the section s3 of the old template is taken over, but not one of several", function()
