@@ -167,8 +167,8 @@ test("the inventory gives sudo's password to all calls of a connection", functio
       lab.env "LAB_SSH_PORT", lab.env "LAB_SSH_KEY", lab.env "LAB_SSH_KNOWN_HOSTS", variables))
     return require("ssh").connect(require("ops.inventory").load(file):host "db")
   end
-  for _, name in ipairs { "ssh_as_user_password", "ansible_become_password", "ansible_become_pass" } do
-    local db = connect(name .. "=env:LAB_SSH_PASSWORD")
+  for _, variable in ipairs { "ssh_as_user_password", "ansible_become_password", "ansible_become_pass" } do
+    local db = connect(variable .. "=env:LAB_SSH_PASSWORD")
     t.truthy(db:read_file("/etc/shadow", ROOT):find "root:")
     t.equal(db:run({ "id", "-un" }, { as_user = "root", tracked = true }).stdout, "root\n")
     t.raises("ssh.as_user", "lab@127.9.0.1:12222: command: cannot become root: sudo rejects the password", function()
