@@ -36,7 +36,8 @@ end)
 
 test("the password of replication", function()
   local replica = support.administrator("REPLICA")
-  local statement = (support.is_mariadb or support.is_mysql57) and "CHANGE MASTER TO MASTER_PORT = ?, MASTER_PASSWORD = ?"
+  local statement = (support.is_mariadb or support.is_mysql57)
+    and "CHANGE MASTER TO MASTER_PORT = ?, MASTER_PASSWORD = ?"
     or "CHANGE REPLICATION SOURCE TO SOURCE_PORT = ?, SOURCE_PASSWORD = ?"
   replica:stop_replica()
   replica:execute(statement, { support.port, ops.secret.env("LAB_MYSQL_REPLICATION_PASSWORD") })
