@@ -209,10 +209,13 @@ std::string escaped_text(std::string_view text) {
   append_json_bytes(json, text);
   // YAML allows no C1 control and no U+FFFE or U+FFFF as it is, and YAML 1.1 breaks lines at U+2028 and U+2029.
   std::string written;
-  for (std::string_view rest = json; const auto character = decode_utf8(rest); rest.remove_prefix(character->length)) {
+  std::string_view rest = json;
+  while (const auto character = decode_utf8(rest)) {
+    const std::string_view bytes = rest.substr(0, character->length);
+    rest.remove_prefix(bytes.size());
     const char32_t code = character->value;
     if ((code < 0x80 || code > 0x9F) && code != 0x2028 && code != 0x2029 && code != 0xFFFE && code != 0xFFFF) {
-      written += rest.substr(0, character->length);
+      written += bytes;
       continue;
     }
     written += "\\u";

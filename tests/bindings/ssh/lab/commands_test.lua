@@ -97,7 +97,8 @@ test("as_user: a login that sudo lets run one program alone", function()
   t.equal(mon:read({ "/usr/bin/id", "-un" }, { as_user = "root" }).stdout, "root\n")
   t.equal(mon:read({ "/usr/bin/id", "/no such" }, { as_user = "root", accept = { 1 } }).exit_code, 1)
   t.raises("ssh.as_user", "mon@127.9.0.1:12222: command: cannot become root: sudo asks for a password: set "
-    .. "as_user_password", function() mon:read({ "/usr/bin/whoami" }, { as_user = "root" }) end)
+    .. "as_user_password, or in the inventory ssh_as_user_password to env:NAME, file:PATH or input",
+    function() mon:read({ "/usr/bin/whoami" }, { as_user = "root" }) end)
 end)
 
 test("a daemon that keeps the output open is neither waited for nor killed", function()
