@@ -129,7 +129,10 @@ function Assumptions:doctor(site)
   end
   ops.print(shown, { columns = { "assumption", "where", "result", "seen" } })
   local problems = problems_in(rows)
-  if #problems == 0 then return print("\nAll assumptions that can be checked without a change are confirmed.") end
+  if #problems == 0 then
+    print "\nAll assumptions that can be checked without a change are confirmed."
+    return
+  end
   print "\nNot confirmed:"
   -- A host's control characters must not reach the terminal.
   for _, text in ipairs(problems) do print("- " .. text:gsub("%c", " ")) end

@@ -5,6 +5,7 @@ local inventory = require "ops.inventory"
 local ops = require "ops"
 local site_access = require "tianqing.site_access"
 
+---@diagnostic disable-next-line: undefined-field (each run sets ops.args, so the stubs lack it)
 local target = table.concat(ops.args, " "):match("^%-%-target[ =](%S+)$")
 if not target then error("name the cluster: opshost run --inventory FILE tianqing.doctor --target CLUSTER", 0) end
 local world, problem = site_access.of_hosts(inventory.hosts(), target)
