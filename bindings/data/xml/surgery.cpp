@@ -26,7 +26,7 @@ std::string as_ascii(std::string_view text) {
 }
 
 /// A name cannot have references.
-const std::string& checked_name(const Source& source, const std::string& name) {
+std::string checked_name(const Source& source, const std::string& name) {
   if (is_ascii_text(name) || is_in_utf8(source)) return name;
   throw Error("data.unwritable", "the name " + describe(Value(name)) + " is not ASCII, and the text is in " +
                                      encoding_of(source).name + "; convert the text to UTF-8");

@@ -13,10 +13,10 @@ namespace opshost::ssh {
 class SudoDialog {
  public:
   /// The connection has to outlive it.
-  SudoDialog(Connection& connection, std::string user, Secret password, const CommandToken& token)
+  SudoDialog(Connection& connection, std::string user, const Secret& password, const CommandToken& token)
       : connection_(connection),
         user_(std::move(user)),
-        password_(password.empty() ? connection.options().as_user_password : std::move(password)),
+        password_(password.empty() ? connection.options().as_user_password : password),
         wanted_(token.password_wanted()),
         began_(token.began()) {}
 
