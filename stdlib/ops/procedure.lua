@@ -240,7 +240,11 @@ module.record("GuardOptions", "A guard", {
   { "in_rollback", "boolean", "true: a rollback also checks it before every change of an `undo` of the body's steps",
     default = false },
 })
-module.record("FactOptions", "A fact", { { "assume", "any", "its value in a plan, if it is unknown there" } })
+module.record("FactOptions", "A fact", {
+  { "assume", "any", "its value in a plan, if it is unknown there" },
+  { "if_unrecorded", "any", "its value in the rollback or clean-up of a run that began before this fact was added; "
+    .. "without it, the steps after the fact cannot be undone" },
+})
 module.record("CleanupOptions", "A clean-up", { { "timeout", "duration", "how long it may take", default = "60s" } })
 module.record("GroupOptions", "How a group runs", {
   { "on_error", '"stop"|"collect"', "reaction to the first error of a fiber", default = "stop" },

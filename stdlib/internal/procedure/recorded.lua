@@ -55,6 +55,7 @@ function recorded.fact(name, fn, options)
   -- Inside a step, a second attempt reaches the same facts again.
   if not in_step then frames.claim("fact", path) end
   if record then return record.value end
+  if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
   return native.record_value("fact", { path = path }, (frames.reading(fn)))
 end

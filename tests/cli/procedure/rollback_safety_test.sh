@@ -86,6 +86,14 @@ procedure "ctx:require('new', function() return false end) ctx:cleanup('tidy', f
 run cleanup last --edited
 holds "opshost cleanup skips a new check, too" has c tidied
 
+fresh
+procedure "$(step a) $(step b) $FAILS"
+run run p.lua
+procedure "$(step a) assert(ctx:fact('new', function() return 1 end, { if_unrecorded = false }) == false) $(step b) $FAILS"
+run resume last --rollback --edited
+exits 0 "a new fact with if_unrecorded has that value in the rollback of an older run"
+holds "which undoes both steps" test "$(cat a b)" = oldold
+
 for change in "a fact:$(step a) ctx:fact('new', function() return 1 end) $(step b)" "a renamed step:$(step a) $(step c)"; do
   fresh
   procedure "$(step a) $(step b) $FAILS"
