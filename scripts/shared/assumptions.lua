@@ -44,14 +44,28 @@ function assumptions.declare(library, list)
   return setmetatable({ library = library, list = list, by_id = by_id }, Assumptions)
 end
 
+-- By the first part of an error's code. ops.try would need all of these modules to be loaded.
+local SITE_ERRORS = { ssh = true, docker = true, mysql = true, zk = true, k8s = true, http = true, keepalived = true,
+  service = true, ["local"] = true, data = true }
+
+---@param failure any
+---@return string? message nil: it is no error of a binding
+local function site_error(failure)
+  local code = type(failure) == "table" and failure.code
+  for _, item in ipairs(code == "group.failed" and failure.detail.items or {}) do
+    if item.error then return site_error { code = item.code, message = item.error } end
+  end
+  return code and SITE_ERRORS[code:match("^[^.]*")] and failure.message or nil
+end
+
 --- An error of a binding, such as a refused login, is a result here. Mistakes in scripts and interruptions are not.
 ---@param fn function
 ---@return any[]? results
 ---@return string? message
 local function attempt(fn)
-  local results, failure = ops.try(function() return { fn() } end,
-    { "ssh.*", "docker.*", "mysql.*", "zk.*", "k8s.*", "http.*", "keepalived.*", "service.*", "local.*", "data.*" })
-  return results, failure and failure.message
+  local ok, results = pcall(function() return { fn() } end)
+  if ok then return results end
+  return nil, site_error(results) or error(results, 0)
 end
 
 ---@param one Assumption
