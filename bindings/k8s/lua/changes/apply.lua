@@ -41,9 +41,9 @@ module.record("Applied", "What became of an object", {
   { "diff", "string", "the difference in the format of `diff -u`; nil if there is none, or nobody can tell" },
 })
 
---- Asks the server what would come of it: the record for the script, the options of the change, and {before, after,
---- reason, pending}: the object now and then, or why nobody can tell; and the fields to hand over first.
-local function judge(item, options)
+--- Returns {before, after, reason, pending, more}: the object now and then, or why the result is unknown; the fields to
+--- hand over first; and the options of the change.
+local function dry_run(item, options)
   local object = handles.state_of(item.handle)
   local more = { manager = options.manager ~= MANAGER and options.manager or nil, force = options.force or nil }
   local before = preview.current(item.handle)
@@ -66,13 +66,21 @@ local function judge(item, options)
   end
   local after, reason = answer[1], answer[2]
   if after and #pending > 0 then after = hand_over.predict(item, before, after, pending) end
+  return { before = before, after = after, reason = reason, pending = pending, more = more }
+end
+
+--- Returns the record for the script, the options of the change, and the result of dry_run.
+local function judge(item, options)
+  local object = handles.state_of(item.handle)
+  local states = preview.of_one_version(function() return dry_run(item, options) end)
+  local before, after, pending, more = states.before, states.after, states.pending, states.more
   local diff = after and documents.difference(before, after, handles.name_of(object), item.document) or ""
   -- Also the same values under another owner are a change.
   local is_same = before and after and #pending == 0 and documents.same(documents.stored(before, options.manager),
     documents.stored(after, options.manager))
   local result = { kind = item.kind.kind:lower(), name = item.name, namespace = item.namespace,
     action = not before and "created" or is_same and "unchanged" or "configured", diff = diff ~= "" and diff or nil }
-  return result, next(more) and more or nil, { before = before, after = after, reason = reason, pending = pending }
+  return result, next(more) and more or nil, states
 end
 
 --- The same, after the fields that the manifest leaves out have no earlier owner any more.

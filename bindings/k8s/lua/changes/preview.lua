@@ -11,6 +11,9 @@ local raw_error = error
 
 local preview = {}
 
+-- After this many attempts the last one counts. It may show a change too many, but never one too few.
+local COMPARISONS = 10
+
 --- The document as the server has it, with plain values; nil: there is none. For comparisons only.
 --- `name`: as in requests.ask, default "get".
 function preview.current(handle, name)
@@ -78,13 +81,31 @@ function preview.of(handle, verb, body, options)
   return nil, reason
 end
 
+--- Calls compare() until it has read the object and made its dry run on the same version. If a controller writes the
+--- object between the two, its change would look like a part of ours.
+---@generic T: {before: table?, after: table?}
+---@param compare fun(): T
+---@return T
+function preview.of_one_version(compare)
+  local states
+  for _ = 1, COMPARISONS do
+    states = compare()
+    local before, after = states.before, states.after
+    if not before or not after or before.metadata.resourceVersion == after.metadata.resourceVersion then break end
+  end
+  return states
+end
+
 --- For the plan: the difference that a change makes, or why it is not known.
 function preview.text(handle, verb, body, options, manifest)
   local object = handles.state_of(handle)
-  local before = verb ~= "create" and preview.current(handle, "show") or nil
-  local after, reason = preview.of(handle, verb, body, options)
-  if not after then return "no preview: " .. reason .. "\n" end
-  local text = documents.difference(before, after, handles.name_of(object), manifest)
+  local states = preview.of_one_version(function()
+    local before = verb ~= "create" and preview.current(handle, "show") or nil
+    local after, reason = preview.of(handle, verb, body, options)
+    return { before = before, after = after, reason = reason }
+  end)
+  if not states.after then return "no preview: " .. states.reason .. "\n" end
+  local text = documents.difference(states.before, states.after, handles.name_of(object), manifest)
   local age = preview.age(object)
   return text ~= "" and age .. text or age == "" and "it is so already\n" or age .. "no difference\n"
 end

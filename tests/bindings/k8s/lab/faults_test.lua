@@ -60,6 +60,24 @@ test("a wait looks once, however short its timeout, and says if it could not", f
   end)
 end)
 
+test("a write of a controller between the read and the dry run is no change of apply", function()
+  in_front(function(cluster, namespace)
+    local manifest = support.config_map("conf", { a = "1" })
+    cluster:apply(manifest)
+    local conf = support.connect({ namespace = namespace }):object("cm", "conf")
+    breaking("1 PATCH /configmaps/conf.*dryRun delay 2", function()
+      ops.group(function(group)
+        group:spawn(function()
+          support.await_line(os.getenv "LAB_K8S_FRONT_LOG", namespace .. "/configmaps/conf.* delay$")
+          conf:set { metadata = { annotations = { revision = "2" } } }
+        end)
+        local result = cluster:apply(manifest)[1]
+        t.equal({ result.action, result.diff }, { "unchanged" })
+      end)
+    end)
+  end)
+end)
+
 test("watches go on over everything that can happen to them", function()
   in_front(function(cluster)
     for i, fault in ipairs { "gone", "cut 100", "unavailable 1", "busy 1" } do
