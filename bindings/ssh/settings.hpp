@@ -25,6 +25,7 @@ struct ConnectOptions {
   Secret passphrase{};
   Secret password{};
   Secret as_user_password{};
+  std::optional<std::string> socket_user{};
   std::optional<AgentChoice> agent{};
   net::Via via{};
   std::optional<std::string> known_hosts{};
@@ -49,6 +50,9 @@ OPSHOST_RECORD(
     (as_user_password,
      "password for sudo in all calls with as_user that give none, an ops.secret. In an inventory: "
      "ssh_as_user_password or ansible_become_password"),
+    (socket_user,
+     "with `via`: open a Unix socket as this user, through sudo, if the login may not open it. \"root\" works like "
+     "`sudo docker`. In an inventory: ssh_socket_user"),
     (agent,
      "true: use the agent in SSH_AUTH_SOCK, or give the path of its socket; false: use none. Default is ssh_config's "
      "IdentityAgent, or the one in SSH_AUTH_SOCK. With `key`, or with IdentitiesOnly in ssh_config, only those keys "

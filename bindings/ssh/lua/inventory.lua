@@ -6,7 +6,7 @@ local refused_variables = native.internal("refused_variables")
 local value_of = inventory_host.value_of
 
 inventory_host.bindings.ssh = {
-  variables = { "host_key", "agent", "connect_timeout", "keepalive", "options", "config" },
+  variables = { "host_key", "agent", "connect_timeout", "keepalive", "options", "config", "socket_user" },
 }
 
 local function check_ssh(host)

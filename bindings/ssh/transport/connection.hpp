@@ -87,6 +87,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<std::string> cannot_track;
   /// Users for whom sudo on the host allows only single programs and no shell.
   std::set<std::string> bare_sudo;
+  /// Unix sockets that the login may not open, so that `socket_user` opens them.
+  std::set<std::string> sudo_sockets;
   /// sudo on the host has refused to run without a terminal (requiretty).
   bool sudo_needs_terminal = false;
   /// The login has only SFTP.

@@ -6,6 +6,7 @@
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/login_noise.hpp"
+#include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "bindings/ssh/host.hpp"
 #include "bindings/ssh/transport/channel_stream.hpp"
 #include "host/runtime/base/text/output_text.hpp"
@@ -24,14 +25,32 @@ std::string for_socat(const std::string& path) {
   return text;
 }
 
+// For Python 2.6 and newer.
+constexpr const char* kPythonRelay = R"(import os, socket, sys, threading
+server = socket.socket(socket.AF_UNIX)
+server.connect(sys.argv[1])
+def send():
+    for data in iter(lambda: os.read(0, 65536), b""): server.sendall(data)
+    server.shutdown(socket.SHUT_WR)
+threading.Thread(target=send).start()
+try:
+    for data in iter(lambda: server.recv(65536), b""):
+        while data: data = data[os.write(1, data):]
+finally: os._exit(0))";
+
 // Fallback if libssh2 (before 1.11) cannot open Unix sockets, or sshd does not allow it: a program on the host forwards
 // the bytes. It prints "ready" when it can start.
 std::string helper_script(const std::string& path, const std::vector<std::string>& carrier) {
   const std::string socket = shell_word(path);
-  std::string others;
+  // Preferred to the carrier, because Docker before 18.09 has no dial-stdio. `cd` keeps the login's files from being
+  // imported.
+  std::string others =
+      "for python in python3 python; do if command -v $python >/dev/null; then echo ready >&2; cd /; "
+      "exec $python -SEc " +
+      shell_word(kPythonRelay) + " " + socket + "; fi; done\n";
   // Preferred to nc, because some versions of nc do not support Unix sockets.
   if (!carrier.empty()) {
-    others = "if command -v " + shell_word(carrier.front()) + " >/dev/null; then echo ready >&2; exec";
+    others += "if command -v " + shell_word(carrier.front()) + " >/dev/null; then echo ready >&2; exec";
     for (const auto& word : carrier) others += " " + shell_word(word);
     others += "; fi\n";
   }
@@ -48,7 +67,8 @@ net::Failure unix_failure(const std::string& via, const std::string& path, const
   if (said == "absent") return {net::Obstacle::absent, where + " does not exist"};
   if (said == "permission") return {net::Obstacle::permission, where + ": the login cannot write to it"};
   if (said == "helper") {
-    return {net::Obstacle::other, where + " needs socat" + (carrier.empty() ? " or nc" : ", nc or " + carrier.front()) +
+    return {net::Obstacle::other, where + " needs socat, python" +
+                                      (carrier.empty() ? " or nc" : ", nc or " + carrier.front()) +
                                       " there, to carry its bytes, and none is installed: install one"};
   }
   return {net::Obstacle::other, where + ": " + one_line(said.empty() ? "the helper ended" : said, 200)};
@@ -69,8 +89,8 @@ Awaitable<void> skip_login_noise(Call& call, Channel& channel, std::string mark)
   }
 }
 
-/// Reads the first line of stderr after the mark. Without a mark: what the login printed.
-Awaitable<std::string> first_word(Call& call, Channel& channel, std::string mark) {
+/// Reads the first line of stderr after the mark, or after sudo's dialog. Without a mark: what the login printed.
+Awaitable<std::string> first_word(Call& call, Channel& channel, std::string mark, std::optional<SudoDialog> sudo) {
   LoginNoise noise(std::move(mark));
   std::string said;
   while (said.find('\n') == std::string::npos) {
@@ -81,8 +101,14 @@ Awaitable<std::string> first_word(Call& call, Channel& channel, std::string mark
       return answer;
     };
     const long answer = co_await channel.session().repeat(attempt, &call.stop());
+    if (answer <= 0 && sudo) throw sudo->ended();
     if (answer <= 0) co_return noise.text() + said;
-    said.append(noise.skip({buffer.data(), static_cast<std::size_t>(answer)}));
+    const std::string_view bytes(buffer.data(), static_cast<std::size_t>(answer));
+    if (sudo) {
+      said = sudo->take(bytes, channel).value_or("");
+    } else {
+      said.append(noise.skip(bytes));
+    }
   }
   co_return said.substr(0, said.find('\n'));
 }
@@ -93,6 +119,36 @@ Awaitable<void> ignore_errors(Call& call, Channel& channel) {
     return libssh2_channel_handle_extended_data2(channel.raw(), LIBSSH2_CHANNEL_EXTENDED_DATA_IGNORE);
   };
   co_await channel.session().repeat(attempt, &call.stop());
+}
+
+Awaitable<std::unique_ptr<net::ByteStream>> open_with_helper(Call& call, std::shared_ptr<Connection> connection,
+                                                             const std::string& path,
+                                                             const std::vector<std::string>& carrier) {
+  RunOptions options;
+  if (connection->sudo_sockets.contains(path)) options.as_user = connection->options().socket_user;
+  // Has a token of its own, so that kill_script does not take it for a command that has lost its token.
+  const CommandToken token;
+  const std::string line = command_line({{"/bin/sh", "-c", helper_script(path, carrier)}, {}}, options, token,
+                                        connection->sudo_needs_terminal);
+  std::optional<SudoDialog> sudo;
+  if (options.as_user) sudo.emplace(*connection, *options.as_user, Secret(), token);
+  Channel channel = co_await connection->open_channel(call);
+  std::string output_mark = token.output_mark();
+  std::string errors_mark = token.errors_mark();
+  std::string said = "the server runs no commands";
+  std::optional<Error> lost;
+  try {
+    const long answer = co_await request_startup(channel, "exec", line, call.stop());
+    if (answer == 0) said = co_await first_word(call, channel, std::move(errors_mark), std::move(sudo));
+    if (said == "ready") co_await skip_login_noise(call, channel, std::move(output_mark));
+    if (said == "ready") co_await ignore_errors(call, channel);
+  } catch (const Error& error) {
+    if (error.code() != "ssh.lost") throw;
+    lost = lost_error(connection->name(), Stage::channel, error.message()).retryable();
+  }
+  if (lost) throw Error(*lost);
+  if (said != "ready") throw unix_failure(connection->name(), path, carrier, said);
+  co_return make_channel_stream(std::move(channel), connection);
 }
 
 }  // namespace
@@ -109,26 +165,20 @@ Awaitable<std::unique_ptr<net::ByteStream>> Host::open_unix(Call& call, const st
       // sshd does not say whether the socket is missing, not accessible, or forwarding is disabled. The helper does.
     }
   }
-  Channel channel = co_await connection->open_channel(call);
-  // Has a token of its own, so that kill_script does not take it for a command that has lost its token.
-  const CommandToken token;
-  const std::string line = command_line({{"/bin/sh", "-c", helper_script(path, carrier)}, {}}, RunOptions(), token);
-  std::string output_mark = token.output_mark();
-  std::string errors_mark = token.errors_mark();
-  std::string said = "the server runs no commands";
-  std::optional<Error> lost;
-  try {
-    const long answer = co_await request_startup(channel, "exec", line, call.stop());
-    if (answer == 0) said = co_await first_word(call, channel, std::move(errors_mark));
-    if (said == "ready") co_await skip_login_noise(call, channel, std::move(output_mark));
-    if (said == "ready") co_await ignore_errors(call, channel);
-  } catch (const Error& error) {
-    if (error.code() != "ssh.lost") throw;
-    lost = lost_error(connection->name(), Stage::channel, error.message()).retryable();
+  // At most three attempts: as the login, through sudo, and through sudo with a terminal.
+  while (true) {
+    const TerminalRetry retry(*connection);
+    const bool may_try_sudo = connection->options().socket_user && !connection->sudo_sockets.contains(path);
+    try {
+      auto stream = co_await open_with_helper(call, connection, path, carrier);
+      co_return stream;
+    } catch (const net::Failure& failure) {
+      if (!may_try_sudo || failure.obstacle() != net::Obstacle::permission) throw;
+      connection->sudo_sockets.insert(path);
+    } catch (const Error& error) {
+      if (!retry.may_help(error)) throw;
+    }
   }
-  if (lost) throw Error(*lost);
-  if (said != "ready") throw unix_failure(connection->name(), path, carrier, said);
-  co_return make_channel_stream(std::move(channel), connection);
 }
 
 }  // namespace opshost::ssh

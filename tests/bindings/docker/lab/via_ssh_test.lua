@@ -52,7 +52,7 @@ test("the socket, carried by socat", function()
   end)
 end)
 
-test("the socket, carried by docker system dial-stdio or by nc where there is nothing else", function()
+test("the socket, carried by docker system dial-stdio, nc or python where there is nothing else", function()
   local host = connected()
   local home = host:read(ops.shell "echo $HOME").stdout:gsub("\n", "")
   host:mkdir(home .. "/bin")
@@ -69,11 +69,15 @@ test("the socket, carried by docker system dial-stdio or by nc where there is no
       ping()
     else
       t.raises("docker.unreachable", lab.socket .. " on " .. user .. "@127.9.0.1:" .. port
-        .. " needs socat, nc or docker there, to carry its bytes, and none is installed: install one", ping)
+        .. " needs socat, python, nc or docker there, to carry its bytes, and none is installed: install one", ping)
     end
     -- One that knows Unix sockets, as OpenBSD's.
     host:write_file(home .. "/bin/nc",
       '#!/bin/sh\n[ "$1" = -U ] && exec /usr/bin/socat STDIO "UNIX-CONNECT:$2"\n', { mode = "0755" })
+    use(docker.connect(lab.endpoint, { via = host }))
+    -- CentOS 7 with Docker 1.11, whose command has no dial-stdio.
+    host:write_file(home .. "/bin/docker", "#!/bin/sh\nexit 1\n", { mode = "0755" })
+    machine.run({ "ln", "-s", "/usr/bin/python3", home .. "/bin/python" })
     use(docker.connect(lab.endpoint, { via = host }))
   end)
   machine.run({ "rm", "-r", home .. "/.bashrc", home .. "/bin" })
@@ -107,6 +111,23 @@ test("a socket that the login may not use, one that is not there", function()
   t.raises("docker.unreachable", "/nowhere/docker.sock on " .. user .. "@127.9.0.1:" .. port
     .. " does not exist; check that the engine is installed and runs",
       function() docker.connect("unix:///nowhere/docker.sock", { via = connected() }):ping() end)
+end)
+
+test("socket_user opens a socket through sudo, with and without a password", function()
+  local password = require("ops.secret").env("LAB_SSH_PASSWORD")
+  local function with_password(for_sudo)
+    return docker.connect(lab.endpoint, { via = connected { user = os.getenv("LAB_SSH_PASSWORD_USER"),
+      password = password, as_user_password = for_sudo, socket_user = "root" } })
+  end
+  with_socket_mode("0600", function()
+    use(docker.connect(lab.endpoint, { via = connected { socket_user = "root" } }))
+    local failure = t.raises("ssh.as_user", nil, function() with_password(nil):ping() end)
+    t.truthy(failure.message:find("sudo asks for a password", 1, true), failure.message)
+    use(with_password(password))
+    t.raises("docker.permission", nil, function()
+      docker.connect(lab.endpoint, { via = connected { socket_user = "mon" } }):ping()
+    end)
+  end)
 end)
 
 test("its port, with certificates", function()
