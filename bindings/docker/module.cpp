@@ -307,6 +307,7 @@ void declare(Module& module) {
       "- 1.41 (Docker 20.10, Podman 5.4) and 1.51 (Docker 28.5): live.\n"
       "- 1.23 (Docker 1.11): live, asked of Docker 20.10, and with answers written after the documentation of Docker "
       "1.11, which itself was not tried.\n"
+      "- 1.22, only from classic Swarm 1.2: with a stand-in written after its source, in front of Docker 20.10.\n"
       "- 1.24, 1.25, 1.30, 1.35, 1.40 (Docker 1.12 to 19.03): live, asked of Docker 20.10 and 28.5; 1.23 is too old "
       "for the latter.\n"
       "- 1.42 to 1.50 (Docker 23 to 28.1): untested.\n"

@@ -18,6 +18,8 @@ namespace {
 constexpr int kNewest = 1051;
 /// Docker 1.11.
 constexpr int kOldest = 1023;
+/// Classic Swarm 1.2.0 to 1.2.8 reports this version, whatever its engines speak.
+constexpr int kOldestSwarm = 1022;
 /// The container is in the requested state already: a stopped one is to be stopped.
 constexpr unsigned kNotModified = 304;
 /// Limit for an answer held in memory: the list of a very large engine takes some tens of MiB.
@@ -28,8 +30,10 @@ constexpr std::size_t kSentTwice = 64U << 10U;
 struct VersionAnswer {
   std::string api_version{};
   std::string min_api_version{};
+  std::string version{};
 };
-OPSHOST_RECORD(VersionAnswer, "What /version says of the API", (api_version, "newest"), (min_api_version, "oldest"))
+OPSHOST_RECORD(VersionAnswer, "What /version says of the API", (api_version, "newest"), (min_api_version, "oldest"),
+               (version, "of the product"))
 
 std::string version_text(int number) { return std::to_string(number / 1000) + "." + std::to_string(number % 1000); }
 
@@ -264,10 +268,12 @@ Awaitable<int> Connection::negotiate(Call& call) {
   if (answer->status() != 200) throw refusal(answer->status(), body, "GET /version", false, name_);
   std::optional<int> newest;
   std::optional<int> oldest;
+  bool is_swarm = false;
   try {
     const auto versions = json::read<VersionAnswer>(body);
     newest = api_number(versions.api_version);
     oldest = api_number(versions.min_api_version);
+    is_swarm = versions.version.starts_with("swarm/");
   } catch (const Error&) {
     // Treated like an engine that reports no version.
   }
@@ -276,7 +282,7 @@ Awaitable<int> Connection::negotiate(Call& call) {
                 "the service there is not a Docker engine: GET /version says " + describe(Value(body.substr(0, 80))))
         .on(name_);
   }
-  if (*newest < kOldest) {
+  if (*newest < (is_swarm ? kOldestSwarm : kOldest)) {
     throw Error("docker.api_version", "the engine speaks API " + version_text(*newest) + " at most; opshost needs " +
                                           version_text(kOldest) + " (Docker 1.11) or newer")
         .on(name_);

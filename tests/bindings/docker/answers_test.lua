@@ -74,7 +74,7 @@ end)
 test("the API version: none in the ping, newer than ours, older than ours, no engine", function()
   local function spoken(answers)
     local version
-    for number = 1023, 1060 do
+    for number = 1022, 1060 do
       answers["GET /v1." .. number - 1000 .. "/version"] = answers["GET /version"]
     end
     with_engine(answers, function(engine) version = engine:version().spoken end)
@@ -82,6 +82,8 @@ test("the API version: none in the ping, newer than ours, older than ours, no en
   end
   local function versions(newest, oldest) return { json = { ApiVersion = newest, MinAPIVersion = oldest } } end
   t.equal(spoken({ ["GET /_ping"] = { text = "OK" }, ["GET /version"] = versions("1.23") }), "1.23")
+  t.equal(spoken({ ["GET /_ping"] = { text = "OK" },
+    ["GET /version"] = { json = { ApiVersion = "1.22", Version = "swarm/1.2.6" } } }), "1.22")
   local new = { text = "OK", headers = { ["Api-Version"] = "1.55" } }
   t.equal(spoken({ ["GET /_ping"] = new, ["GET /version"] = versions("1.55", "1.40") }), "1.51")
   t.equal(spoken({ ["GET /_ping"] = new, ["GET /version"] = versions("1.55", "1.52") }), "1.52")
