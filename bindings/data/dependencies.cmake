@@ -1,5 +1,7 @@
 opshost_package(fyaml libfyaml)
 opshost_package(expat expat)
+# Header-only, because Debian has no static toml++.
+opshost_headers(toml toml++/toml.h)
 if(OPSHOST_STATIC)
   # libexpat calls arc4random_buf. The C library has it, and so has libbsd, which libedit brings along without its own libmd.
   # g++ would move "-lc" to the end.
@@ -7,4 +9,4 @@ if(OPSHOST_STATIC)
 endif()
 # expat.h declares its limits for entities only with this macro.
 target_compile_definitions(binding_data PRIVATE XML_DTD)
-target_link_libraries(binding_data PRIVATE opshost::fyaml opshost::expat)
+target_link_libraries(binding_data PRIVATE opshost::fyaml opshost::expat opshost::toml)

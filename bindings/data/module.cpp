@@ -7,6 +7,7 @@
 #include "bindings/data/interruptible.hpp"
 #include "bindings/data/inventory/module.hpp"
 #include "bindings/data/properties/editor.hpp"
+#include "bindings/data/toml/reader.hpp"
 #include "bindings/data/xml/editor.hpp"
 #include "bindings/data/yaml/editor.hpp"
 #include "bindings/data/yaml/value.hpp"
@@ -76,6 +77,10 @@ std::string decoded(std::string text, const std::string& file) {
   throw document_error("data.syntax", file, text_place(text, bad), "this byte is not UTF-8; save the text as UTF-8");
 }
 
+Document from_toml(std::string text, const ReadOptions& options) {
+  return {read_toml(decoded(std::move(text), options.file), options.file)};
+}
+
 /// The interrupt hook skips opshost's own Lua, so its parsers call this. The argument only provides the Lua thread.
 void poll_interrupt(RawValue any) {
   if (interrupt_pending()) raise_interrupt(any.state);
@@ -133,6 +138,14 @@ void declare_yaml(Module& module) {
                  Raises{"data.unwritable"}, Returns{"the document, with a final line break"},
                  Example{"local data = require \"data\"\n"
                          "print(data.to_yaml({ name = \"web-1\", ports = { 80, 443 } }))"});
+}
+
+void declare_toml(Module& module) {
+  module.observe("from_toml", interruptible<from_toml>, {{"text", "the document"}, {"options", "source of the text"}},
+                 "Read a TOML 1.0 document", Raises{"data.syntax", "data.duplicate_key", "data.limit"},
+                 Returns{"a table; dates and times are texts in the form of RFC 3339"},
+                 Example{"local data = require \"data\"\n"
+                         "print(data.from_toml(\"[server]\\nport = 8080\\n\").server.port)"});
 }
 
 void declare_editor(Module& module) {
@@ -296,7 +309,8 @@ void declare(Module& module) {
       "Limits (`data.limit`): 64MiB for a text; 1,000,000 lines, values of YAML, words of a shell text, and elements "
       "or attributes of XML; 2,000,000 separators of CSV; 60 levels of nesting. XML may have any number of lines and "
       "levels. `from_json` has 500 levels, and otherwise only the limit of the script's memory. Ctrl-C and deadlines "
-      "interrupt every parser; YAML ends its current line or text first.\n\n"
+      "interrupt every parser; YAML ends its current line or text first. "
+      "TOML is limited to 1MiB, and is parsed without interruption.\n\n"
       "It touches nothing, so a procedure needs no `data` in its `uses`.");
   module.example(
       "local data = require \"data\"\n"
@@ -305,6 +319,7 @@ void declare(Module& module) {
       "print(data.to_json(document))");
   declare_json(module);
   declare_yaml(module);
+  declare_toml(module);
   declare_editor(module);
   declare_xml(module);
   declare_properties(module);
@@ -319,10 +334,11 @@ cli::Binding binding() {
   return {
       .modules =
           {{"data",
-            "Documents: JSON, YAML and CSV as tables; YAML, JSON, XML, INI, properties and shell texts edited in place",
+            "Documents: read JSON, YAML, TOML and CSV; edit YAML, JSON, XML, INI, properties and shell texts in place",
             declare},
            {"ops.inventory", "Hosts and groups of a site, from YAML and INI files", inventory::declare}},
       .libraries = {{"libfyaml", [] { return std::string(fy_library_version()); }},
+                    {"toml++", toml_library_version},
                     {"Expat", [] {
                        const auto version = XML_ExpatVersionInfo();
                        return std::to_string(version.major) + "." + std::to_string(version.minor) + "." +

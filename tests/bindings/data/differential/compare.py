@@ -11,9 +11,10 @@ import subprocess
 import sys
 
 from lines import Csv, IniMysql, IniPlain, IniPython, Properties, Shell
+from toml_texts import Toml
 from trees import Json, JsonAsYaml, Xml, Yaml, YamlDocuments
 
-FORMATS = [Yaml, YamlDocuments, Json, JsonAsYaml, Xml, Properties, Shell, IniMysql, IniPython, IniPlain, Csv]
+FORMATS = [Yaml, YamlDocuments, Json, JsonAsYaml, Xml, Properties, Shell, IniMysql, IniPython, IniPlain, Csv, Toml]
 ROUNDS = 3
 
 
