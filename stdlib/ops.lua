@@ -253,4 +253,4 @@ module.exports.args = native.args
 -- The null of documents: true in conditions, equal only to itself, printed as "null".
 module.exports.null = native.null
 
-return module.seal { "inventory", "secret", "text", "version" }
+return module.seal { "inventory", "secret", "template", "text", "version" }

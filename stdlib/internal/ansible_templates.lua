@@ -3,10 +3,13 @@ local native = ...
 
 local templates = {}
 
+-- Whole texts: true for one with a template from an inventory, false for one that is allowed to stay as it is.
+local texts = {}
+
 --- Calls `each` with every "{{ ... }}" and "{% ... %}" in the value. A text with a field such as `{{.Name}}` or
 --- `{{ json .Config }}` is a Go template, which Docker and kubectl fill in themselves, and is left out.
 ---@param value any
----@param each fun(template: string)
+---@param each fun(template: string, text: string)
 local function each_template(value, each)
   if type(value) == "table" then
     for _, element in next, value do each_template(element, each) end
@@ -18,14 +21,15 @@ local function each_template(value, each)
     found[#found + 1] = template
   end
   for template in value:gmatch("{%%.-%%}") do found[#found + 1] = template end
-  for _, template in ipairs(found) do each(template) end
+  for _, template in ipairs(found) do each(template, value) end
 end
 
 --- Refuses the changes that contain a template of this host or group.
 ---@param owner { name: string, vars: table<string, any> }
 function templates.refuse_in_changes(owner)
   for name, value in next, owner.vars do
-    each_template(value, function(template)
+    each_template(value, function(template, text)
+      texts[text] = texts[text] ~= false
       native.refuse_template(template, ("the variable %s of %s"):format(name, owner.name))
     end)
   end
@@ -34,7 +38,19 @@ end
 --- Lets changes contain the templates in this text, or in the texts of this table.
 ---@param value any
 function templates.allow(value)
-  each_template(value, function(template) native.refuse_template(template, nil) end)
+  each_template(value, function(template, text)
+    texts[text] = false
+    native.refuse_template(template, nil)
+  end)
+end
+
+--- True if ops.template must render this value of a variable.
+---@param text string
+---@param default boolean  the result for a text that is not from an inventory
+---@return boolean
+function templates.is_template(text, default)
+  if texts[text] == nil then return default end
+  return texts[text]
 end
 
 return templates

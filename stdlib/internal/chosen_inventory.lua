@@ -44,6 +44,16 @@ function chosen.record()
     unsafe = unsafe[1] and unsafe or nil }, hosts
 end
 
+--- The inventory's file; nil if none was given, and in a shard of a fleet.
+function chosen.file() return not given and native.chosen_inventory() or nil end
+
+--- The selected hosts by their names; empty if no inventory was given.
+function chosen.by_name()
+  local found = {}
+  for _, host in ipairs((given or chosen.file()) and chosen.hosts() or {}) do found[host.name] = host end
+  return found
+end
+
 --- A shard of a fleet gets the hosts from its coordinator, and has no file.
 function chosen.give(record, hosts)
   native.internal("ansible_templates").allow(record and record.unsafe)

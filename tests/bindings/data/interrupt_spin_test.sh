@@ -15,6 +15,7 @@ local READERS = {
   shell = { data.edit_assignments, "", "# A='\n", "fi" },
   ini = { data.edit_ini, "", "a=1\n", "[" },
   csv = { data.from_csv, "a,b\n", "1,2\n", '"' },
+  template = { ops.template.render, "", "{# a #}\n", "{#" },
   inventory = { inventory.parse, "", "host a=1 b=2 c=3 d=4\n", "[" },
 }
 local read, head, line, mistake = unpack(READERS[ops.args[1]])
@@ -24,7 +25,7 @@ machine.write_file("begun", "")
 read(text)
 LUA
 
-for reader in json yaml edit_yaml xml properties shell ini csv inventory; do
+for reader in json yaml edit_yaml xml properties shell ini csv template inventory; do
   run run parse.lua "$reader" deadline
   holds "a deadline stops $reader" grep -qF '[deadline.exceeded]' "$TMPDIR/stderr"
 done

@@ -1,0 +1,77 @@
+-- The variables that Ansible gives a template for a host of the inventory.
+local native = ...
+
+local Variables = native.internal("template/variables")
+local chosen_inventory = native.internal("chosen_inventory")
+local inventory_host = native.internal("inventory_host")
+local refused_variables = native.internal("refused_variables")
+local values = native.internal("template/values")
+
+local hosts = {}
+
+local loaded = {}
+
+--- The whole inventory: --limit must not shorten a list of backends or cluster members.
+---@return table
+local function inventory()
+  local path = chosen_inventory.file()
+    or values.unsupported("using groups or hostvars without the inventory's file, as in a shard of a fleet,")
+  loaded[path] = loaded[path] or native.globals.require("ops.inventory").load(path)
+  return loaded[path]
+end
+
+---@param names string[]
+---@param read fun(name: string): any
+---@return template.Dict
+local function lazy_dict(names, read)
+  local dict = values.dict()
+  for _, name in ipairs(names) do values.put(dict, name, function() return read(name) end) end
+  return dict
+end
+
+---@param variables template.Variables
+---@param host table  an InventoryHost
+---@param selected table<string, table>  the run's hosts; a resume has them from its journal
+local function add_host(variables, host, selected)
+  local dict = variables.dict
+  variables:put_all(dict, { ansible_host = host.address, ansible_port = host.port, ansible_user = host.user,
+    inventory_hostname = host.name,
+    inventory_hostname_short = host.name:match("^[%d.]+$") or host.name:match("^[^.]*") }, "")
+  variables:put_all(dict, host.vars, "")
+  for _, name in pairs(host.places or {}) do
+    local reference = rawget(host.vars, name)
+    if reference then
+      variables:put(dict, name, name, function() return inventory_host.secret(host, name, reference) end)
+    end
+  end
+  for name in pairs(host.refused or {}) do
+    values.put(dict, name, function() refused_variables.check(host, name) end)
+  end
+  values.put(dict, "group_names",
+    values.sorted(values.map(host.groups, function(name) return name ~= "all" and name or nil end)))
+  values.put(dict, "groups", function()
+    return lazy_dict(inventory():groups(), function(name) return values.list(inventory():group(name).hosts) end)
+  end)
+  values.put(dict, "hostvars", function()
+    return lazy_dict(inventory():names(), function(name)
+      local others = Variables.new(variables.rendering)
+      add_host(others, selected[name] or inventory():host(name), selected)
+      return others.dict
+    end)
+  end)
+  -- Not listed, or printing the variables of a host would never end.
+  table.remove(dict.keys)
+end
+
+--- Adds the variables of a host, if the run has an inventory with that host.
+---@param variables template.Variables
+---@param name string
+---@return table?  the InventoryHost
+function hosts.add(variables, name)
+  local selected = chosen_inventory.by_name()
+  local host = selected[name] or chosen_inventory.file() and inventory():find_host(name)
+  if host then add_host(variables, host, selected) end
+  return host
+end
+
+return hosts

@@ -1,0 +1,141 @@
+-- Converts a script's values to those of a template. Entries are converted on first use, so an unused secret does not
+-- make the result secret, and an unused variable cannot fail.
+local native = ...
+
+local ansible_templates = native.internal("ansible_templates")
+local compile = native.internal("template/compile")
+local signature = native.internal("template/signature")
+local values = native.internal("template/values")
+
+---@class template.Rendering: template.Position
+---@field is_secret boolean?
+---@field expands_all boolean  templates are filled in all variables, not only in those of an inventory
+
+---@class template.Variables
+---@field rendering template.Rendering
+---@field dict template.Dict
+---@field source table?  the script's table
+local Variables = {}
+Variables.__index = Variables
+
+---@param rendering template.Rendering
+---@return template.Variables
+function Variables.new(rendering) return setmetatable({ rendering = rendering, dict = values.dict() }, Variables) end
+
+--- Ansible's function `lookup`. It is not in library/, because it can make the result a secret.
+---@return table
+function Variables:lookup()
+  return { kind = "macro", call = signature("lookup", "plugin:string name:any", function(plugin, name)
+    if plugin ~= "env" and plugin ~= "ansible.builtin.env" then values.unsupported("a lookup other than env") end
+    name = values.text(name)
+    local value = native.globals.os.getenv(name) or ""
+    if value ~= "" and native.is_secret_name(name) then self.rendering.is_secret = true end
+    return value
+  end) }
+end
+
+---@return template.Scope
+function Variables:scope()
+  return setmetatable({}, { __index = function(_, name)
+    local value = values.get(self.dict, name)
+    -- The table may inherit a variable, or raise the reason why an inventory has no value for it.
+    if value == nil and self.source and type(self.source[name]) ~= "nil" then
+      self:put(self.dict, name, name, function() return self.source[name] end)
+      value = values.get(self.dict, name)
+    end
+    if value == nil and name == "lookup" then return self:lookup() end
+    return value == nil and values.undefined(("the variable %s is undefined"):format(name)) or value
+  end })
+end
+
+---@param text string
+---@param path string
+---@return any
+function Variables:expanded(text, path)
+  local ok, result = pcall(function() return compile.variable(text)(self:scope()) end)
+  if ok then return result end
+  local code = type(result) == "table" and rawget(result, "template_code")
+  if not code then error(result, 0) end
+  local message = ("in the variable %s: %s"):format(path, result.message)
+  return code == "undefined" and values.undefined(message) or values.fail(code, "%s", message)
+end
+
+--- Adds an entry that is converted on first use.
+---@param dict template.Dict
+---@param key any
+---@param path string  the entry's name in messages
+---@param read fun(): any  returns the script's value
+function Variables:put(dict, key, path, read)
+  local is_running = false
+  values.put(dict, key, function()
+    if is_running then values.fail("value", "the variable %s refers to itself; rename one of the two", path) end
+    is_running = true
+    return self:converted(read(), path)
+  end)
+end
+
+---@param source table
+---@return any[]
+local function keys_of(source)
+  local keys = {}
+  for key in native.globals.pairs(source) do keys[#keys + 1] = key end
+  return keys
+end
+
+--- Adds the entries of a table, sorted by key: a Lua table has no order.
+---@param dict template.Dict
+---@param source table
+---@param prefix string  of the entries' names in messages
+function Variables:put_all(dict, source, prefix)
+  local keys = keys_of(source)
+  for _, key in ipairs(keys) do
+    if type(key) ~= "string" and (type(key) ~= "number" or key % 1 ~= 0) then
+      values.fail("value", "the key of %s%s is neither a string nor an integer", prefix, tostring(key))
+    end
+  end
+  table.sort(keys, function(one, other)
+    if type(one) == type(other) then return one < other end
+    return type(one) == "number"
+  end)
+  for _, key in ipairs(keys) do self:put(dict, key, prefix .. key, function() return source[key] end) end
+end
+
+---@param source table
+---@param path string
+---@return table
+function Variables:collection(source, path)
+  local count = #keys_of(source)
+  local is_list = count > 0 or getmetatable(source) == "list"
+  for i = 1, count do is_list = is_list and rawget(source, i) ~= nil end
+  if is_list then return values.map(source, function(item) return self:converted(item, path) end) end
+  local dict = values.dict()
+  self:put_all(dict, source, path .. ".")
+  return dict
+end
+
+---@param value any
+---@param path string
+---@return any
+function Variables:converted(value, path)
+  local kind = type(value)
+  if kind == "boolean" then return value end
+  if kind == "table" then return self:collection(value, path) end
+  if kind == "number" then
+    return value % 1 == 0 and math.abs(value) < 2 ^ 53 and values.integer(value) or values.float(value)
+  elseif kind == "string" then
+    local is_template = value:find("{[{%%]") and ansible_templates.is_template(value, self.rendering.expands_all)
+    if is_template then return self:expanded(value, path) end
+    return value
+  elseif kind == "cdata" then
+    native.stop_if_unknown(value)
+    local digits = tostring(value):match("^%-?%d+")
+    local number = tonumber(digits)
+    if number then return math.abs(number) < 2 ^ 53 and number or { kind = "int64", digits = digits } end
+  end
+  if value == native.null then return values.NONE end
+  self.rendering.is_secret = true
+  return native.reveal(value)
+    or values.fail("value", "the variable %s is a %s; pass a text, number, boolean, table or secret", path, kind)
+end
+
+return Variables

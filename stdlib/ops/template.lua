@@ -1,0 +1,50 @@
+-- Templates in a subset of Jinja. The engine is in internal/template/, and is loaded on first use.
+local native = ...
+
+local module = native.internal("declare").module("ops.template", "Templates in a subset of Jinja, as in Ansible", {
+  doc = [[
+A template has expressions, `if`, `for`, `set`, `macro`, `block`, `raw`, comments, and the common filters and tests of
+Jinja and Ansible. Whitespace follows Ansible's defaults. An undefined variable is an error, and so is anything
+outside the subset. The entries of a table are sorted by key. docs/templates.md lists the subset and all differences.]],
+  example = [[
+local template = require "ops.template"
+print(template.render("listen {{ port | default(80) }}", { port = 8080 }))]],
+})
+
+module.error("template.syntax", "the template is not valid Jinja",
+  "edit the line in the message; put literal braces between {% raw %} and {% endraw %}")
+module.error("template.unsupported", "the template uses a part of Jinja or Ansible that opshost does not have",
+  "compute the value in Lua and pass it as a variable")
+module.error("template.undefined", "the template uses a variable or an item that does not exist",
+  "define it, or use the filter default")
+module.error("template.value", "an operator or filter of the template got a value that it cannot use",
+  "check the variable, or convert it with a filter such as int, string or list")
+module.error("template.limit", "the template, or a value in it, is too large or nested too deeply",
+  "look for a loop or a macro that does not end")
+
+module.record("RenderOptions", "How to render a template", {
+  { "file", "string", "name of the template's source, for errors" },
+  { "host", "string", "name of a host; if `--inventory` has it, the template also sees its variables, "
+    .. "inventory_hostname, group_names, groups and hostvars" },
+  { "expand", "boolean", "true: templates inside all variables are rendered, not only those from an inventory",
+    default = false },
+})
+
+module.fn { "render",
+  params = {
+    { "text", "string", "the template" },
+    { "vars", "any?", "a table of variables: texts, numbers, booleans, tables, ops.null and secrets" },
+    { "options", "RenderOptions?", "source and host" },
+  },
+  returns = "any",
+  returns_doc = "the text; a secret if the template has used a secret",
+  raises = { "template.syntax", "template.unsupported", "template.undefined", "template.value", "template.limit",
+    "data.syntax", "data.limit" },
+  doc = "Render a template",
+  example = [[
+local template = require "ops.template"
+print(template.render("{% for name in servers %}server {{ name }};\n{% endfor %}", { servers = { "a", "b" } }))]],
+  run = function(text, vars, options) return native.internal("template/render")(text, vars, options) end,
+}
+
+return module.seal()

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# What a template sees of the inventory and of the environment.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+
+cat >hosts.yml <<'END'
+web:
+  hosts:
+    web2.example: { ansible_host: 192.0.2.2, listen: 82 }
+    web1.example: { ansible_host: 192.0.2.1, listen: 81 }
+  vars:
+    url: "{{ ansible_host }}:{{ listen }}"
+    literal: !unsafe "{{ kept }}"
+    docker_format: "{{.Name}}"
+    mysql_password: env:SHOP_PASSWORD
+END
+cat >render.lua <<'END'
+local machine, ops = require "local", require "ops"
+local host = ops.inventory.hosts()[1]
+local text = ops.template.render(ops.args[1], host.vars, { host = host.name })
+machine.write_file("out", text)
+print(type(text))
+END
+export SHOP_PASSWORD=hunter2-example SHOP_SITE=east
+
+# renders TEMPLATE EXPECTED TYPE
+renders() {
+  run run --inventory hosts.yml --limit web1.example render.lua "$1"
+  exits 0 "$1"
+  same "  its text" "$2" "$(cat out)"
+  prints "$3"
+}
+
+renders '{{ inventory_hostname }} {{ inventory_hostname_short }} {{ group_names }}' "web1.example web1 ['web']" string
+renders '{% for name in groups.web %}{{ hostvars[name].url }};{% endfor %}' '192.0.2.2:82;192.0.2.1:81;' string
+renders '{{ groups.all | length }} {{ literal }} {{ docker_format }}' '2 {{ kept }} {{.Name}}' string
+renders '{{ mysql_password }}' hunter2-example userdata
+renders '{{ lookup("env", "SHOP_SITE") }}{{ lookup("env", "SHOP_UNSET") }}' east string
+renders '{{ lookup("env", "SHOP_PASSWORD") }}' hunter2-example userdata
+
+run eval 'return require("ops.template").render("{{ groups is defined }}", nil, { host = "web1" })'
+prints False
+
+finish
