@@ -63,10 +63,19 @@ local function diffs(at, path, options, before, after)
   return diff, native.keeps_diff() and kept_diff(at, path, options, old, new, script) or nil
 end
 
+-- A plan gets the diff from the edit, which knows the `mask`.
+local function write_file(at, ...)
+  local preview = native.is_plan() and native.internal("write_preview") or {}
+  preview.skips_next = true
+  local ok, failure = native.pcall(place.call, at, "write_file", ...)
+  preview.skips_next = false
+  return ok, failure
+end
+
 -- Records the write as unrepeatable: otherwise a resume would edit the edited text again. `diff` is for the journal.
 local function write(at, path, text, options, diff)
   native.push_scope { edits = not options.repeatable, diff = diff, sensitive = options.sensitive }
-  local ok, failure = native.pcall(place.call, at, "write_file", path, text, access(options))
+  local ok, failure = write_file(at, path, text, access(options))
   native.pop_scope()
   if not ok then error(failure, 0) end
 end
@@ -85,8 +94,7 @@ function edit.apply(at, path, change, options)
   if options.backup then
     local info = place.call(at, "stat", path, access(options))
     native.push_scope { sensitive = options.sensitive }
-    local ok, failure = native.pcall(place.call, at, "write_file", path .. options.backup, before,
-      as_private_as(info, options))
+    local ok, failure = write_file(at, path .. options.backup, before, as_private_as(info, options))
     native.pop_scope()
     if not ok then error(failure, 0) end
   end

@@ -54,6 +54,8 @@ for _, name in ipairs { "stop", "restart", "recreate" } do containers[name] = le
 
 module.method("Container", edit.declaration(module, { raises = { "docker.not_found", "docker.wrong_type" } }))
 
+if native.is_plan() then native.internal("write_preview").add_to_methods(containers) end
+
 module.fn { "edit",
   params = {
     { "container", "Container", "the container" },

@@ -49,6 +49,8 @@ print(machine.read_file(path))]],
   end,
 }))
 
+if native.is_plan() then native.internal("write_preview").add_to_module(module.exports) end
+
 local ask_port = native.hidden("local").ask_port
 
 module.fn { "port_answers",

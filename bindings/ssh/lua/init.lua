@@ -24,6 +24,8 @@ module.record("HostsOptions", "How to work on many hosts", {
       .. "read_file and alive collect, changes stop" },
 })
 
+if native.is_plan() then native.internal("write_preview").add_to_methods(native.methods("ssh", "Host")) end
+
 module.method("Host", edit.declaration(module, {
   raises = {
     "ssh.not_found", "ssh.permission", "ssh.wrong_type", "ssh.no_space", "ssh.file", "ssh.lost", "ssh.as_user",

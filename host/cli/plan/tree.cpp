@@ -32,11 +32,15 @@ std::vector<Detail> changed_lines(const std::string& diff) {
   return lines;
 }
 
+/// True if the diff is the preview of a `write_file` or `put`. Equal writes stay equal, whatever they replace.
+bool has_preview(const Plan::Change& change) { return change.diff.starts_with("content: "); }
+
 PageNode change_node(const Plan::Change& change) {
   PageNode node{.kind = NodeKind::change,
                 .path = change.step,
                 .text = change.words().text,
-                .call = change.function + json_text(change.arguments) + change.compared.content + change.diff,
+                .call = change.function + json_text(change.arguments) + change.compared.content +
+                        (has_preview(change) ? "" : change.diff),
                 .number = change.number,
                 .comes_after = change.comes_after,
                 .looks_again = change.unless_so,
@@ -284,7 +288,8 @@ std::set<std::string> steps_still_to_do(const Plan& plan) {
 
 bool is_shown_whole(const Plan::Change& change) {
   const auto& words = change.words();
-  const bool has_lines = !change.diff.empty() && changed_lines(change.diff).size() <= kFewLines;
+  // A preview says nothing about the mode and the owner.
+  const bool has_lines = !change.diff.empty() && !has_preview(change) && changed_lines(change.diff).size() <= kFewLines;
   return (words.has_all || has_lines) && words.text.find("…") == std::string::npos;
 }
 

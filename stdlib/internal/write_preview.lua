@@ -1,0 +1,166 @@
+-- The diff that a plan shows for `write_file` and `put`. The script has never seen the old text, so nobody has marked
+-- its secrets: the diff follows the strict rules of the journal.
+local native = ...
+
+local diff = native.internal("diff")
+local place = native.internal("place")
+local with_local_reads = native.internal("with_local_reads")
+
+local preview = {}
+
+--- True from before the call of a write until its start: the caller shows a diff itself.
+preview.skips_next = false
+
+local LONGEST = 128 * 1024
+-- A plan prints an argument of this size in full.
+local SHOWN_IN_FULL = 80
+
+---@class preview.File
+---@field text string?  nil: too large, or not a regular file
+---@field mode string?
+---@field failure string?  the code of the error that reading it has raised
+---@field stale integer?  the first planned change that may alter it
+
+-- Targets that do not answer, with the error code. A plan waits for each only once.
+local unreachable = setmetatable({}, { __mode = "k" })
+
+--- Reads a file without making the plan inexact: the script never gets the result.
+---@param at any
+---@param path string
+---@param access table?
+---@return preview.File
+local function read(at, path, access)
+  local file = { failure = unreachable[at] }
+  if file.failure then return file end
+  native.push_scope { watched = true, filled = { "preview" } }
+  local ok, failure = native.pcall(function()
+    local info = place.call(at, "stat", path, access)
+    file.mode = info.mode
+    if info.type == "file" and info.size <= LONGEST then file.text = place.call(at, "read_file", path, access) end
+  end)
+  file.stale = native.stale_read(native.look())
+  native.pop_scope()
+  if ok then return file end
+  if not native.is_error(failure) or native.is_stop(failure) and failure.code ~= "plan.unknown" then
+    error(failure, 0)
+  end
+  file.failure = failure.code
+  if failure.retryable or failure.code == "ssh.auth" or failure.code == "ssh.as_user" then
+    unreachable[at] = failure.code
+  end
+  return file
+end
+
+---@param file preview.File
+---@return boolean
+local function is_text(file) return file.text ~= nil and #file.text <= LONGEST and not file.text:find("%z") end
+
+---@param file preview.File
+---@return boolean
+local function is_private(file) return file.mode ~= nil and not file.mode:find("[4-7]$") end
+
+--- The unified diff; nil if it could show credentials.
+---@param path string
+---@param before string
+---@param after string
+---@return string?
+local function public_diff(path, before, after)
+  local old, new = native.redact(before), native.redact(after)
+  if old == new or native.speaks_of_credentials(path) then return nil end
+  local script, removed, added = diff.compare(old, new), {}, {}
+  -- Both sides have the position of every change, so that the lines of context are checked too.
+  local old_line, new_line = 1, 1
+  for _, entry in ipairs(script) do
+    if entry[1] ~= " " then removed[#removed + 1], added[#added + 1] = old_line, new_line end
+    if entry[1] ~= "+" then old_line = old_line + 1 end
+    if entry[1] ~= "-" then new_line = new_line + 1 end
+    entry[2] = native.recorded_line(entry[2])
+  end
+  if native.are_near_credentials(old, removed) or native.are_near_credentials(new, added) then return nil end
+  return diff.text(script, path, path .. " (new)", 3)
+end
+
+---@param path string
+---@param old preview.File
+---@param new preview.File
+---@return string
+local function description(path, old, new)
+  local is_new = old.failure and old.failure:find("%.not_found$")
+  if is_new then old.text = "" end
+  if old.failure and not is_new then return "no diff, because the file cannot be read now (" .. old.failure .. ")\n" end
+  if not is_text(old) then return "no diff, because the current file is not a text of at most 128KiB\n" end
+  local current = old.stale and ("the file before change " .. old.stale) or "the current file"
+  if old.text == new.text then return is_new and "empty\n" or ("the same as " .. current .. "\n") end
+  local lines = not is_private(old) and not is_private(new) and public_diff(path, old.text, new.text)
+  if not lines then return "no diff, because the file is private or may contain credentials\n" end
+  -- The page of a plan shows changed lines without this heading, and skips indented ones.
+  if old.stale then lines = lines:gsub("[^\n]+", "  %0") end
+  return (is_new and not old.stale and "a new file" or ("compared with " .. current)) .. "\n" .. lines
+end
+
+--- Plans a write with its diff.
+---@param write fun(): any
+---@param at any
+---@param path any
+---@param options any
+---@param source fun(): preview.File, boolean?  the new file, and whether the call itself shows all of its text
+---@return any
+local function planned(write, at, path, options, source)
+  local is_skipped = preview.skips_next or native.in_sensitive_step()
+  preview.skips_next = false
+  if type(options) == "nil" then options = {} end
+  if is_skipped or type(path) ~= "string" or type(options) ~= "table" then return write() end
+  local new, is_shown = source()
+  if new.stale or not is_text(new) then return write() end
+  if options.mode and not is_private(new) then new.mode = tostring(options.mode) end
+  local old = read(at, path, options.as_user
+    and { as_user = options.as_user, as_user_password = options.as_user_password })
+  -- A short text is in the call already. Its diff is useful only if it replaces several lines.
+  if is_shown and (old.failure or old.stale or old.text and not old.text:find("\n.")) then return write() end
+  local result = write()
+  -- host/cli/plan/tree.cpp knows a preview by this prefix.
+  native.plan_diff("content: " .. description(path, old, new))
+  return result
+end
+
+---@param content any
+---@return fun(): preview.File, boolean?
+local function given(content)
+  local text = type(content) == "string" and content or nil
+  return function() return { text = text }, text and #text <= SHOWN_IN_FULL end
+end
+
+--- Adds the diff to `write_file` of the module `local`.
+---@param machine table
+function preview.add_to_module(machine)
+  local write_file = machine.write_file
+  machine.write_file = function(...)
+    local arguments, count = { ... }, select("#", ...)
+    local path, content, options = ...
+    planned(function() write_file(unpack(arguments, 1, count)) end, machine, path, options, given(content))
+  end
+end
+
+--- Adds the diff to `write_file` and `put` of a handle type.
+---@param methods table
+function preview.add_to_methods(methods)
+  local write_file, put = methods.write_file, rawget(methods, "put")
+  methods.write_file = function(...)
+    local arguments, count = { ... }, select("#", ...)
+    local at, path, content, options = ...
+    if type(at) ~= "userdata" then return write_file(...) end
+    planned(function() write_file(unpack(arguments, 1, count)) end, at, path, options, given(content))
+  end
+  if not put then return end
+  methods.put = function(...)
+    local arguments, count = { ... }, select("#", ...)
+    local at, source, path, options = ...
+    if type(at) ~= "userdata" or type(source) ~= "string" or native.speaks_of_credentials(source) then
+      return put(...)
+    end
+    return planned(function() return put(unpack(arguments, 1, count)) end, at, path, options,
+      function() return with_local_reads(read, native.globals.require("local"), source) end)
+  end
+end
+
+return preview

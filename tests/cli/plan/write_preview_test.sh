@@ -1,0 +1,75 @@
+#!/usr/bin/env bash
+# The diff that a plan shows for write_file. bindings/ssh/lab/cli/write_preview_test.sh has hosts and put.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+umask 022
+
+# plans LUA [FLAG]: TEXT is a new text that is too long to be shown as an argument.
+plans() {
+  cat >write.lua <<END
+local machine, ops = require "local", require "ops"
+local TEXT = ("option = on\n"):rep(20) .. "port = 81\n"
+$1
+END
+  run plan "${2:---details}" write.lua
+  exits 10 "$1"
+}
+shows() { holds "  shows $1" grep -qF -- "$1" "$TMPDIR/stdout"; }
+hides() { same "  hides $1" "" "$(grep -F -- "$1" "$TMPDIR/stdout" "$TMPDIR/stderr")"; }
+old_text() { printf 'option = on\n%.0s' {1..20} && printf '%s\n' "$@"; }
+
+old_text 'port = 80' >app.conf
+plans 'machine.write_file("app.conf", TEXT)'
+same "  the diff" '   content: compared with the current file
+   --- app.conf
+   +++ app.conf (new)
+   @@ -18,4 +18,4 @@
+    option = on
+    option = on
+    option = on
+   -port = 80
+   +port = 81
+1 change; the plan is exact' "$(tail -n +2 "$TMPDIR/stdout")"
+plans 'machine.write_file("app.conf", TEXT, { mode = "0666" })' --page
+shows '+ port = 81'
+shows 'Not shown in full here'
+same "a plan writes nothing" "$(old_text 'port = 80')" "$(cat app.conf)"
+
+plans 'machine.write_file("app.conf", "")'
+shows '-port = 80'
+plans 'machine.write_file("new.conf", TEXT)'
+shows 'content: a new file'
+shows '+port = 81'
+plans 'machine.write_file("app.conf", machine.read_file("app.conf"))'
+shows 'content: the same as the current file'
+
+plans 'machine.run { "true" } machine.write_file("app.conf", TEXT)'
+shows 'content: compared with the file before change 1'
+shows 'the plan is exact'
+plans 'machine.run { "true" } machine.write_file("app.conf", TEXT)' --page
+hides 'port = 80'
+
+printf 'a\0b' >binary
+mkfifo pipe
+for file in binary pipe; do
+  plans "machine.write_file('$file', TEXT)"
+  shows 'content: no diff, because the current file is not a text of at most 128KiB'
+done
+
+old_text 'requirepass swordfish' >removed.conf
+old_text 'swordfish' >private.conf
+chmod 600 private.conf
+for call in '"removed.conf", TEXT' '"private.conf", TEXT' '"new.conf", TEXT .. "swordfish", { mode = "0640" }' \
+  '"token", TEXT .. "swordfish"' '"removed.conf", machine.read_file("removed.conf") .. "port = 1\n"'; do
+  plans "machine.write_file($call)"
+  shows 'content: no diff, because the file is private or may contain credentials'
+  hides swordfish
+done
+plans 'machine.write_file("app.conf", ops.secret.hide(TEXT))'
+hides 'port = 8'
+WORD=swordfish plans 'ops.secret.env("WORD") machine.write_file("app.conf", TEXT .. "word swordfish\n")'
+shows '+word ***'
+plans 'machine.edit("app.conf", function() return TEXT end, { backup = ".bak" })'
+hides 'content:'
+
+finish
