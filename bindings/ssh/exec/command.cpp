@@ -173,12 +173,19 @@ Error directory_error(const Connection& connection, const RunOptions& options, c
 
 namespace {
 
+/// Where a quiet command gets its channel.
+struct ChannelSource {
+  std::shared_ptr<EarlyChannel> early{};
+  bool waits = true;
+};
+
 Awaitable<CommandResult> run_quietly_once(Call& call, std::shared_ptr<Connection> connection, const Command& command,
-                                          const RunOptions& options, bool waits) {
+                                          const RunOptions& options, const ChannelSource& source) {
   const CommandToken token;
   RemoteCommand remote(call, *connection, options, token);
   std::string line = command_line(command, options, token, connection->sudo_needs_terminal);
-  co_await remote.begin(std::move(line), waits);
+  if (source.early) remote.use(source.early->take());
+  co_await remote.begin(std::move(line), source.waits);
   co_await remote.hold();
   if (!remote.complete()) {
     call.saw(connection->name() + ": command: the host had not answered");
@@ -187,6 +194,19 @@ Awaitable<CommandResult> run_quietly_once(Call& call, std::shared_ptr<Connection
         .maybe_applied();
   }
   co_return remote.finish();
+}
+
+Awaitable<CommandResult> run_quietly_from(Call& call, std::shared_ptr<Connection> connection, Command command,
+                                          RunOptions options, ChannelSource source) {
+  for (;;) {
+    const TerminalRetry retry(*connection);
+    try {
+      auto result = co_await run_quietly_once(call, connection, command, options, source);
+      co_return result;
+    } catch (const Error& error) {
+      if (!retry.may_help(error)) throw;
+    }
+  }
 }
 
 Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> connection, const Command& command,
@@ -244,15 +264,13 @@ Awaitable<CommandResult> run_line(Call& call, std::shared_ptr<Connection> connec
 
 Awaitable<CommandResult> run_quietly(Call& call, std::shared_ptr<Connection> connection, Command command,
                                      RunOptions options, bool waits) {
-  for (;;) {
-    const TerminalRetry retry(*connection);
-    try {
-      auto result = co_await run_quietly_once(call, connection, command, options, waits);
-      co_return result;
-    } catch (const Error& error) {
-      if (!retry.may_help(error)) throw;
-    }
-  }
+  return run_quietly_from(call, std::move(connection), std::move(command), std::move(options), {.waits = waits});
+}
+
+Awaitable<CommandResult> run_quietly_on(Call& call, std::shared_ptr<Connection> connection,
+                                        std::shared_ptr<EarlyChannel> early, Command command, RunOptions options) {
+  return run_quietly_from(call, std::move(connection), std::move(command), std::move(options),
+                          {.early = std::move(early)});
 }
 
 Awaitable<CommandResult> run_command(Call& call, std::shared_ptr<Connection> connection, Command command,

@@ -36,6 +36,9 @@ Awaitable<CommandResult> run_command(Call& call, std::shared_ptr<Connection> con
 /// work. `waits`: wait for a free channel; otherwise it may throw Error("ssh.channel").
 Awaitable<CommandResult> run_quietly(Call& call, std::shared_ptr<Connection> connection, Command command,
                                      RunOptions options, bool waits = true);
+/// The same on the early channel, if there is one and it is open.
+Awaitable<CommandResult> run_quietly_on(Call& call, std::shared_ptr<Connection> connection,
+                                        std::shared_ptr<EarlyChannel> early, Command command, RunOptions options);
 
 Error directory_error(const Connection& connection, const RunOptions& options, const CommandResult& result);
 void throw_unless_accepted(const Connection& connection, const Command& command, const AcceptedCodes& accepted,

@@ -61,9 +61,9 @@ Awaitable<void> RemoteCommand::ask_for_terminal() {
 }
 
 Awaitable<void> RemoteCommand::begin(std::string line, bool waits) {
-  if (waits) {
+  if (!channel_ && waits) {
     channel_ = co_await connection_.open_channel(call_);
-  } else {
+  } else if (!channel_) {
     channel_ = co_await connection_.open_free_channel(call_);
   }
   const auto session = channel_.shared_session();

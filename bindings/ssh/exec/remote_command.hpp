@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/login_noise.hpp"
@@ -18,6 +19,8 @@ class RemoteCommand {
   RemoteCommand(Call& call, Connection& connection, const RunOptions& options, const CommandToken& token,
                 std::string mark = {});
 
+  /// Makes `begin` use this channel, unless it is empty.
+  void use(Channel channel) { channel_ = std::move(channel); }
   /// Opens a channel and sends the command. `waits`: wait for a free channel. If it throws Error without maybe_applied,
   /// nothing was started.
   Awaitable<void> begin(std::string line, bool waits = true);

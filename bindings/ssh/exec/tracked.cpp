@@ -48,24 +48,25 @@ RunOptions as_owner(const TrackedNote& note) {
   return how;
 }
 
-Awaitable<void> forget(Call& call, std::shared_ptr<Connection> connection, std::string name, RunOptions how) {
+Awaitable<void> forget(Call& call, std::shared_ptr<Connection> connection, std::string name, RunOptions how,
+                       std::shared_ptr<EarlyChannel> early) {
   const auto background = std::make_shared<net::BackgroundCall>(call);
   background->stop_after(kForgetTime, background);
   try {
     const JobQuestion question("forget", std::move(name));
-    co_await run_quietly(*background, std::move(connection), question.command, std::move(how));
+    co_await run_quietly_on(*background, std::move(connection), std::move(early), question.command, std::move(how));
   } catch (const Error&) {
     // The only cost is a small folder on the host for a week.
   }
 }
 
 void forget_after_outcome(Call& call, const std::shared_ptr<Connection>& connection, const std::string& name,
-                          const RunOptions& options) {
+                          const RunOptions& options, const std::shared_ptr<EarlyChannel>& early) {
   RunOptions how;
   how.as_user = options.as_user;
   how.as_user_password = options.as_user_password;
   how.accept = AnyExitCode::any;
-  call.after_outcome([&call, connection, name, how] { return forget(call, connection, name, how); });
+  call.after_outcome([&call, connection, name, how, early] { return forget(call, connection, name, how, early); });
 }
 
 Awaitable<TrackedAnswer> answer_of(Call& call, TrackedNote note, AskOptions options) {
@@ -152,6 +153,7 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
   options.max_output = Size{options.max_output.bytes + kBesideOutput};
   std::optional<Error> failed;
   CommandResult answer;
+  const auto early = tracking.forget ? connection->open_early_channel() : nullptr;
   try {
     answer = co_await run_command(call, connection, question.command, std::move(options), job);
   } catch (const Error& error) {
@@ -165,7 +167,8 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
   }
   if (failed) {
     // The command was ended, so its result will not be needed.
-    if (tracking.forget && failed->code() == "ssh.timeout") forget_after_outcome(call, connection, job.name, plain);
+    if (tracking.forget && failed->code() == "ssh.timeout")
+      forget_after_outcome(call, connection, job.name, plain, early);
     throw Error(*failed);
   }
   std::string why = no_place(question, answer);
@@ -176,7 +179,7 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
     co_return untracked;
   }
   JobResult ended = result_of(*connection, question, std::move(answer), plain.max_output);
-  if (tracking.forget) forget_after_outcome(call, connection, job.name, plain);
+  if (tracking.forget) forget_after_outcome(call, connection, job.name, plain, early);
   if (ended.no_directory) throw directory_error(*connection, plain, ended.result);
   throw_unless_accepted(*connection, command, plain.accept, ended.result);
   co_return std::move(ended.result);
@@ -222,7 +225,8 @@ Awaitable<void> forget_tracked(Call& call, TrackedNote note) {
   auto connection = connection_of(call, note);
   std::string name = note.name;
   RunOptions how = as_owner(note);
-  co_await forget(call, std::move(connection), std::move(name), std::move(how));
+  std::shared_ptr<EarlyChannel> none;
+  co_await forget(call, std::move(connection), std::move(name), std::move(how), std::move(none));
 }
 
 }  // namespace opshost::ssh

@@ -56,17 +56,17 @@ void warn_unseen(Connection& connection, const std::string& target, const std::s
 
 }  // namespace
 
-Awaitable<void> copy_attributes(Call& call, std::shared_ptr<Connection> connection, AccessOptions access,
-                                std::string target, std::string replacement) {
+Awaitable<void> copy_attributes(Call& call, std::shared_ptr<Connection> connection, AttributeCopy copy) {
   if (connection->runs_no_commands) co_return;
+  const std::string& target = copy.target;
   RunOptions how;
-  how.as_user = access.as_user;
-  how.as_user_password = access.as_user_password;
+  how.as_user = copy.access.as_user;
+  how.as_user_password = copy.access.as_user_password;
   how.accept = AnyExitCode::any;
-  Command command{{"/bin/sh", "-c", kAttributesScript, "opshost-attributes", target, std::move(replacement)}, {}};
+  Command command{{"/bin/sh", "-c", kAttributesScript, "opshost-attributes", target, copy.replacement}, {}};
   CommandResult result;
   try {
-    result = co_await run_quietly(call, connection, std::move(command), std::move(how));
+    result = co_await run_quietly_on(call, connection, copy.channel, std::move(command), std::move(how));
   } catch (const Error& error) {
     // The target is unchanged, whatever became of the script.
     if (error.code() != "ssh.shell") throw Error(error).maybe_applied(false);

@@ -8,6 +8,7 @@
 #include "bindings/ssh/files/owner_names.hpp"
 #include "bindings/ssh/files/remote_file.hpp"
 #include "bindings/ssh/files/remote_stream.hpp"
+#include "bindings/ssh/files/replacement.hpp"
 
 namespace opshost::ssh {
 
@@ -48,10 +49,16 @@ Error missing(const SftpClient& client, const std::string& path) {
 
 Awaitable<std::string> read_all(Call& call, std::shared_ptr<SftpClient> client, std::string path, std::uint64_t limit) {
   const auto there = co_await attributes_of_file(call, client, path);
-  const RemoteHandle handle = co_await open_file(call, client, path, kOpenRead, 0);
   // The size is no reason to refuse: files in /sys claim more than they have.
   const std::uint64_t expected = std::min(there ? there->size.value_or(0) : 0, limit);
-  RemoteReader reader(client, handle.text(), path, expected, kPiece);
+  const std::string guess = there ? client->next_handle() : "";
+  SftpClient::Ticket opening = client->send(Request::open, open_body(path, kOpenRead, 0));
+  RemoteReader reader(client, guess, path, expected, kPiece);
+  if (!guess.empty()) reader.ask_ahead();
+  const Reply opened = co_await opening.answer(call);
+  if (opened.answer != Answer::handle) throw file_error(*client, "open", path, opened);
+  const RemoteHandle handle(client, std::string(WireReader(opened.body).string()));
+  if (handle.text() != guess) reader = RemoteReader(client, handle.text(), path, expected, kPiece);
   std::string content;
   while (content.size() <= limit) {
     const Piece piece = co_await reader.next(call);
@@ -100,6 +107,11 @@ Awaitable<void> make_one_directory(Call& call, std::shared_ptr<SftpClient> clien
 }
 
 Awaitable<void> make_parents(Call& call, std::shared_ptr<SftpClient> client, std::string path) {
+  std::string parent = path_body(path.substr(0, path.rfind('/') + 1) + ".");
+  const Reply found = co_await client->ask(call, Request::stat, std::move(parent));
+  WireReader reader(found.body);
+  if (found.answer == Answer::attrs && file_type(Attributes::read(reader).mode.value_or(0)) == FileType::directory)
+    co_return;
   for (std::size_t slash = path.find('/', 1); slash != std::string::npos; slash = path.find('/', slash + 1)) {
     std::string above = path.substr(0, slash);
     co_await make_one_directory(call, client, std::move(above), std::nullopt);
@@ -228,11 +240,12 @@ Awaitable<void> write_file(Call& call, std::shared_ptr<Connection> connection, s
   const auto client = co_await SftpClient::of(call, *connection, options);
   const auto owner = co_await find_owner(call, client, options.owner, options.group);
   if (options.parents) co_await make_parents(call, client, path);
-  const Replacement::Wanted wanted{.access = options, .mode = mode, .owner = owner};
+  const Replacement::Wanted wanted{
+      .access = options, .mode = mode, .owner = owner, .start = std::string_view(content).substr(0, kPiece)};
   const auto replacement = co_await Replacement::begin(call, connection, client, path, wanted);
   RemoteWriter writer(client, path, replacement->temporary());
   const WriteTarget target{replacement->handle(), kPiece};
-  std::size_t at = 0;
+  std::size_t at = replacement->written();
   const auto copy = [&content, &at](std::span<char> room) {
     const std::size_t size = content.copy(room.data(), room.size(), at);
     at += size;
@@ -253,23 +266,25 @@ Awaitable<FileInfo> stat_path(Call& call, std::shared_ptr<Connection> connection
                               StatOptions options) {
   check_path(path);
   const auto client = co_await SftpClient::of(call, *connection, options);
+  OwnerNames names(client);
   const auto attributes = co_await attributes_of(call, client, path, options.follow);
   if (!attributes) throw missing(*client, path);
-  std::vector<FileInfo> one{info_of(path, *attributes)};
-  if (one.front().type == FileType::link) one.front().target = co_await link_target(call, client, path);
-  co_await add_owner_names(call, client, one);
-  co_return std::move(one.front());
+  FileInfo info = info_of(path, *attributes);
+  if (info.type == FileType::link) info.target = co_await link_target(call, client, path);
+  FileInfo named = co_await names.added_to(call, std::move(info));
+  co_return named;
 }
 
 Awaitable<std::optional<FileInfo>> find_path(Call& call, std::shared_ptr<Connection> connection, std::string path,
                                              AccessOptions options) {
   check_path(path);
   const auto client = co_await SftpClient::of(call, *connection, options);
+  OwnerNames names(client);
   const auto attributes = co_await attributes_of(call, client, path, true);
   if (!attributes) co_return std::nullopt;
-  std::vector<FileInfo> one{info_of(path, *attributes)};
-  co_await add_owner_names(call, client, one);
-  co_return std::move(one.front());
+  FileInfo info = info_of(path, *attributes);
+  FileInfo named = co_await names.added_to(call, std::move(info));
+  co_return named;
 }
 
 Awaitable<std::vector<FileInfo>> list_directory(Call& call, std::shared_ptr<Connection> connection, std::string path,

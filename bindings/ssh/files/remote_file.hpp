@@ -17,6 +17,8 @@ using place::parse_mode;
 
 /// The body of an SFTP request that has only a path.
 inline std::string path_body(const std::string& path) { return WireWriter().string(path).take(); }
+/// The body of an `open`. `mode`: of a new file.
+std::string open_body(const std::string& path, std::uint32_t flags, std::uint32_t mode);
 
 /// An open file or directory on the host. The destructor closes it without waiting.
 class RemoteHandle {
@@ -33,14 +35,15 @@ class RemoteHandle {
   ~RemoteHandle();
 
   [[nodiscard]] const std::string& text() const { return handle_; }
-  /// Closes the file and returns the result, which includes earlier write errors.
-  Awaitable<sftp::Reply> close(Call& call);
+  /// Closes the file. The answer includes earlier write errors.
+  SftpClient::Ticket close();
 
  private:
   std::shared_ptr<SftpClient> client_;
   std::string handle_;
 };
 
+FileFailure record_of(const std::string& path, const sftp::Reply& reply);
 /// "cannot open /etc/x: ...", with the error code for the server's status.
 Error file_error(const SftpClient& client, const std::string& doing, const std::string& path, const sftp::Reply& reply);
 void throw_unless_ok(const SftpClient& client, const std::string& doing, const std::string& path,
@@ -68,53 +71,6 @@ Awaitable<std::optional<std::string>> link_target(Call& call, std::shared_ptr<Sf
 
 /// Start of the names of temporary files for `name`, in the same directory.
 std::string temporary_prefix(const std::string& name);
-
-/// A temporary file beside `path` that replaces it when complete.
-class Replacement {
- public:
-  struct Wanted {
-    AccessOptions access{};
-    std::optional<std::uint32_t> mode{};          ///< the script's; default is `default_mode`
-    std::optional<std::uint32_t> default_mode{};  ///< default is that of the existing file, or 0644
-    place::Owner owner{};                         ///< default is that of the existing file, or the login
-  };
-  /// `client`: the connection's, for `wanted.access`.
-  static Awaitable<std::unique_ptr<Replacement>> begin(Call& call, std::shared_ptr<Connection> connection,
-                                                       std::shared_ptr<SftpClient> client, std::string path,
-                                                       Wanted wanted);
-  /// Deletes the temporary file, unless it has replaced the target.
-  ~Replacement();
-  Replacement(const Replacement&) = delete;
-  Replacement& operator=(const Replacement&) = delete;
-
-  [[nodiscard]] const std::string& handle() const { return handle_.text(); }
-  /// The temporary file's path.
-  [[nodiscard]] const std::string& temporary() const { return temporary_; }
-  /// Sets and checks the mode and the attributes, and flushes to disk. Also throws earlier write errors, which the
-  /// server reports on closing.
-  Awaitable<void> complete(Call& call);
-  Awaitable<void> put_in_place(Call& call);
-
- private:
-  Replacement() = default;
-  /// Attributes of the temporary file.
-  Awaitable<sftp::Attributes> attributes(Call& call);
-  /// `doing`: names the operation in errors.
-  Awaitable<void> set(Call& call, std::string doing, sftp::Attributes attributes);
-  Awaitable<void> set_owner(Call& call);
-  /// Some file systems accept a mode or an owner and keep another, and chmod drops setgid silently.
-  Awaitable<void> check_result(Call& call);
-  Awaitable<bool> is_mount_point(Call& call);
-
-  std::shared_ptr<Connection> connection_;
-  Wanted wanted_;
-  std::optional<sftp::Attributes> old_;  ///< of the target; nullopt: it does not exist
-  std::shared_ptr<SftpClient> client_;
-  std::string target_;
-  std::string temporary_;
-  RemoteHandle handle_;
-  std::uint32_t mode_ = 0;
-};
 
 void check_path(const std::string& path);
 /// "a directory", "not a regular file (fifo)"

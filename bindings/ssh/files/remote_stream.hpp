@@ -42,6 +42,8 @@ class RemoteReader {
         expected_(expected),
         piece_(piece) {}
 
+  /// Queues requests; they are sent as soon as somebody waits for an answer. `next` does this itself.
+  void ask_ahead();
   /// The next bytes; none at the end of the file.
   Awaitable<Piece> next(Call& call);
 
@@ -54,7 +56,6 @@ class RemoteReader {
   };
 
   [[nodiscard]] Asked ask(std::uint64_t at, std::size_t size);
-  void ask_ahead();
 
   std::shared_ptr<SftpClient> client_;
   std::string handle_;

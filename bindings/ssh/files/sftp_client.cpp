@@ -239,6 +239,13 @@ Awaitable<void> SftpClient::start(Call& call) {
   }
 }
 
+// The banner alone is not enough: sshd may run another program as its subsystem.
+bool SftpClient::is_openssh() const {
+  const char* banner = is_lost() ? nullptr : libssh2_session_banner_get(channel_.session().raw());
+  return banner != nullptr && std::string_view(banner).starts_with("SSH-2.0-OpenSSH") && has("fstatvfs@openssh.com") &&
+         has("fsync@openssh.com");
+}
+
 void SftpClient::append(Request request, std::uint32_t id, std::string_view body) {
   // Small requests that wait for each other are sent as one packet.
   if (output_.empty() || output_.back().size() + body.size() > kMostJoined) output_.emplace_back();
@@ -248,6 +255,8 @@ void SftpClient::append(Request request, std::uint32_t id, std::string_view body
 }
 
 SftpClient::Ticket SftpClient::send(Request request, std::string_view body, bool changes) {
+  if (request == Request::open || request == Request::opendir) next_handle_.clear();
+  if (request == Request::close && is_openssh()) next_handle_ = WireReader(body).string();
   const std::uint32_t id = next_id_++;
   append(request, id, body);
   flush();
@@ -410,6 +419,7 @@ void SftpClient::take_packet(const SftpInput::Packet& packet) {
       extensions_.insert(std::string(reader.string()));
       reader.string();
     }
+    if (is_openssh()) next_handle_ = WireWriter().uint32(0).take();
     return;
   }
   given_up_.erase(packet.id);

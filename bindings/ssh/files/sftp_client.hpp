@@ -152,12 +152,21 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
   [[nodiscard]] const std::string& name() const { return name_; }
   /// The user whose permissions the server has; nullopt: the login.
   [[nodiscard]] const std::optional<std::string>& user() const { return user_; }
+  /// The handle that the next `open` will probably return: OpenSSH reuses the one that was closed last. No file has
+  /// this handle now, so a request that directly follows the `open` reaches the opened file, or fails. Empty: unknown.
+  [[nodiscard]] const std::string& next_handle() const { return next_handle_; }
+
+  /// The owners of recent files, for OwnerNames.
+  std::set<std::uint32_t> recent_users{0};
+  std::set<std::uint32_t> recent_groups{0};
 
  private:
   /// The client in use, or a new one.
   static Awaitable<std::shared_ptr<SftpClient>> ready(Call& call, Connection& connection, AccessOptions access);
   static Awaitable<std::shared_ptr<SftpClient>> open(Call& call, Connection& connection, AccessOptions access);
   Awaitable<void> start(Call& call);
+  /// True for a server that handles requests strictly in order, and answers an invalid handle with an error.
+  [[nodiscard]] bool is_openssh() const;
   void pump(bool changes);
   [[nodiscard]] Error lost(const std::string& why, bool changes) const;
   void append(sftp::Request request, std::uint32_t id, std::string_view body);
@@ -185,6 +194,7 @@ class SftpClient : public std::enable_shared_from_this<SftpClient> {
   TimePoint gave_up_{};               ///< when the first of them was given up
   std::set<std::string> extensions_;
   std::optional<std::size_t> most_content_;
+  std::string next_handle_;
   std::string greeting_;
   bool greeted_ = false;  ///< the first packet has begun
   bool versioned_ = false;

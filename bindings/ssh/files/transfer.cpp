@@ -7,6 +7,7 @@
 #include "bindings/ssh/files/file_commands.hpp"
 #include "bindings/ssh/files/remote_file.hpp"
 #include "bindings/ssh/files/remote_stream.hpp"
+#include "bindings/ssh/files/replacement.hpp"
 #include "host/runtime/fiber/transfer.hpp"
 
 namespace opshost::ssh {

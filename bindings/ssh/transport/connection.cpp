@@ -269,12 +269,23 @@ bool Connection::is_at_limit(const Session& session) {
   return most_channels_ && session.open_sessions() >= *most_channels_;
 }
 
+std::shared_ptr<EarlyChannel> Connection::open_early_channel() {
+  if (!session_ || session_->is_lost() || most_channels_ || refuses_early_channel_ || !early_channel_.expired())
+    return nullptr;
+  auto early = EarlyChannel::open(session_, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->refuses_early_channel_ = true;
+  });
+  early_channel_ = early;
+  return early;
+}
+
 bool Connection::drop_idle_sftp() {
   return std::erase_if(sftp, [](const auto& client) { return client.second.use_count() == 1; }) > 0;
 }
 
 Awaitable<void> Connection::until_channel_closed(Call& call, std::shared_ptr<Session> session, bool waits) {
-  const bool closing = drop_idle_sftp();
+  const auto early = early_channel_.lock();
+  const bool closing = (early && early->drop()) || drop_idle_sftp();
   if (!waits && !closing) {
     throw channel_error("all " + std::to_string(session->open_sessions()) + " that it lets be open are in use");
   }

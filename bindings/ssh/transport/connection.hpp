@@ -11,6 +11,7 @@
 
 #include "bindings/net/route.hpp"
 #include "bindings/ssh/transport/channel.hpp"
+#include "bindings/ssh/transport/early_channel.hpp"
 #include "bindings/ssh/transport/opening.hpp"
 
 namespace opshost::ssh {
@@ -54,6 +55,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Awaitable<Channel> open_channel(Call& call) { return open_channel_to(call, ChannelTarget()); }
   /// Like open_channel, but throws Error("ssh.channel") instead of waiting for one of our channels to be closed.
   Awaitable<Channel> open_free_channel(Call& call) { return open_channel_to(call, ChannelTarget(), false); }
+  /// Starts to open a channel for a later command. nullptr: there is no session, or no channel to spare. A call that
+  /// reaches the server's limit closes that channel.
+  std::shared_ptr<EarlyChannel> open_early_channel();
   /// Opens a channel to a TCP port that the host can reach.
   Awaitable<Channel> open_tcp_channel(Call& call, std::string host, std::uint16_t port) {
     return open_channel_to(call, ChannelTarget{.tcp_host = std::move(host), .tcp_port = port});
@@ -126,6 +130,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<Session> session_;
   std::vector<std::weak_ptr<Connection>> jump_for_;  ///< connections that use this one as a jump host
   std::shared_ptr<Opening> opening_;
+  std::weak_ptr<EarlyChannel> early_channel_;
+  bool refuses_early_channel_ = false;  ///< sshd logs each refusal as an error
   std::string name_;
   std::optional<std::size_t> most_channels_;  ///< number of open channels when the server last refused one
   TimePoint most_until_{};                    ///< most_channels_ is valid until then
