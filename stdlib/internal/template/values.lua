@@ -245,16 +245,28 @@ function values.with_case(text, change)
   return change(text)
 end
 
+--- Like "%.Ne" or "%.Nf". Of two equally near texts for the number Python takes the even one, and LuaJIT the larger.
+---@param number number
+---@param decimals integer
+---@param letter "e"|"f"
+---@return string
+local function nearest_text(number, decimals, letter)
+  local digits, exponent = ("%.60" .. letter):format(number):match("^([^e]*)(.*)")
+  local even = digits:match("^(.*%." .. ("%d"):rep(decimals - 1) .. "[02468])50*$")
+  if even and decimals > 0 and tonumber(even .. exponent) == number then return even .. exponent end
+  return ("%." .. decimals .. letter):format(number)
+end
+
 --- The shortest text that is read as the same number.
 ---@param number number
 ---@return string
 local function float_text(number)
   local decimals = 0
   while tonumber(("%." .. decimals .. "e"):format(number)) ~= number do decimals = decimals + 1 end
-  local text = ("%." .. decimals .. "e"):format(number)
+  local text = nearest_text(number, decimals, "e")
   local exponent = tonumber(text:match("e(.*)"))
   if exponent < -4 or exponent >= 16 then return text end
-  return ("%." .. math.max(decimals - exponent, 1) .. "f"):format(number)
+  return nearest_text(number, math.max(decimals - exponent, 1), "f")
 end
 
 local ESCAPES = { ["\\"] = "\\\\", ["\n"] = "\\n", ["\r"] = "\\r", ["\t"] = "\\t", [" "] = " " }

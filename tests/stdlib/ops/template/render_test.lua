@@ -9,6 +9,10 @@ test("Lua's values", function()
   t.equal(render("{{ a }}", setmetatable({ unused = print }, { __index = { a = 1 } })), "1")
 end)
 
+test("a float between two shortest texts gets the even one", function()
+  t.equal(render("{{ 1325000000000199.25 }} {{ 2 ** -25 }}"), "1325000000000199.2 2.9802322387695312e-08")
+end)
+
 test("a template does not change the script's tables", function()
   local vars = { list = { 1 } }
   t.equal(render("{{ list.append(2) }}{{ list }}", vars), "[1, 2]")
