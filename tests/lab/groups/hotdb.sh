@@ -56,6 +56,7 @@ publish_hotdb() {
   publish LAB_HOTDB_SQL "$HOTDB_DIR/sql"
   publish LAB_HOTDB_FORM "$LAB_SOURCE/hotdb/form"
   publish LAB_HOTDB_SSH_USER admin
+  publish LAB_HOTDB_SUDO_PASSWORD "$HOTDB_SUDO_PASSWORD"
   publish LAB_HOTDB_SSH_KEY "$HOTDB_DIR/keys/user_ed25519"
   publish LAB_HOTDB_KNOWN_HOSTS "$HOTDB_DIR/known_hosts"
   publish LAB_HOTDB_MANAGER_USER "$HOTDB_MANAGER_USER"

@@ -46,15 +46,15 @@ start_node_of_pair() {
   component "$1" hotdb-server start
 }
 
-# start_nodes_and_keepalived PROBE PROBE_OF_ADDRESS PRIMARY BACKUP [NAME=VALUE...]: the node first, then keepalived, on each
-# side. The probes tell when the primary is there.
+# start_nodes_and_keepalived PROBE PRIMARY BACKUP [NAME=VALUE...]: the node first, then keepalived, on each side. PROBE
+# succeeds when the primary has the virtual address.
 start_nodes_and_keepalived() {
-  local node_probe=$1 address_probe=$2
-  PAIR=("$3" "$4") PAIR_PROPERTIES=("${@:5}")
+  local address_probe=$1
+  PAIR=("$2" "$3") PAIR_PROPERTIES=("${@:4}")
   on_all start_node_of_pair "${PAIR[@]}"
   configure_keepalived "${PAIR[0]}" master
   configure_keepalived "${PAIR[1]}" backup
-  await_node "${PAIR[0]}" "$node_probe"
+  await_node "${PAIR[0]}" node_is_ready
   on_machine "${PAIR[0]}" systemctl start keepalived
   await_node "${PAIR[1]}" node_is_ready
   wait_until "$LAB_WAIT" "the virtual address $HOTDB_VIP on ${PAIR[0]}" "$address_probe" "${PAIR[0]}"
@@ -64,7 +64,7 @@ start_nodes_and_keepalived() {
 # start_pair [NAME=VALUE...]: the third node is installed and does not run.
 start_pair() {
   install_node hotdb3
-  start_nodes_and_keepalived node_serves vip_serves hotdb1 hotdb2 "$@"
+  start_nodes_and_keepalived vip_serves hotdb1 hotdb2 "$@"
 }
 
 # in_room MODE ID MACHINE...: ROOM has the properties of nodes in a room. MODE is their haMode, the machines are those of the
@@ -95,7 +95,7 @@ start_rooms_single() {
   install_node hotdb1 "${ROOM[@]}"
   component hotdb1 hotdb-server start
   in_room 3 2 hotdb1
-  start_nodes_and_keepalived node_is_ready pair_holds_vip hotdb2 hotdb3 "${ROOM[@]}"
+  start_nodes_and_keepalived pair_holds_vip hotdb2 hotdb3 "${ROOM[@]}"
   await_node hotdb1 node_serves
   await_copy
 }
@@ -105,7 +105,7 @@ start_rooms_cluster() {
   in_room 4 1 hotdb3 hotdb4
   start_cluster_of "${ROOM[@]}" clusterSize=2 -- hotdb1 hotdb2
   in_room 3 2 hotdb1 hotdb2
-  start_nodes_and_keepalived node_is_ready pair_holds_vip hotdb3 hotdb4 "${ROOM[@]}"
+  start_nodes_and_keepalived pair_holds_vip hotdb3 hotdb4 "${ROOM[@]}"
   await_copy
 }
 

@@ -5,6 +5,8 @@
 hotdb_sql() { on_machine "$1" mariadb --batch --skip-column-names "${@:2}"; }
 
 create_config_users() {
+  # Too few for a complete dump (latest/install-and-deploy.md).
+  local rights='SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, INDEX, ALTER, REFERENCES'
   hotdb_sql "$1" <<SQL
     SET sql_log_bin = 0;
     CREATE USER $HOTDB_REPLICATION_USER@'%' IDENTIFIED BY '$HOTDB_REPLICATION_PASSWORD';
@@ -12,10 +14,10 @@ create_config_users() {
     CREATE USER $HOTDB_DBA_USER@'%' IDENTIFIED BY '$HOTDB_DBA_PASSWORD';
     GRANT ALL ON *.* TO $HOTDB_DBA_USER@'%' WITH GRANT OPTION;
     CREATE USER $HOTDB_CONFIG_USER@'%' IDENTIFIED BY '$HOTDB_CONFIG_PASSWORD';
-    GRANT ALL ON hotdb_config.* TO $HOTDB_CONFIG_USER@'%';
+    GRANT $rights, CREATE TEMPORARY TABLES, LOCK TABLES ON hotdb_config.* TO $HOTDB_CONFIG_USER@'%';
     GRANT REPLICA MONITOR, BINLOG MONITOR ON *.* TO $HOTDB_CONFIG_USER@'%';
     CREATE USER $HOTDB_CLOUD_USER@'%' IDENTIFIED BY '$HOTDB_CLOUD_PASSWORD';
-    GRANT ALL ON hotdb_cloud_config.* TO $HOTDB_CLOUD_USER@'%';
+    GRANT $rights ON hotdb_cloud_config.* TO $HOTDB_CLOUD_USER@'%';
 SQL
 }
 

@@ -5,6 +5,10 @@
 # The usual machines, and what happens.
 declare -gA HOTDB_FAULTS=(
   [start-fails]="hotdb1 hotdb2 hotdb3|a start of the compute node ends with an error in its log"
+  [new-version-fails]="hotdb1 hotdb2 hotdb3|as start-fails, but only from version 2.5.4 on"
+  [slow-online]="hotdb1 hotdb2|online waits 30 s for the storage"
+  [foreign-answers]="hotdb1 hotdb2 hotdb3|show @@session has other columns"
+  [sudo-password]="hotdb1 hotdb2 hotdb3 hotdb4|sudo asks for the password in LAB_HOTDB_SUDO_PASSWORD"
   [slow-start]="hotdb1 hotdb2 hotdb3|a start of the compute node takes 30 s longer"
   [stop-hangs]="hotdb1 hotdb2 hotdb3|a stop does not return, and the process stays"
   [licence]="hotdb1|20 more data nodes: the trial licence of version 2.5.6 allows 16"
@@ -26,6 +30,12 @@ declare -gA HOTDB_FAULTS=(
   [package-cut]="hotdb1|the package hotdb-server 2.5.6 ends in the middle"
   [sql-fails]="hotdb1|hotdb_config_2.5.4.sql has an error in the middle"
   [sql-forbidden]="hotdb1|hotdb_config_2.5.4.sql changes and deletes what running nodes use"
+  # Other plausible behaviours of the product.
+  [online-returns-early]="hotdb1 hotdb2|online answers before the service port is open"
+  [ignores-address]="hotdb1 hotdb2 hotdb3|a primary serves without its virtual address, as the handbook's order implies"
+  [reports-build]="hotdb1 hotdb2 hotdb3|show @@version has the build date"
+  [starts-in-folder]="hotdb1 hotdb2 hotdb3 hotdb4|start scripts change into the program's folder and use relative paths"
+  [quick-start]="hotdb1 hotdb2 hotdb3 hotdb4|compute nodes and the platform start at once"
 )
 
 broken_on() { cat "$HOTDB_DIR/broken/$1" 2>/dev/null || true; }
@@ -91,8 +101,16 @@ mend_every_fault() {
 
 # --- config database
 
-break_licence() { hotdb_sql "$1" hotdb_config <<<"INSERT INTO hotdb_datanode SELECT 100 + seq, CONCAT('more', seq), 0 FROM seq_1_to_20"; }
-mend_licence() { hotdb_sql "$1" hotdb_config <<<"DELETE FROM hotdb_datanode WHERE datanode_id > 100"; }
+break_licence() {
+  hotdb_sql "$1" hotdb_config <<SQL
+    INSERT INTO hotdb_datanode SELECT 100 + seq, CONCAT('more', seq), 0 FROM seq_1_to_20;
+    INSERT INTO hotdb_datasource SELECT 100 + seq, 100 + seq, host, port, db, listener_port
+      FROM seq_1_to_20, hotdb_datasource WHERE datasource_id = 1;
+SQL
+}
+mend_licence() {
+  hotdb_sql "$1" hotdb_config <<<"DELETE FROM hotdb_datanode WHERE datanode_id > 100; DELETE FROM hotdb_datasource WHERE datanode_id > 100"
+}
 
 break_config_db_behind() { hotdb_sql "$1" <<<'STOP SLAVE SQL_THREAD'; }
 mend_config_db_behind() {
@@ -103,6 +121,14 @@ mend_config_db_behind() {
 # Each version becomes one that is smaller, and can be restored.
 break_schema_too_old() { hotdb_sql "$1" hotdb_config <<<"UPDATE hotdb_schema_version SET version = CONCAT('0.', version)"; }
 mend_schema_too_old() { hotdb_sql "$1" hotdb_config <<<"UPDATE hotdb_schema_version SET version = SUBSTRING(version, 3) WHERE version LIKE '0.%'"; }
+
+# --- sudo
+
+break_sudo_password() {
+  on_machine "$1" chpasswd <<<"admin:$HOTDB_SUDO_PASSWORD"
+  on_machine "$1" sed -i 's/ NOPASSWD:/ PASSWD:/' /etc/sudoers.d/admin
+}
+mend_sudo_password() { on_machine "$1" sed -i 's/ PASSWD:/ NOPASSWD:/' /etc/sudoers.d/admin; }
 
 # --- keepalived's script
 

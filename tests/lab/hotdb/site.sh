@@ -14,7 +14,9 @@ declare -gA HOTDB_ADDRESS=([hotdb1]=10.94.0.41 [hotdb2]=10.94.0.42 [hotdb3]=10.9
 HOTDB_VERSION=2.5.3 HOTDB_PROGRAM_VERSION=1.0
 
 HOTDB_MANAGER_USER=lab-manager HOTDB_MANAGER_PASSWORD=lab-hotdb
-HOTDB_CONFIG_USER=config HOTDB_CONFIG_PASSWORD=lab-config
+HOTDB_SUDO_PASSWORD=lab-sudo
+# The password is a part of the database's name, as after an installation by latest/install-and-deploy.md.
+HOTDB_CONFIG_USER=config HOTDB_CONFIG_PASSWORD=db_config
 HOTDB_CLOUD_USER=cloud HOTDB_CLOUD_PASSWORD=lab-cloud
 HOTDB_DBA_USER=dba HOTDB_DBA_PASSWORD=lab-dba
 HOTDB_REPLICATION_USER=repl HOTDB_REPLICATION_PASSWORD=lab-repl

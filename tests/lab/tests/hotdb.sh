@@ -47,7 +47,7 @@ check_sh "start returns at once, the ports follow" "$HOST
   wait_open 3323 && wait_open 3325
   pgrep -x java && grep -qa HotdbStartup /proc/\$(cat \$LAB_DIR/hotdb/home/hotdb-server/run/hotdb-server.pid)/cmdline"
 check_sh "manager port: version, role and status" "$HOST
-  [[ \$(manager 'show @@version') == '5.1.27-HotDB-2.5.3 20190821' ]]
+  [[ \$(manager 'show @@version') == '5.7.25-HotDB-2.5.3' ]]
   [[ \$(manager 'SHOW  @@server;' | cut -f 10,11,13) == \$'MASTER\tON\t2.5.3' ]]
   [[ \$(manager 'show @@usbkey' | cut -f 1-4) == \$'0\t1\t3\t64' ]]"
 check_sh "manager port: the config database in use" "$HOST
@@ -94,10 +94,11 @@ check_sh "an upgrade: a newer node needs the newer schema, and the other Java" "
   mv \$LAB_DIR/hotdb/home/hotdb-server \$LAB_DIR/hotdb/home/hotdb-server_2.5.3
   tar -xf $PACKAGES/hotdb-server-2.5.6-*.tar.gz -C \$LAB_DIR/hotdb/home
   cp \$LAB_DIR/hotdb/home/hotdb-server{_2.5.3,}/conf/server.xml
+  cp \$LAB_DIR/hotdb/home/hotdb-server{_2.5.3,}/bin/hotdb_server
   node sh bin/hotdb_server start
   log_says '[ERROR] start failed: the schema of the config database has version 2.5.3, needed is 2.5.6'
   for version in 2.5.4 2.5.6; do mariadb --no-defaults -uroot -S \$LAB_MYSQL_PRIMARY_SOCKET hotdb_config <$STANDIN/sql/hotdb_config_\$version.sql; done
   node sh bin/hotdb_server start
   wait_open 3325
-  [[ \$(manager 'show @@version') == '5.1.27-HotDB-2.5.6 20200901' && \$(manager 'show @@usbkey' | cut -f 3,4) == \$'1\t16' ]]"
+  [[ \$(manager 'show @@version') == '5.7.25-HotDB-2.5.6' && \$(manager 'show @@usbkey' | cut -f 3-5) == \$'1\t16\t2' ]]"
 finish

@@ -42,7 +42,7 @@ check_sh "the platform's page has its version and the backup programs" "$SITE
   [[ \$(page) == *'HotDB Management V2.5.3'*\"<li>\$LAB_HOTDB3</li><li>\$LAB_HOTDB4</li>\"* ]]"
 
 # --- faults that a running pair shows
-check_sh "faults: the list" "[[ \$(\$LAB_COMMAND break hotdb | wc -l) == 22 ]]"
+check_sh "faults: the list" "[[ \$(\$LAB_COMMAND break hotdb | wc -l) == 31 ]]"
 check_sh "online-fails, reload-refused" "$SITE
   \$LAB_COMMAND break hotdb online-fails && \$LAB_COMMAND break hotdb reload-refused hotdb1
   [[ \$(manager \$LAB_HOTDB2 online 2>&1) == *'ERROR 1003 (HY000)'*'the service port could not be opened' ]]
@@ -96,11 +96,11 @@ check_sh "schema-too-old" "$SITE
   \$LAB_COMMAND break hotdb schema-too-old
   fails_to_start \$LAB_HOTDB2 'the schema of the config database has version 0.2.5.3, needed is 2.5.3'
   \$LAB_COMMAND mend hotdb schema-too-old"
-check_sh "licence: enough for 2.5.3, too few for 2.5.6" "$SITE
+check_sh "licence: enough, and too small" "$SITE
   \$LAB_COMMAND break hotdb licence
   [[ \$(manager \$LAB_HOTDB1 'show @@usbkey' | cut -f 4) == 64 ]]
   starts \$LAB_HOTDB2
-  on \$LAB_HOTDB2 bash -c 'tar -xzOf /opt/lab/packages/hotdb-server-2.5.6-*.tar.gz hotdb-server/keys/licence >/usr/local/hotdb/hotdb-server/keys/licence'
+  on \$LAB_HOTDB2 sed -i s/nodes=64/nodes=16/ /usr/local/hotdb/hotdb-server/keys/licence
   fails_to_start \$LAB_HOTDB2 'the licence allows 16 data nodes, and there are 22'
   \$LAB_COMMAND mend hotdb licence"
 check_sh "slow-start, stop-hangs" "$SITE
@@ -143,7 +143,10 @@ check_sh "switch: the primary node is stopped, and the virtual address moves wit
   comes app \$LAB_HOTDB_VIP 'INSERT INTO t VALUES (2)'
   ! has_vip \$LAB_HOTDB1
   [[ \$(manager \$LAB_HOTDB2 'show @@server' | cut -f 10,11) == \$'MASTER\tON' && \$(app \$LAB_HOTDB_VIP 'SELECT COUNT(*) FROM t') == 2 ]]"
-check_sh "switch: a second primary starts too, and online closes the partner's service port" "$SITE
+check_sh "switch: a primary without the virtual address goes offline" "$SITE
+  starts \$LAB_HOTDB1 && comes says \$LAB_HOTDB1 hotdb-server hotdb 'service port 3323 is closed' && closed \$LAB_HOTDB1 3323"
+check_sh "ignores-address: a second primary serves too, and online closes the partner's service port" "$SITE
+  \$LAB_COMMAND break hotdb ignores-address
   starts \$LAB_HOTDB1 && opened \$LAB_HOTDB1 3323 && opened \$LAB_HOTDB2 3323
   manager \$LAB_HOTDB2 offline && manager \$LAB_HOTDB2 online
   closed \$LAB_HOTDB1 3323 && opened \$LAB_HOTDB2 3323"

@@ -77,6 +77,8 @@ def add_templates(package: Package, folder: Path, component: str, version: str) 
             package.folder(name)
             continue
         text = lines_for(version, path.read_text())
+        if not text.strip():
+            continue
         if (component, version, name) in WITH_CRLF:
             text = text.replace("\n", "\r\n")
         package.file(name, text, path.stat().st_mode & 0o777)
@@ -90,6 +92,10 @@ def make(templates: Path, out: Path, component: str, version: str, built: str) -
     package.file("release", f"{version} {built}\n")
     for name in ("logs", "run"):
         package.folder(name)
+    # 2.5.8/service-license.md
+    if component == "hotdb-server" and parts_of(version) >= (2, 5, 6):
+        package.folder("utils")
+        package.file("utils/hotdb_license.jar", "")
     if (component, version) == WITH_NDBSQL:
         package.folder("ndbsql")
         package.file("ndbsql/ndbsql", "#!/bin/sh\necho ndbsql\n", 0o755)

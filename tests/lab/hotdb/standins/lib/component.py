@@ -1,4 +1,8 @@
-"""What all components of HotDB have in common: their folder, release, log, faults and end."""
+"""What all components of HotDB have in common: their folder, release, log, faults and end.
+
+Comments name the source of a behaviour: "handbook" is the vendor's handbook for manual upgrades, and names that end in
+.md are pages of github.com/HotDB-Community/hotdb-documents, below docs/zh.
+"""
 
 from __future__ import annotations
 
@@ -54,7 +58,7 @@ def read_properties(path: Path) -> dict[str, str]:
 
 
 def require_java() -> None:
-    """Version 2.5.6 is the first one for Java 8, and does not run with Java 7."""
+    """Version 2.5.6 is the first one for Java 8, and does not run with Java 7 (handbook, JDK upgrade)."""
     wanted = "1.8" if release().at_least("2.5.6") else "1.7"
     running = os.environ["LAB_JAVA_VERSION"]
     if not running.startswith(wanted):
@@ -66,6 +70,11 @@ async def end_requested() -> None:
     requested = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, requested.set)
     await requested.wait()
+
+
+async def work_for(seconds: float) -> None:
+    """No source has the duration of a start."""
+    await asyncio.sleep(0 if is_broken("quick-start") else seconds)
 
 
 async def pause_while_broken(fault: str) -> None:

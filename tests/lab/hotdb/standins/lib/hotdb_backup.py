@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import logging
+import sys
 
 import component
 from component import is_broken
@@ -42,10 +43,9 @@ async def run_tasks() -> None:
 async def start() -> None:
     # -h is the platform's host here.
     parser = argparse.ArgumentParser(add_help=False)
-    parser.add_argument("main_class")
     parser.add_argument("-h", dest="host", required=True)
     parser.add_argument("-p", dest="port", type=int, required=True)
-    arguments = parser.parse_args()
+    arguments = parser.parse_args(sys.argv[sys.argv.index("BackupStartup") + 1 :])
     await asyncio.gather(stay_connected(arguments.host, arguments.port), run_tasks())
 
 

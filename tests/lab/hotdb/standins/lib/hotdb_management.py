@@ -1,4 +1,4 @@
-"""The management platform (class ManagementStartup): its page, its port for backup programs, its own database."""
+"""The management platform (hotdb-management-VERSION.jar): its page, its port for backup programs, its own database."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ class Platform:
 
     async def start(self) -> None:
         component.require_java()
-        await asyncio.sleep(SECONDS_OF_A_START)
+        await component.work_for(SECONDS_OF_A_START)
         await self._require_schema()
         for name, serve in (("server.backup.port", self._keep_backup_program), ("server.port", self._answer_http)):
             await asyncio.start_server(serve, "0.0.0.0", int(self._values[name]))
@@ -78,7 +78,7 @@ class Platform:
             logging.info("done: %s", statement)
             if is_broken("migration-fails"):
                 raise Refused(f"database {self._schema}: the connection was lost between two changes")
-            await asyncio.sleep(SECONDS_OF_A_MIGRATION / len(statements))
+            await component.work_for(SECONDS_OF_A_MIGRATION / len(statements))
         await self._run(f"INSERT INTO cloud_schema_version VALUES ('{version}')")
 
     async def _keep_backup_program(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

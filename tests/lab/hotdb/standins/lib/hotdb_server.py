@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import random
+import socket
 import time
 from dataclasses import dataclass
 
@@ -21,13 +22,17 @@ from server_settings import Settings
 from service_port import ServicePort
 
 SECONDS_OF_A_START, SECONDS_IF_SLOW = (3.0, 6.0), 30.0
+# The default of checkVIPPeriod (latest/standard.md).
+SECONDS_BETWEEN_ADDRESS_CHECKS = 0.5
 
 
 @dataclass(frozen=True)
 class Licence:
-    """The file keys/licence: how many data nodes are allowed, and for how long (0: without an end)."""
+    """A file in keys/: its limits, and how long it lasts (0: without an end). The format is the lab's own."""
 
     nodes: int
+    # Logical databases. Only licences for 2.5.6 and later have this limit.
+    databases: int
     seconds: int
 
     @property
@@ -36,11 +41,28 @@ class Licence:
 
 
 def read_licence() -> Licence:
-    path = component.home() / "keys" / "licence"
-    if not path.exists():
-        raise Refused(f"{path} is missing")
-    values = component.read_properties(path)
-    return Licence(int(values["nodes"]), int(values["days"]) * 86400)
+    """The largest licence counts, and a node without one ends (2.5.8/service-license.md).
+
+    Licences from before 2.5.6 do not work in later versions (handbook, new licence).
+    """
+    files = [component.read_properties(path) for path in (component.home() / "keys").iterdir()]
+    usable = [
+        Licence(int(values["nodes"]), int(values.get("databases", 0)), int(values["days"]) * 86400)
+        for values in files
+        if ("databases" in values) == component.release().at_least("2.5.6")
+    ]
+    if not usable:
+        raise Refused("keys/ has no licence for this version")
+    return max(usable, key=lambda licence: (licence.nodes, licence.databases))
+
+
+def has_address(address: str) -> bool:
+    with socket.socket() as probe:
+        try:
+            probe.bind((address, 0))
+        except OSError:
+            return False
+    return True
 
 
 class Node:
@@ -50,7 +72,9 @@ class Node:
 
     def __init__(self) -> None:
         self.release = component.release()
-        self.greeting = f"5.1.27-HotDB-{self.release.version} {self.release.built}"
+        # Without a build date (latest/standard.md, parameter "version").
+        self.greeting = f"5.7.25-HotDB-{self.release.version}"
+        self._opening = asyncio.Lock()
         self.settings = Settings(component.home() / "conf" / "server.xml")
         self.config_db = ConfigDb(self.settings.config_servers())
         self.licence = read_licence()
@@ -76,18 +100,33 @@ class Node:
         elif not self._backup:
             await self._serve(True)
         self._connection = asyncio.ensure_future(self.config_db.stay_connected())
+        if self.settings.virtual_address() and not self.settings.is_cluster():
+            self._watch = asyncio.ensure_future(self._watch_address())
         logging.info("started")
+
+    def _lacks_address(self) -> bool:
+        address = self.settings.virtual_address()
+        return bool(address) and not is_broken("ignores-address") and not has_address(address)
+
+    async def _watch_address(self) -> None:
+        """A node with VIP in server.xml goes offline without that address (latest/standard.md, checkVIPPeriod)."""
+        while True:
+            if self._lacks_address():
+                self.service.close()
+            await asyncio.sleep(SECONDS_BETWEEN_ADDRESS_CHECKS)
 
     async def _check(self) -> None:
         """What keeps a node from starting."""
         component.require_java()
-        await asyncio.sleep(random.uniform(*SECONDS_OF_A_START))
-        if is_broken("start-fails"):
+        await component.work_for(random.uniform(*SECONDS_OF_A_START))
+        if is_broken("start-fails") or is_broken("new-version-fails") and self.release.at_least("2.5.4"):
             raise Refused("the data directory of the node is damaged")
         await self.config_db.require_schema(self.release)
         await self.config_db.require_level()
         nodes = await self.config_db.data_nodes()
-        if nodes > self.licence.nodes:
+        # From 2.5.6 on a node starts with a licence that is too small (2.5.8/service-license.md). No source has the
+        # behaviour of older ones.
+        if nodes > self.licence.nodes and not self.release.at_least("2.5.6"):
             raise Refused(f"the licence allows {self.licence.nodes} data nodes, and there are {nodes}")
         if is_broken("slow-start"):
             logging.warning("waits for a data source")
@@ -113,10 +152,14 @@ class Node:
 
     async def go_online(self) -> None:
         """The statement "online": opens the service port here, and closes the partner's."""
-        if self.service.is_open:
-            return
-        await self.config_db.require_level()
-        await self._serve(True)
+        async with self._opening:
+            if self.service.is_open:
+                return
+            await self.config_db.require_level()
+            # A node may wait 300 s for its storage (latest/standard.md).
+            if is_broken("slow-online"):
+                await asyncio.sleep(SECONDS_IF_SLOW)
+            await self._serve(True)
         self._backup = False
         if partner := self.settings.partner():
             await self._send_offline(Login(partner.host, partner.port, *await self._any_user()))

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 SECONDS_OF_A_RELOAD = 2.0
 NOT_IN_THIS_ROOM = 10192
 
-# Columns with numbers end in #.
+# Columns as in latest/management-port-command.md. Those with numbers end in #.
 CLUSTER = "status host port# server_port# manager_port#"
 CONFIG_STATUS = "file position# binlog_do_db binlog_ignore_db executed_gtid_set"
 DATASOURCE = (
@@ -59,6 +59,7 @@ class Manager:
             "select * from cluster": self._cluster,
             "show @@usbkey": self._usbkey,
             "show @@session": self._session,
+            "show @@database": self._database,
             "show @@datasource": self._datasource,
             "show @@config_master_status": self._config_status,
             "reload @@config": self._reload,
@@ -72,13 +73,16 @@ class Manager:
             return Done()
         if statement not in self._statements:
             raise unsupported(text)
+        if is_broken("foreign-answers") and statement == "show @@session":
+            return Rows(["session", "state"], [["1", "active"]])
         try:
             return await self._statements[statement]()
         except (Refused, OSError) as error:
             raise MysqlError(UNSUPPORTED, str(error)) from error
 
     async def _version(self) -> Rows:
-        return Rows(["version"], [[self._node.greeting]])
+        built = f" {self._node.release.built}" if is_broken("reports-build") else ""
+        return Rows(["version"], [[self._node.greeting + built]])
 
     async def _server(self) -> Rows:
         node = self._node
@@ -102,19 +106,31 @@ class Manager:
 
     async def _usbkey(self) -> Rows:
         licence = self._node.licence
-        return Rows(
-            USBKEY.split(),
-            [[licence.seconds, 1, licence.kind, licence.nodes, clock(time.time()), 0, None, None, 0, None]],
-        )
+        columns = USBKEY.split()
+        row: list[str | int | None] = [licence.seconds, 1, licence.kind, licence.nodes, clock(time.time())]
+        row += [0, None, None, 0, None]
+        # 2.5.8/service-license.md
+        if self._node.release.at_least("2.5.6"):
+            columns.insert(4, "logicdb_limit#")
+            row.insert(4, licence.databases)
+        return Rows(columns, [row])
 
     async def _session(self) -> Rows:
-        unknown: list[str | int | None] = [None] * (len(SESSION.split()) - 2)
-        sessions = self._node.service.sessions.values()
-        return Rows(SESSION.split(), [[one.id, str(one.running).upper(), *unknown] for one in sessions])
+        """trx_started is a time (2.5.6.1/hotdb-server-manager-commands.md)."""
+        result = Rows(SESSION.split())
+        for one in self._node.service.sessions.values():
+            began = f"{clock(one.transaction_began)}.000" if one.transaction_began else None
+            result.rows.append([one.id, str(one.running).upper(), began, *[None] * (len(SESSION.split()) - 3)])
+        return result
+
+    async def _database(self) -> Rows:
+        """The logical databases, like SHOW DATABASES (2.5.6.1/hotdb-server-manager-commands.md)."""
+        names = {one.schema for one in await self._node.config_db.data_sources()}
+        return Rows(["database"], [[name] for name in ["information_schema", *sorted(names)]])
 
     async def _datasource(self) -> Rows:
         result = Rows(DATASOURCE.split())
-        for one in self._node.sources:
+        for one in await self._node.config_db.data_sources():
             place = f"{one.host}:{one.port}/{one.schema}"
             listener = int(self._node.listeners.is_connected(one))
             result.rows.append([one.node, place, 1, 1, one.host, str(one.port), one.schema, 0, 0, 0, None, 0, listener])
@@ -141,7 +157,10 @@ class Manager:
             raise MysqlError(NOT_IN_THIS_ROOM, "the nodes of this room do not serve")
         if is_broken("online-fails"):
             raise Refused("the service port could not be opened")
-        await self._node.go_online()
+        # No source says whether the answer waits for the service port.
+        self._going_online = asyncio.ensure_future(self._node.go_online())
+        if not is_broken("online-returns-early"):
+            await self._going_online
         return Done(1)
 
     async def _offline(self) -> Done:

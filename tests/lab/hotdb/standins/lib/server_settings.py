@@ -54,6 +54,10 @@ class Settings:
     def is_backup(self) -> bool:
         return self.text("haState") == "backup"
 
+    def virtual_address(self) -> str:
+        """Empty if the node has none."""
+        return self._values.get("VIP", "")
+
     def partner(self) -> Address | None:
         """The manager port of the primary, which only a backup has to know."""
         host, _, port = self._values.get("haNodeHost", "").partition(":")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import logging
+import time
 from dataclasses import dataclass
 
 from config_db import DataSource
@@ -18,6 +19,14 @@ class Session:
     client: asyncio.StreamWriter
     # The client has sent something, and the answer has not begun.
     running: bool = False
+    transaction_began: float | None = None
+
+    def note_request(self, packet: bytes) -> None:
+        statement = packet[5:].strip().upper()
+        if statement in (b"BEGIN", b"START TRANSACTION"):
+            self.transaction_began = time.time()
+        elif statement in (b"COMMIT", b"ROLLBACK"):
+            self.transaction_began = None
 
 
 class ServicePort:
@@ -70,6 +79,8 @@ class ServicePort:
         try:
             while data := await reader.read(65536):
                 session.running = asks
+                if asks:
+                    session.note_request(data)
                 writer.write(data)
                 await writer.drain()
         except ConnectionError:
