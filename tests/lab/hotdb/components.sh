@@ -152,6 +152,12 @@ await_platform() {
 
 # start_site FORM: installs and starts everything anew. hotdb4 has a compute node in one form only.
 start_site() {
+  local machine quick=()
+  # Slow starts are for the procedures under test.
+  for machine in "${HOTDB_MACHINES[@]}"; do
+    [[ " $(broken_on quick-start) " == *" $machine "* ]] || quick+=("$HOTDB_DIR/faults/$machine/quick-start")
+  done
+  ((${#quick[@]} == 0)) || touch "${quick[@]}"
   on_all end_components "${HOTDB_MACHINES[@]}"
   on_machine hotdb4 rm -rf /usr/local/hotdb/hotdb-server
   if [[ $1 == rooms-cluster ]]; then write_hotdb_inventory "${HOTDB_MACHINES[@]}"; else write_hotdb_inventory "${HOTDB_NODES[@]}"; fi
@@ -161,6 +167,7 @@ start_site() {
   on_all start_storage_programs "${HOTDB_STORAGE[@]}"
   "start_${1/-/_}"
   await_platform
+  rm -f "${quick[@]}"
   echo "$1" >"$HOTDB_DIR/form"
   remember_site
 }
