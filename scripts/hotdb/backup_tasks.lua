@@ -1,6 +1,7 @@
 -- Backup tasks of the platform: the backup programs on the storage hosts run them. One that is cut off leaves an
 -- incomplete backup.
 local ops = require "ops"
+local output = require "hotdb.output"
 local site = require "hotdb.site"
 local site_hooks = require "shared.site_hooks"
 
@@ -9,12 +10,16 @@ local M = {}
 -- Dumps that run on a host, as text: "mysqldump (process 71) on db1".
 local function dumps_on(machine)
   local list = {}
-  for line in machine:read({ "ps", "-eo", "pid=,comm=" }).stdout:gmatch("[^\n]+") do
-    local pid, name = line:match("^%s*(%d+)%s+(%S+)")
+  -- POSIX lets ps read "pid=,comm=" as one column with the heading ",comm=".
+  local text = machine:read({ "ps", "-e", "-o", "pid=", "-o", "comm=" }).stdout
+  for _, line in ipairs(output.lines(machine.name, "ps", text)) do
+    local pid, name = line:match("^%s*(%d+)%s+(%S*)")
+    if not pid then output.unknown(machine.name, "ps", line) end
     if site.backup_commands[name] then list[#list + 1] = ("%s (process %s) on %s"):format(name, pid, machine.name) end
   end
   return list
 end
+M.dumps_on = dumps_on
 
 --- Whether no dump runs on these hosts, a list of `hotdb.machine`. Returns a boolean and what was seen.
 function M.none_runs(machines)

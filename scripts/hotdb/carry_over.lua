@@ -66,14 +66,20 @@ local function two_way(live, new, owner)
 end
 
 -- From 2.5.6 on, the site sets the path of Java 8 itself: the default is still that of an older one.
-local function java(key, versions)
-  if not packages.has("java_8", versions.to) then return "new", "belongs to the version" end
-  if packages.has("java_8", versions.from) then return "live", "Java 8, as the site has it" end
-  return "set", "the new version needs Java 8", site.java_8[key]
+-- Other upgrades keep the Java that the site runs, because the package's default may not exist there.
+local function java(key, values, versions)
+  local has_java_8 = packages.has("java_8", versions.from)
+  if packages.has("java_8", versions.to) and not has_java_8 then
+    return "set", "the new version needs Java 8", site.java_8[key]
+  end
+  if values.live == nil then return "new", "added by the new version" end
+  return "live", has_java_8 and "Java 8, as the site has it" or "Java, as the site has it"
 end
 
 local function decide(about, key, values, versions)
-  if about.format == "shell" and site.java_8[key] and not has(about.tuned_keys, key) then return java(key, versions) end
+  if about.format == "shell" and site.java_8[key] and not has(about.tuned_keys, key) then
+    return java(key, values, versions)
+  end
   if has(about.version_keys, key) then return "new", "belongs to the version" end
   local owner = owner_of(about, key)
   if not values.has_old then return two_way(values.live, values.new, owner) end
@@ -186,9 +192,10 @@ local function write_file(about, texts, list, decisions)
   for _, item in ipairs(users_first(list, live)) do
     local decision = item.file == about.file and decisions[M.name(item)]
     if decision == "live" or decision == "set" then
-      local entry = live.entries[item.key] or new.entries[item.key]
+      local entry = live:find(item.key) or new:find(item.key)
+        or error(("hotdb.carry_over: %s is no longer in the site's file; put it back"):format(M.name(item)), 0)
       -- The list has no passwords, so the values are those of the live file.
-      local problem = new:write(entry, decision == "set" and item.result or live:get(item.key))
+      local problem = new:write(entry, decision == "set" and item.result or live:get(entry.key))
       if problem then error(("hotdb.carry_over: %s: %s; change it by hand"):format(M.name(item), problem), 0) end
     end
   end
@@ -274,6 +281,8 @@ function M.compare(program, texts, versions)
   for _, about in ipairs(settings_of(program)) do
     compare_file(about, texts_of(texts, about.file), versions, function(item) list[#list + 1] = item end)
   end
+  -- Journals of earlier releases lack this mark. Their runs may be past the start, where the step would come too late.
+  for _, item in ipairs(list) do item.has_step = item.decision == "by hand" or nil end
   return list
 end
 

@@ -21,7 +21,7 @@ end
 local function read_view(view, views, names)
   local seen, missing, strangers, primaries = {}, {}, {}, {}
   for _, member in ipairs(view.members) do
-    seen[member.host] = true
+    seen[member.host] = member.role == "PRIMARY" or member.role == "SECONDARY"
     if not names[member.host] then strangers[#strangers + 1] = member.host end
     if member.role == "PRIMARY" then primaries[#primaries + 1] = names[member.host] or member.host end
   end

@@ -45,10 +45,11 @@ local function account(machine, settings, place)
   return settings:get(place.user), settings:get(place.password)
 end
 
-local function connect(program, settings, place, about)
+local function connect(program, settings, place, about, has_journal)
   local user, password = account(program.machine, settings, place)
   -- The journal hides passwords wherever they are, also in the name of the database.
-  if type(password) == "string" and password ~= "" and (about.database .. " " .. user):find(password, 1, true) then
+  if has_journal and type(password) == "string" and password ~= ""
+    and (about.database .. " " .. user):find(password, 1, true) then
     error(("the password of %s for %s is a part of that name or of the database's, so the journal could keep neither; "
       .. "name another account in hotdb_config_user and hotdb_config_password of the inventory"):format(user,
       about.host), 0)
@@ -68,7 +69,7 @@ local function each_server(program, settings, places, fn)
   end
 end
 
-local function open(program, from, places)
+local function open(program, from, places, has_journal)
   local text = from and program:text_before(places.file, from) or program:text(places.file)
   if not text then error(("%s has no %s"):format(program.name, program:path(places.file)), 0) end
   local settings = program:settings(text, places.file)
@@ -77,7 +78,7 @@ local function open(program, from, places)
   each_server(program, settings, places, function(place, about)
     local name = about.host .. ":" .. about.port
     self.names[#self.names + 1] = name
-    self.servers[name] = connect(program, settings, place, about)
+    self.servers[name] = connect(program, settings, place, about, has_journal)
     self.database = self.database or about.database
   end)
   if #self.names == 0 then
@@ -91,12 +92,15 @@ end
 ---   database   its name
 ---   names      its servers, as "HOST:PORT", in the order of the file
 ---   servers    the connections by these names
-function M.open(program, from) return open(program, from, PLACES[program.kind]) end
+function M.open(program, from) return open(program, from, PLACES[program.kind], true) end
+
+--- The same for a script without a journal, which can also use the account of a default installation.
+function M.open_for_report(program) return open(program, nil, PLACES[program.kind], false) end
 
 --- Opens the copy of the config database in the recovery room, which a compute node of the center names. It replicates
 --- from the center.
 function M.open_copy(program, from)
-  local self = open(program, from, PLACES.copy)
+  local self = open(program, from, PLACES.copy, true)
   self.is_copy = true
   return self
 end
@@ -196,7 +200,23 @@ end
 
 local function position(server)
   local row = server:query("SHOW MASTER STATUS")[1] or {}
-  return row.File, tonumber(tostring(row.Position))
+  return { file = row.File, position = tonumber(tostring(row.Position)) }
+end
+
+-- The servers whose binary log passed the position that the node reports. Positions move while clients write, so each
+-- is read before and after the node's.
+local function servers_at_position(self, manager)
+  local before, names = {}, {}
+  for _, name in ipairs(self.names) do before[name] = position(self.servers[name]) end
+  local status = manager:config_master_status()
+  for _, name in ipairs(self.names) do
+    local first, last = before[name], position(self.servers[name])
+    if first.file == status.file and last.file == status.file and first.position <= status.position
+      and status.position <= last.position then
+      names[#names + 1] = name
+    end
+  end
+  return names
 end
 
 --- The name of the server to change: the primary of a group, or the one that the node uses, which its manager port
@@ -205,14 +225,13 @@ end
 function ConfigDb:in_use(manager)
   if self.is_group then return primary_of_group(self) end
   if not manager or #self.names == 1 then return self.names[1] end
-  -- The positions move while clients write.
+  local names
   for _ = 1, 5 do
-    local status = manager:config_master_status()
-    for _, name in ipairs(self.names) do
-      local file, place = position(self.servers[name])
-      if file == status.file and place == status.position then return name end
-    end
+    names = servers_at_position(self, manager)
+    if #names == 1 then break end
   end
+  -- Of servers with equal logs, the node prefers the first one in its configuration.
+  if names[1] then return names[1] end
   return nil, "no config database has the position that the node reports (show @@config_master_status)"
 end
 
@@ -255,6 +274,24 @@ function ConfigDb:is_writable(name)
   local value = tostring(self.servers[name]:one("SELECT @@GLOBAL.read_only AS read_only").read_only)
   local writable = value == "0" or value == "OFF"
   return writable, name .. (writable and " is writable" or " is read-only")
+end
+
+--- Whether the account may dump the database. Returns a boolean and what was seen.
+function ConfigDb:may_dump(name)
+  local _, failure = ops.try(function()
+    return self.servers[name]:query("SHOW EVENTS FROM `" .. self.database .. "`")
+  end, { "mysql.access" })
+  return not failure, failure and failure.message .. "; name an account with all rights on it in hotdb_config_user"
+    or "the account may read everything in it"
+end
+
+--- The names of all databases that the account can use on a server.
+function ConfigDb:databases(name)
+  local names = {}
+  for i, row in ipairs(self.servers[name]:query("SELECT schema_name AS name FROM information_schema.schemata")) do
+    names[i] = row.name
+  end
+  return names
 end
 
 --- The names of its tables, in their order.

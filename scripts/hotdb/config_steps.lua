@@ -7,6 +7,7 @@ local patience = require "hotdb.patience"
 local site = require "hotdb.site"
 local sql_effects = require "hotdb.sql_effects"
 local sql_files = require "hotdb.sql_files"
+local sql_scope = require "hotdb.sql_scope"
 
 local M = {}
 
@@ -22,7 +23,9 @@ function M.find(ctx, program, options)
     return found or ctx:refuse("the config database in use was not found", problem)
   end)
   ctx:require("the config database is writable", function() return db:is_writable(name) end)
-  ctx:require("the config databases are level", function() return db:is_level() end)
+  ctx:require("the config databases are level", function()
+    return patience.look(site.times.lag, function() return db:is_level() end)
+  end)
   return { db = db, name = name, database = db.database }
 end
 
@@ -60,6 +63,8 @@ function M.check_files(ctx, target, files, from, to)
     })
   end
   ctx:require("the SQL files are for " .. target.database, function()
+    local stays_inside, other = sql_scope.stays_inside(files, target)
+    if not stays_inside then return false, other end
     return sql_effects.fit(files, target.db:tables(target.name))
   end)
   ctx:require("no SQL file has run before", function()
@@ -71,16 +76,18 @@ end
 local HAS_CLIENTS = "{ command -v mysqldump || command -v mariadb-dump; } && "
   .. "{ command -v mysql || command -v mariadb; }"
 
+--- Whether the host of a program has the clients for dumps and restores. Returns a boolean and what was seen.
+function M.has_clients(program)
+  local found = program.machine.ssh:read({ "sh", "-c", HAS_CLIENTS }, { accept = "any" }).exit_code == 0
+  return found, found and "both are there" or program.name .. " needs the programs mysql and mysqldump"
+end
+
 --- Checks what a dump needs, before anything is stopped for it: the programs on the host, and the account's rights.
 function M.check_dump(ctx, target, program)
   ctx:require(target.database .. " can be dumped", function()
-    local clients = program.machine.ssh:read({ "sh", "-c", HAS_CLIENTS }, { accept = "any" })
-    if clients.exit_code ~= 0 then return false, program.name .. " needs the programs mysql and mysqldump" end
-    local _, failure = ops.try(function()
-      return target.db.servers[target.name]:query("SHOW EVENTS FROM `" .. target.database .. "`")
-    end, { "mysql.access" })
-    return not failure, failure and failure.message .. "; name an account with all rights on it in hotdb_config_user"
-      or "the account may read everything in it"
+    local has_clients, seen = M.has_clients(program)
+    if not has_clients then return false, seen end
+    return target.db:may_dump(target.name)
   end)
 end
 

@@ -1,16 +1,20 @@
 -- TCP connections of a program on its host: whether others have found it again after a restart.
+local output = require "hotdb.output"
+
 local M = {}
 
 -- Lines of `ss`: the last address is the other side's; behind it are the processes.
 local function read(machine, side, port)
   local list = {}
-  local text = machine:read({ "ss", "-Htnp", "state", "established", side, "=", (":%d"):format(port) }).stdout
-  for line in text:gmatch("[^\n]+") do
-    local peer, rest = line:match("^%s*%d+%s+%d+%s+%S+%s+(%S+)(.*)$")
-    if peer then
-      local address = peer:match("^(.*):%d+$"):gsub("^%[::ffff:(.*)%]$", "%1")
-      list[#list + 1] = { address = address, pid = tonumber(rest:match("pid=(%d+)")) }
-    end
+  -- ss of CentOS 6 has no -H, no brackets around IPv6 addresses, and no "pid=".
+  local text = machine:read({ "ss", "-tnp", "state", "established", side, "=", (":%d"):format(port) }).stdout
+  local lines = output.lines(machine.name, "ss", text)
+  if not lines[1]:find("^%s*Recv%-Q%s+Send%-Q") then output.unknown(machine.name, "ss", lines[1]) end
+  for i = 2, #lines do
+    local peer, rest = lines[i]:match("^%s*%d+%s+%d+%s+%S+%s+(%S+):%d+(.*)$")
+    if not peer then output.unknown(machine.name, "ss", lines[i]) end
+    list[#list + 1] = { address = peer:match("^%[?::ffff:([%d.]+)") or peer,
+      pid = tonumber(rest:match("pid=(%d+)") or rest:match('",(%d+),')) }
   end
   return list
 end

@@ -1,14 +1,18 @@
 -- opshost run hotdb.facts --inventory FILE: shows the state of a HotDB site. Changes nothing.
+-- Exit code 2: the state of a compute node or of a pair is unknown.
 local config_db = require "hotdb.config_db"
 local inventory = require "ops.inventory"
 local ops = require "ops"
 local pairs_of_nodes = require "hotdb.pair"
+local program_steps = require "hotdb.program_steps"
 local site_access = require "hotdb.site_access"
 local snapshot = require "hotdb.snapshot"
 
 local hosts = inventory.hosts()
 local nodes = site_access.programs(site_access.select(hosts, "nodes"), "node")
 if #nodes == 0 then error("the inventory has no compute nodes: the group hotdb_nodes is empty or missing", 0) end
+
+local is_unknown = false
 
 local function node_row(state)
   local sessions, licence = state.sessions, state.licence
@@ -37,20 +41,25 @@ local function pair_text(one)
   if #one.nodes ~= 2 then return ("%s has %d nodes instead of two"):format(one.address, #one.nodes) end
   local pair = pairs_of_nodes.open(one.nodes)
   local holder, failure = ops.try(function() return pair:holder() end, { "keepalived.*" })
+  is_unknown = is_unknown or failure ~= nil
   if not holder then return failure and failure.message or one.address .. " is on no host" end
-  local problems = pair:problems(holder, one.ports)
+  local problems = pair:problems(holder, one.ports, config_db.open_for_report)
   return ("%s is on %s, and %s %s"):format(one.address, holder.name, pair:partner(holder).name,
     #problems == 0 and "can take over" or "CANNOT TAKE OVER:\n  " .. table.concat(problems, "\n  "))
 end
 
 print("Compute nodes")
 local states, rows = site_access.ask_all(nodes, snapshot.of_node), {}
-for i, state in ipairs(states) do rows[i] = node_row(state) end
+for i, state in ipairs(states) do
+  rows[i] = node_row(state)
+  if not state.running and not program_steps.is_stopped(nodes[i], state.ports) then rows[i].state = "UNKNOWN" end
+  is_unknown = is_unknown or not state.version and rows[i].state ~= "stopped"
+end
 ops.print(rows,
   { columns = { "node", "state", "version", "form", "role", "service", "sessions", "running", "licence" } })
 for _, one in ipairs(find_pairs(states)) do print("\nPair: " .. pair_text(one)) end
 
-local db = config_db.open(nodes[1])
+local db = config_db.open_for_report(nodes[1])
 local _, seen = db:is_level()
 print(("\nConfig database %s: %s"):format(db.database, seen))
 
@@ -63,6 +72,8 @@ end
 if #others > 0 then
   print("\nOther programs")
   ops.print(site_access.ask_all(others, function(program)
+    program:locate()
     return { host = program.name, program = program.title, state = #program:processes() > 0 and "runs" or "stopped" }
   end), { columns = { "host", "program", "state" } })
 end
+if is_unknown then os.exit(2) end

@@ -1,10 +1,13 @@
 -- Replaces the folder of a program by that of a new package. The old folder stays beside it, and a rollback puts it
 -- back.
 local carry_over = require "hotdb.carry_over"
+local java = require "hotdb.java"
+local licences = require "hotdb.licence"
 local this_machine = require "local"
 local ops = require "ops"
 local package_file = require "hotdb.package_file"
 local packages = require "hotdb.package"
+local precondition = require "hotdb.precondition"
 local program_steps = require "hotdb.program_steps"
 local secrets = require "hotdb.secrets"
 local site = require "hotdb.site"
@@ -27,11 +30,18 @@ test -w "$1"]]
 -- From one version on, programs run on a Java that the site has to install first.
 local function check_java(ctx, program, package, from)
   if packages.has("java_8", from) or not packages.has("java_8", package.version) then return end
-  ctx:require(("%s has Java 8"):format(program.name), function()
-    local path = site.java_8.JAVA_BIN
-    local answer = program.machine:read({ path, "-version" }, { accept = "any" }).stderr:match("[^\n]+") or "nothing"
-    return answer:find('version "1.8', 1, true) ~= nil, ("%s -version says: %s"):format(path, answer)
-  end)
+  java.require_8(ctx, program.machine)
+end
+
+-- A new default for JAVA_BIN may not exist on this host.
+local function check_default_java(ctx, program, list)
+  for _, item in ipairs(list) do
+    if item.key == "JAVA_BIN" and item.decision == "new" and type(item.result) == "string"
+      and item.result ~= item.live then
+      local version, seen = java.version(program.machine, item.result)
+      precondition.check(ctx, program.name .. " has the Java of the new start script", version ~= nil, seen)
+    end
+  end
 end
 
 --- Checks before anything is changed: the work folder, room on the disk, no folder in the way, and Java. `from`: the
@@ -66,7 +76,9 @@ function M.compare(ctx, program, package, from, old_package)
       new = package_file.texts(package) }
   end
   settings.list = ctx:fact(("settings of the %s on %s"):format(program.title, program.name), function()
-    return carry_over.compare(program.kind, settings.texts(), { from = from, to = package.version })
+    local list = carry_over.compare(program.kind, settings.texts(), { from = from, to = package.version })
+    check_default_java(ctx, program, list)
+    return list
   end)
   for _, item in ipairs(settings.list) do
     if item.decision == "ask" then
@@ -113,7 +125,8 @@ function M.differences(program, settings)
   end
   for _, item in ipairs(settings.list) do
     if item.decision == "by hand" then
-      parts[#parts + 1] = ("by hand: %s: %s"):format(carry_over.name(item), item.reason)
+      parts[#parts + 1] = ("by hand%s: %s: %s"):format(item.has_step and " (the run waits for it before the start)"
+        or "", carry_over.name(item), item.reason)
     end
   end
   return table.concat(parts, "\n")
@@ -179,16 +192,17 @@ local function put_away(ctx, program)
 end
 
 -- Entries of the old folder that belong to the site.
-local function kept_entries(program, from, to)
-  local patterns = {}
-  if program.kind ~= "node" then return patterns end
-  if packages.has("ndb_sql", from) then patterns[#patterns + 1] = site.ndb_sql end
-  if not packages.has("own_licence", to) then patterns[#patterns + 1] = "keys" end
+local function kept_entries(program, settings)
+  local patterns, from = {}, settings.from
+  if program.kind == "node" and packages.has("ndb_sql", from) then patterns[#patterns + 1] = site.ndb_sql end
+  local has_keys = program.kind == "node"
+    or program.kind == "platform" and (settings.has_keys or packages.has("own_licence", from))
+  if has_keys and licences.is_kept(from, settings.package.version) then patterns[#patterns + 1] = "keys" end
   return patterns
 end
 
 local function carry(ctx, program, settings, old, undo)
-  local kept = kept_entries(program, settings.from, settings.package.version)
+  local kept = kept_entries(program, settings)
   ctx:step(("carry the settings of the %s on %s over"):format(program.title, program.name), {
     run = function()
       local texts = results(program, settings, settings.texts())
@@ -213,6 +227,26 @@ local function carry(ctx, program, settings, old, undo)
     repeatable = true,
     -- The files have passwords in them.
     sensitive = true,
+  })
+end
+
+-- Settings that cannot be written in place. Without this step the program would start with the vendor's values.
+local function carry_by_hand(ctx, program, settings, old)
+  local lines, items = {}, {}
+  for _, item in ipairs(settings.list) do
+    if item.has_step then
+      local value = type(item.live) == "table" and item.live.expression or item.live
+      items[#items + 1] = { file = item.file, key = item.key }
+      lines[#lines + 1] = ("  %s (%s)%s"):format(carry_over.name(item), item.reason,
+        value and ("\n" .. value):gsub("\n$", ""):gsub("\n", "\n    ") or "")
+    end
+  end
+  if #items == 0 then return end
+  ctx:manual(("edit the settings of the %s on %s"):format(program.title, program.name), {
+    text = ("On %s, copy these settings from the files in %s to those in %s. Do not start the %s.\n%s"):format(
+      program.name, old, program.folder, program.title, table.concat(lines, "\n")),
+    hook = "hotdb.settings.edit",
+    args = { host = program.name, program = program.kind, old_folder = old, folder = program.folder, settings = items },
   })
 end
 
@@ -244,6 +278,7 @@ function M.replace(ctx, program, settings, options)
     timeout = "10m",
   })
   carry(ctx, program, settings, old, undo)
+  carry_by_hand(ctx, program, settings, old)
   ctx:step(("set the owner of the new folder of %s"):format(where), {
     run = function() shell(program, SET_OWNER, program.folder, site.owner.user .. ":" .. site.owner.group) end,
     undo = undo(options and options.put_back or function() end),

@@ -1,9 +1,9 @@
 -- Tells by its files which version of a program is installed: no command does for the platform, backup programs,
 -- listeners, and compute nodes that are switched off.
 local machine = require "local"
+local output = require "hotdb.output"
 local package_file = require "hotdb.package_file"
 local packages = require "hotdb.package"
-local site = require "hotdb.site"
 local version = require "ops.version"
 
 local M = {}
@@ -22,7 +22,9 @@ local function checksums(package)
   if known[package.sha256] then return known[package.sha256] end
   local lines = {}
   local text = machine.read({ "tar", "-xf", package.path, "--to-command=" .. CHECKSUM }, { timeout = "5m" }).stdout
-  for sum, path in text:gmatch("(%x+)  ([^\n]+)\n") do
+  for _, line in ipairs(output.lines("this machine", "tar and sha256sum", text)) do
+    local sum, path = line:match("^(%x+)  (.+)$")
+    if not sum then output.unknown("this machine", "tar and sha256sum", line) end
     local name = path:gsub("^%./", ""):sub(#package.folder + 2)
     if not CHANGED[name:match("^[^/]+")] then lines[#lines + 1] = ("%s  %s\n"):format(sum, name) end
   end
@@ -35,18 +37,18 @@ end
 function M.is(program, package)
   local wanted = checksums(package)
   if wanted == "" then return nil end
-  local check = program.machine:read({ "sh", "-c", 'cd "$1" && sha256sum --check --status', "sh", program.folder },
-    { stdin = wanted, accept = "any", timeout = "5m" })
+  local command = { "sh", "-c", 'cd "$1" || exit 1; sha256sum --check --status', "sh", program.folder }
+  local check = program.machine:read(command, { stdin = wanted, accept = { 0, 1 }, timeout = "5m" })
   return check.exit_code == 0
 end
 
 --- The package that a program was installed from, if it is beside the new one; nil: none of them is.
-function M.find_package(program, new)
-  local folder = new.path:match("^(.*)/[^/]*$") or "."
-  for _, file in ipairs(machine.list(folder, { match = site.programs[program.kind].folder .. "-*" })) do
-    local about = packages.parse_name(file.name)
-    if about and about.program == program.kind and version.compare(about.version, new.version) < 0 then
-      local package = package_file.open(folder .. "/" .. file.name)
+--- `numbers`: its version without a build date, if that is known.
+function M.find_package(program, new, numbers)
+  for _, about in ipairs(package_file.beside(new)) do
+    local own = packages.numbers(about.version)
+    if own == (numbers or own) and version.compare(own, packages.numbers(new.version)) <= 0 then
+      local package = package_file.open(about.path)
       if package and M.is(program, package) then return package end
     end
   end

@@ -2,6 +2,7 @@
 -- records, with numbers as numbers.
 local mysql = require "mysql"
 local ops = require "ops"
+local output = require "hotdb.output"
 local secret = require "ops.secret"
 local site = require "hotdb.site"
 
@@ -30,6 +31,32 @@ function M.open(machine, port)
   }, Manager)
 end
 
+local INTEGER, TEXT = { "^%-?%d+$" }, { "." }
+
+-- The columns that each answer must have, with Lua patterns for their values in upper case. NULL is "".
+local FORMATS = {
+  ["show @@version"] = { version = TEXT },
+  ["show @@server"] = { role = TEXT, status = { "^ON$", "^OFF$" } },
+  ["show @@cluster"] = { status = TEXT, host = TEXT },
+  ["show @@usbkey"] = { usbkey_status = INTEGER, node_limit = INTEGER, left_time = INTEGER },
+  ["show @@session"] = { id = INTEGER, running = { "^TRUE$", "^FALSE$" },
+    trx_started = { "^$", "^NULL$", "^%d+%-%d+%-%d+ " } },
+  ["show @@config_master_status"] = { file = TEXT, position = INTEGER },
+  ["show @@datasource"] = { dn = INTEGER, status = INTEGER, host = TEXT, port = INTEGER },
+  ["show @@database"] = { database = TEXT },
+}
+
+local function check_format(self, statement, row)
+  local values = {}
+  for _, name in ipairs(row.columns) do values[name:lower()] = row[name] == nil and "" or tostring(row[name]) end
+  for name, patterns in pairs(FORMATS[statement]) do
+    if not values[name] then output.unknown(self.name, statement, "columns " .. table.concat(row.columns, ", ")) end
+    local matches = false
+    for _, pattern in ipairs(patterns) do matches = matches or values[name]:upper():find(pattern) ~= nil end
+    if not matches then output.unknown(self.name, statement, name .. " = " .. values[name]) end
+  end
+end
+
 -- The rows with names of columns in lower case, because versions write them differently.
 local function rows_of(self, statement)
   -- A node that was restarted has closed the connection of the last question.
@@ -37,6 +64,7 @@ local function rows_of(self, statement)
   if failure then rows = self.db:query(statement) end
   local list = {}
   for i, row in ipairs(rows) do
+    check_format(self, statement, row)
     list[i] = {}
     for _, name in ipairs(row.columns) do list[i][name:lower()] = row[name] end
   end
@@ -44,9 +72,7 @@ local function rows_of(self, statement)
 end
 
 local function row_of(self, statement)
-  local row = rows_of(self, statement)[1]
-  if row then return row end
-  error(("the manager port of %s answered %q without a row"):format(self.name, statement), 0)
+  return rows_of(self, statement)[1] or output.unknown(self.name, statement, "no row")
 end
 
 local function number(value) return value ~= nil and tonumber(tostring(value)) or nil end
@@ -59,18 +85,17 @@ function M.parse_version(text)
   return built and numbers .. "-" .. built or numbers
 end
 
---- The version that runs, as `hotdb.package` compares it: "2.5.3-20190821".
+--- The version that runs, as `hotdb.package` compares it: "2.5.3", with a build date if the node reports one.
 function Manager:version()
   local greeting = row_of(self, "show @@version").version
-  return M.parse_version(greeting) or error(("the manager port of %s calls its version %q; that is no version of HotDB")
-    :format(self.name, greeting), 0)
+  return M.parse_version(greeting) or output.unknown(self.name, "show @@version", greeting)
 end
 
 --- The node's own view: {role, status, mode, version, uptime}. `role`: "MASTER" or "BACKUP". `status`: "ON" if it
 --- serves clients, else "OFF".
 function Manager:server()
   local row = row_of(self, "show @@server")
-  return { role = row.role, status = row.status, mode = row.mode, version = row.version, uptime = row.uptime }
+  return { role = row.role, status = row.status:upper(), mode = row.mode, version = row.version, uptime = row.uptime }
 end
 
 --- The members of a cluster, as this node sees them: a list of {role, host, port, server_port, manager_port}. `role`:
@@ -78,27 +103,44 @@ end
 function Manager:cluster()
   local members = {}
   for i, row in ipairs(rows_of(self, "show @@cluster")) do
-    members[i] = { role = row.status, host = row.host, port = number(row.port), server_port = number(row.server_port),
-      manager_port = number(row.manager_port) }
+    members[i] = { role = row.status:upper(), host = row.host, port = number(row.port),
+      server_port = number(row.server_port), manager_port = number(row.manager_port) }
   end
   return members
 end
 
---- The licence: {valid, nodes, seconds}. `nodes`: how many data nodes it allows. `seconds`: how long it lasts; nil:
---- without an end.
+--- The licence: {valid, nodes, databases, seconds}. `nodes`, `databases`: how many data nodes and logical databases it
+--- allows; versions before 2.5.6 report no `databases`. `seconds`: how long it lasts; nil: without an end.
 function Manager:usbkey()
   local row = row_of(self, "show @@usbkey")
   local left = number(row.left_time)
-  return { valid = number(row.usbkey_status) == 1, nodes = number(row.node_limit), seconds = left ~= 0 and left or nil }
+  local databases = row.logicdb_limit and (number(row.logicdb_limit)
+    or output.unknown(self.name, "show @@usbkey", "logicdb_limit = " .. row.logicdb_limit))
+  return { valid = number(row.usbkey_status) == 1, nodes = number(row.node_limit), databases = databases,
+    seconds = left ~= 0 and left or nil }
+end
+
+local SYSTEM_DATABASES = { information_schema = true, mysql = true, performance_schema = true, sys = true }
+
+--- The number of logical databases.
+function Manager:count_databases()
+  local count = 0
+  for _, row in ipairs(rows_of(self, "show @@database")) do
+    if not SYSTEM_DATABASES[row.database:lower()] then count = count + 1 end
+  end
+  return count
 end
 
 --- The clients' sessions: {count, running}. `running`: those with a statement or transaction that has not ended.
 function Manager:sessions()
-  local sessions = { count = 0, running = 0 }
+  local sessions, is_busy = { count = 0, running = 0 }, {}
+  -- A row also describes one backend connection, of which a session may have several.
   for _, row in ipairs(rows_of(self, "show @@session")) do
-    sessions.count = sessions.count + 1
-    local busy = tostring(row.running):upper() == "TRUE" or tostring(row.trx_started):upper() == "TRUE"
-    if busy then sessions.running = sessions.running + 1 end
+    local id, in_transaction = tostring(row.id), tostring(row.trx_started):find("^%d") ~= nil
+    is_busy[id] = is_busy[id] or in_transaction or tostring(row.running):upper() == "TRUE"
+  end
+  for _, busy in pairs(is_busy) do
+    sessions.count, sessions.running = sessions.count + 1, sessions.running + (busy and 1 or 0)
   end
   return sessions
 end
@@ -118,6 +160,8 @@ function Manager:datasources()
     sources[i] = { data_node = number(row.dn), host = row.host, port = number(row.port), schema = row.schema,
       available = number(row.status) == 1, listener = number(row.listener_status) == 1 }
   end
+  -- A node that is offline may not have opened them yet.
+  if #sources == 0 and self:server().status == "ON" then output.unknown(self.name, "show @@datasource", "no row") end
   return sources
 end
 
@@ -128,6 +172,6 @@ end
 
 --- Opens the service port of this node and closes that of its partner. Send it only to the node whose host has the
 --- virtual address: for others the service would be lost. Call it in a step.
-function Manager:online() self.db:execute("online", nil, { repeatable = true }) end
+function Manager:online() self.db:execute("online", nil, { timeout = site.times.storage, repeatable = true }) end
 
 return M

@@ -1,8 +1,11 @@
 -- What every upgrade of compute nodes has in common, whatever their form: the checks before it, the page that a person
 -- signs, the config database, and the new folders.
+local build = require "hotdb.build"
 local config_steps = require "hotdb.config_steps"
 local config_users = require "hotdb.config_users"
 local folder_swap = require "hotdb.folder_swap"
+local installed = require "hotdb.installed"
+local licences = require "hotdb.licence"
 local package_file = require "hotdb.package_file"
 local packages = require "hotdb.package"
 local page = require "hotdb.page"
@@ -25,7 +28,10 @@ function M.params()
       optional = true, doc = "the untouched package of the old version; default: looked for beside the new one",
     },
     licence = param.strings {
-      default = {}, doc = "files of the vendor's licence for the new version's folder keys; default is the trial one",
+      default = {}, doc = "files of the vendor's licence for the new version's folder keys",
+    },
+    from = param.string {
+      optional = true, doc = "the build that runs, such as 2.5.3-20190821; default: that of the package with its files",
     },
     sql = param.strings { default = {}, doc = "the vendor's SQL files for the config database, in their order" },
   }
@@ -63,15 +69,6 @@ function M.old_packages(ctx, p, package)
   end
 end
 
--- The licence of the old version does not count in the new one. One that is given is checked after the start.
-local function check_licence(ctx, state, package, licence)
-  if not packages.has("own_licence", package.version) or #licence > 0 then return end
-  local limit = site.trial_licence.nodes
-  precondition.check(ctx, ("the licence of the new version is enough for %s"):format(state.name),
-    state.data_nodes <= limit, ("there are %d data nodes; version %s comes with a trial licence for %d and %d days; "
-      .. "give the vendor's with --licence"):format(state.data_nodes, package.version, limit, site.trial_licence.days))
-end
-
 --- Refuses nodes that cannot be upgraded, before their states are recorded (`snapshot.take`). `states`: by the nodes'
 --- names. `form`: a name in `hotdb.package.forms`. `package`: from `open_package`. Returns whether any node may have
 --- another version than the package.
@@ -81,30 +78,15 @@ function M.check(ctx, nodes, states, form, package, p)
     local state = states[node.name]
     precondition.check(ctx, ("the version of %s is known"):format(node.name), state.version ~= nil, state.problem
       or "the node does not run; start it first, or use hotdb.pair.rebuild for one of a pair")
-    if not program.is_same_version(state.version, package.version) then
+    build.identify(node, state, package, p)
+    if not build.matches(state, package) then
       differs = true
       precondition.check(ctx, ("%s can be upgraded (%s)"):format(node.name, form),
-        packages.allows(form, state.version, package.version))
-      check_licence(ctx, state, package, p.licence)
+        packages.allows(form, build.of(state), package.version, true))
+      licences.check(ctx, state, package.version, p.licence)
     end
   end
   return differs
-end
-
--- Whether a node has the new version. A node may not tell its build date; then a person has to know.
-local function is_upgraded(ctx, state, package)
-  if not program.is_same_version(state.version, package.version) then return false end
-  if state.has_files or program.is_same_build(state.version, package.version) then return true end
-  local answer = ctx:choose("build on " .. state.name, {
-    text = ("%s has version %s and does not tell its build. Is it the one of %s (same), or another one (other)?")
-      :format(state.name, state.version, package.name),
-    choices = { "same", "other" },
-    assume = "same",
-  })
-  if answer == "other" then
-    ctx:refuse("two builds of one version cannot be told apart here, so replace the folder by hand")
-  end
-  return true
 end
 
 --- Begins an upgrade of nodes, a list of `hotdb.program`, and checks their hosts. Changes nothing. `states`: recorded
@@ -118,7 +100,7 @@ function M.open(ctx, nodes, package, states)
   local upgrade = { nodes = nodes, before = states, pending = {}, package = package, to = package.version }
   for _, node in ipairs(nodes) do
     local from = states[node.name].version
-    if not is_upgraded(ctx, states[node.name], package) then
+    if not build.is_upgraded(ctx, states[node.name], package) then
       upgrade.pending[#upgrade.pending + 1] = node
       if not upgrade.from or version.compare(upgrade.from, from) < 0 then upgrade.from = from end
     end
@@ -148,8 +130,9 @@ function M.compare_settings(ctx, upgrade, p)
   upgrade.settings = {}
   local old_package = M.old_packages(ctx, p, upgrade.package)
   for _, node in ipairs(upgrade.pending) do
-    local from = upgrade.before[node.name].version
-    upgrade.settings[node.name] = folder_swap.compare(ctx, node, upgrade.package, from, old_package(from))
+    local state = upgrade.before[node.name]
+    upgrade.settings[node.name] = folder_swap.compare(ctx, node, upgrade.package, state.version,
+      old_package(build.of(state)))
     upgrade.settings[node.name].licence = p.licence
   end
 end
@@ -170,19 +153,35 @@ function M.require_alone(ctx, upgrade, hosts, way_out)
   config_users.ask_about(ctx, seen.unknown, shown)
 end
 
+-- What a rollback does, and until when. Without downtime `upgrade.rollback_in_turn` has the part about the nodes.
+local function rollback_text(upgrade)
+  local has_sql = upgrade.config ~= nil and #upgrade.files > 0
+  if upgrade.rollback_in_turn then
+    return upgrade.rollback_in_turn .. (has_sql and "\nThe changes of the SQL stay in the config database." or "")
+  end
+  if not has_sql then return "A rollback stops the nodes and restores their old folders." end
+  return "A rollback restores the old folders and the config database.\nPoint of no return: when the new version "
+    .. "serves clients. After that, a rollback needs stopped nodes, and loses later changes to the config database."
+end
+
 --- Has a person sign what will happen. A plan shows the same text. `effects`: what clients will notice. Without
 --- `upgrade.config` it is about the nodes alone. `more`: another section of the page (`hotdb.page`), or nil.
 function M.confirm(ctx, upgrade, effects, more)
-  local versions, sections = {}, {}
+  local versions, keys, sections = {}, {}, {}
   for i, node in ipairs(upgrade.pending) do
-    versions[i] = ("%s: from %s to %s"):format(node.name, upgrade.before[node.name].version, upgrade.to)
+    local state = upgrade.before[node.name]
+    versions[i] = ("%s: from %s to %s"):format(node.name, build.of(state), upgrade.to)
+    keys[i] = licences.of_node(state, upgrade.to, upgrade.settings[node.name].licence)
   end
   local function add(title, text) sections[#sections + 1] = { title, text } end
   add("Versions:", table.concat(versions, "\n"))
   add("What clients will notice:", effects)
+  add("Licence:", table.concat(keys, "\n"))
+  add("Rollback:", rollback_text(upgrade))
   sections[#sections + 1] = more
   if upgrade.config then
-    add(("SQL for %s:"):format(upgrade.config.db:shown(upgrade.config.name)), sql_files.text(upgrade.verdicts))
+    add(("SQL for %s:"):format(upgrade.config.db:shown(upgrade.config.name)),
+      sql_files.page(upgrade.verdicts, upgrade.rollback_in_turn ~= nil))
   end
   if upgrade.others and #upgrade.others > 0 then
     add("Other compute nodes with this config database:", config_users.text(upgrade.others))
@@ -241,14 +240,20 @@ function M.replace_together(ctx, upgrade)
 end
 
 --- The nodes that serve clients with a version, as text: "hotdb1, hotdb2"; nil: none does. `states`: by their names.
-function M.serving(nodes, states, version_served)
+--- `package`: of that version; its files distinguish it from another build.
+function M.serving(nodes, states, version_served, package)
   local names = {}
   for _, node in ipairs(nodes) do
     local ports = states[node.name].ports
     -- The processes are asked for first: a host that does not answer is an error, and no closed port.
     if #node:processes() > 0 and node.machine:port_answers(ports.service) then
       local running = node:running_version(ports.manager)
-      if not running or program.is_same_version(running, version_served) then names[#names + 1] = node.name end
+      local state = states[node.name]
+      local is_old_build = package and state.has_files == false and not build.matches(state, package)
+        and installed.is(node, package) == false
+      if not is_old_build and (not running or program.is_same_version(running, version_served)) then
+        names[#names + 1] = node.name
+      end
     end
   end
   return names[1] and table.concat(names, ", ")
@@ -261,7 +266,7 @@ function M.end_way_back(ctx, upgrade, way_on)
   if #upgrade.files == 0 then return end
   local function check()
     if upgrade.has_just_started then return end
-    local serving = M.serving(upgrade.nodes, upgrade.before, upgrade.to)
+    local serving = M.serving(upgrade.nodes, upgrade.before, upgrade.to, upgrade.package)
     if serving then
       ctx:refuse(("clients are served with version %s, and the config database of before lacks what they have defined "
         .. "since; so nothing is rolled back. Abandon this run%s. If the old version has to come back all the same, "
@@ -285,9 +290,7 @@ end
 function M.require_licence(ctx, upgrade, node)
   local state = upgrade.before[node.name]
   ctx:require(("the licence of %s is enough"):format(node.name), function()
-    local licence = node:manager(state.ports.manager):usbkey()
-    return licence.valid and licence.nodes >= state.data_nodes, ("its licence is %s, for %d data nodes; there are %d")
-      :format(licence.valid and "valid" or "not valid", licence.nodes, state.data_nodes)
+    return licences.is_enough(node:manager(state.ports.manager):usbkey(), state)
   end)
 end
 
@@ -299,10 +302,13 @@ function M.goal_before(upgrade, node, roles)
     closed = roles.closed, user = state.user }
 end
 
---- How a node has to serve after the upgrade, for `program_steps.start`.
-function M.goal_after(upgrade, node, roles)
+--- How a node has to serve after the upgrade, for `program_steps.start`. `meanwhile`: what a failed start means for
+--- the site; nil: the procedure rolls back by itself.
+function M.goal_after(upgrade, node, roles, meanwhile)
   local state = upgrade.before[node.name]
-  return { ports = state.ports, version = upgrade.to, open = roles.open, closed = roles.closed, user = state.user }
+  return { ports = state.ports, version = upgrade.to, open = roles.open, closed = roles.closed, user = state.user,
+    advice = meanwhile and meanwhile .. ". Remove the cause and resume, or return to the old version with `opshost "
+      .. "resume RUN --rollback`" }
 end
 
 return M

@@ -39,6 +39,7 @@ local function numbers(text, count)
   end
   return table.concat(list, ".")
 end
+M.numbers = numbers
 
 --- Whether a version has a property of `package.since`.
 function M.has(property, text)
@@ -63,7 +64,10 @@ end
 
 local function program_of(name)
   for program, about in pairs(site.programs) do
-    if name:sub(1, #about.folder) == about.folder then return program, name:sub(#about.folder + 1) end
+    -- The vendor writes both "hotdb-backup" and "hotdb_backup".
+    if name:sub(1, #about.folder):gsub("_", "-") == about.folder:gsub("_", "-") then
+      return program, name:sub(#about.folder + 1)
+    end
   end
   return nil
 end
@@ -131,10 +135,17 @@ function M.read(file, entries)
   return package
 end
 
+--- Whether only the build dates could order two versions, and one of them is not known.
+function M.is_order_unknown(from, to)
+  local one, other = version.parse(from), version.parse(to)
+  return numbers(from) == numbers(to) and one.pre_release == other.pre_release
+    and not (one.build_date and other.build_date)
+end
+
 --- Whether the version `to` is later than `from`. Returns a boolean and what was seen.
 function M.is_later(from, to)
   local one, other = version.parse(from), version.parse(to)
-  if numbers(from) == numbers(to) and (one.build_date == nil) ~= (other.build_date == nil) then
+  if M.is_order_unknown(from, to) and (one.build_date == nil) ~= (other.build_date == nil) then
     local unknown = one.build_date and to or from
     return false, ("the build date of %s is not known; give the version with it, as in %s-20190805"):format(unknown,
       unknown)
@@ -153,17 +164,19 @@ local function can_start_from(form, from)
   if not first then return true end
   local build_date = version.parse(from).build_date
   if build_date and build_date:sub(1, 8) >= first then return true end
-  return false, ("%s: it needs a build of %s from %s on, and %s runs"):format(form.name, numbers(from, 3), first,
-    build_date and from or from .. " without a known build date")
+  local runs = build_date and from .. " runs" or ("%s without a known build date runs; put its package beside the new "
+    .. "one, or use --from %s-YYYYMMDD"):format(from, from)
+  return false, ("%s: it needs a build of %s from %s on, and %s"):format(form.name, numbers(from, 3), first, runs)
 end
 
 --- Whether nodes of version `from` can be upgraded to `to` in this form, which is a name in `package.forms`. Returns a
 --- boolean and what was seen. The SQL of the upgrade has its own rule for those without downtime (`hotdb.sql_rule`).
-function M.allows(name, from, to)
+--- `is_confirmed`: a person decides about two builds whose order is unknown.
+function M.allows(name, from, to, is_confirmed)
   for _, form in ipairs(M.forms) do
     if form.name == name then
       local later, seen = M.is_later(from, to)
-      if not later then return false, seen end
+      if not later and not (is_confirmed and M.is_order_unknown(from, to)) then return false, seen end
       local can_start, problem = can_start_from(form, from)
       return can_start, problem or seen
     end

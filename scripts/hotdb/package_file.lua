@@ -1,6 +1,7 @@
 -- A vendor's package on this machine: what is in it, without unpacking it.
 local machine = require "local"
 local ops = require "ops"
+local output = require "hotdb.output"
 local packages = require "hotdb.package"
 local site = require "hotdb.site"
 local version = require "ops.version"
@@ -25,8 +26,9 @@ end
 -- The third column of "tar -tv" is the size.
 local function unpacked_size(path)
   local total = 0
-  for _, line in ipairs(lines(tar({ "tar", "--numeric-owner", "-tvf", path }) or "")) do
-    total = total + (tonumber(line:match("^%S+%s+%S+%s+(%d+)")) or 0)
+  local text = machine.read({ "tar", "--numeric-owner", "-tvf", path }, { timeout = PATIENCE }).stdout
+  for _, line in ipairs(output.lines("this machine", "tar -tv", text)) do
+    total = total + tonumber(line:match("^%S+%s+%d+/%d+%s+(%d+)") or output.unknown("this machine", "tar -tv", line))
   end
   return total
 end
@@ -75,22 +77,30 @@ function M.require_same(package)
     package.path), 0)
 end
 
---- Looks beside a package for the untouched one of the version that runs. Its defaults tell what the site has changed.
---- nil: there is none.
-function M.find_old(package, from)
-  local folder = package.path:match("^(.*)/[^/]*$") or "."
-  local wanted = version.parse(from)
-  for _, file in ipairs(machine.list(folder, { match = site.programs[package.program].folder .. "-*" })) do
+--- The other packages of the same program in a package's folder: a list of {path, version, build_date}.
+function M.beside(package)
+  local folder, list = package.path:match("^(.*)/[^/]*$") or ".", {}
+  for _, file in ipairs(machine.list(folder)) do
     local about = packages.parse_name(file.name)
-    if about and about.program == package.program then
-      local is_same = table.concat(version.parse(about.version).numbers, ".") == table.concat(wanted.numbers, ".")
-      local date = wanted.build_date and wanted.build_date:sub(1, 8)
-      if is_same and (not date or not about.build_date or about.build_date == date) then
-        return M.open(folder .. "/" .. file.name)
-      end
+    if about and about.program == package.program and file.name ~= package.name then
+      about.path = folder .. "/" .. file.name
+      list[#list + 1] = about
     end
   end
-  return nil
+  return list
+end
+
+--- Looks beside a package for the untouched one of the version that runs. Its defaults tell what the site has changed.
+--- nil: there is none, or there are several builds and `from` has no build date.
+function M.find_old(package, from)
+  local date, found = version.parse(from).build_date, {}
+  for _, about in ipairs(M.beside(package)) do
+    if packages.numbers(about.version) == packages.numbers(from) then
+      if date and about.build_date == date:sub(1, 8) then return M.open(about.path) end
+      if not date or not about.build_date then found[#found + 1] = about.path end
+    end
+  end
+  return #found == 1 and M.open(found[1]) or nil
 end
 
 return M

@@ -149,8 +149,8 @@ function Pair:has_roles(primary, ports)
 end
 
 --- Everything that keeps the pair from switching from `primary` to the other node: a list of texts, empty if nothing
---- does. `ports`: those of each node by its name.
-function Pair:problems(primary, ports)
+--- does. `ports`: those of each node by its name. `open_db`: default is `config_db.open`.
+function Pair:problems(primary, ports, open_db)
   local backup = self:partner(primary)
   local function conf_problems(node, role, add)
     for _, text in ipairs(keepalived_form.problems(self:keepalived(node):conf(), role)) do
@@ -176,7 +176,7 @@ function Pair:problems(primary, ports)
     end },
     { name = "keepalived", look = function(add) keepalived_problems(self, primary, add) end },
     { name = "config database", look = function(add)
-      local db = config_db.open(primary)
+      local db = (open_db or config_db.open)(primary)
       local level, seen = patience.look(site.times.lag, function() return db:is_level() end)
       if not level then add(nil, "config database: " .. seen) end
     end },

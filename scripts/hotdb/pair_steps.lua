@@ -1,12 +1,14 @@
 -- Steps for a pair of compute nodes, and its rebuild after a switch. keepalived is never restarted where the address
 -- is, only reloaded: the address stays there throughout.
 local data = require "data"
-local inventory = require "ops.inventory"
 local keepalived_form = require "hotdb.keepalived_form"
+local ops = require "ops"
 local pairs_of_nodes = require "hotdb.pair"
+local preflight = require "hotdb.preflight"
 local program_steps = require "hotdb.program_steps"
 local site = require "hotdb.site"
 local site_access = require "hotdb.site_access"
+local site_hooks = require "shared.site_hooks"
 local snapshot = require "hotdb.snapshot"
 
 local M = {}
@@ -18,11 +20,12 @@ local function joined(list) return table.concat(list, "; ") end
 --- by name, and the inventory's hosts. `check(world)` refuses a pair that the procedure cannot work with
 --- (`hotdb.precondition`): then nothing is recorded, and a resume looks again.
 function M.open(ctx, names, check)
-  local hosts, records = ctx:fact("hosts", inventory.hosts), {}
+  local hosts, records = preflight.hosts(ctx, { node = names }, check and preflight.NODES or preflight.HOSTS), {}
   for i, name in ipairs(names) do records[i] = site_access.host(hosts, "nodes", name) end
   local world = { hosts = hosts, pair = pairs_of_nodes.open(site_access.programs(records, "node")), ports = {} }
   local function take(seen)
     world.primary, world.before = world.pair:node(seen.primary), seen.before
+    world.checks_config = seen.checks_config
     world.backup = world.pair:partner(world.primary)
     for name, state in pairs(seen.before) do world.ports[name] = state.ports end
     return world
@@ -30,14 +33,25 @@ function M.open(ctx, names, check)
   return take(ctx:fact("before", function()
     local holder = world.pair:holder()
       or ctx:refuse("no host has the virtual address; start the pair first", table.concat(names, ", "))
-    local seen = { primary = holder.name, before = snapshot.of_nodes(world.pair.nodes) }
+    local seen = { primary = holder.name, before = snapshot.of_nodes(world.pair.nodes), checks_config = true }
     if check then check(take(seen)) end
     return seen
   end))
 end
 
+-- The handbook requires the platform's configuration check before a switch. No command for it is documented.
+local function check_in_platform(ctx, world)
+  -- Journals of earlier releases lack this mark, and their runs may be past the switch.
+  if not world.checks_config then return end
+  local name, hook = "configuration check", "hotdb.config.check"
+  local text = "In the management platform, run Configuration > Configuration check (配置 > 配置校验) for this pair."
+  if not site_hooks.find(hook) then return ctx:confirm(name, { text = text .. " Did it pass?" }) end
+  ctx:manual(name, { text = text, hook = hook, args = { host = world.primary.name } })
+end
+
 --- Checks that the primary's configuration is right, and has it loaded again. Refused by the node if it is wrong.
 function M.reload_config(ctx, world)
+  check_in_platform(ctx, world)
   ctx:step("check and reload the configuration of " .. world.primary.name, {
     run = function() world.primary:manager(world.ports[world.primary.name].manager):reload_config() end,
     timeout = site.times.reload,
@@ -48,8 +62,11 @@ end
 -- switch in its middle. What would end keepalived is refused all the same.
 local ACCEPT = { accept_changes = true }
 
+-- Seconds until a node has the virtual address and has opened its storage.
+local function time_to_serve() return ops.seconds(site.times.switch) + ops.seconds(site.times.storage) end
+
 --- Stops keepalived on the host of a node, until its process and the virtual address are gone. `options.keep`: a
---- rollback does not start it again.
+--- rollback does not start it again. `options.serves`: a rollback polls it after that start, if the node runs.
 function M.stop_keepalived(ctx, pair, node, options)
   ctx:step("stop keepalived on " .. node.name, {
     done = function()
@@ -61,6 +78,9 @@ function M.stop_keepalived(ctx, pair, node, options)
     undo = not (options and options.keep) and function()
       program_steps.require_way_back(node)
       pair:keepalived(node):start(ACCEPT)
+      if options and options.serves and #node:processes() > 0 then
+        ops.wait_until(options.serves, { timeout = time_to_serve(), what = "the service of " .. node.name })
+      end
     end or nil,
   })
 end
@@ -86,7 +106,7 @@ function M.await_service(ctx, pair, node, address, port)
   ctx:step(("clients reach %s at %s"):format(node.name, address), {
     done = function() return pair:serves(node, address, port) end,
     run = function() end,
-    timeout = site.times.switch,
+    timeout = time_to_serve(),
   })
 end
 
@@ -96,6 +116,10 @@ function M.await_well(ctx, pair, primary, ports, known)
   for _, problem in ipairs(known or {}) do had[problem] = true end
   ctx:step("the pair is well", {
     done = function()
+      -- In a plan the roles are not swapped yet, and each setting of both nodes would be listed as a problem.
+      if pair:has_address(pair:partner(primary)) then
+        return false, pair:partner(primary).name .. " has the virtual address"
+      end
       local problems = {}
       for _, problem in ipairs(pair:problems(primary, ports)) do
         if not had[problem] then problems[#problems + 1] = problem end
@@ -170,7 +194,8 @@ function M.rebuild(ctx, pair, primary, options)
   local backup, ports, keep = pair:partner(primary), options.ports, { keep = true }
   local address = ctx:fact("virtual address", function() return pair:address() end)
   local goal = { ports = ports[backup.name], version = options.version, log_sizes = options.log_sizes, keep = true,
-    user = options.user, open = program_steps.WAITING.open, closed = program_steps.WAITING.closed }
+    user = options.user, open = program_steps.WAITING.open, closed = program_steps.WAITING.closed,
+    advice = ("%s serves, but the pair has no failover. Remove the cause and resume"):format(primary.name) }
   local function serves() return pair:serves(primary, address, ports[primary.name].service) end
   ctx:require("keepalived.conf of both hosts can have its role", function() return can_have_roles(pair, primary) end)
   ctx:guard(("clients reach %s"):format(primary.name), serves, function()

@@ -1,6 +1,7 @@
 -- One program of HotDB on one host: its settings, ports, process, version and log. Changes nothing.
 local manager = require "hotdb.manager"
 local ops = require "ops"
+local output = require "hotdb.output"
 local settings_file = require "hotdb.settings_file"
 local site = require "hotdb.site"
 local version = require "ops.version"
@@ -17,6 +18,16 @@ function M.open(machine, kind)
     name = machine.name, machine = machine, kind = kind, about = about, title = about.title,
     folder = site.root .. "/" .. about.folder,
   }, Program)
+end
+
+--- Sets `folder` to where the program is installed, and returns it. The vendor writes both "hotdb-backup" and
+--- "hotdb_backup". An upgrade moves the folder, so a procedure records the result.
+function Program:locate()
+  local other = site.root .. "/" .. self.about.folder:gsub("%-", "_")
+  if self.kind ~= "node" and not self.machine:exists(self.folder) and self.machine:exists(other) then
+    self.folder = other
+  end
+  return self.folder
 end
 
 --- The path of a file or folder of the program: "conf/server.xml".
@@ -61,7 +72,9 @@ function Program:ports()
   for name, place in pairs(self.about.ports) do
     local file, key = place[1], place[2]
     files[file] = files[file] or self:settings(self:text(file), file)
-    ports[name] = tonumber(files[file]:get(key)) or site.ports[name]
+    local value = files[file]:get(key) or ""
+    ports[name] = value == "" and site.ports[name] or tonumber(value)
+      or error(("%s in %s of %s is %q; set it to a port number"):format(key, file, self.name, value), 0)
   end
   return ports
 end
@@ -74,11 +87,29 @@ end
 
 local function is_inside(path, folder) return path == folder or path:sub(1, #folder + 1) == folder .. "/" end
 
+-- Linux before 4.2 shows no more of a command line, so a long class path hides the class after it.
+local LONGEST_COMMAND = 4095
+
+-- Whether the command line is that of a program: by its class, else by its jar or a path in its folder.
+local function names_program(about, command)
+  if about.process then
+    -- A class may have its package in front: org.example.HotdbStartup.
+    if (" " .. command .. " "):find("[ .]" .. about.process .. " ") then return true end
+    if #command < LONGEST_COMMAND then return false end
+  end
+  local name = "[ /:]" .. about.folder:gsub("%p", "%%%0"):gsub("%%[-_]", "[-_]")
+  local arguments = command:match("^%S*java( .*)") or ""
+  return (arguments:find(name .. "/") or arguments:find(name .. "%.jar") or arguments:find(name .. "%-%d%S*%.jar"))
+    ~= nil
+end
+
 -- A program keeps its working folder when that is renamed.
 local function is_of(self, process)
-  -- A class may have its package in front: org.example.HotdbStartup.
-  if self.about.process then
-    return (" " .. process.command .. " "):find("[ .]" .. self.about.process .. " ") ~= nil
+  if names_program(self.about, process.command) then return true end
+  if self.about.process then return false end
+  -- Another program may have been started from this folder.
+  for _, about in pairs(site.programs) do
+    if names_program(about, process.command) then return false end
   end
   local folder = process.folder:gsub(" %(deleted%)$", "")
   return is_inside(folder, self.folder) or folder:sub(1, #self.folder + 1) == self.folder .. "_"
@@ -125,12 +156,14 @@ end
 
 -- Arguments: the folder, then the names and sizes of the logs.
 local ERRORS = [[
-cd "$1/logs" || exit 0
+[ $# = 1 ] || cd "$1/logs" || exit
 shift
 while [ $# -gt 0 ]; do
-  tail -c "+$(($2 + 1))" "$1" | grep -E 'ERROR|FATAL|Exception|^Error:' | tail -n 5
+  tail -c 1 "$1" >/dev/null || exit
+  tail -c "+$(($2 + 1))" "$1" | grep -aE 'ERROR|FATAL|Exception|^Error:' | tail -n 5
   shift 2
-done]]
+done
+echo end]]
 
 --- What the logs call an error since they had the sizes `since`, as one text; nil: nothing.
 function Program:log_errors(since)
@@ -140,8 +173,10 @@ function Program:log_errors(since)
     -- A log that is shorter now was begun anew.
     command[#command + 1] = ("%d"):format(since[name] and since[name] <= size and since[name] or 0)
   end
-  local text = self.machine:read(command, { accept = "any" }).stdout:gsub("%s+$", "")
-  return text ~= "" and text or nil
+  local what = "the search for errors in " .. self:path("logs")
+  local lines = output.lines(self.name, what, self.machine:read(command).stdout)
+  if lines[#lines] ~= "end" then output.unknown(self.name, what, lines[#lines]) end
+  return #lines > 1 and table.concat(lines, "\n", 1, #lines - 1) or nil
 end
 
 return M

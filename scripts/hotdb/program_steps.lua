@@ -10,6 +10,8 @@ local M = {}
 --- The ports of a compute node that serves clients, and of the backup of a pair: fields of a `goal`.
 M.SERVING = { open = { "service", "manager" }, closed = {} }
 M.WAITING = { open = { "manager" }, closed = { "service" } }
+--- The ports of a compute node whose service port opens only after further steps.
+M.STARTED = { open = { "manager" } }
 
 --- Calls the start script of a program with an action: "start" or "stop". Call it in a step. `options`:
 ---   user         who runs it; default is the owner of the program's files
@@ -127,6 +129,7 @@ end
 ---   user        who runs the start script; default is the owner of the program's files
 ---   may_undo    called before a rollback stops it again; raises if that must not happen
 ---   keep        true: a rollback does not touch it
+---   advice      added to the message of a failed start
 function M.start(ctx, one, goal)
   local looks, is_undone = 0, false
   return ctx:step(goal.step or ("start the %s on %s"):format(one.title, one.name), {
@@ -135,7 +138,7 @@ function M.start(ctx, one, goal)
       -- The first look is before the start, also in a resume. A rollback waits until it does not serve.
       if not serves and looks > 0 and not is_undone then
         local message, reason = why_ended(one, goal, looks)
-        if message then ctx:fail(message, reason) end
+        if message then ctx:fail(message .. (goal.advice and ". " .. goal.advice or ""), reason) end
       end
       looks = looks + 1
       return serves, seen

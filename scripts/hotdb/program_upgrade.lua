@@ -39,6 +39,16 @@ local function runs(program, process, ports)
   return false, stopped and "it is stopped; start it first" or seen
 end
 
+-- Not every package has a build date in its name.
+local function require_newer(ctx, program, package, from)
+  local name = ("%s is newer than the version on %s"):format(package.name, program.name)
+  if not packages.is_order_unknown(from, package.version) then
+    return ctx:require(name, function() return packages.is_later(from, package.version) end)
+  end
+  ctx:confirm(name, { text = ("%s has version %s, and no build date shows whether %s is newer. Install it?"):format(
+    program.name, from, package.name) })
+end
+
 --- Reads the state of programs of one kind and of the package, and checks whether the upgrade can begin. Changes
 --- nothing. Returns an upgrade:
 ---   pending       the programs that do not have the new version yet; empty: there is nothing to do
@@ -50,20 +60,21 @@ function M.open(ctx, programs, p)
   local upgrade = { pending = {}, before = {}, package = package, to = package.version }
   for _, program in ipairs(programs) do
     local state = ctx:fact("before on " .. program.name, function()
+      local folder = program:locate()
       local ports, process = program:ports(), program:processes()[1]
       precondition.check(ctx, ("the %s on %s runs"):format(program.title, program.name), runs(program, process, ports))
-      return { ports = ports, log_sizes = program:log_sizes(), user = process.user }
+      return { ports = ports, log_sizes = program:log_sizes(), user = process.user, folder = folder,
+        has_keys = program.machine:exists(program:path("keys")) }
     end)
+    program.folder = state.folder or program.folder
     local found = version_of(ctx, program, package, p.from)
     if not found.is_new then
       upgrade.pending[#upgrade.pending + 1] = program
       upgrade.before[program.name] = {
         version = found.version, package = found.package, ports = state.ports, log_sizes = state.log_sizes,
-        user = state.user,
+        user = state.user, has_keys = state.has_keys,
       }
-      ctx:require(("%s is newer than the version on %s"):format(package.name, program.name), function()
-        return packages.is_later(found.version, package.version)
-      end)
+      require_newer(ctx, program, package, found.version)
       folder_swap.check(ctx, program, package, found.version)
     end
   end
@@ -85,6 +96,9 @@ end
 function M.goal_after(upgrade, program, goal)
   return {
     ports = goal.ports, open = goal.open, arguments = goal.arguments, user = goal.user,
+    -- The upgrade of the platform rolls back by itself.
+    advice = program.kind ~= "platform"
+      and "Remove the cause and resume, or return to the old version with `opshost resume RUN --rollback`" or nil,
     check = function()
       if installed.is(program, upgrade.package) == false then return false, "the old version runs" end
       if goal.check then return goal.check() end
@@ -103,6 +117,7 @@ function M.confirm(ctx, upgrade, p, effects, sections)
     local from = upgrade.before[program.name]
     local old = not p.old_package and from.package or old_package(from.version)
     local settings = folder_swap.compare(ctx, program, upgrade.package, from.version, old)
+    settings.has_keys = from.has_keys
     upgrade.settings[program.name] = settings
     versions[i] = ("%s: from %s to %s"):format(program.name, from.version, upgrade.to)
     parts[i] = { ("Settings of %s that change:"):format(program.name), folder_swap.differences(program, settings) }

@@ -102,7 +102,7 @@ end
 
 local function start(ctx, upgrade, node)
   if not upgrade.before[node.name].running then return switched_off.require_files(ctx, node, upgrade.package) end
-  program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, WAITING))
+  program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, WAITING, "This node cannot take over"))
   node_upgrade.require_licence(ctx, upgrade, node)
 end
 

@@ -12,6 +12,7 @@ local function is_secret(name)
   end
   return false
 end
+M.is_secret = is_secret
 
 -- The first place from `at` on with one of these characters and no backslash before it.
 local function find_plain(line, characters, at)

@@ -5,7 +5,7 @@ local ops = require "ops"
 local M = {}
 
 -- Attributes that tell elements of one name apart.
-local IDENTIFYING = { "name", "ref", "key" }
+local IDENTIFYING = { "name", "ref", "key", "marker" }
 
 -- Each format: `read` calls `add(key, entry)` for each setting in the order of the text; `entry.path` is what the
 -- editor calls it. A key that is there twice has no single value: `entry.is_repeated`.
@@ -164,6 +164,15 @@ end
 function File:get(key)
   local entry = self.entries[key]
   return entry and entry.value
+end
+
+--- The entry of a key; nil: there is none. Journals of earlier releases have keys without "[marker=...]".
+function File:find(key)
+  if self.entries[key] then return self.entries[key] end
+  for _, own in ipairs(self.keys) do
+    if own:gsub("%[marker=.-%]", "") == key then return self.entries[own] end
+  end
+  return nil
 end
 
 --- The value to compare with a key that is there more than once in another file: an XML element with all that is in it.

@@ -21,7 +21,7 @@ site.groups = { nodes = "hotdb_nodes", platform = "hotdb_platform", storage = "h
 -- Programs of the product.
 --   folder    below `site.root`; also the top folder of the package, whose file name begins with it
 --   control   the script that takes "start" and "stop"
---   process   a word of the process's command line; without it, its working folder tells whose a process is
+--   process   a word of the process's command line; default: its jar, a path in its folder, or its working folder
 --   ports     where its configuration file sets each port; the defaults are in `site.ports`
 --   start     how long a start may take: a name in `site.times`; `stop` likewise
 -- The reason why a program did not start is only in the files of its folder `logs`.
@@ -154,7 +154,7 @@ site.secret_names = { "pass", "pwd", "secret", "token" }
 site.work_folder = "/var/tmp/hotdb-upgrade"
 
 -- The licence that a node of version 2.5.6 or later has until the vendor's own is installed.
-site.trial_licence = { nodes = 16, days = 90 }
+site.trial_licence = { nodes = 16, databases = 2, days = 90 }
 
 -- Timeouts.
 site.times = {
@@ -175,8 +175,10 @@ site.times = {
   platform_stop = "2m",
   -- Until the other node of a pair has the virtual address and serves.
   switch = "60s",
-  -- Until it serves once it has the address.
+  -- How long it may have the address without serving, before it is sent "online".
   online = "10s",
+  -- Until it serves after "online": a node may wait 300 s for its storage.
+  storage = "6m",
   -- Until the members of a cluster know each other and have a primary.
   election = "90s",
   -- Until the sessions of a node end that gets no new ones; then a person decides.
@@ -191,5 +193,8 @@ site.times = {
 --   hotdb.balancer.drain    send no new connections to a node of a cluster  {host, address, port}
 --   hotdb.balancer.restore  send it connections again                       {host, address, port}
 --   hotdb.backup.idle       return whether no backup task is unfinished     {host}
+--   hotdb.config.check      return whether the configuration check passes   {host}
+--   hotdb.settings.edit     copy settings that cannot be written in place   {host, program, old_folder, folder,
+--                                                                            settings}
 
 return site

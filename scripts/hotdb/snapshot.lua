@@ -20,10 +20,10 @@ end
 function M.room_of(node) return mode_of(node, node:settings(node:text("conf/server.xml"), "conf/server.xml"))[2] end
 
 --- Returns {name, running, ports, log_sizes, ha_mode, room, ha_state, ha_node_host, vip, cluster}; for a running node
---- also {version, role, status, sessions, licence, data_nodes, user}. `ha_mode`: "pair" or "cluster". `room`: "center"
---- or "recovery" at a site with two rooms. `cluster`: of a member {name, size, host}: the cluster's name, its number of
---- members, and the node's own address in it. `problem`: why a running node does not tell its version, or what a
---- stopped one lacks.
+--- also {version, role, status, sessions, licence, data_nodes, databases, user}. `ha_mode`: "pair" or "cluster".
+--- `room`: "center" or "recovery" at a site with two rooms. `cluster`: of a member {name, size, host}: the cluster's
+--- name, its number of members, and the node's own address in it. `problem`: why a running node does not tell its
+--- version, or what a stopped one lacks.
 function M.of_node(node)
   local text = node:text("conf/server.xml")
   local settings = node:settings(text, "conf/server.xml")
@@ -51,11 +51,12 @@ function M.of_node(node)
   local server = manager:server()
   state.role, state.status = server.role, server.status
   state.sessions, state.licence = manager:sessions(), manager:usbkey()
-  local data_nodes, count = {}, 0
+  -- The data node -1 is the config database.
+  local data_nodes, count = { [-1] = true }, 0
   for _, source in ipairs(manager:datasources()) do
     if not data_nodes[source.data_node] then data_nodes[source.data_node], count = true, count + 1 end
   end
-  state.data_nodes = count
+  state.data_nodes, state.databases = count, state.status == "ON" and manager:count_databases() or nil
   return state
 end
 
@@ -63,6 +64,14 @@ end
 function M.of_nodes(nodes)
   local states = {}
   for _, state in ipairs(site_access.ask_all(nodes, M.of_node)) do states[state.name] = state end
+  -- A node that is offline needs a licence for all that the others serve.
+  for _, serving in pairs(states) do
+    for _, state in pairs(states) do
+      if serving.status == "ON" and state.status ~= "ON" then
+        state.data_nodes, state.databases = serving.data_nodes, serving.databases
+      end
+    end
+  end
   return states
 end
 

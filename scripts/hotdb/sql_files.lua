@@ -1,7 +1,7 @@
 -- The vendor's SQL files for an upgrade of a config database: which versions they are for, and what they do.
 local machine = require "local"
-local secrets = require "hotdb.secrets"
 local sql_rule = require "hotdb.sql_rule"
+local sql_text = require "hotdb.sql_text"
 local version = require "ops.version"
 
 local M = {}
@@ -46,6 +46,7 @@ function M.are_complete(files, from, to)
   local last = numbers(from)
   for _, file in ipairs(files) do
     if not file.version then return nil, file.name .. " names no version" end
+    if numbers(from) == numbers(to) and file.version == last then return nil, "only the build changes" end
     if version.compare(file.version, last) <= 0 then
       return false, ("%s does not come after version %s"):format(file.name, last)
     end
@@ -70,9 +71,7 @@ function M.judge(files, config_db, name)
     column = function(table_name, column) return config_db:column(name, table_name, column) end,
   })
   -- People and the journal see them.
-  for _, one in ipairs(verdicts) do
-    one.statement = secrets.hide(one.statement):gsub("(%f[%a][Ii][Dd][Ee][Nn]%a+%s+[Bb][Yy]%s+)%S+", "%1***")
-  end
+  for _, one in ipairs(verdicts) do one.statement = sql_text.hide_secrets(one.statement) end
   return verdicts
 end
 
@@ -82,6 +81,29 @@ function M.text(verdicts)
   for i, one in ipairs(verdicts) do
     lines[i] = ("%s:%d: %s: %s%s"):format(one.file, one.line, one.verdict, (one.statement:gsub("%s+", " ")),
       one.reason and " (" .. one.reason .. ")" or "")
+  end
+  return table.concat(lines, "\n")
+end
+
+-- A page with more statements only counts those that the rule allows.
+local MOST_ON_A_PAGE = 30
+
+--- The statements for the page to sign. All of them will run, so none is called refused. `nodes_run`: whether the rule
+--- applies; then the refused ones have been excepted.
+function M.page(verdicts, nodes_run)
+  local labels = { allowed = "allowed", ask = "confirmed", refused = "excepted by --allow" }
+  local lines, omitted = {}, 0
+  for _, one in ipairs(verdicts) do
+    if one.verdict == "allowed" and #verdicts > MOST_ON_A_PAGE then
+      omitted = omitted + 1
+    elseif nodes_run then
+      lines[#lines + 1] = M.text { setmetatable({ verdict = labels[one.verdict] }, { __index = one }) }
+    else
+      lines[#lines + 1] = ("%s:%d: %s"):format(one.file, one.line, (one.statement:gsub("%s+", " ")))
+    end
+  end
+  if omitted > 0 then
+    lines[#lines + 1] = ("not shown: %d statements that are compatible with the old version"):format(omitted)
   end
   return table.concat(lines, "\n")
 end

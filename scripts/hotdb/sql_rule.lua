@@ -3,6 +3,7 @@
 -- /etc/opshost/scripts/hotdb/sql_rule.lua and edit the copy, which then replaces this one.
 local mysql = require "mysql"
 local ops = require "ops"
+local sql_text = require "hotdb.sql_text"
 local widening = require "hotdb.widening"
 
 local M = {}
@@ -61,12 +62,25 @@ local function is_new_table(statement, context)
   return true
 end
 
+-- Whether every foreign key of a statement lets the row that it refers to be deleted.
+local function follows_deletes(statement)
+  local outline = sql_text.outline(statement.text)
+  local function count(text) return select(2, outline:gsub(text, "")) end
+  return count(" ON DELETE CASCADE") + count(" ON DELETE SET NULL") == count(" REFERENCES ")
+end
+
+-- The handbook allows it.
+local function drop_index(action)
+  if (action.name or ""):upper() == "PRIMARY" then return unpack(M.alter_table.drop_primary_key) end
+  return "allowed"
+end
+
 -- A row that others refer to cannot be deleted.
 local function refer(action, statement, context)
   local parent = action.references:lower()
   local prefix = (context.database or ""):lower() .. "."
   if parent:sub(1, #prefix) == prefix then parent = parent:sub(#prefix + 1) end
-  if context.created[parent] or parent == statement.name:lower() then return "allowed" end
+  if context.created[parent] or parent == statement.name:lower() or follows_deletes(statement) then return "allowed" end
   return "ask", ("it refers to the table %s, so deletes of the old version may fail"):format(action.references)
 end
 
@@ -93,6 +107,7 @@ M.alter_table = {
   modify_column = change_column,
   change_column = change_column,
   add_index = ALLOWED,
+  drop_index = drop_index,
   add_unique = MAY_REFUSE_ROWS,
   add_primary_key = MAY_REFUSE_ROWS,
   add_foreign_key = MAY_REFUSE_ROWS,
@@ -135,6 +150,7 @@ end
 M.statements = {
   ["CREATE table"] = M.create_table,
   ["CREATE index"] = M.alter_table,
+  ["DROP index"] = M.alter_table,
   ["ALTER table"] = M.alter_table,
   ["CREATE trigger"] = MAY_REFUSE_ROWS,
   ["CREATE procedure"] = UNSEEN,

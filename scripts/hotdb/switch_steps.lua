@@ -18,8 +18,9 @@ end
 
 --- What clients notice of a switch, as text.
 function M.effects(sessions)
-  return ("Every connection is lost once: there are %d now, %d of them with a statement or transaction under way. For "
-    .. "up to 20 s nobody can connect."):format(sessions.count, sessions.running)
+  return ("Every connection is lost once: there are %d now, %d of them with a statement or transaction under way. "
+    .. "Nobody can connect until the virtual address has moved (timeout %s) and the other node has opened its storage "
+    .. "(timeout %s)."):format(sessions.count, sessions.running, site.times.switch, site.times.storage)
 end
 
 --- Whether the backup could take over now: its checks pass, and all config databases are level. Otherwise the address
@@ -31,7 +32,7 @@ function M.can_take_over(pair, primary, ports)
 end
 
 -- Waits until `to` has the address and serves. Gives up early if it only has the address: then the command that
--- keepalived runs at its arrival has failed, and nothing more will happen.
+-- keepalived runs at its arrival has failed, or the node still waits for its storage.
 local function await_switch(ctx, pair, to, world)
   local port, arrived = world.ports[to.name].service, nil
   ctx:step(("clients reach %s at %s"):format(to.name, world.address), {
@@ -61,7 +62,7 @@ local function first_aid(ctx, pair, to, world)
       ctx:step("open the service port of " .. to.name, {
         done = function() return pair:serves(to, world.address, world.ports[to.name].service) end,
         run = function() to:manager(world.ports[to.name].manager):online() end,
-        timeout = site.times.online,
+        timeout = site.times.storage,
       })
     end)
     return true

@@ -66,6 +66,13 @@ local function values_problem(new, old)
   return nil
 end
 
+local function has_all_values(new, old)
+  for _, value in ipairs(old.values) do
+    if not position(new.values, value) then return false end
+  end
+  return true
+end
+
 -- Servers call the same character set utf8 or utf8mb3.
 local function full_name(charset) return charset and (charset:lower():gsub("^utf8%f[_%z]", "utf8mb3")) end
 
@@ -176,8 +183,14 @@ function M.problem(new, live)
   if read.verb == "unknown" then return ("its type %s is not known"):format(live.column_type) end
   if not holds_type(new.type, old.type) then return ("its type %s becomes %s"):format(live.column_type, new.type) end
   if (new.unsigned or false) ~= (old.unsigned or false) then return "its sign changes" end
-  local problem = size_problem(new, old) or values_problem(new, old) or text_problem(new, live)
-    or default_problem(new, old, live) or attribute_problem(new, old, live) or place_problem(new, live)
+  local problem = size_problem(new, old) or not has_all_values(new, old) and values_problem(new, old)
+    or text_problem(new, live) or new.default == nil and default_problem(new, old, live)
+    or attribute_problem(new, old, live) or place_problem(new, live)
+  if problem then return problem end
+  -- The handbook allows a wider column, also with another default or with new values between the old ones.
+  problem = values_problem(new, old) or default_problem(new, old, live)
+  local is_wider = new.type ~= old.type or (new.length or 0) > (old.length or 0) or #new.values > #old.values
+  if problem and is_wider then return problem, true end
   if problem or old.boolean == new.boolean then return problem end
   return "Java reads TINYINT(1) as a boolean, and other integers as numbers", true
 end

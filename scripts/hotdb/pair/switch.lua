@@ -36,6 +36,7 @@ return procedure.define {
   source = "HotDB Server upgrade handbook, switch of the primary",
   api = 1,
   params = { nodes = param.hosts { doc = "both compute nodes of the pair" } },
-  uses = { ssh = "change", mysql = "change", ["local"] = "observe" },
+  -- http is for the site's own functions.
+  uses = { ssh = "change", mysql = "change", ["local"] = "observe", http = "change" },
   run = run,
 }

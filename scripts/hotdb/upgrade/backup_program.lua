@@ -3,7 +3,7 @@
 local backup_tasks = require "hotdb.backup_tasks"
 local connections = require "hotdb.connections"
 local folder_swap = require "hotdb.folder_swap"
-local inventory = require "ops.inventory"
+local preflight = require "hotdb.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.program_steps"
 local program_upgrade = require "hotdb.program_upgrade"
@@ -19,6 +19,7 @@ local function platform_of(ctx, hosts)
       ctx:refuse(("the group %s of the inventory has %d hosts; it has to have the one that the backup programs connect "
         .. "to"):format(site.groups.platform, #found))
     end
+    found[1]:locate()
     return { name = found[1].name, host = found[1].machine.internal_address, port = found[1]:ports().platform_backup }
   end)
 end
@@ -65,7 +66,7 @@ local function upgrade_one(ctx, upgrade, program, before, after)
 end
 
 local function run(ctx, p)
-  local hosts, chosen, machines = ctx:fact("hosts", inventory.hosts), {}, {}
+  local hosts, chosen, machines = preflight.hosts(ctx, { backup_program = p.hosts }, preflight.HOSTS), {}, {}
   for i, name in ipairs(p.hosts) do chosen[i] = site_access.host(hosts, "storage", name) end
   local programs = site_access.programs(chosen, "backup_program")
   for i, program in ipairs(programs) do machines[i] = program.machine end

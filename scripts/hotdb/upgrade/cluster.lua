@@ -2,9 +2,9 @@
 -- three or more compute nodes. Without --downtime one node after the other, the primary last, while the others serve.
 local cluster = require "hotdb.cluster"
 local config_steps = require "hotdb.config_steps"
-local inventory = require "ops.inventory"
 local node_upgrade = require "hotdb.node_upgrade"
 local precondition = require "hotdb.precondition"
+local preflight = require "hotdb.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.program_steps"
 local site = require "hotdb.site"
@@ -14,7 +14,7 @@ local param = procedure.param
 
 local SERVING = program_steps.SERVING
 -- A node opens its service port when it knows a majority and a primary, so the first ones of a start have none.
-local STARTED = { open = { "manager" } }
+local STARTED = program_steps.STARTED
 
 -- All nodes but one, and the view of that one: {name, host}.
 local function without(upgrade, node)
@@ -55,7 +55,7 @@ end
 local function start_all(ctx, upgrade)
   config_steps.while_level(ctx, upgrade.config, function()
     ctx:each(upgrade.nodes, {}, function(node)
-      program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, STARTED))
+      program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, STARTED, "The cluster lacks this member"))
     end)
   end)
   await_whole(ctx, upgrade, "all nodes are members again")
@@ -164,7 +164,7 @@ local function upgrade_member(ctx, upgrade, node)
   await_election(ctx, upgrade, node)
   node_upgrade.replace(ctx, upgrade, node)
   config_steps.while_level(ctx, upgrade.config, function()
-    program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, SERVING))
+    program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, SERVING, "The other members serve"))
   end)
   await_whole(ctx, upgrade, "it is a member again")
   node_upgrade.require_licence(ctx, upgrade, node)
@@ -207,7 +207,7 @@ local function effects(upgrade, primary, downtime)
 end
 
 local function run(ctx, p)
-  local hosts, chosen = ctx:fact("hosts", inventory.hosts), {}
+  local hosts, chosen = preflight.hosts(ctx, { node = p.nodes }, preflight.NODES), {}
   for i, name in ipairs(p.nodes) do chosen[i] = site_access.host(hosts, "nodes", name) end
   local form = p.downtime and "cluster with downtime" or "cluster without downtime"
   local nodes, package = site_access.programs(chosen, "node"), node_upgrade.open_package(ctx, p, "node")
@@ -225,6 +225,8 @@ local function run(ctx, p)
     node_upgrade.require_alone(ctx, upgrade, hosts, "stop it first")
   else
     config_steps.check_rule(ctx, upgrade.verdicts, p.allow)
+    upgrade.rollback_in_turn = "A rollback restores the old version on one node after the other. It does not change "
+      .. "the load balancer."
   end
   node_upgrade.confirm(ctx, upgrade, effects(upgrade, primary, p.downtime))
   if p.downtime then upgrade_together(ctx, upgrade, primary) else upgrade_in_turn(ctx, upgrade) end

@@ -2,8 +2,8 @@
 -- database of the compute nodes alone, for nodes that are upgraded by hand. The other upgrades do it themselves.
 local config_steps = require "hotdb.config_steps"
 local config_users = require "hotdb.config_users"
-local inventory = require "ops.inventory"
 local page = require "hotdb.page"
+local preflight = require "hotdb.preflight"
 local procedure = require "ops.procedure"
 local site_access = require "hotdb.site_access"
 local snapshot = require "hotdb.snapshot"
@@ -22,7 +22,7 @@ local function find_running(db, hosts)
 end
 
 local function run(ctx, p)
-  local hosts = ctx:fact("hosts", inventory.hosts)
+  local hosts = preflight.hosts(ctx, { node = { p.target } }, preflight.CONFIG_DB)
   local node = site_access.programs({ site_access.host(hosts, "nodes", p.target) }, "node")[1]
   local state = ctx:fact("before", function()
     local seen = snapshot.of_node(node)
@@ -52,7 +52,9 @@ local function run(ctx, p)
   end
   page.sign(ctx, ("Upgrade of %s from %s to %s"):format(config.database, from, p.to), {
     { "Compute nodes that run meanwhile:", table.concat(nodes.names, ", ") },
-    { ("SQL for %s:"):format(shown), sql_files.text(verdicts) },
+    { "Rollback:", keep and "Point of no return: the first statement. Nodes run, so its changes stay."
+      or "A rollback restores the config database while no node runs." },
+    { ("SQL for %s:"):format(shown), sql_files.page(verdicts, keep) },
   })
 
   local function none_runs()

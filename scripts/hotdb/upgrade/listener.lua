@@ -2,10 +2,11 @@
 -- after the other. Transactions that are under way when a listener stops may be lost, so none may be.
 local connections = require "hotdb.connections"
 local folder_swap = require "hotdb.folder_swap"
-local inventory = require "ops.inventory"
 local ops = require "ops"
 local manager = require "hotdb.manager"
 local patience = require "hotdb.patience"
+local precondition = require "hotdb.precondition"
+local preflight = require "hotdb.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.program_steps"
 local program_upgrade = require "hotdb.program_upgrade"
@@ -17,6 +18,9 @@ local param = procedure.param
 local function running_nodes(ctx, hosts)
   local nodes = site_access.programs(site_access.select(hosts, "nodes"), "node")
   local ports = ctx:fact("manager ports", function()
+    -- A node that is not found would count as idle.
+    precondition.check(ctx, "the inventory has the compute nodes", #nodes > 0, site.groups.nodes .. " is empty")
+    preflight.check(ctx, nodes, { "processes", "manager port" })
     return site_access.ask_all(nodes, function(node) return #node:processes() > 0 and node:ports().manager or false end)
   end)
   local running = {}
@@ -115,7 +119,7 @@ local function upgrade_one(ctx, upgrade, program, nodes, goal)
 end
 
 local function run(ctx, p)
-  local hosts, chosen = ctx:fact("hosts", inventory.hosts), {}
+  local hosts, chosen = preflight.hosts(ctx, { listener = p.hosts }, preflight.HOSTS), {}
   for i, name in ipairs(p.hosts) do chosen[i] = site_access.host(hosts, "storage", name) end
   local upgrade = program_upgrade.open(ctx, site_access.programs(chosen, "listener"), p)
   if #upgrade.pending == 0 then

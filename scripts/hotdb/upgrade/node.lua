@@ -1,11 +1,12 @@
 -- opshost run hotdb.upgrade.node --inventory FILE --target HOST --package FILE --sql FILE,...: upgrades a single
 -- compute node, with downtime. If it fails, the old version serves again, with its config database as before. Other
 -- single nodes may work with the same config database: --together HOST,... upgrades them in the same run.
+local build = require "hotdb.build"
 local config_users = require "hotdb.config_users"
-local inventory = require "ops.inventory"
 local node_upgrade = require "hotdb.node_upgrade"
 local ops = require "ops"
 local precondition = require "hotdb.precondition"
+local preflight = require "hotdb.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.program_steps"
 local service = require "ops.service"
@@ -73,7 +74,7 @@ local function start(ctx, upgrade)
 end
 
 local function run(ctx, p)
-  local hosts = ctx:fact("hosts", inventory.hosts)
+  local hosts = preflight.hosts(ctx, { node = { p.target, unpack(p.together) } }, preflight.NODES)
   local nodes, package = open_nodes(hosts, p), node_upgrade.open_package(ctx, p, "node")
   local upgrade = node_upgrade.open(ctx, nodes, package, snapshot.take(ctx, nodes, function(states)
     if not node_upgrade.check(ctx, nodes, states, "single node", package, p) then return end
@@ -83,7 +84,7 @@ local function run(ctx, p)
   end))
   if #upgrade.pending == 0 then
     for _, node in ipairs(nodes) do
-      ctx:log(("%s has version %s already"):format(node.name, upgrade.before[node.name].version))
+      ctx:log(("%s has version %s already"):format(node.name, build.of(upgrade.before[node.name])))
     end
     return
   end

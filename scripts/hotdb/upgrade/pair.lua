@@ -20,16 +20,22 @@ end
 
 -- With downtime -------------------------------------------------------------------------------------------------------
 
+-- A primary with VIP in its server.xml goes offline without that address, so it serves only after keepalived's start.
+local function before_keepalived(world)
+  return (world.before[world.primary.name].vip or "") ~= "" and program_steps.STARTED or SERVING
+end
+
 local function stop_both(ctx, world, upgrade)
-  local function stop(node, roles)
-    pair_steps.stop_keepalived(ctx, world.pair, node)
+  local function stop(node, roles, options)
+    pair_steps.stop_keepalived(ctx, world.pair, node, options)
     program_steps.stop(ctx, node, node_upgrade.goal_before(upgrade, node, roles))
   end
-  -- The primary may have failed since the checks, and then the backup serves.
-  ctx:guard("clients reach " .. world.primary.name, function()
+  local function serves()
     return world.pair:serves(world.primary, world.address, world.ports[world.primary.name].service)
-  end, function() stop(world.backup, WAITING) end)
-  stop(world.primary, SERVING)
+  end
+  -- The primary may have failed since the checks, and then the backup serves.
+  ctx:guard("clients reach " .. world.primary.name, serves, function() stop(world.backup, WAITING) end)
+  stop(world.primary, before_keepalived(world), { serves = serves })
 end
 
 local function start_both(ctx, world, upgrade)
@@ -41,11 +47,16 @@ local function start_both(ctx, world, upgrade)
   node_upgrade.end_way_back(ctx, upgrade, (", remove what keeps %s from starting, and use hotdb.pair.rebuild"):format(
     backup.name))
   ctx:guard(backup.name .. " is stopped", is_free, function()
-    program_steps.start(ctx, primary, node_upgrade.goal_after(upgrade, primary, SERVING))
+    program_steps.start(ctx, primary,
+      node_upgrade.goal_after(upgrade, primary, before_keepalived(world), "No node serves clients"))
+    node_upgrade.require_licence(ctx, upgrade, primary)
     pair_steps.start_keepalived(ctx, world.pair, primary)
   end)
   pair_steps.await_service(ctx, world.pair, primary, world.address, world.ports[primary.name].service)
-  program_steps.start(ctx, backup, node_upgrade.goal_after(upgrade, backup, WAITING))
+  local goal = node_upgrade.goal_after(upgrade, backup, WAITING)
+  goal.advice = primary.name .. " serves, but the pair has no failover. Remove the cause and resume"
+  program_steps.start(ctx, backup, goal)
+  node_upgrade.require_licence(ctx, upgrade, backup)
   pair_steps.start_keepalived(ctx, world.pair, backup)
   pair_steps.await_well(ctx, world.pair, primary, world.ports, world.problems)
 end
@@ -70,7 +81,8 @@ end
 local function upgrade_backup(ctx, world, upgrade)
   local primary, backup = world.primary, world.backup
   local before = node_upgrade.goal_before(upgrade, backup, WAITING)
-  local after = node_upgrade.goal_after(upgrade, backup, WAITING)
+  local after = node_upgrade.goal_after(upgrade, backup, WAITING,
+    primary.name .. " serves, but the pair has no failover")
   before.may_undo = switch_steps.only_before_switch(ctx, world.pair, primary)
   after.may_undo = before.may_undo
   -- The primary may have failed since the checks, and then the backup serves.
@@ -94,12 +106,15 @@ local function upgrade_primary(ctx, world, upgrade)
     pair_steps.rebuild(ctx, world.pair, backup,
       { ports = world.ports, version = upgrade.to, user = world.before[primary.name].user })
   end)
+  node_upgrade.require_licence(ctx, upgrade, primary)
   ctx:log(("%s serves now, and %s is its backup; hotdb.pair.switch swaps them again"):format(backup.name, primary.name))
 end
 
 local function without_downtime(ctx, world, upgrade, allowed)
   config_steps.check_rule(ctx, upgrade.verdicts, allowed)
   local switches = is_pending(upgrade, world.primary)
+  upgrade.rollback_in_turn = ("A rollback restores the old version on %s."):format(world.backup.name)
+    .. (switches and "\nPoint of no return: the switch. After it, a rollback is refused." or "")
   node_upgrade.confirm(ctx, upgrade, switches and switch_steps.effects(world.before[world.primary.name].sessions)
     .. " The roles are swapped after it." or "Nothing: only the backup is upgraded.")
   pair_steps.reload_config(ctx, world)
@@ -141,7 +156,8 @@ return procedure.define {
   source = "HotDB Server upgrade handbook, primary and backup",
   api = 1,
   params = params,
-  uses = { ssh = "change", mysql = "change", ["local"] = "observe" },
+  -- http is for the site's own functions.
+  uses = { ssh = "change", mysql = "change", ["local"] = "observe", http = "change" },
   on_failure = "ask",
   run = run,
 }

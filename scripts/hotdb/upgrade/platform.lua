@@ -4,17 +4,16 @@
 local backup_tasks = require "hotdb.backup_tasks"
 local config_steps = require "hotdb.config_steps"
 local folder_swap = require "hotdb.folder_swap"
-local http = require "http"
 local installed = require "hotdb.installed"
-local inventory = require "ops.inventory"
+local licences = require "hotdb.licence"
 local machine = require "hotdb.machine"
-local ops = require "ops"
 local packages = require "hotdb.package"
+local platform_page = require "hotdb.platform_page"
+local preflight = require "hotdb.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.program_steps"
 local program_upgrade = require "hotdb.program_upgrade"
 local secrets = require "hotdb.secrets"
-local site = require "hotdb.site"
 local site_access = require "hotdb.site_access"
 local param = procedure.param
 
@@ -22,14 +21,8 @@ local EFFECTS = "nobody can use the page, and no backup begins, until the new ve
 
 -- Whether the page answers, and {page, errors}: what its logs call an error since they had the sizes `since`.
 local function look_at_page(platform, port, since)
-  local url = ("http://127.0.0.1:%d/"):format(port)
-  local answer, failure = ops.try(function()
-    return http.get(url, { via = platform.machine.ssh, proxy = "none", follow = false, accept = "any",
-      timeout = site.times.page })
-  end, { "http.*" })
-  if failure then return false, "its page does not answer: " .. failure.message end
-  local seen = ("its page answers with status %d"):format(answer.status)
-  if answer.status >= 500 then return false, seen end
+  local answers, seen = platform_page.answers(platform, port)
+  if not answers then return false, seen end
   local errors = platform:log_errors(since)
   return true, { page = seen, errors = errors and secrets.hide(errors) }
 end
@@ -97,7 +90,7 @@ local function about_database(config, files, to)
 end
 
 local function run(ctx, p)
-  local hosts, storage = ctx:fact("hosts", inventory.hosts), {}
+  local hosts, storage = preflight.hosts(ctx, { platform = { p.target } }, preflight.PLATFORM), {}
   local platform = site_access.programs({ site_access.host(hosts, "platform", p.target) }, "platform")[1]
   for i, host in ipairs(site_access.select(hosts, "storage")) do storage[i] = machine.open(host) end
   local upgrade = program_upgrade.open(ctx, { platform }, p)
@@ -112,7 +105,12 @@ local function run(ctx, p)
   local files = read_sql(ctx, config, before.version, upgrade.to, p.sql)
   config_steps.check_dump(ctx, config, platform)
   backup_tasks.check(ctx, storage, platform.name)
-  program_upgrade.confirm(ctx, upgrade, p, EFFECTS, { about_database(config, files, upgrade.to) })
+  program_upgrade.confirm(ctx, upgrade, p, EFFECTS, {
+    { "Licence:", licences.of_platform(before.version, upgrade.to) },
+    { "Rollback:", "After a failure, the old folder and the database are restored.\nPoint of no return: the end of "
+      .. "the run. After that, a rollback needs a stopped platform, and loses later changes to its database." },
+    about_database(config, files, upgrade.to),
+  })
 
   backup_tasks.while_none_runs(ctx, storage, function() program_steps.stop(ctx, platform, goal) end)
   local dump = change_database(ctx, platform, config, before.version, files)

@@ -2,10 +2,11 @@
 -- rooms. First the center, which serves the clients, in the form that fits its nodes; then the recovery room, whose
 -- nodes have only their manager port open, or are switched off and stay so. Its config database gets the changes by
 -- replication.
-local inventory = require "ops.inventory"
+local build = require "hotdb.build"
 local node_upgrade = require "hotdb.node_upgrade"
+local patience = require "hotdb.patience"
 local precondition = require "hotdb.precondition"
-local program = require "hotdb.program"
+local preflight = require "hotdb.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.program_steps"
 local recovery_room = require "hotdb.recovery_room"
@@ -42,8 +43,6 @@ local function read_switched_off(ctx, world, package, p)
     if not state.running then
       precondition.check(ctx, node.name .. " can be upgraded while it is switched off",
         switched_off.read(node, state, package, p.from))
-      -- Both rooms have the same data nodes.
-      state.data_nodes = world.before[world.center[1].name].data_nodes
     end
   end
 end
@@ -56,14 +55,15 @@ local function check_site(ctx, world, package, p)
   precondition.check(ctx, "the center serves, and the recovery room does not", rooms.has_service_in_center(states))
   precondition.check(ctx, "all data sources are available", sources_are_available(world))
   precondition.check(ctx, "the config database of the recovery room is that of the center",
-    recovery_room.has_tables(world))
+    patience.look(site.times.lag, function() return recovery_room.has_tables(world) end))
   read_switched_off(ctx, world, package, p)
+  for _, node in ipairs(world.center) do build.identify(node, world.before[node.name], package, p) end
   node_upgrade.check(ctx, world.recovery, world.before, form_of(world), package, p)
 end
 
 -- {nodes, center, recovery, before}: all nodes, those of each room, and their states by name.
 local function open_site(ctx, package, p)
-  local hosts, records = ctx:fact("hosts", inventory.hosts), {}
+  local hosts, records = preflight.hosts(ctx, { node = p.nodes }, preflight.NODES), {}
   for i, name in ipairs(p.nodes) do records[i] = site_access.host(hosts, "nodes", name) end
   local nodes = site_access.programs(records, "node")
   local function sort(before)
@@ -81,13 +81,14 @@ end
 local function confirm(ctx, world, package)
   local differs = false
   for _, state in pairs(world.before) do
-    differs = differs or not program.is_same_version(state.version, package.version)
+    differs = differs or not build.matches(state, package)
   end
   if not differs then return end
   ctx:confirm("rooms", {
     text = "From the first change of the center's config database until the recovery room has the new version, too, "
-      .. "that room may not be able to take over. Does the page of the management platform show that the clients' data "
-      .. "replicates between the rooms, and can the upgrade begin?",
+      .. "that room may not be able to take over. Once the center serves with the new version, it is not rolled back. "
+      .. "Does the page of the management platform show that the clients' data replicates between the rooms, and can "
+      .. "the upgrade begin?",
   })
 end
 
@@ -96,7 +97,7 @@ end
 local function upgrade_center(ctx, world, p)
   local names = {}
   for i, node in ipairs(world.center) do names[i] = node.name end
-  local params = { package = p.package, old_package = p.old_package, sql = p.sql, licence = p.licence }
+  local params = { package = p.package, old_package = p.old_package, sql = p.sql, licence = p.licence, from = p.from }
   if #names == 1 then
     params.target = names[1]
     return ctx:call("hotdb.upgrade.node", params)
@@ -107,16 +108,16 @@ end
 
 -- Ends the way back of these nodes, as long as clients are served with the new version: the config database of before
 -- lacks what they define from now on. `way_on`: what to do instead.
-local function end_way_back(ctx, nodes, world, version, has_sql, way_on)
+local function end_way_back(ctx, nodes, world, package, has_sql, way_on)
   for _, node in ipairs(nodes) do
     program_steps.protect(node, function()
       -- If the rooms were switched since, the recovery room works with that database, whatever its version.
       local idle, seen = recovery_room.serves_nobody(world)
       if not idle then ctx:refuse("the recovery room serves clients, so the center is not rolled back", seen) end
-      local serving = node_upgrade.serving(world.center, world.before, version)
+      local serving = node_upgrade.serving(world.center, world.before, package.version, package)
       if not serving then return end
       ctx:refuse(("clients are served with version %s, and %s; so the rollback leaves the center as it is. %s"):format(
-        version, has_sql and "the config database of before lacks what they have defined since"
+        package.version, has_sql and "the config database of before lacks what they have defined since"
         or "it would end their sessions", way_on), serving)
     end)
   end
@@ -131,7 +132,7 @@ local function run(ctx, p)
   node_upgrade.compare_settings(ctx, upgrade, p)
   confirm(ctx, world, package)
   upgrade_center(ctx, world, p)
-  end_way_back(ctx, world.center, world, upgrade.to, #p.sql > 0, "The recovery room has its old version, and may not "
+  end_way_back(ctx, world.center, world, package, #p.sql > 0, "The recovery room has its old version, and may not "
     .. "be able to take over. Abandon this run, remove what kept that room from the new version, and run "
     .. "hotdb.upgrade.rooms again: it goes on there")
   local off = switched_off.names(world.recovery, world.before)
@@ -141,7 +142,7 @@ local function run(ctx, p)
     return
   end
   ctx:group("recovery room", function() recovery_room.upgrade(ctx, upgrade, world) end)
-  end_way_back(ctx, world.recovery, world, upgrade.to, #p.sql > 0, "The recovery room needs the same version. Abandon "
+  end_way_back(ctx, world.recovery, world, package, #p.sql > 0, "The recovery room needs the same version. Abandon "
     .. "this run to leave both rooms as they are")
   ctx:log(("both rooms have version %s%s"):format(upgrade.to, note))
 end
@@ -151,7 +152,7 @@ params.nodes = param.hosts { default = { "@" .. site.groups.nodes }, doc = "all 
 params.downtime = param.boolean { default = false, doc = "stop all nodes of the center at once" }
 params.from = param.string {
   optional = true,
-  doc = "the version of nodes that are switched off; needed only if its package is not beside the new one",
+  doc = "the old version with its build date; needed only if its package is not beside the new one",
 }
 params.allow = param.strings {
   default = {}, doc = "without downtime: statements to accept, though the rule refuses them, as FILE:LINE",

@@ -154,14 +154,14 @@ local function decisions(program, file, texts, versions)
   return found, list, sides
 end
 
-test("Java comes from the target version", function()
+test("the site's Java stays, except on the way to Java 8", function()
   local script = "JAVA_BIN=%s\nJAVA_VERSION=%s\n"
   local texts = {
     old = script:format('"$HOME"/jdk/bin/java', "1.7"), live = script:format("/opt/java/bin/java", "1.7"),
     new = script:format('"$HOME"/jdk/bin/java', "1.7"),
   }
-  local own = { expression = '"$HOME"/jdk/bin/java' }
-  t.equal(decisions("platform", "bin/hotdb_management", texts), { JAVA_BIN = { "new", own, "belongs to the version" } })
+  t.equal(decisions("platform", "bin/hotdb_management", texts),
+    { JAVA_BIN = { "live", "/opt/java/bin/java", "Java, as the site has it" } })
 
   local found, list, sides = decisions("platform", "bin/hotdb_management", texts, { from = "2.5.3", to = "2.5.6" })
   local java_8 = require("hotdb.site").java_8
@@ -346,7 +346,7 @@ test("files that one version does not have", function()
     file = file, key = "VIP", live = "a", result = "a", decision = "live", reason = "added by the site",
   } })
   t.equal(carry_over.compare("node", { live = { [file] = text }, new = {} }, VERSIONS), { {
-    file = file, key = "whole file", decision = "by hand",
+    file = file, key = "whole file", has_step = true, decision = "by hand",
     reason = "the new version has no such file; see whether its settings are needed elsewhere",
   } })
 end)

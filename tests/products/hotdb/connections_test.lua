@@ -8,7 +8,7 @@ local function machine(text)
   local fake = {}
   function fake.read(_, command)
     fake.filter = table.concat(command, " ", 3)
-    return { stdout = text }
+    return { stdout = "Recv-Q Send-Q    Local Address:Port    Peer Address:Port\n" .. text }
   end
   return fake
 end
@@ -30,4 +30,10 @@ test("whether the program itself is connected with a server", function()
   t.equal(connections.has_server(program(71), 3322), true)
   t.equal(host.filter, "state established dport = :3322")
   t.equal(connections.has_server(program(72), 3322), false)
+end)
+
+test("the format of CentOS 6", function()
+  local host = machine('0      0   ::ffff:10.94.0.43:51000   ::ffff:10.94.0.44:3322  users:(("java",71,9))\n')
+  t.equal(connections.clients(host, 51000), { "10.94.0.44" })
+  t.equal(connections.has_server({ machine = host, processes = function() return { { pid = 71 } } end }, 3322), true)
 end)

@@ -89,7 +89,8 @@ test("a cluster without downtime needs a version and a build", function()
   t.equal(cluster "2.5.1-ga-20190820",
     { false, needs .. "a build of 2.5.1 from 20190821 on, and 2.5.1-ga-20190820 runs" })
   t.equal(cluster "2.5.3",
-    { false, needs .. "a build of 2.5.3 from 20190821 on, and 2.5.3 without a known build date runs" })
+    { false, needs .. "a build of 2.5.3 from 20190821 on, and 2.5.3 without a known build date runs; put its package "
+      .. "beside the new one, or use --from 2.5.3-YYYYMMDD" })
   t.equal(cluster "2.5.3.1-20190101",
     { false, needs .. "a build of 2.5.3 from 20190821 on, and 2.5.3.1-20190101 runs" })
   for _, from in ipairs { "2.5.1-ga-20190821", "2.5.3-20191001", "2.5.2", "2.5.4-20190101" } do
@@ -123,4 +124,12 @@ test("a misspelt form or property is named", function()
   t.equal({ pcall(packages.allows, "cluster", "2.5.1", "2.5.4") },
     { false, 'hotdb.package.forms has no "cluster"' })
   t.equal({ pcall(packages.has, "java8", "2.5.1") }, { false, 'hotdb.package.since has no "java8"' })
+end)
+
+test("the package names of the vendor's manuals", function()
+  t.equal(packages.read("hotdb_backup-2.0-20190109.tar.gz", { "hotdb_backup/bin/hotdb_backup" }),
+    { program = "backup_program", version = "2.0-20190109", build_date = "20190109", folder = "hotdb_backup" })
+  t.equal((packages.is_later("0.0.1-alpha-20200420-linux", "0.0.1-linux")), true)
+  t.equal((packages.is_later("0.0.1-linux", "0.0.1-alpha-20200420-linux")), false)
+  t.equal(packages.is_order_unknown("0.0.1-20200420-linux", "0.0.1-linux"), true)
 end)

@@ -55,11 +55,12 @@ local function new_site(mode, nodes)
   center.serves = true
   local before = { center1 = { running = true, ports = PORTS, version = NEW } }
   for i, node in ipairs(nodes) do
-    before[node.name] = { running = node.runs, ports = PORTS, version = node.version, ha_mode = mode,
+    before[node.name] = { name = node.name, running = node.runs, ports = PORTS, version = node.version, ha_mode = mode,
       ha_state = i == 1 and "master" or "backup", data_nodes = 2 }
   end
   local upgrade = { nodes = nodes, pending = nodes, before = before, from = OLD, to = NEW, settings = {},
     package = { name = "hotdb-server-2.5.4.tar.gz", version = NEW } }
+  for _, node in ipairs(nodes) do upgrade.settings[node.name] = { licence = {} } end
   local ctx = fake.ctx()
   function ctx.confirm(_, _, question) ctx.page = question.text end
   return ctx, upgrade, { center = { center }, recovery = nodes, before = before }

@@ -47,3 +47,28 @@ test("a person decides what the names do not tell", function()
       { "ask", "the last file is for 2.5.4, and the new version is 2.5.6" })
   end)
 end)
+
+local function page(sql, nodes_run)
+  local db = { database = "app", column = function() return nil end }
+  return sql_files.page(sql_files.judge({ { name = "x.sql", sql = sql } }, db, "db"), nodes_run)
+end
+
+test("the page calls nothing refused that will run", function()
+  t.equal(page("DROP TABLE t", false), "x.sql:1: DROP TABLE t")
+  t.equal(page("DROP TABLE t", true), "x.sql:1: excepted by --allow: DROP TABLE t (the old version uses it)")
+end)
+
+test("a long page only counts the harmless statements", function()
+  t.equal(page(("INSERT INTO t VALUES (1);\n"):rep(230) .. "DROP TABLE t", false),
+    "x.sql:231: DROP TABLE t\nnot shown: 230 statements that are compatible with the old version")
+end)
+
+test("the page hides passwords, but no expressions", function()
+  for sql, shown in pairs {
+    ["UPDATE u SET password_date = NOW(), name = 'a'"] = "UPDATE u SET password_date = NOW(), name = 'a'",
+    ["UPDATE u SET `pwd` = CONCAT('a b','c''d') WHERE n = 'e'"] = "UPDATE u SET `pwd` = CONCAT(***,***) WHERE n = 'e'",
+    ["UPDATE u SET token = 1234"] = "UPDATE u SET token = ***",
+    ["CREATE USER u IDENTIFIED WITH p BY 'a b'"] = "CREATE USER u IDENTIFIED WITH p BY ***",
+    ["INSERT INTO t VALUES ('jdbc:x?password=a&b=c')"] = "INSERT INTO t VALUES ('jdbc:x?password=***&b=c')",
+  } do t.equal(page(sql, false), "x.sql:1: " .. shown) end
+end)

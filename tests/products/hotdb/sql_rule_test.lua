@@ -143,7 +143,7 @@ test("what the old version uses stays", function()
     { "RENAME TABLE t TO u", "refused", "RENAME", "the old version uses the name" },
     { "DROP TABLE IF EXISTS t", "refused", "DROP", "the old version uses it" },
     { "DROP DATABASE app", "refused", "DROP", "the old version uses it" },
-    { "DROP INDEX i ON t", "refused", "DROP", "the old version uses it" },
+    { "DROP INDEX `PRIMARY` ON t", "refused", "DROP index: drop_index", "the old version relies on unique rows" },
     { "ALTER TABLE t DROP a", "refused", "ALTER table: drop_column", "the old version uses the column" },
     { "ALTER TABLE t DROP PRIMARY KEY", "refused", "ALTER table: drop_primary_key",
       "the old version relies on unique rows" },
@@ -155,7 +155,6 @@ test("what the old version uses stays", function()
     { "ALTER TABLE t DROP PARTITION p", "refused", "ALTER table: partition", "it moves or deletes rows" },
     { "ALTER TABLE t ALTER a SET DEFAULT 1", "refused", "ALTER table: set_default",
       "the old version relies on the default" },
-    { "ALTER TABLE t DROP INDEX i", "refused", "ALTER table: drop_index", "no rule allows drop_index" },
     { "ALTER IGNORE TABLE t ADD UNIQUE (a)", "refused", "ALTER table: other", "no rule allows IGNORE" },
     { "ALTER TABLE t DISABLE KEYS", "refused", "ALTER table: other", "no rule allows DISABLE KEYS" },
     { "ALTER TABLE t COMMENT 'x'", "refused", "ALTER table: table_option", "no rule allows table_option" },
@@ -254,3 +253,22 @@ test("statements are told with their lines", function()
 end)
 
 test("a script without statements has no verdicts", function() t.equal(judge "-- nothing to change\n", {}) end)
+
+test("what the handbook allows is not refused", function()
+  local key = "FOREIGN KEY (a) REFERENCES t (a)"
+  for sql, expected in pairs {
+    ["DROP INDEX i ON t"] = "allowed",
+    ["ALTER TABLE t DROP INDEX i"] = "allowed",
+    ["CREATE TABLE n (a INT, " .. key .. " ON DELETE CASCADE, " .. key .. " on delete\nset null)"] = "allowed",
+    ["CREATE TABLE n (a INT, " .. key .. " ON DELETE CASCADE, " .. key .. " ON UPDATE CASCADE)"] = "ask",
+    ["CREATE TABLE n (a INT COMMENT ' ON DELETE CASCADE', " .. key .. ")"] = "ask",
+    ["ALTER TABLE t MODIFY b VARCHAR(40) DEFAULT 'y'"] = "ask",
+    ["ALTER TABLE t MODIFY b VARCHAR(20) DEFAULT 'y'"] = "refused",
+    ["ALTER TABLE t MODIFY b VARCHAR(40) NOT NULL DEFAULT 'y'"] = "refused",
+    ["ALTER TABLE t MODIFY b VARCHAR(40)"] = "refused",
+    ["ALTER TABLE t MODIFY e ENUM('a', 'c', 'b')"] = "ask",
+    ["ALTER TABLE t MODIFY e ENUM('a', 'c', 'd')"] = "refused",
+  } do
+    t.equal({ sql, verdict(sql, { ["t.b"] = COLUMNS["t.b"], ["t.e"] = live "enum('a','b')" })[1] }, { sql, expected })
+  end
+end)

@@ -24,7 +24,8 @@ end
 
 local function all(samples)
   for _, sample in ipairs(samples) do
-    t.equal({ sample[1], sample[2], problem(sample[1], sample[2], sample[4]) }, { sample[1], sample[2], sample[3] })
+    t.equal({ sample[1], sample[2], problem(sample[1], sample[2], sample[4]) },
+      { sample[1], sample[2], sample[3], sample.is_asked })
   end
 end
 
@@ -74,7 +75,7 @@ test("values of ENUM and SET are only added at the end", function()
     { "enum('a','b''c')", "ENUM('a', 'b''c', 'd')" },
     { "set('a','b')", "SET('a', 'b')" },
     { "enum('a','b')", "ENUM('b', 'a')", "its value 'a' is gone or at another place" },
-    { "enum('a','b')", "ENUM('a', 'c', 'b')", "its value 'b' is gone or at another place" },
+    { "enum('a','b')", "ENUM('a', 'c', 'b')", "its value 'b' is gone or at another place", is_asked = true },
     { "enum('a','b')", "ENUM('a')", "its value 'b' is gone or at another place" },
   }
 end)
@@ -124,7 +125,8 @@ test("defaults stay", function()
     { "varchar(5)", "VARCHAR(9) DEFAULT ''", nil, { column_default = "" } },
     { "int(11)", "INT", "its default '5' becomes NULL", { column_default = "5" } },
     { "varchar(5)", "VARCHAR(9)", "its default '' becomes NULL", { column_default = "" } },
-    { "varchar(5)", "VARCHAR(9) DEFAULT '05'", "its default '5' becomes '05'", { column_default = "5" } },
+    { "varchar(5)", "VARCHAR(9) DEFAULT '05'", "its default '5' becomes '05'", { column_default = "5" },
+      is_asked = true },
     { "int(11)", "INT DEFAULT 5", "its default NULL becomes '5'" },
   }
 end)
@@ -137,7 +139,8 @@ test("defaults of MariaDB, which has texts in quotes", function()
     { "varchar(5)", "VARCHAR(9) DEFAULT 'NULL'", nil, default "'NULL'" },
     { "int(11)", "INT DEFAULT 5", nil, default "5" },
     { "datetime", "DATETIME DEFAULT NOW()", nil, default "current_timestamp()" },
-    { "varchar(40)", "VARCHAR(50) DEFAULT 'uuid()'", "its default uuid() becomes 'uuid()'", default "uuid()" },
+    { "varchar(40)", "VARCHAR(50) DEFAULT 'uuid()'", "its default uuid() becomes 'uuid()'", default "uuid()",
+      is_asked = true },
   }
   t.equal(problem("varchar(5)", "VARCHAR(9) DEFAULT 'NULL'", { column_default = "NULL" }), nil)
 end)

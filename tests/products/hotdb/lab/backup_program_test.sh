@@ -8,7 +8,7 @@ source "$OPSHOST_SOURCE/tests/products/hotdb/lab/programs.sh"
 
 upgrade=(--package "$(package 1.1 hotdb-backup)")
 # versions: of both installed programs.
-versions() { for host in hotdb3 hotdb4; do on "$host" cat /usr/local/hotdb/hotdb-backup/release; done | paste -sd ' '; }
+versions() { for host in hotdb3 hotdb4; do on "$host" cat '/usr/local/hotdb/hotdb[-_]backup/release'; done | paste -sd ' '; }
 
 "$LAB_COMMAND" break hotdb task-running hotdb4 >/dev/null
 procedure run upgrade.backup_program "${upgrade[@]}"
@@ -21,6 +21,12 @@ on hotdb3 mkdir /usr/local/hotdb/hotdb-backup_1.0
 procedure run upgrade.backup_program "${upgrade[@]}"
 refusal "a folder is in the way" "$(not_held "no folder is in the way on hotdb3" "/usr/local/hotdb/hotdb-backup_1.0 exists, and the old version is to be moved there; rename or delete it")"
 on hotdb3 rmdir /usr/local/hotdb/hotdb-backup_1.0
+
+# hotdb4 has the folder of the installation manual, and a start script that changes into it.
+"$LAB_COMMAND" break hotdb starts-in-folder hotdb4 >/dev/null
+on hotdb4 "/opt/lab/hotdb/component hotdb-backup stop && cd /usr/local/hotdb && mv hotdb-backup hotdb_backup &&
+  runuser -u hotdb -- sh hotdb_backup/bin/hotdb_backup start -h $LAB_HOTDB4 -p 3322" >/dev/null
+wait_until all_backup_programs
 
 procedure plan upgrade.backup_program "${upgrade[@]}"
 exits 10 "a plan"

@@ -15,9 +15,14 @@ holds "it names the statement" grep -q 'hotdb_config_2.5.4.sql:[0-9]*: refused: 
 same "the schema after it" 2.5.3 "$(version hotdb1)"
 "$LAB_COMMAND" mend hotdb sql-forbidden >/dev/null
 
+sed '1i USE hotdb_cloud_config;' "$(sql_file 2.5.4)" >hotdb_config_2.5.4.sql
+procedure run upgrade.pair --nodes hotdb1,hotdb2 --package "$(package 2.5.4)" --sql hotdb_config_2.5.4.sql --downtime
+exits 5 "SQL for another database, also with downtime"
+holds "it names the database" grep -qF 'sql:1 uses the database hotdb_cloud_config' "$TMPDIR/stderr"
+
 procedure plan upgrade.config_db "${upgrade[@]}"
 exits 10 "a plan"
-holds "it shows the page to sign" grep -q 'Upgrade of hotdb_config from 2.5.3-20190821 to 2.5.4' "$TMPDIR/stdout"
+holds "it shows the page to sign" grep -q 'Upgrade of hotdb_config from 2.5.3 to 2.5.4' "$TMPDIR/stdout"
 same "the schema after the plan" 2.5.3 "$(version hotdb1)"
 
 procedure run upgrade.config_db "${upgrade[@]}"

@@ -11,18 +11,22 @@ versions() { for host in hotdb3 hotdb4; do on "$host" cat /usr/local/hotdb/hotdb
 # listeners: whether the primary is connected with that of each data source.
 listeners() { manager hotdb1 'show @@datasource' | cut -f 13 | paste -sd ' '; }
 all_connected() { [[ $(listeners) == "1 1" ]]; }
-client_works() { [[ $(manager hotdb1 'show @@session' | cut -f 2) == TRUE ]]; }
+client_works() { [[ $(manager hotdb1 'show @@session' | cut -f 2,3) == FALSE?20* ]]; }
 
 wait_until all_connected
 
+# The client is idle inside a transaction.
+mkfifo statements
 MYSQL_PWD=$LAB_HOTDB_APP_PASSWORD mariadb --no-defaults -h "$LAB_HOTDB_VIP" -P 3323 -u "$LAB_HOTDB_APP_USER" \
-  "$LAB_HOTDB_APP_SCHEMA" -e 'SELECT SLEEP(300)' >client.txt 2>&1 &
+  "$LAB_HOTDB_APP_SCHEMA" <statements >client.txt 2>&1 &
 client=$!
+exec 3>statements
+echo 'BEGIN;' >&3
 wait_until client_works
 procedure run upgrade.listener "${upgrade[@]}"
 refusal "a client works" "$(not_held "no SQL is under way" "sessions with a statement or transaction under way: 1 on hotdb1; stop the clients first")"
-kill "$client"
-wait "$client" || true
+exec 3>&-
+wait "$client"
 
 procedure plan upgrade.listener "${upgrade[@]}"
 exits 10 "a plan"

@@ -8,6 +8,7 @@ source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
 component() { on "$1" "/opt/lab/hotdb/component hotdb-server $2" >/dev/null; }
 serves() { [[ $(node "$1" 2>/dev/null) == "MASTER ON 2.5.3" ]]; }
+switch_on quick-start
 make_single hotdb1 hotdb2
 component hotdb3 start
 wait_until serves hotdb3
@@ -31,7 +32,7 @@ rm answers.json
 
 "$LAB_COMMAND" break hotdb start-fails hotdb3 >/dev/null
 procedure run upgrade.node "${upgrade[@]}" --together hotdb3
-copy=/var/tmp/hotdb-upgrade/hotdb_config-2.5.3-20190821-1.sql.rolled-back
+copy=/var/tmp/hotdb-upgrade/hotdb_config-2.5.3-1.sql.rolled-back
 exits 5 "there is no way back by itself"
 same "what is said of the rollback" "The rollback was refused: clients are served with version 2.5.4-20200320-linux, and the config database of before lacks what they have defined since; so nothing is rolled back. Abandon this run to leave it so. If the old version has to come back all the same, stop the compute nodes first, then resume; the database as it is then is kept in $copy on hotdb1; seen: \"hotdb1\" [procedure.refused]" \
   "$(grep -m 1 '^The rollback was refused: ' "$TMPDIR/stderr" | sed -E 's#: [^ ]*\.lua:[0-9]+: #: #')"

@@ -6,6 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
 server_xml=/usr/local/hotdb/hotdb-server/conf/server.xml
+switch_on quick-start
 make_single hotdb1 hotdb2
 # The site has changed two settings, one of them like the new version. The lab's Java 8 is at another path.
 on hotdb1 "sed -i 's/\"processors\">16/\"processors\">24/; s/\"heartbeatPeriod\">2/\"heartbeatPeriod\">7/' $server_xml"
@@ -17,15 +18,15 @@ folders() { on hotdb1 'ls /usr/local/hotdb' | paste -sd ' '; }
 
 # --- a new version that does not start --------------------------------------------------------------------------------
 
-"$LAB_COMMAND" break hotdb licence hotdb1 >/dev/null
+switch_on new-version-fails
 config_state >before.txt
 procedure run upgrade.node --target hotdb1 --package "$(package 2.5.6)" --sql "$(sql_file 2.5.4),$(sql_file 2.5.6)"
 exits 2 "an upgrade whose new version does not start"
-holds "it says why" grep -qF 'the licence allows 16 data nodes, and there are 22' "$TMPDIR/stderr"
+holds "it says why" grep -qF 'the data directory of the node is damaged' "$TMPDIR/stderr"
 same "the node after it" "MASTER ON 2.5.3" "$(node hotdb1)"
 same "the config database after it" "$(cat before.txt)" "$(config_state)"
 same "the folders after it" "hotdb-server hotdb-server_failed" "$(folders)"
-"$LAB_COMMAND" mend hotdb licence >/dev/null
+"$LAB_COMMAND" mend hotdb new-version-fails >/dev/null
 
 # --- an upgrade --------------------------------------------------------------------------------------------------------
 
@@ -55,8 +56,27 @@ same "its changes" 0 "$(changes_of last)"
 # --- a version with a licence of its own ---------------------------------------------------------------------------
 
 "$LAB_COMMAND" break hotdb licence hotdb1 >/dev/null
-printf 'nodes=64\ndays=0\n' >licence
+procedure run upgrade.node --target hotdb1 --package "$(package 2.5.6)" --sql "$(sql_file 2.5.6)"
+exits 5 "more data nodes than the trial licence allows"
+holds "it counts them" grep -qF 'the site has 22 data nodes and 1 logical databases' "$TMPDIR/stderr"
+printf 'nodes=64\ndatabases=20\ndays=0\n' >licence
 procedure run upgrade.node --target hotdb1 --package "$(package 2.5.6)" --sql "$(sql_file 2.5.6)" --licence licence
 exits 0 "an upgrade with a bought licence"
 same "the node with it" "MASTER ON 2.5.6" "$(node hotdb1)"
+
+# --- a new build of that version, and a start script that the site has edited ----------------------------------------------
+
+tar -xf "$(package 2.5.6)"
+echo '2.5.6 20201201' >hotdb-server/release
+tar -czf hotdb-server-2.5.6-20201201.tar.gz hotdb-server
+on hotdb1 "sed -i '2i umask 027' /usr/local/hotdb/hotdb-server/bin/hotdb_server"
+long run --inventory "$LAB_HOTDB_INVENTORY" --yes --on-failure stop hotdb.upgrade.node --target hotdb1 \
+  --package hotdb-server-2.5.6-20201201.tar.gz --old-package "$(package 2.5.6)"
+exits 3 "the run waits for the manual edit"
+holds "it shows the line" grep -qF '+umask 027' "$TMPDIR/stderr"
+echo '{ "hotdb1/edit the settings of the compute node on hotdb1": "done" }' >answers.json
+long resume --yes --answers answers.json last
+exits 0 "the upgrade to the new build"
+same "the build" "2.5.6 20201201" "$(on hotdb1 cat /usr/local/hotdb/hotdb-server/release)"
+same "data nodes of the licence in use" 64 "$(manager hotdb1 'show @@usbkey' | cut -f 4)"
 finish

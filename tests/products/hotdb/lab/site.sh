@@ -47,7 +47,13 @@ make_single() {
   on "$2" /opt/lab/hotdb/end-components
   on "$1" systemctl stop keepalived
   on "$1" "sed -i 's/\"VIP\">[^<]*/\"VIP\">/' /usr/local/hotdb/hotdb-server/conf/server.xml"
+  # It has gone offline without the virtual address, and reads its file only at a start.
+  on "$1" '/opt/lab/hotdb/component hotdb-server restart' >/dev/null
+  wait_until is_online "$1"
 }
+is_online() { [[ $(node "$1" 2>/dev/null) == *" ON "* ]]; }
+# switch_on FAULT...: faults and other behaviours of the stand-ins, on their usual machines.
+switch_on() { for fault; do "$LAB_COMMAND" break hotdb "$fault" >/dev/null; done; }
 # use_java_of_lab: a site's own settings for the procedures, with the path of the lab's Java 8.
 use_java_of_lab() {
   mkdir -p scripts/hotdb

@@ -49,7 +49,7 @@ refusal "no room" "$(not_held "hotdb4 has room for the new management platform" 
 on hotdb4 "umount $work_folder && rmdir $work_folder"
 
 procedure run upgrade.platform --target hotdb4 --package "$(package 2.5.6 hotdb-management)"
-refusal "no Java 8" "$(not_held "hotdb4 has Java 8" "/usr/local/jdk8/jdk8u252-b09/bin/java -version says: /bin/sh: 1: exec: /usr/local/jdk8/jdk8u252-b09/bin/java: not found")"
+refusal "no Java 8" "$(not_held "hotdb4 has Java 8" "/usr/local/jdk8/jdk8u252-b09/bin/java -version says: /bin/sh: 1: exec: /usr/local/jdk8/jdk8u252-b09/bin/java: not found; install it with hotdb.install_java, or set java_8 in hotdb.site")"
 
 # --- backup tasks ------------------------------------------------------------------------------------------------------
 

@@ -6,6 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/programs.sh"
 
+switch_on quick-start
 upgrade=(--target hotdb4 --package "$(package 2.5.4 hotdb-management)")
 properties=/usr/local/hotdb/hotdb-management/conf/application.properties
 # A setting with a new default that the site has changed, too: a person decides.

@@ -1,0 +1,19 @@
+-- opshost run --inventory FILE hotdb.doctor: checks all that the library assumes about a site.
+-- Exit code 0: all is confirmed; 2: something differs or is unknown. Changes nothing.
+local assumptions = require "hotdb.assumptions"
+local inventory = require "ops.inventory"
+local site = require "hotdb.site"
+local site_access = require "hotdb.site_access"
+
+local hosts, programs = inventory.hosts(), {}
+if #site_access.select(hosts, "nodes") == 0 then
+  error(("the inventory has no compute nodes; add them to the group %s"):format(site.groups.nodes), 0)
+end
+for _, one in ipairs { { "nodes", "node" }, { "platform", "platform" }, { "storage", "backup_program" },
+  { "storage", "listener" } } do
+  for _, program in ipairs(site_access.programs(site_access.select(hosts, one[1]), one[2])) do
+    program.is_optional = one[1] == "storage"
+    programs[#programs + 1] = program
+  end
+end
+assumptions:doctor(programs)
