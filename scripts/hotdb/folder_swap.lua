@@ -105,6 +105,13 @@ local function results(program, settings, texts)
   return carry_over.apply(program.kind, texts, settings.list, settings.answers)
 end
 
+--- The text that `replace` will write to a file; nil: the folder has been replaced. For plans, which still read the old
+--- file after that step.
+function M.pending_text(program, settings, file)
+  if program.machine:exists(program:old_folder(settings.from)) then return nil end
+  return results(program, settings, settings.texts())[file]
+end
+
 -- A text as people compare it: without passwords, and with the same ends of lines.
 local function readable(content) return secrets.hide((content:gsub("\r\n", "\n"))) end
 

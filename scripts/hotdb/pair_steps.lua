@@ -1,6 +1,7 @@
 -- Steps for a pair of compute nodes, and its rebuild after a switch. keepalived is never restarted where the address
 -- is, only reloaded: the address stays there throughout.
 local data = require "data"
+local folder_swap = require "hotdb.folder_swap"
 local keepalived_form = require "hotdb.keepalived_form"
 local ops = require "ops"
 local pairs_of_nodes = require "hotdb.pair"
@@ -136,7 +137,7 @@ end
 
 local HA_STATE, HA_NODE_HOST = { "system", "property[name=haState]" }, { "system", "property[name=haNodeHost]" }
 
-local function set_server_xml(ctx, node, role, partner_address)
+local function set_server_xml(ctx, node, role, partner_address, settings)
   local path = node:path("conf/server.xml")
   ctx:step(("server.xml of %s has the role %s"):format(node.name, role), {
     done = function()
@@ -146,8 +147,9 @@ local function set_server_xml(ctx, node, role, partner_address)
         ("haState %s, haNodeHost %q"):format(tostring(state), partner)
     end,
     run = function()
+      local pending = settings and folder_swap.pending_text(node, settings, "conf/server.xml")
       node.machine.ssh:edit(path, function(content)
-        local text = data.edit_xml(content, { file = path })
+        local text = data.edit_xml(pending or content, { file = path })
         text:set(HA_STATE, role)
         text:set(HA_NODE_HOST, partner_address)
         return text:text()
@@ -190,6 +192,7 @@ end
 ---   version     the version of the partner; default is any
 ---   log_sizes   of the partner, if its folder is not new
 ---   user        who runs the partner; default is the owner of its files
+---   settings    of an upgrade that has replaced their folders, by the nodes' names
 function M.rebuild(ctx, pair, primary, options)
   local backup, ports, keep = pair:partner(primary), options.ports, { keep = true }
   local address = ctx:fact("virtual address", function() return pair:address() end)
@@ -202,8 +205,9 @@ function M.rebuild(ctx, pair, primary, options)
     M.stop_keepalived(ctx, pair, backup, keep)
     -- A node reads its role when it starts.
     program_steps.stop(ctx, backup, goal)
-    set_server_xml(ctx, primary, "master", "")
-    set_server_xml(ctx, backup, "backup", pair:partner_address(primary, ports[primary.name]))
+    local settings = options.settings or {}
+    set_server_xml(ctx, primary, "master", "", settings[primary.name])
+    set_server_xml(ctx, backup, "backup", pair:partner_address(primary, ports[primary.name]), settings[backup.name])
     set_keepalived_conf(ctx, pair, primary, "master")
     set_keepalived_conf(ctx, pair, backup, "backup")
     ctx:step("reload keepalived on " .. primary.name, {

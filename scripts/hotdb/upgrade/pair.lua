@@ -103,8 +103,8 @@ local function upgrade_primary(ctx, world, upgrade)
     "remove the cause, abandon this run, and upgrade with --downtime and without --sql, which has run")
   node_upgrade.replace(ctx, upgrade, primary, { keep = true })
   ctx:group("rebuild", function()
-    pair_steps.rebuild(ctx, world.pair, backup,
-      { ports = world.ports, version = upgrade.to, user = world.before[primary.name].user })
+    pair_steps.rebuild(ctx, world.pair, backup, { ports = world.ports, version = upgrade.to,
+      user = world.before[primary.name].user, settings = upgrade.settings })
   end)
   node_upgrade.require_licence(ctx, upgrade, primary)
   ctx:log(("%s serves now, and %s is its backup; hotdb.pair.switch swaps them again"):format(backup.name, primary.name))

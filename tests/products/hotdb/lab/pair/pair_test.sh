@@ -6,9 +6,11 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
 upgrade=(--nodes "hotdb1,hotdb2" --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)")
+long plan --inventory "$LAB_HOTDB_INVENTORY" --save plan.json hotdb.upgrade.pair "${upgrade[@]}"
+exits 10 "a saved plan"
 begin_writer
-procedure run upgrade.pair "${upgrade[@]}"
-exits 0 "the upgrade"
+long run --inventory "$LAB_HOTDB_INVENTORY" --yes --as-planned plan.json hotdb.upgrade.pair "${upgrade[@]}"
+exits 0 "the upgrade, held to its plan"
 end_writer
 same "the pair" "hotdb2 BACKUP OFF 2.5.4 MASTER ON 2.5.4" "$(holder) $(node hotdb1) $(node hotdb2)"
 same "lost connections of the client" 1 "$losses"
