@@ -248,9 +248,17 @@ module.fn { "size_text",
   run = native.size_text,
 }
 
+module.fn { "now",
+  params = {},
+  returns = "number",
+  returns_doc = "seconds since an arbitrary start; not comparable between processes, so do not keep it in a fact",
+  doc = "Read the monotonic clock, to measure a duration",
+  run = native.now,
+}
+
 -- The script's own command-line arguments.
 module.exports.args = native.args
 -- The null of documents: true in conditions, equal only to itself, printed as "null".
 module.exports.null = native.null
 
-return module.seal { "inventory", "secret", "template", "text", "version" }
+return module.seal { "inventory", "list", "secret", "table", "template", "text", "version" }
