@@ -98,6 +98,7 @@ void declare_container(Module& module) {
       .observe("name", &Container::name, {}, "Its name")
       .observe("inspect", &Container::inspect, {}, "Read the engine's complete description of the container", kNamed,
                kReaches, Returns{"the engine's JSON document"})
+      .observe("read_stats", &Container::stats, {}, "Read the engine's counters", kNamed, kReaches, Hidden{})
       .observe("status", &Container::status, {}, "Read its state", kNamed, kReaches)
       .change("start", &Container::start, {}, "Start it, if it does not run", Says{"start the container {self}"},
               Repeatable{}, kNamed, Raises{"docker.conflict"}, kReaches, Reach::servers)

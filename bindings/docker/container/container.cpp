@@ -81,6 +81,11 @@ Awaitable<json::Document> Container::inspect(Call& call) {
   co_return json::Document{.text = std::move(text), .error_code = "docker.protocol", .target = engine_->name()};
 }
 
+Awaitable<json::Document> Container::stats(Call& call) {
+  auto text = co_await engine_->get(call, path() + "/stats?stream=false");
+  co_return json::Document{.text = std::move(text), .error_code = "docker.protocol", .target = engine_->name()};
+}
+
 Awaitable<ContainerStatus> Container::status(Call& call) {
   const auto text = co_await inspect_text(call);
   co_return parsed(engine_->name(), [&] { return inspection_of(text).status; });

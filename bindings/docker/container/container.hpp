@@ -41,6 +41,7 @@ class Container : public std::enable_shared_from_this<Container> {
 
   // All of these functions may throw what Connection throws. docker.not_found suggests similar names.
   Awaitable<json::Document> inspect(Call& call);
+  Awaitable<json::Document> stats(Call& call);
   Awaitable<ContainerStatus> status(Call& call);
   Awaitable<void> start(Call& call);
   Awaitable<void> stop(Call& call, StopOptions options);

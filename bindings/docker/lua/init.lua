@@ -56,6 +56,8 @@ module.method("Container", edit.declaration(module, { raises = { "docker.not_fou
 
 if native.is_plan() then native.internal("write_preview").add_to_methods(containers) end
 
+native.internal("docker/stats")
+
 module.fn { "edit",
   params = {
     { "container", "Container", "the container" },

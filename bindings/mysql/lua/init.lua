@@ -211,6 +211,7 @@ module.method("Database", { "transaction",
 
 native.internal("mysql/variables")
 native.internal("mysql/catch_up")
+native.internal("mysql/replica_source")
 module.exports.topology = native.internal("mysql/topology")
 
 return module.seal()

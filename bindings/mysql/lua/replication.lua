@@ -181,4 +181,5 @@ for _, verb in ipairs { "start", "stop" } do
   }
 end
 
-return { add_method = add_method, channels = channels, limit = limit, pick = pick, server_of = server_of }
+return { add_method = add_method, channels = channels, limit = limit, pick = pick, server_of = server_of,
+  says_replica = says_replica }

@@ -272,3 +272,11 @@ server_test("a secret can be the address, a header, the body, or a part of the J
     "the secret (a hidden text) is not a valid http:// or https:// address; check it for blanks"
     .. " and line breaks", function() http.get(ops.secret.hide("htp://T0k")) end)
 end)
+
+server_test("answers reports the status instead of raising", function(base)
+  t.equal({ http.answers(base .. "/status?code=200") }, { true, "HTTP 200" })
+  local healthy, seen = http.answers(base .. "/status?code=503")
+  t.equal({ healthy, seen:find("503") ~= nil }, { false, true })
+  t.equal({ http.answers(base .. "/status?code=503", { accept = { 503 } }) }, { true, "HTTP 503" })
+  t.equal((pcall(http.answers, base, { timout = 1 })), false)
+end)

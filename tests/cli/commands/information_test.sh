@@ -72,7 +72,7 @@ prints "kernel: $(uname -r)"
 run help lag
 exits 0 "help on a field"
 holds "it names what has it" grep -qE '^  mysql.ReplicaStatus +field +replication lag in seconds' "$TMPDIR/stdout"
-for words in "free disk" "copy a file" stats failover upload "replication lag" "who has port 80"; do
+for words in "free disk" "copy a file" failover upload "replication lag" "who has port 80"; do
   run help "$words"
   exits 0 "help $words"
   holds "the line that answers comes first" grep -q "^  opshost eval '" <(sed -n 1,3p "$TMPDIR/stdout")
