@@ -24,6 +24,7 @@ struct ConnectOptions {
   std::optional<std::string> key{};
   Secret passphrase{};
   Secret password{};
+  std::optional<std::string> as_user{};  ///< applied by lua/default_user.lua
   Secret as_user_password{};
   std::optional<std::string> socket_user{};
   std::optional<AgentChoice> agent{};
@@ -47,6 +48,7 @@ OPSHOST_RECORD(
      "file of the private key, or of a public key whose private key is in the agent; default is ssh_config's "
      "IdentityFile, or ~/.ssh/id_*"),
     (passphrase, "passphrase of the private key, an ops.secret"), (password, "password for the login, an ops.secret"),
+    (as_user, "default of `as_user` for the commands, files and jobs of this handle: \"root\""),
     (as_user_password,
      "password for sudo in all calls with as_user that give none, an ops.secret. In an inventory: "
      "ssh_as_user_password or ansible_become_password"),

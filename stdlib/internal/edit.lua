@@ -142,4 +142,6 @@ function edit.declaration(module, more, own_options)
   return spec
 end
 
+edit.diffs = diffs
+
 return edit

@@ -58,7 +58,7 @@ module.fn { "load",
 }
 
 module.fn { "hosts",
-  params = {},
+  params = { { "selection", "string?", "only these, in the syntax of --limit: \"@web,!web3\"" } },
   returns = "any",
   returns_doc = "a list of InventoryHost",
   waits = true,
@@ -67,7 +67,22 @@ module.fn { "hosts",
   raises = HOSTS_RAISES,
   doc = "The hosts of `--inventory FILE`, restricted by `--limit HOSTS`. A procedure "
     .. "records them in its journal, so a resume uses the same hosts",
-  run = function() return native.internal("chosen_inventory").hosts() end,
+  run = function(selection)
+    if selection then return native.internal("host_selection").hosts(selection) end
+    return native.internal("chosen_inventory").hosts()
+  end,
+}
+
+module.fn { "host",
+  params = { { "name", "string", "its name in the inventory" } },
+  returns = "any",
+  returns_doc = "an InventoryHost, with `address`, `groups` and `vars`",
+  waits = true,
+  timeout = "60s",
+  touches = "this machine",
+  raises = HOSTS_RAISES,
+  doc = "One host of `--inventory FILE`",
+  run = function(name) return native.internal("host_selection").host(name) end,
 }
 
 module.fn { "raw",

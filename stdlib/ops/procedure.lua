@@ -231,6 +231,18 @@ module.record("StepOptions", "A step", {
     .. " but quotes what a program or server answered. The state that `done` and `verify` return is recorded and shown",
     default = false },
 })
+module.record("HandlerOptions", "The step of a handler", {
+  { "run", "function", "called as run(s): restarts or reloads", required = true },
+  { "verify", "function", "the health check after `run`. Returns a boolean and the observed state" },
+  { "undo", "function", "called after the body is undone; default: `run`" },
+  { "verify_undo", "function", "the check after that; default without `undo`: `verify`" },
+  { "running", "function", "called before the body: does the service run? If not, a rollback calls `stop` first and"
+    .. " does not call `run`. Not needed if `run` uses ops.service" },
+  { "stop", "function", "stops the service; required with `running`" },
+  { "timeout", "duration", "how long to wait for `verify`", default = "60s" },
+  { "every", "duration", "pause between two checks", default = "1s" },
+  { "repeatable", "boolean", "false: a resume asks before it repeats an interrupted `run`", default = true },
+})
 module.record("StepResult", "The result of a step", {
   { "changed", "boolean", "true: a change was sent, or may have been, also before a resume", required = true },
   { "seen", "any", "the last state that `done` or `verify` observed" },
@@ -277,7 +289,7 @@ module.record("ManualOptions", "A task for a person", {
 module.record("LastOptions", "Which runs count", { { "target", "string", "only runs on this host" } })
 
 local method, context = module.object("Context", "The first argument of a procedure's `run`: its methods record their"
-  .. " results in the journal")
+  .. " results in the journal. The field `ctx.planning` is true in a plan")
 main.context = context
 
 method { "fact",
@@ -314,6 +326,13 @@ method { "step",
     "procedure.refused", "answer.needed" },
   doc = "Make changes as one recorded step; skipped if its goal is already reached",
   run = steps.step }
+method { "handler",
+  params = { { "name", "string", "its name" }, { "step", "HandlerOptions", "what to do after a change" },
+    { "body", "function", "the steps that it watches" } },
+  returns = "StepResult", waits = true, raises = { "procedure.goal", "procedure.not_boolean", "procedure.path_used" },
+  doc = "Run the body, then the step if the body changed something. A rollback undoes the body, then runs the step"
+    .. " again",
+  run = function(name, step, body) return native.internal("procedure/handler").run(name, step, body) end }
 method { "group",
   params = { { "name", "string", "its name" },
     { "fn", "function", "called as fn(group); group:spawn(fn) starts a fiber" },

@@ -111,7 +111,11 @@ local function act(verb)
     local systemd = manager == "systemd"
     -- Check the status first: otherwise the error for an unknown service depends on systemctl's version or on the
     -- script.
-    if systemd then systemd_status(place, name, options) else script_status(place, manager, name, options) end
+    local function current()
+      return systemd and systemd_status(place, name, options) or script_status(place, manager, name, options)
+    end
+    local skipped = native.internal("procedure/handled_services").before_change(place, name, options, current)
+    if skipped then return skipped end
     local command = systemd and { "systemctl", verb, "--", name } or { manager, name, verb }
     call(place, "run", command, options, { repeatable = verb ~= "restart" })
     if native.is_plan() then return native.unknown("the status of " .. name) end

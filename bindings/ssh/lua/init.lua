@@ -37,7 +37,7 @@ module.method("Host", edit.declaration(module, {
 }))
 
 local from_inventory = native.internal("ssh/inventory")
-module.exports.connect = from_inventory.connect(module.exports.connect)
+module.exports.connect = from_inventory.connect(native.internal("ssh/default_user")(module.exports.connect))
 module.exports.host_keys = from_inventory.host_keys(module.exports.host_keys)
 
 -- The methods with their default for `on_error`. Changes stop at the first error, so that it is not ignored.
@@ -101,7 +101,7 @@ module.fn { "folded",
 
 module.fn { "hosts",
   params = {
-    { "list", "any[]", "names, hosts of an inventory, or options of ssh.connect" },
+    { "list", "any[]", "names, a selection such as \"@web\", hosts of an inventory, or options of ssh.connect" },
     { "options", "HostsOptions?", "parallel hosts, reaction to errors" },
   },
   returns = "any",
@@ -112,7 +112,7 @@ module.fn { "hosts",
   run = function(list, options)
     local hosts = { names = {}, by_name = {}, refused = {}, options = options }
     inventory_host.ask_once(function()
-      for i, entry in ipairs(list) do
+      for i, entry in ipairs(native.internal("host_selection").expand(list)) do
         local settings = type(entry) == "table" and entry or { host = entry }
         local name = settings.name or settings.host
         if hosts.by_name[name] or hosts.refused[name] then name = name .. "#" .. i end

@@ -266,7 +266,7 @@ constexpr const char* kProcedures =
 
 - `uses` lists the modules it calls and the strongest effect it may have with each: "observe", "change" or "destroy". Modules that touch nothing (`ops` and its parts, `data`) need no entry.
 - `opshost plan FILE` lists its changes; `describe` shows its parameters and steps. `preflight` checks the disk space for the journal, and for every host the connection, host key, credentials and clock.
-- `opshost new NAME` writes a short procedure that runs as it is.
+- `opshost new NAME` writes a short procedure that runs as it is. `opshost help ops.ensure` lists the ready steps for files, users, packages and services, which have their own undo.
 - `opshost runs` lists the runs; `--procedure`, `--host`, `--state` and `--since` select some. `show RUN` shows one step by step, `report RUN` writes it as one HTML file, for those who were not there. `runs --prune 90d` deletes finished ones that are older; the latest of a procedure on a host stays, because `ctx:last` may ask for it.
 - After an interruption or a failure, `opshost resume RUN` continues the run, `resume RUN --rollback` undoes it, `cleanup RUN` runs only its owed clean-ups, and `abandon RUN --reason TEXT` gives it up. RUN is its id, the first or last part of the id, or "last".
 

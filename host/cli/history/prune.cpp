@@ -1,7 +1,9 @@
 #include "host/cli/history/prune.hpp"
 
 #include <array>
+#include <map>
 
+#include "host/cli/history/backups.hpp"
 #include "host/cli/history/run_list.hpp"
 #include "host/cli/session.hpp"
 #include "host/runtime/base/exit_codes.hpp"
@@ -93,11 +95,16 @@ ExitCode ask_to_delete(const std::string& what) {
   return *answer ? ExitCode::done : ExitCode::refused;
 }
 
-int delete_runs(const Chosen& chosen, bool json) {
+int delete_runs(const Chosen& chosen, bool json, const Modules& modules) {
+  std::map<std::string, ValueList> backups;
+  for (const auto& run : chosen.runs) backups[run.folder.id] = backups_of(run.folder);
   const auto stayed = journal::remove_runs(chosen.runs);
   for (const auto& id : stayed) log(Level::warn, "the run " + id + " was taken on in the meantime, and stays");
   if (!json) standard_output().write("deleted " + runs_text(chosen.runs.size() - stayed.size()) + "\n");
-  return 0;
+  for (const auto& id : stayed) backups.erase(id);
+  ValueList unused;
+  for (const auto& [id, of_run] : backups) unused.insert(unused.end(), of_run.begin(), of_run.end());
+  return delete_backups(unused, modules);
 }
 
 }  // namespace
@@ -124,7 +131,7 @@ bool is_prune(const PruneOptions& options) {
   return !options.before.empty();
 }
 
-int prune_runs(const PruneOptions& options, bool json, RunFilter& filter) {
+int prune_runs(const PruneOptions& options, bool json, RunFilter& filter, const Modules& modules) {
   const auto chosen = choose(options, filter);
   if (json) {
     standard_output().write(chosen.list.json());
@@ -139,7 +146,7 @@ int prune_runs(const PruneOptions& options, bool json, RunFilter& filter) {
     const auto answer = ask_to_delete(runs_text(chosen.runs.size()));
     if (answer != ExitCode::done) return static_cast<int>(answer);
   }
-  return delete_runs(chosen, json);
+  return delete_runs(chosen, json, modules);
 }
 
 }  // namespace opshost::cli

@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "host/cli/binding.hpp"
 #include "host/cli/history/run_filter.hpp"
 
 namespace opshost::cli {
@@ -21,6 +22,6 @@ std::vector<Option> prune_options(const std::shared_ptr<PruneOptions>& options);
 bool is_prune(const PruneOptions& options);
 
 /// Shows the old runs that `filter` selects, asks, and deletes them. Returns the exit code.
-int prune_runs(const PruneOptions& options, bool json, RunFilter& filter);
+int prune_runs(const PruneOptions& options, bool json, RunFilter& filter, const Modules& modules);
 
 }  // namespace opshost::cli

@@ -32,7 +32,7 @@ int list_runs(bool json, RunFilter& filter) {
 
 }  // namespace
 
-Command runs_command(const Modules&) {
+Command runs_command(const Modules& modules) {
   auto json = std::make_shared<bool>(false);
   auto filter = std::make_shared<RunFilter>();
   auto prune = std::make_shared<PruneOptions>();
@@ -41,7 +41,7 @@ Command runs_command(const Modules&) {
                   .arguments = "",
                   .options = RunFilter::options(filter),
                   .run = [=](const std::vector<std::string>&) {
-                    return is_prune(*prune) ? prune_runs(*prune, *json, *filter) : list_runs(*json, *filter);
+                    return is_prune(*prune) ? prune_runs(*prune, *json, *filter, modules) : list_runs(*json, *filter);
                   }};
   command.options.push_back(
       {.name = "--json", .value_name = "", .doc = "as JSON", .set = [json](const std::string&) { *json = true; }});

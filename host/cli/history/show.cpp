@@ -44,7 +44,8 @@ std::string steps_text(const History& history) {
   std::string text;
   std::string group;
   for (const auto* step : steps) {
-    const auto slash = step->path.rfind('/');
+    // The slashes of a file in a step's name, as in "web1/file /etc/motd", separate no groups.
+    const auto slash = step->path.rfind('/', step->path.find(" /"));
     const auto in = slash == std::string::npos ? std::string() : step->path.substr(0, slash);
     if (in != group && !in.empty()) text += "  " + in + "\n";
     group = in;

@@ -15,22 +15,19 @@ namespace {
 /// becomes the procedure's name.
 constexpr std::string_view kTemplate = R"(-- What this procedure is for, and when to run it.
 -- `opshost plan NAME.lua` shows what it would change, `run` does it, `resume last --rollback` undoes it.
-local machine, procedure = require "local", require "ops.procedure"
+local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
 
 return procedure.define {
-  summary = "Put a notice into a file", api = 1, uses = { ["local"] = "destroy" },
+  summary = "Put a notice into a file", api = 1, uses = { ["local"] = "change" },
   params = {
     file = procedure.param.string { default = "NAME.txt", doc = "the file" },
     notice = procedure.param.string { default = "under maintenance", doc = "what it is to say" },
   },
   run = function(ctx, p)
-    local function text() return machine.exists(p.file) and machine.read_file(p.file) or nil end
-    local before = ctx:fact("text before", text)
-    ctx:step("write the notice", {
-      done = function() return text() == p.notice .. "\n", text() end,
-      run = function() machine.write_file(p.file, p.notice .. "\n") end,
-      undo = function() if before then machine.write_file(p.file, before) else machine.delete(p.file) end end,
-    })
+    -- For a server: ensure.on(ctx, ssh.connect { host = "web1", as_user = "root" }), with ssh = "change" in `uses`.
+    local on = ensure.on(ctx, machine)
+    on:file(p.file, p.notice .. "\n", { name = "write the notice" })
+    -- `opshost help ops.ensure` lists the other ready steps, and `opshost help Context:step` explains your own.
   end,
 }
 )";

@@ -252,12 +252,35 @@ journal::Compared compared_of(lua_State* state, const FunctionInfo& info, const 
   return compared;
 }
 
+/// A ready step sends {"sh", "-c", SCRIPT, "ops.ensure", PATH, WORDS...} (stdlib/internal/ensure/target.lua). Plans and
+/// journals get {"ops.ensure", WORDS...} and the user, so a saved plan does not depend on the text of the script. PATH
+/// is all that the command reads or changes; empty: anything.
+void summarize_script(journal::Intent& intent, const gate::Scope* scope) {
+  if (scope == nullptr || scope->filled != std::vector<std::string>{"script"} || intent.arguments.size() < 2) return;
+  constexpr std::size_t kName = 3;
+  constexpr std::size_t kPath = 4;
+  auto& command = intent.arguments[intent.arguments.size() - 2];
+  const auto* argv = command.get_if<ValueList>();
+  if (argv == nullptr || argv->size() <= kPath || (*argv)[kName] != Value("ops.ensure")) return;
+  if (const auto* path = (*argv)[kPath].get_if<std::string>()) intent.path = *path;
+  ValueList words(argv->begin() + kPath, argv->end());
+  words.front() = (*argv)[kName];
+  command = std::move(words);
+  ValueMap options;
+  for (const char* name : {"as_user", "container"}) {
+    if (const auto* value = intent.arguments.back().field(name)) options.emplace_back(name, *value);
+  }
+  intent.arguments.pop_back();
+  if (!options.empty()) intent.arguments.emplace_back(std::move(options));
+}
+
 }  // namespace
 
 void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable) {
   intent.arguments = arguments_from(state, callable);
   hide_bound_passwords(intent.arguments);
   intent.path = path_of(callable, intent.arguments);
+  summarize_script(intent, current_scope(state));
   intent.subject = subject_of(state, callable, intent.path);
   if (passes_freely(state, callable)) return;
   intent.function = callable.qualified();

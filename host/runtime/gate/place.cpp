@@ -61,7 +61,8 @@ bool is_about(const Place& change, const Place& read) {
 }  // namespace
 
 Place place_of(const FunctionInfo& function, const std::string& subject, const std::string& path) {
-  Place place{.reach = function.reach,
+  // Only the commands of ready steps name a path.
+  Place place{.reach = function.reach == Reach::anything && !path.empty() ? Reach::subject : function.reach,
               .subject = without_host_name(subject),
               .path = {},
               .destroys = function.effect == Effect::destroy};

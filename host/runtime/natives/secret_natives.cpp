@@ -1,4 +1,5 @@
 // Creates and blanks secrets, and knows them by their names, for stdlib.
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/revealed.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
@@ -28,6 +29,10 @@ std::string redacted(const RawString& text) { return redact(text.text); }
 
 std::string redacted_as_stored(const RawString& text) { return redact(text.text, TextKind::stored); }
 
+std::string digest_of_text(const RawString& text) { return sha256_hex(text.text); }
+
+void check_text_filled_in(std::string text) { check_filled_in({Value(std::move(text))}); }
+
 bool has_word_for_credentials(const RawString& text) { return speaks_of_credentials(text.text); }
 
 bool stand_near_credentials(const RawString& text, const std::vector<std::int64_t>& lines) {
@@ -54,6 +59,9 @@ void declare_secret_natives(Module& natives) {
                   "Create a secret for a whole text, whose words are not redacted elsewhere");
   natives.observe("redact", redacted, {{"text"}}, "The text with *** in place of secrets");
   natives.observe("redact_as_stored", redacted_as_stored, {{"text"}}, "The text as a journal has it");
+  natives.observe("sha256", digest_of_text, {{"text"}}, "The SHA-256 in hexadecimal digits");
+  natives.observe("check_filled_in", check_text_filled_in, {{"text"}},
+                  "Raise if the text contains a secret's placeholder or a template of the inventory");
   natives.observe("refuse_template", refuse_template, {{"template"}, {"origin"}},
                   "Refuse every change that contains this template; `origin` nil allows it again");
   natives.observe("speaks_of_credentials", has_word_for_credentials, {{"text"}},

@@ -86,18 +86,32 @@ function frames.scoped(change, fn, ...)
   end)(raw_pcall(fn, ...))
 end
 
---- Calls fn(...) inside a lock, deadline or guard that the undos of its steps need again (enclosures.lua). The block
---- has no path of its own, so it gets a view of the current frame that differs only in `enclosure`.
-function frames.enclosed(enclosure, fn, ...)
-  local frame = by_id[native.frame()]
-  if not frame or run.mode == "plan" or native.step_path() or native.is_read_only() then return fn(...) end
-  enclosure.outer = frame.enclosure
+--- Calls fn(...) in a block without a path of its own: a view of the current frame that differs only in `fields`.
+function frames.with_view(fields, fn, ...)
+  local frame = frames.current()
   last_id = last_id + 1
   -- A fiber that began in the block may outlive it, so the view lasts as long as the frame.
   frame.views = frame.views or {}
   table.insert(frame.views, last_id)
-  by_id[last_id] = setmetatable({ enclosure = enclosure }, { __index = frame, __newindex = frame })
+  by_id[last_id] = setmetatable(fields, { __index = frame, __newindex = frame })
   return frames.scoped({ frame = last_id }, fn, ...)
+end
+
+--- Calls fn(...) inside a lock, deadline or guard that the undos of its steps need again (enclosures.lua).
+function frames.enclosed(enclosure, fn, ...)
+  local frame = by_id[native.frame()]
+  if not frame or run.mode == "plan" or native.step_path() or native.is_read_only() then return fn(...) end
+  enclosure.outer = frame.enclosure
+  return frames.with_view({ enclosure = enclosure }, fn, ...)
+end
+
+--- Adds a step to the handlers around it (handler.lua).
+function frames.notify_handlers(path)
+  local handler = frames.current().handler
+  while handler do
+    table.insert(handler.steps, path)
+    handler = handler.outer
+  end
 end
 
 --- Runs `fn` in read-only mode: changes, steps and clean-ups in it are refused.
@@ -163,7 +177,8 @@ function frames.within(segment, body, scope, ...)
   last_id = last_id + 1
   scope = scope or {}
   local frame = { id = last_id, path = path, parent = parent, settled = parent.settled or scope.settled,
-    caught = scope.caught, host = parent.host or scope.host, is_item = scope.is_item, enclosure = parent.enclosure }
+    caught = scope.caught, host = parent.host or scope.host, is_item = scope.is_item, enclosure = parent.enclosure,
+    handler = parent.handler, procedure = scope.procedure or parent.procedure }
   by_id[frame.id] = frame
   scope.frame = frame.id
   native.begin_group(path)
@@ -175,7 +190,7 @@ end
 --- The frame of the run itself.
 function frames.root(uses, body, ...)
   last_id = last_id + 1
-  local frame = { id = last_id, path = "" }
+  local frame = { id = last_id, path = "", procedure = run.procedure }
   by_id[frame.id] = frame
   native.push_scope { frame = frame.id, uses = uses }
   return finish(frame, raw_pcall(body, ...))

@@ -179,6 +179,9 @@ function group.rolling(hosts, options, fn)
   if run.shardable and not frame.host then
     run.shardable.refuse_method("rolling", "each shard would take a batch of its own at the same time")
   end
+  local given = hosts
+  if native.chosen_inventory() then hosts = native.internal("host_selection").expand(given) end
+  if hosts ~= given and run.changes then lock(hosts) end
   local all = fan_out.new_results()
   local size = batch_size(options.serial, #hosts)
   if options.max_fail < 0 then refuse_option("max_fail", "at least 0", options.max_fail) end
@@ -209,7 +212,7 @@ function group.call(name, params)
   local p = native.internal("procedure/params").from_table(definition, params)
   if run.changes and not run.resuming then native.internal("procedure/host_names")(definition, p) end
   lock(main.targets(definition, p))
-  return frames.within(name, definition.run, { uses = definition.uses }, main.context,
+  return frames.within(name, definition.run, { uses = definition.uses, procedure = name }, main.context,
     native.internal("procedure/params").strict(definition, p))
 end
 

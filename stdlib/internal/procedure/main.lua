@@ -250,6 +250,7 @@ function main.run(procedure, request)
   if not request.params then native.internal("procedure/selection")(definition, p) end
   if definition.shardable then native.internal("procedure/shardable").begin(definition, p, request) end
   if request.mode == "preflight" then return native.internal("procedure/preflight")(definition, p) end
+  run.procedure, main.context.planning = definition.name, native.is_plan()
   run.changes = not only_observes(definition)
   if run.changes and (request.mode == "run" or request.mode == "plan") then
     native.internal("procedure/host_names")(definition, p)

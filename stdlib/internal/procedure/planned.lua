@@ -5,6 +5,7 @@ local raw_pcall, raw_error = native.pcall, error
 
 local planned = {
   edits = 0,  -- planned edits that a run does not repeat
+  changing = {},  -- path of a step with changes -> "surely", or "maybe" if it is done now
 }
 
 function planned.is_unknown(failure)

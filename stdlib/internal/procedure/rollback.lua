@@ -33,12 +33,13 @@ end
 local function undoable(after_failure)
   local paths, list, without_undo = native.steps_to_undo(), {}, {}
   check_reached(paths, after_failure)
+  local of_handlers = #run.handlers > 0 and native.internal("procedure/handler").add_undos(list) or {}
   for _, path in ipairs(paths) do
     local step, record = run.undos[path], native.step_state(path)
-    if step then
+    if step and not of_handlers[path] then
       list[#list + 1] = { path = "undo: " .. path, options = step.options, s = step.s, enclosure = step.enclosure,
         value = record.value, order = record.last_change }
-    else
+    elseif not step then
       without_undo[#without_undo + 1] = path
     end
   end
@@ -135,8 +136,10 @@ local function plan_one(undo)
     native.plan_unknown(undo.path, native.new_stop("plan.unknown",
       "an earlier attempt may have been applied; the rollback asks whether to send it again"))
   end
+  local before = native.planned_changes()
   local behind, _, ok, failure = planned.watch(scope_of(undo), enclosures.guarded, undo.enclosure, undo.options.undo,
     undo.value, undo.s)
+  if not ok or native.planned_changes() > before then planned.changing[undo.path] = "surely" end
   if ok then return end
   native.plan_unknown(undo.path, planned.passing(failure, behind) or raw_error(failure, 0))
 end

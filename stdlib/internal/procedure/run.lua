@@ -4,9 +4,11 @@
 --   options   from the command line: yes, in_doubt, reopened, in_try, answers, until, on_failure
 --   changes   it may make changes, so it locks its hosts
 --   undos     path -> the step with its `undo`
+--   handlers  those that the procedure has reached (handler.lua)
+--   procedure its absolute path, or its name for `require`
 --   aborted   the stop with which a person ended the run at a failed step; its `failure` is that of the step
 --   found     the error with all problems of ctx:found, for the end of the run
 --   shardable the rules of a shardable procedure (shardable.lua); nil: it is none
 --   shard     in a pod of a fleet: what its coordinator has assigned; given_secrets: what it has read, by reference
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
-return { mode = "run", resuming = false, options = {}, undos = {}, claimed = {}, hooks = {} }
+return { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {} }

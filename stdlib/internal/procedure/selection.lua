@@ -37,6 +37,12 @@ return function(definition, p)
   for _, name in ipairs(params.names(definition)) do
     if definition.params[name].kind == "hosts" and p[name] and is_selection(p[name]) then
       p[name] = selected(params.flag(name), p[name])
+    elseif definition.params[name].kind == "host" and p[name] and p[name]:find("^@") then
+      local hosts = selected(params.flag(name), { p[name] })
+      if #hosts > 1 then
+        fail(("%s takes one host, but %s has %d; name one of them"):format(params.flag(name), p[name], #hosts))
+      end
+      p[name] = hosts[1]
     end
   end
 end

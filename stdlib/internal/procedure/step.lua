@@ -245,12 +245,13 @@ local function take_on_acted(step, record, cut_off)
   local holds, seen, value = goal_holds(step)
   if holds then return finish_acted(step, record.value, seen, value) end
   step.s.in_doubt = not record.may_repeat
-  if record.may_repeat then return attempt_until_done(step, 1) end
-  if cut_off and not run.options.in_doubt then
+  -- A handler waits too: its service may still be starting.
+  if cut_off and not run.options.in_doubt and (not record.may_repeat or step.options.is_handler) then
     local reached, result = raw_pcall(verify, step, record.value)
     if reached then return result end
     if native.is_stop(result) or native.to_error(result).code ~= "procedure.goal" then raw_error(result, 0) end
   end
+  if record.may_repeat then return attempt_until_done(step, 1) end
   return decide(step)
 end
 
@@ -387,6 +388,7 @@ function steps.step(name, options)
   local path = frames.path(options.key or name)
   check_place(path)
   frames.claim("step", path)
+  frames.notify_handlers(path)
   if run.mode == "plan" then return native.internal("procedure/step_plan")(path, options, name) end
   local record = native.step_state(path)
   replay.reach("step", path)

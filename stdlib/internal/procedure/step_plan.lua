@@ -96,13 +96,16 @@ local function plan_step(path, options)
     return steps.new_result(path, false, seen, value)
   end
   local before = native.planned_changes()
-  local ended, returned, stale = run(step, reached)
+  local ended, returned, stale = run(step, reached or options.unless_so)
   local changes = native.planned_changes() > before
+  if changes or not ended then planned.changing[path] = (reached or options.unless_so) and "maybe" or "surely" end
   if reached then
     if type(value) == "nil" then value = returned end
     return steps.new_result(path, changes, seen, value), behind
   end
-  if ended and reached == false and not behind then tell_of_wait(path, look, changes, seen) end
+  if ended and reached == false and not behind and not options.is_ready_step then
+    tell_of_wait(path, look, changes, seen)
+  end
   return steps.new_result(path, changes, nil, value_of(step, returned)), behind, options.assume == nil and stale or nil
 end
 

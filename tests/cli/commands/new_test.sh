@@ -9,13 +9,17 @@ run new restart_web
 exits 0 "a new procedure"
 prints 'wrote restart_web.lua; see what it would change with: opshost plan restart_web.lua
 `opshost help procedures` explains its parts.'
-same "its lines" 20 "$(wc -l <restart_web.lua)"
+same "its lines" 17 "$(wc -l <restart_web.lua)"
 run check restart_web.lua
 exits 0 "checked"
 run plan restart_web.lua
 exits 10 "planned"
 prints 'write the notice:
-  1. local.write_file("restart_web.txt", "under maintenance\n")  (restart_web.lua:16)
+  1. local.run({"ops.ensure", "file", "restart_web.txt", "from=absent", "to=cad278b6dd39944f"})  (restart_web.lua:14)
+     --- restart_web.txt
+     +++ restart_web.txt (new)
+     @@ -0,0 +1 @@
+     +under maintenance
 1 change; the plan is exact'
 run run restart_web.lua --notice "back at 5"
 exits 0 "run as it is"

@@ -273,7 +273,10 @@ std::string module_stub(const Catalog& catalog, const ModuleInfo& module, std::s
     out += "---\n";
     add_comment(out, module.doc);
   }
-  out += "--- @class " + module.name + "\nlocal M = {}\n\n";
+  out += "--- @class " + module.name + "\n";
+  // A value that the module sets itself, so no declaration has it.
+  if (module.name == "ops.procedure") out += "--- @field param table<string, fun(options: table?): any>\n";
+  out += "local M = {}\n\n";
   for (const auto& function : module.functions) add_function(out, catalog, *function, "M");
   return out + "return M\n";
 }

@@ -46,7 +46,9 @@ std::vector<std::string> path_parts(const std::string& path) {
   std::vector<std::string> parts;
   std::string part;
   for (const char letter : path) {
-    if (letter == '/' && part.find_first_not_of('/') != std::string::npos) {
+    // The slashes of a file in a step's name, as in "web1/file /etc/motd", separate no groups.
+    const bool is_in_file = part.ends_with(' ') || part.find(" /") != std::string::npos;
+    if (letter == '/' && !is_in_file && part.find_first_not_of('/') != std::string::npos) {
       parts.push_back(std::exchange(part, {}));
     } else {
       part += letter;

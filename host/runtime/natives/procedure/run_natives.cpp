@@ -137,6 +137,10 @@ std::optional<Value> last_run(const std::string& procedure, const std::optional<
   return journal::last_run_of(procedure, target.value_or(""), context->run == nullptr ? "" : context->run->folder().id);
 }
 
+Value run_folder(const Context* context) {
+  return ValueMap{{"id", context->run->folder().id}, {"path", context->run->folder().path}};
+}
+
 std::optional<double> seconds_until(const std::string& text) {
   int hours = 0;
   int minutes = 0;
@@ -204,6 +208,7 @@ std::vector<journal::FileHash> files_of(const Vm& vm) {
 void declare_run_natives(Module& natives) {
   natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}},
                   "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
+  natives.observe("run_folder", run_folder, {}, "{id, path} of the current run; not in a plan");
   natives.observe("lock_targets", lock_targets, {{"names"}}, "Lock further targets");
   natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");
   natives.observe("is_procedure", is_marked_procedure, {{"value"}}, "True for such a table");

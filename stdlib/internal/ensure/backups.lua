@@ -1,0 +1,55 @@
+-- The directory on the target in which a step keeps what its undo needs: BASE/RUN/HASH-OF-THE-STEP.
+local native = ...
+
+local connections = native.internal("connections")
+
+local backups = {}
+
+--- host/cli/history/backups.cpp finds the facts with the first name.
+local ELSEWHERE, WITH_JOURNAL = "ops.ensure backup", "backup"
+
+--- Reads $backup from stdin, creates it and locks it: the script of a killed run may still be at work.
+backups.OPEN = [[
+IFS= read -r backup; base=${backup%/*/*}; mask=$(umask); umask 077
+[ -d "$base" ] || mkdir -p "$base"
+[ -O "$base" ] && [ ! -L "$base" ] ||
+  fail 74 "the backup directory $base is a link or belongs to another user; choose another with the option backups"
+[ -d "$backup" ] || mkdir -p "$backup"
+exec 9>>"$backup/lock"; if has flock; then flock 9; fi
+]]
+
+--- The options of ssh.connect without secrets.
+---@param options table?
+---@return table?
+local function login_of(options)
+  return options and { host = options.host, port = options.port, user = options.user, identity = options.key,
+    known_hosts = options.known_hosts, fingerprint = options.host_key, options = options.options,
+    config = options.config, agent = options.agent, via = login_of(options.via) } or nil
+end
+
+---@param step ensure.Step
+---@return string?  nil: the step has not begun its change
+function backups.recorded(step)
+  local fact = step:recall(ELSEWHERE) or step:recall(WITH_JOURNAL)
+  return fact and fact.path
+end
+
+--- Chooses the directory and records it.
+---@param target ensure.Target
+---@param step ensure.Step
+---@param uid string  of the user that runs the scripts
+---@return string
+function backups.choose(target, step, uid)
+  if native.is_plan() then return tostring(native.unknown("backup")) end
+  local run, options = native.run_folder(), target.options
+  local own = "/" .. run.id:gsub("[^%w.-]", "_") .. "/" .. native.sha256(step.path):sub(1, 16)
+  if target.kind == "local" and not options.as_user and not options.backups then
+    return step:remember(WITH_JOURNAL, { path = native.absolute_path(run.path) .. "/backups-" .. uid .. own }).path
+  end
+  local base = options.backups and options.backups:gsub("/+$", "")
+    or uid == "0" and "/var/lib/opshost-backups" or "/var/tmp/opshost-backups-" .. uid
+  return step:remember(ELSEWHERE, { path = base .. own, kind = target.kind, name = target.name,
+    as_user = options.as_user, login = login_of(connections[target.place]) }).path
+end
+
+return backups

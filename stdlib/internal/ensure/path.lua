@@ -1,0 +1,163 @@
+-- The goal "this path has this state", which all steps on files, links and directories share.
+local native = ...
+
+local backups = native.internal("ensure/backups")
+local model = native.internal("ensure/model")
+local probe = native.internal("ensure/probe")
+local scripts = native.internal("ensure/path_scripts")
+local states = native.internal("ensure/states")
+local undo = native.internal("ensure/path_undo")
+
+---@class ensure.Wanted: ensure.State
+---@field source ensure.Source?  the local file to send, instead of `content`
+---@field keeps_attributes boolean?  the script cannot change them
+---@field args string[]?  further arguments of the script
+
+---@class ensure.PathSpec
+---@field what string  "write /etc/hosts"
+---@field script string
+---@field want fun(state: ensure.State, refuse: fun(reason: string)): ensure.Wanted  without attributes
+---@field follow boolean?
+---@field limit integer?
+---@field undo_script string?
+
+local DEFAULT_MODES = { file = "644", directory = "755", link = "777" }
+
+---@param target ensure.Target
+---@param path string
+---@param what string
+---@param options table
+---@return string  the path without redundant slashes
+local function check_arguments(target, path, what, options)
+  local function refuse(reason) target:fail("usage.argument", (what:gsub("%c", "?")), reason) end
+  local clean = path:gsub("/+", "/"):gsub("/%./", "/"):gsub("^%./", ""):gsub("/$", "")
+  if clean == "" or ("/" .. clean):find("/%.%.?$") then
+    refuse("the path must end with the name of a file or directory")
+  end
+  if path:find("%c") then refuse("the path contains a control character") end
+  if path:find("^~") then refuse('"~" is not expanded; give the full path') end
+  if options.mode and not options.mode:find("^0?[0-7]?[0-7][0-7][0-7]$") then
+    refuse('the mode must be octal, such as "0644"; got ' .. native.describe(options.mode))
+  end
+  for _, field in ipairs { "owner", "group" } do
+    if options[field] and not options[field]:find("^[^%c:-][^%c:]*$") then
+      refuse(("the %s must be one name or number; got %s"):format(field, native.describe(options[field])))
+    end
+  end
+  return clean
+end
+
+--- Attributes that the step does not name stay as they are.
+---@param wanted ensure.Wanted
+---@param found ensure.Probe
+---@param options table
+local function add_attributes(wanted, found, options)
+  local old = found.state.type == wanted.type and found.state or { uid = found.own_uid, gid = found.new_gid }
+  wanted.mode = options.mode and tostring(tonumber(options.mode)) or old.mode or wanted.is_secret and "600"
+    or DEFAULT_MODES[wanted.type]
+  wanted.uid, wanted.owner = found.uid or old.uid, options.owner or old.owner
+  wanted.gid, wanted.group = found.gid or old.gid, options.group or old.group
+end
+
+--- The arguments that a saved plan compares.
+---@param path string
+---@param found ensure.Probe
+---@param wanted ensure.Wanted
+---@param options table
+---@return string[]
+local function arguments(path, found, wanted, options)
+  local old = states.digest(found.state)
+  if old == "secret" or old == "absent" and found.is_uncertain then
+    old = tostring(native.unknown("state of " .. path))
+  end
+  local args = { wanted.type, path, "from=" .. old }
+  if wanted.detail then args[#args + 1] = "to=" .. states.digest(wanted) end
+  for _, field in ipairs { "mode", "owner", "group" } do
+    if options[field] then args[#args + 1] = field .. "=" .. options[field] end
+  end
+  for _, word in ipairs(wanted.args or {}) do args[#args + 1] = word end
+  return args
+end
+
+--- Makes the content available to the script.
+---@param target ensure.Target
+---@param wanted ensure.Wanted
+---@param backup string
+---@param timeout number
+---@return string input  a file on the target, or a link's target; empty: stdin
+---@return string content  for stdin
+local function supply(target, wanted, backup, timeout)
+  local source = wanted.source
+  if wanted.type == "link" then return wanted.detail, "" end
+  if not source or source.content then return "", source and source.content or wanted.content or "" end
+  if target.kind == "local" then return source.path, "" end
+  if target.kind ~= "Host" then return "", native.internal("ensure/source").content(source) end
+  target:change { script = scripts.PREPARE_UPLOAD, args = { "prepare" }, stdin = backup .. "\n",
+    what = "create a directory for the upload", touches = "/var/lib/opshost-backups" }
+  local upload = (native.is_plan() and "/" or "") .. backup .. "/upload"
+  target.place:put(source.path, upload, { as_user = target.options.as_user, timeout = timeout })
+  model.count_change()
+  return upload, ""
+end
+
+---@param target ensure.Target
+---@param path string
+---@param options table  of the call
+---@param spec ensure.PathSpec
+---@return ensure.Goal
+return function(target, path, options, spec)
+  path = check_arguments(target, path, spec.what, options)
+  local function refuse(reason) target:fail("ensure.refused", spec.what, reason) end
+  local found, wanted
+
+  local function check()
+    found = probe.path(target, path, { follow = spec.follow, limit = spec.limit, owner = options.owner,
+      group = options.group, timeout = options.timeout })
+    wanted = spec.want(found.state, refuse)
+    if wanted.type ~= "absent" then
+      if options.owner and not found.uid then refuse("the user " .. options.owner .. " does not exist") end
+      if options.group and not found.gid then refuse("the group " .. options.group .. " does not exist") end
+      if wanted.type == "file" and found.top ~= probe.parent(found.path) and not found.is_uncertain then
+        refuse("the directory " .. probe.parent(found.path) .. " does not exist; create it with `directory` first")
+      end
+      add_attributes(wanted, found, options)
+      if wanted.keeps_attributes and states.line(wanted) ~= states.line(found.state) then
+        refuse("it has this content, but other attributes" .. states.attribute_changes(found.state, wanted)
+          .. "; change them, or use a new directory")
+      end
+    end
+    local reached = states.line(wanted) == states.line(found.state) and wanted.holds == found.state.holds
+    -- The step lives until the run ends, for its undo.
+    if reached and not native.is_plan() then found, wanted = nil, nil end
+    return reached
+  end
+
+  ---@param step ensure.Step
+  local function apply(step)
+    local old, backup = found.state, backups.choose(target, step, found.own_uid)
+    local before = step:remember("before", { path = found.path, top = found.top, state = states.text(old),
+      digest = states.digest(old), to = states.digest(wanted), no_diff = wanted.is_secret })
+    if before.path ~= found.path then
+      target:fail("ensure.changed", spec.what, ("it led to %s when the step began, and now leads to %s"):format(
+        before.path, found.path))
+    end
+    local input, content = supply(target, wanted, backup, options.timeout)
+    local diff, kept_diff = states.diffs(path, old, wanted)
+    local ids = old.type == "absent" and found or wanted
+    local header = table.concat({ backup, found.path, undo.stage(before.top, backup), before.top, states.line(old),
+      ids.uid or "", ids.gid or "", wanted.mode or "", wanted.source and wanted.source.sha256 or wanted.detail or "",
+      input, "" }, "\n")
+    local was = old.type == "link" and wanted.type == "link" and old.detail ~= wanted.detail
+      and " (now " .. old.detail .. ")"
+    target:change { script = spec.script, args = arguments(path, found, wanted, options), stdin = header .. content,
+      what = spec.what .. (was or "") .. states.attribute_changes(old, wanted), touches = path,
+      timeout = options.timeout,
+      diff = diff, kept_diff = kept_diff }
+    if native.is_plan() then probe.plan(target, path, found, wanted) elseif diff then native.log("info", diff) end
+    found, wanted = nil, nil
+  end
+
+  return { subject = path, check = check, apply = apply,
+    undo = function(step) undo.run(target, step, path, spec, options.timeout) end,
+    is_undone = function(step) return undo.is_done(target, step, spec, options.timeout) end }
+end

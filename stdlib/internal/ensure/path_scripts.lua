@@ -1,0 +1,205 @@
+-- The shell scripts for files, links and directories. They need a POSIX shell, and coreutils or BusyBox.
+--
+-- A state is one line: "absent", or "TYPE MODE UID GID DETAIL" with a file's SHA-256 or a link's target as DETAIL.
+-- A backup has these files:
+--   before    the state before the first change; written after `old` is complete, and never replaced
+--   old       the previous file, link or directory; old.PID: another one that a retry has found
+--   after     the states that the step has made, each written before its change
+local native = ...
+
+local backups = native.internal("ensure/backups")
+
+local scripts = {}
+
+local IDS = [[
+uid_of() { case $1 in *[!0-9]*) id -u "$1" 2>/dev/null || :;; *) echo "$1";; esac; }
+gid_of() {
+  case $1 in *[!0-9]*)
+    if has getent; then getent group "$1"; else cat /etc/group; fi | awk -F: -v g="$1" '$1 == g { print $3; exit }';;
+  *) echo "$1";; esac
+}
+]]
+
+--- Arguments: path, "follow" or "", the largest size whose content is printed, owner, group.
+scripts.PROBE = IDS .. [[
+case $1 in /*) path=$1;; *) path=$PWD/$1;; esac
+links=0
+while [ -n "$2" ] && [ -L "$path" ]; do
+  links=$((links + 1)); [ $links -le 40 ] || fail 74 "it is a loop of symbolic links"
+  to=$(readlink "$path"); case $to in /*) path=$to;; *) path=${path%/*}/$to;; esac
+  path=${path%/}
+done
+top=${path%/*}
+while [ ! -d "$top/" ]; do top=${top%/*}; done
+cd -P "$top/" 2>/dev/null || fail 1 "$top: Permission denied"
+path=${PWD%/}${path#"$top"}
+printf '%s\n' "$path" "${PWD%/}" "${4:+$(uid_of "$4")}" "${5:+$(gid_of "$5")}"
+id -u
+if [ ! -e "$path" ] && [ ! -L "$path" ]; then
+  if [ -g . ]; then stat -c 'absent %g' .; else echo "absent $(id -g)"; fi
+  exit
+fi
+info=$(stat -c '%a %u %g %U:%G %s' "$path")
+if [ -L "$path" ]; then printf 'link %s\n' "$info"; readlink "$path"
+elif [ -d "$path" ]; then
+  printf 'directory %s\n' "$info"
+  if [ -f "$path/.opshost-archive" ]; then head -n 1 "$path/.opshost-archive"
+  elif [ -r "$path" ] && [ -z "$(ls -A "$path" | head -n 1)" ]; then echo empty; fi
+elif [ ! -f "$path" ]; then printf 'special %s\n' "$info"
+elif [ "${info##* }" -le "$3" ]; then printf 'file %s\n' "$info"; exec cat "$path"
+else printf 'large %s\n' "$info"; sha256sum <"$path"; fi
+]]
+
+--- Arguments: the backup, the staging directory. Prints `before`, whether anything is staged, and `after`.
+scripts.READ_BACKUP = [[
+if [ -f "$1/lock" ] && has flock; then exec 9>>"$1/lock"; flock 9; fi
+if [ -f "$1/before" ]; then cat "$1/before"; else echo; fi
+if [ -d "$2" ]; then echo staged; else echo; fi
+if [ -f "$1/after" ]; then cat "$1/after"; fi
+]]
+
+-- The new file is built in $stage, a private directory on its file system, and is renamed from there.
+local CHANGE = backups.OPEN .. [[
+for name in path stage top expected uid gid mode sum input; do IFS= read -r $name; done
+new=$stage/${path##*/}
+remove() {
+  rm -rf "$@" 2>/dev/null && return
+  find "$@" -type d ! -perm -700 -exec chmod u+rwx {} \; 2>/dev/null || :; rm -rf "$@"
+}
+trap 'cd /; remove "$stage" "$backup/part" "$backup/upload"' EXIT; trap 'exit 1' HUP INT TERM PIPE
+state() {
+  detail=
+  if [ -L "$1" ]; then type=link detail=$(readlink "$1")
+  elif [ -d "$1" ]; then type=directory
+  elif [ -f "$1" ]; then type=file detail=$(sha256sum <"$1"); detail=${detail%% *}
+  elif [ -e "$1" ]; then type=special
+  else state=absent; return; fi
+  state="$type $(stat -c '%a %u %g' "$1") $detail"
+}
+open_stage() {
+  [ -w "${stage%/*}/" ] || fail 1 "no write access to the directory ${stage%/*}/"
+  [ ! -e "$stage" ] || remove "$stage" "$backup/part"; mkdir "$stage"
+}
+flush() { sync "$@" 2>/dev/null || sync; }
+# Hard links are quick, and keep every attribute.
+clone() { cp -al "$1" "$2" 2>/dev/null || { remove "$2"; cp -a "$1" "$2"; }; }
+own() { [ -z "$uid$gid" ] || chown -h "$uid${gid:+:$gid}" "$@"; }
+# Ends the script if the path has the state $1 already. The echo fails if opshost is gone, which may be rolling back.
+check() {
+  echo; state "$path"
+  [ "$state" != "$expected" ] || return 0
+  [ "$state" != "$1" ] || exit 0
+  fail 71 "it was changed by somebody else while the step ran"
+}
+]]
+
+scripts.FORWARD = CHANGE .. [[
+# save COPY AFTER...: makes the backup with the command COPY, and checks that the path is still as it was probed.
+save() {
+  copy=$1 old=; shift
+  if [ "$expected" != absent ] && [ -n "$copy" ]; then $copy "$path" "$backup/part"; old=$backup/old; fi
+  check "$1"
+  if [ -n "$old" ]; then
+    if [ -s "$backup/before" ]; then old=$old.$$; fi
+    [ ! -e "$old" ] && [ ! -L "$old" ] || remove "$old"
+    mv "$backup/part" "$old"
+  fi
+  note "$@" >>"$backup/after"
+  [ -s "$backup/before" ] || note "$expected" >"$backup/before"
+  set -- "$backup/before" "$backup/after" "$backup"
+  for file in "$old" "$new"; do
+    if [ -L "$file" ]; then :; elif [ -f "$file" ]; then set -- "$@" "$file"
+    elif [ -d "$file" ] && [ -n "$copy" ]; then flush -f "$file"; fi
+  done
+  flush "$@"
+}
+note() { printf '%s\n' "$@" 2>/dev/null || fail 1 "$backup: No space left on device"; }
+parents() { [ -d "${path%/*}/" ] || (umask 022; mkdir -p "${path%/*}"); }
+commit() { parents; mv -fT "$new" "$path"; flush "${path%/*}/"; }
+receive() {
+  if [ -n "$input" ]; then cat "$input" >"$1"; else cat >"$1"; fi
+  got=$(sha256sum <"$1")
+  [ "${got%% *}" = "$sum" ] || fail 1 "the content is incomplete, or its source was changed during the copy"
+}
+]]
+
+--- A copy of the old file has its ACL, label and extended attributes. The arguments after "validate" are a command.
+scripts.FILE = scripts.FORWARD .. [[
+open_stage
+if [ -f "$path" ] && [ ! -L "$path" ]; then
+  cp -a --attributes-only "$path" "$new" 2>/dev/null || cp -a "$path" "$new"
+  [ -w "$new" ] || chmod u+w "$new"
+fi
+receive "$new"; own "$new"; chmod "$mode" "$new"
+shift; while [ $# -gt 0 ] && [ "$1" != validate ]; do shift; done
+if [ $# -gt 0 ]; then
+  shift
+  for word; do
+    shift; case $word in *%s*) word=${word%%"%s"*}$new${word#*"%s"};; esac; set -- "$@" "$word"
+  done
+  said=$(umask "$mask"; "$@" 2>&1 </dev/null 9>&-) ||
+    fail 72 "$1 rejects the new content with exit code $?${said:+: $said}"
+  state "$new"; [ "$detail" = "$sum" ] || fail 72 "$1 has modified the new file; validate must only read it"
+fi
+save "cp -a" "file $(stat -c '%a %u %g' "$new") $sum"; commit
+]]
+
+scripts.LINK = scripts.FORWARD .. [[
+open_stage; ln -s -- "$input" "$new"; own "$new"
+state "$new"; save "cp -a" "$state"; commit
+]]
+
+-- With five digits, chmod also clears the setgid bit of a directory.
+scripts.DIRECTORY = scripts.FORWARD .. [[
+if [ "$expected" = absent ]; then
+  open_stage; mkdir "$new"; own "$new"; chmod "0000$mode" "$new"; state "$new"; made=$state
+  # Only a writable directory can be moved.
+  chmod u+w "$new"; state "$new"; save "" "$made" "$state"; commit
+else
+  set -- $expected
+  save "" "directory $mode $uid $gid " "directory $2 $uid $gid "; own "$path"
+fi
+chmod "0000$mode" "$path"
+]]
+
+scripts.ABSENT = scripts.FORWARD .. [[
+inside=$(printf '%s/' "$path" | sed 's/\\/\\134/g; s/ /\\040/g')
+if [ -r /proc/mounts ]; then
+  while read -r _ point _; do
+    case $point/ in "$inside"*) fail 74 "a file system is mounted at $point; unmount it first";; esac
+  done </proc/mounts
+fi
+open_stage; save clone absent; mv "$path" "$new"; flush "${path%/*}/"
+]]
+
+scripts.PREPARE_UPLOAD = backups.OPEN
+
+scripts.BACKWARD = CHANGE .. [[
+before=$expected
+[ ! -s "$backup/before" ] || IFS= read -r before <"$backup/before"
+remove_directory() {
+  [ ! -d "$1" ] || if [ -z "$(ls -A "$1")" ]; then rmdir "$1"
+  else printf '%s\n' "the directory $1 remains, because it is not empty"; fi
+}
+remove_parents() {
+  at=$path
+  while [ ! -e "$at" ] && at=${at%/*} && [ ${#at} -gt ${#top} ]; do remove_directory "$at"; done
+}
+restore_attributes() { set -- $before; chown "$3:$4" "$path"; chmod "0000$2" "$path"; }
+check "$before"
+]]
+
+scripts.RESTORE = scripts.BACKWARD .. [[
+case ${before%% *},${expected%% *} in
+  absent,directory) remove_directory "$path"; remove_parents;;
+  absent,*) rm -f "$path"; remove_parents;;
+  directory,directory) restore_attributes;;
+  *) [ "$before" != "$expected" ] || exit 0
+    open_stage; clone "$backup/old" "$new"; state "$new"
+    [ "$state" = "$before" ] || fail 1 "the backup $backup/old is damaged, or this user cannot restore its owner"
+    if [ -d "$new" ]; then flush -f "$stage"; elif [ ! -L "$new" ]; then flush "$new"; fi
+    mv -fT "$new" "$path"; flush "${path%/*}/"; remove "$backup/old";;
+esac
+]]
+
+return scripts

@@ -1,0 +1,166 @@
+-- Reads the state of a path with one command. In a plan, the changes of earlier ready steps are applied to it.
+local native = ...
+
+local model = native.internal("ensure/model")
+local scripts = native.internal("ensure/path_scripts")
+
+---@class ensure.State
+---@field type "absent"|"file"|"directory"|"link"|"special"
+---@field mode string?  octal, without leading zeros
+---@field uid string?  in a plan, the name of a user that does not exist yet
+---@field gid string?
+---@field owner string?
+---@field group string?
+---@field detail string?  a file's SHA-256, a link's target
+---@field content string?  nil: the file is too large
+---@field holds string?  of a directory: "empty", or the marker of an archive
+---@field is_secret boolean?
+---@field is_new boolean?  a planned directory: nothing is in it but what the plan puts there
+---@field unmodelled string?  a planned directory with unknown content: its path as the step names it
+
+---@class ensure.Probe
+---@field state ensure.State
+---@field path string  absolute, with links resolved
+---@field top string  the deepest directory above it that exists; "" is the root
+---@field uid string?  of the wanted owner; nil: none is wanted, or it does not exist
+---@field gid string?
+---@field own_uid string
+---@field new_gid string?  the group that a new file gets
+---@field is_uncertain boolean?  a planned change may create the path
+
+---@class ensure.ProbeOptions
+---@field follow boolean?
+---@field limit integer?  the largest content to read
+---@field owner string?
+---@field group string?
+---@field timeout number?
+
+local probe = {}
+
+---@param path string
+---@return string
+function probe.parent(path) return path:match("^(.*)/") or "" end
+
+---@param kind string
+---@param info string
+---@param rest string
+---@return ensure.State
+local function parse_state(kind, info, rest)
+  local state = { type = kind == "large" and "file" or kind }
+  state.mode, state.uid, state.gid, state.owner, state.group = info:match("^(%d+) (%d+) (%d+) (.*):(.*) %d+$")
+  if state.owner == "UNKNOWN" then state.owner = nil end
+  if state.group == "UNKNOWN" then state.group = nil end
+  if kind == "file" then state.content, state.detail = rest, native.sha256(rest) end
+  if kind == "large" then state.detail = rest:match("^%x+") end
+  if kind == "link" then state.detail = rest:sub(1, -2) end
+  if kind == "directory" then state.holds = rest:match("^[^\n]+") end
+  return state
+end
+
+---@param target ensure.Target
+---@param path string
+---@param options ensure.ProbeOptions
+---@param touches string?
+---@return ensure.Probe
+local function read(target, path, options, touches)
+  local output = target:read { script = scripts.PROBE, what = "read " .. path, touches = touches,
+    timeout = options.timeout,
+    args = { "probe", path, options.follow and "follow" or "", tostring(options.limit or 0), options.owner or "",
+      options.group or "" } }
+  local real, top, uid, gid, own_uid, kind, info, rest =
+    output:match("^([^\n]+)\n([^\n]*)\n(%d*)\n(%d*)\n(%d+)\n(%l+) ([^\n]*)\n()")
+  if not real then target:fail("ensure.failed", "read " .. path, "the output of `id` or `stat` has an unknown form") end
+  return { path = real, top = top, uid = uid:match(".+"), gid = gid:match(".+"), own_uid = own_uid,
+    new_gid = kind == "absent" and info or nil, state = parse_state(kind, info, output:sub(rest)) }
+end
+
+--- Resolves planned links. The second result is true if the path is below a link that the plan removes.
+---@param links table<string, string|false>
+---@param path string
+---@param follow boolean?
+---@return string
+---@return boolean?
+local function through_links(links, path, follow)
+  for _ = 1, 40 do
+    local link = follow and path or probe.parent(path)
+    while link ~= "" and links[link] == nil do link = probe.parent(link) end
+    local to = links[link]
+    if not to then return path, to == false and link ~= path end
+    path = (to:find("^/") and "" or link:match("^.*/") or "") .. to:gsub("(.)/+$", "%1") .. path:sub(#link + 1)
+  end
+  return path
+end
+
+--- Applies the nearest planned directory above the path.
+---@param paths table<string, ensure.State>
+---@param found ensure.Probe
+---@return string?  the planned directory with unknown content, if the path is in one
+local function apply_parents(paths, found)
+  local above, top = probe.parent(found.path), nil
+  while above ~= "" do
+    local state = paths[above]
+    if state and state.type == "directory" and not top then
+      top = above
+      if #top >= #found.top and tonumber(state.mode, 8) % 2048 >= 1024 then found.new_gid = state.gid end
+    end
+    if state and state.unmodelled then return state.unmodelled end
+    if state and (state.is_new or state.type ~= "directory") then
+      found.state, found.top = { type = "absent" }, top or probe.parent(above)
+      return nil
+    end
+    above = probe.parent(above)
+  end
+end
+
+---@param target ensure.Target
+---@param path string
+---@param options ensure.ProbeOptions
+---@return ensure.Probe
+function probe.path(target, path, options)
+  local planned = model.of(target)
+  local resolved, is_cut = through_links(planned.links, path, options.follow)
+  if planned.links[resolved] == false then options = setmetatable({ follow = false }, { __index = options }) end
+  local found = read(target, resolved, options, not is_cut and model.read_path(resolved) or nil)
+  if not native.is_plan() then return found end
+  local unmodelled = apply_parents(planned.paths, found)
+  -- This read marks the plan as not exact.
+  if unmodelled then read(target, resolved, options, unmodelled) end
+  found.is_uncertain = unmodelled ~= nil or is_cut or not model.is_complete()
+  found.state = planned.paths[found.path] or found.state
+  local user = options.owner and planned.resources["user " .. options.owner]
+  local group = options.group and planned.resources["group " .. options.group]
+  found.uid = user and user.uid or found.uid or (user or not model.is_complete()) and options.owner or nil
+  found.gid = group and group.gid or found.gid or (group or not model.is_complete()) and options.group or nil
+  return found
+end
+
+--- Notes the state that a planned change leaves.
+---@param target ensure.Target
+---@param path string  as the step names it
+---@param found ensure.Probe
+---@param state ensure.State
+function probe.plan(target, path, found, state)
+  local planned = model.of(target)
+  if state.type == "link" or found.state.type == "link" then
+    planned.links[path] = state.type == "link" and state.detail
+  end
+  planned.paths[found.path] = state
+  if state.type == "absent" then
+    for other in pairs(planned.paths) do
+      if other:sub(1, #found.path + 1) == found.path .. "/" then planned.paths[other] = nil end
+    end
+    return
+  end
+  local above = probe.parent(found.path)
+  while above ~= "" do
+    local known = planned.paths[above]
+    if known and known.holds == "empty" then known.holds = nil end
+    if #above > #found.top and (known and known.type == "absent" or not known and not found.is_uncertain) then
+      planned.paths[above] = { type = "directory", mode = "755", uid = found.own_uid, gid = found.new_gid,
+        is_new = true }
+    end
+    above = probe.parent(above)
+  end
+end
+
+return probe

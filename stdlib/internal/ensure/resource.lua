@@ -1,0 +1,103 @@
+-- The goal "this user, group, service or kernel parameter has these attributes".
+local native = ...
+
+local model = native.internal("ensure/model")
+
+---@alias ensure.Attributes table<string, string>
+
+---@class ensure.ResourceSpec
+---@field subject string  "user shop"
+---@field touches string?  the path that its state depends on; nil: anything
+---@field read fun(touches: string?): ensure.Attributes
+---@field wanted ensure.Attributes
+---@field apply fun(current: ensure.Attributes, step: ensure.Step)
+---@field restore fun(before: ensure.Attributes, current: ensure.Attributes)
+---@field is_volatile boolean?  its state changes by itself, so an undo accepts every state
+
+local resource = {}
+
+--- Parses lines NAME=VALUE.
+---@param output string
+---@return ensure.Attributes
+function resource.parse(output)
+  local attributes = {}
+  for name, value in output:gmatch("([^=\n]+)=([^\n]*)") do attributes[name] = value end
+  return attributes
+end
+
+--- "shell /bin/sh -> /bin/bash", for the attributes in `names`; empty if they are equal.
+---@param from ensure.Attributes
+---@param to ensure.Attributes
+---@param names ensure.Attributes?  default: those of `to`
+---@return string
+function resource.differences(from, to, names)
+  local parts = {}
+  for name in pairs(names or to) do
+    if to[name] and from[name] ~= to[name] then
+      parts[#parts + 1] = name .. " " .. (from[name] and from[name] .. " -> " or "") .. to[name]
+    end
+  end
+  table.sort(parts)
+  return table.concat(parts, ", ")
+end
+
+--- Refuses a name that a program would take for an option, or for several names.
+---@param target ensure.Target
+---@param kind string
+---@param name string
+function resource.check_name(target, kind, name)
+  if name:find("^[%w_][%w_.@:+$/\\-]*$") then return end
+  target:fail("usage.argument", ("manage the %s %s"):format(kind, native.describe(name)), "this is not a valid name")
+end
+
+---@param target ensure.Target
+---@param spec ensure.ResourceSpec
+---@return ensure.Goal
+function resource.goal(target, spec)
+  local wanted, current = spec.wanted, {}
+  local function read()
+    local attributes = spec.read(spec.touches and model.read_path(spec.touches))
+    for name, value in pairs(model.of(target).resources[spec.subject] or {}) do attributes[name] = value end
+    return attributes
+  end
+  local function plan(attributes)
+    local resources = model.of(target).resources
+    resources[spec.subject] = resources[spec.subject] or {}
+    for name in pairs(wanted) do resources[spec.subject][name] = attributes[name] end
+  end
+  local function reaches(attributes)
+    current = read()
+    local missing = resource.differences(current, attributes, wanted)
+    return missing == "", missing
+  end
+  local function apply(step)
+    step:remember("state before", current)
+    spec.apply(current, step)
+    if native.is_plan() then return plan(wanted) end
+    local reached, missing = reaches(wanted)
+    if not reached then
+      target:fail("ensure.failed", "change the " .. spec.subject, "this had no effect: " .. missing)
+    end
+  end
+  local function is_undone(step)
+    local before = step:recall("state before")
+    if not before then return true end
+    return reaches(before)
+  end
+  local function undo(step)
+    if is_undone(step) then return end
+    local before = step:recall("state before")
+    for name, value in pairs(spec.is_volatile and {} or wanted) do
+      if current[name] ~= value and current[name] ~= before[name] then
+        target:fail("ensure.changed", "restore the " .. spec.subject, "somebody else has changed it since the step: "
+          .. resource.differences(wanted, current, wanted))
+      end
+    end
+    spec.restore(before, current)
+    plan(before)
+  end
+  return { subject = spec.touches or spec.subject, check = function() return reaches(wanted) end, apply = apply,
+    undo = undo, is_undone = is_undone }
+end
+
+return resource

@@ -1,0 +1,97 @@
+-- The states of a path in the forms that scripts, plans and journals need.
+local native = ...
+
+local states = {
+  --- Larger files get no diff, and are not copied through memory where that can be avoided.
+  SMALL = 1024 * 1024,
+}
+
+--- The form of path_scripts.lua.
+---@param state ensure.State
+---@return string
+function states.line(state)
+  if state.type == "absent" then return "absent" end
+  return ("%s %s %s %s %s"):format(state.type, state.mode, state.uid, state.gid, state.detail or "")
+end
+
+---@param line string
+---@return ensure.State
+function states.parse(line)
+  local kind, mode, uid, gid, detail = line:match("^(%l+) (%d+) (%d+) (%d+) (.*)$")
+  return { type = kind or "absent", mode = mode, uid = uid, gid = gid, detail = detail ~= "" and detail or nil }
+end
+
+--- The content for journals and saved plans. Secrets are left out of the checksum, which would allow guessing them.
+---@param state ensure.State
+---@return string
+function states.digest(state)
+  if state.type == "link" then return "link:" .. state.detail end
+  if state.type ~= "file" then return state.type end
+  local text = state.content and #state.content <= states.SMALL and native.redact_as_stored(state.content)
+  if text and text ~= state.content then return native.sha256(text):sub(1, 16) end
+  return state.is_secret and "secret" or state.detail:sub(1, 16)
+end
+
+---@param mode string
+---@return string
+local function octal(mode) return ("%04d"):format(tonumber(mode)) end
+
+---@param state ensure.State
+---@return string
+function states.text(state)
+  if state.type == "absent" then return "absent" end
+  if state.type == "link" then return "a link to " .. state.detail end
+  return ("a %s, %s %s:%s"):format(state.type == "special" and "special file" or state.type, octal(state.mode),
+    state.owner or state.uid, state.group or state.gid)
+end
+
+--- " (mode 0644 -> 0640, group root -> shop)"; empty if no attribute changes.
+---@param old ensure.State
+---@param new ensure.State
+---@return string
+function states.attribute_changes(old, new)
+  if new.type == "absent" then return "" end
+  local parts, is_new = {}, old.type ~= new.type
+  local function add(name, from, to) parts[#parts + 1] = name .. " " .. (is_new and "" or from .. " -> ") .. to end
+  if new.type ~= "link" and old.mode ~= new.mode then add("mode", old.mode and octal(old.mode), octal(new.mode)) end
+  for _, field in ipairs { { "owner", "uid" }, { "group", "gid" } } do
+    local name, id = field[1], field[2]
+    if old[id] ~= new[id] and (new[name] or not is_new) then add(name, old[name] or old[id], new[name] or new[id]) end
+  end
+  return #parts > 0 and " (" .. table.concat(parts, ", ") .. ")" or ""
+end
+
+--- The script has never seen the old text, so its passwords are not known as secrets.
+---@param line string
+---@return string?  nil: the line has none
+local function without_password(line)
+  for name, stop in line:gmatch("%f[%w_]([%w_]+)[\"']? *[=:>] *()") do
+    if native.is_secret_name(name) then return line:sub(1, stop - 1) .. "***" end
+  end
+end
+
+--- The diff for a person, and the one for the journal; nothing if no file's content changes.
+---@param path string
+---@param old ensure.State
+---@param new ensure.State
+---@return string?
+---@return string?
+function states.diffs(path, old, new)
+  if new.type ~= "file" or old.detail == new.detail or native.in_sensitive_step() then return nil end
+  if new.is_secret or old.is_secret then return path .. ": the text is a secret\n" end
+  if new.content == "" and old.type ~= "file" then return path .. ": an empty file\n" end
+  local mode = "0644"
+  for _, state in ipairs(old.type == "file" and { old, new } or { new }) do
+    local text = state.content
+    if not text or #text > states.SMALL or text:find("\0", 1, true) then
+      return path .. ": binary or large content differs\n"
+    end
+    if text:find("PRIVATE KEY-----", 1, true) then return path .. ": the text has a private key\n" end
+    if tonumber(state.mode) % 10 < 4 then mode = state.mode end
+  end
+  local known = { stat = function() return { mode = mode } end }
+  local diff, kept = native.internal("edit").diffs(known, path, {}, old.content or "", new.content)
+  return diff:gsub("\n[^\n]*", without_password), kept
+end
+
+return states

@@ -1,0 +1,23 @@
+-- Ensure:template: a file equals a rendered template.
+local native = ...
+
+local content = native.internal("ensure/content")
+local source = native.internal("ensure/source")
+local step = native.internal("ensure/step")
+
+---@param target ensure.Target
+---@param from string
+---@param path string
+---@param options table
+---@return table
+return function(target, from, path, options)
+  return step(target, "template " .. path, options, content.goal(target, path, options, function()
+    local file = source.open(from)
+    local text = native.globals.require("ops.template").render(source.content(file), options.vars,
+      { file = from, host = target.kind == "Host" and target.name or nil })
+    local secret = native.reveal(text)
+    local wanted = content.of(secret or text, secret ~= nil)
+    wanted.args = { "source=" .. file.sha256 }
+    return wanted
+  end))
+end

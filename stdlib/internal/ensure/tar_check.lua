@@ -1,0 +1,75 @@
+-- Checks a tar archive on this machine, so that a plan refuses a bad one and no target receives it.
+local native = ...
+
+local Target = native.internal("ensure/target")
+local with_local_reads = native.internal("with_local_reads")
+
+local LIST = [[
+case $(od -An -tx1 -N3 "$1") in
+  *"1f 8b"*) echo z;; *"42 5a 68") echo j;; *"fd 37 7a") echo J;;
+  *"50 4b 03"|*"28 b5 2f") fail 73 "zip and zstd are not supported; use tar, alone or with gzip, bzip2 or xz";;
+  *) echo;;
+esac
+tar --force-local --numeric-owner --quoting-style=c -tvRPf "$1" || exit 73
+]]
+
+--- The components of a member's name; nil: it leads outside.
+---@param name string
+---@return string[]?
+local function components(name)
+  local parts = {}
+  for part in name:gmatch("[^/]+") do
+    if part == ".." then return nil end
+    parts[#parts + 1] = part
+  end
+  return name:sub(1, 1) ~= "/" and parts or nil
+end
+
+--- Why the archive is refused, if it is.
+---@param listing string
+---@param strip integer
+---@return string?
+local function problem_of(listing, strip)
+  -- tar accepts an archive that ends between two members.
+  if not listing:find("%*%* Block of NULs %*%*\n$") then return "the archive is truncated" end
+  local links, count = {}, 0
+  local function inside(name)
+    local parts, path = components(name), ""
+    if not parts then return nil end
+    for i = strip + 1, #parts do
+      if parts[i] ~= "." then path = path .. "/" .. parts[i] end
+      if links[path] then return nil end
+    end
+    return path
+  end
+  listing = listing:gsub("\\.", { ["\\\\"] = "\\134", ['\\"'] = "\\042" })
+  for kind, name, rest in listing:gmatch('\nblock %d+: (.)[^"\n]*"([^"]*)"([^\n]*)') do
+    local path = inside(name)
+    if not path or kind == "h" and not inside(rest:match('"(.*)"')) then
+      return ('the member "%s" leads outside of the directory, or through a link'):format(name)
+    end
+    if not kind:find("[-dlh]") then return ('the member "%s" is not a file, directory or link'):format(name) end
+    if name:find("\\n", 1, true) then return ('the name of the member "%s" has a line break'):format(name) end
+    if kind == "l" then links[path] = true end
+    if path ~= "" then count = count + 1 end
+  end
+  return count == 0 and "it has no members" .. (strip > 0 and " below the stripped directories" or "") or nil
+end
+
+local checked = {}
+
+---@param file ensure.Source
+---@param strip integer
+---@param timeout number
+---@return string  tar's option letter for the compression; empty: none
+return function(file, strip, timeout)
+  local key = file.sha256 .. strip
+  if checked[key] then return checked[key] end
+  local here, what = Target.new(native.globals.require("local"), {}), "unpack " .. file.path
+  local listing = with_local_reads(here.read, here,
+    { script = LIST, args = { "list", file.path }, what = what, touches = file.path, timeout = timeout })
+  local problem = problem_of(listing, strip)
+  if problem then here:fail("ensure.archive", what, problem) end
+  checked[key] = listing:match("^%a?")
+  return checked[key]
+end

@@ -1,0 +1,116 @@
+-- The machine, container or pod on which ready steps work. Each probe and each change is one shell script, so it costs
+-- the round trips of one command, and all kinds of targets behave alike.
+local native = ...
+
+local connections = native.internal("connections")
+local frames = native.internal("procedure/frame")
+local model = native.internal("ensure/model")
+local place = native.internal("place")
+
+---@class ensure.Target
+---@field place any
+---@field kind string  "local", "Host", "Container" or "Pod"
+---@field name string?  in the names of steps; nil: this machine
+---@field id string  equal for all handles of the target
+---@field options table  TargetOptions
+local Target = {}
+Target.__index = Target
+
+---@class ensure.Command
+---@field script string
+---@field args string[]  the first one names the action, the others are $1, $2, ...; plans and journals show them
+---@field what string  for errors and the page of a plan: "write /etc/hosts"
+---@field touches string?  the only path that it reads or changes; nil: anything
+---@field stdin string?  never shown or recorded
+---@field timeout number?
+---@field tracked boolean?  true: it continues without the connection
+---@field diff string?  for the plan
+---@field kept_diff string?  for the journal
+
+local PROLOGUE = [[
+set -eu; shift 2; export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"; unset CDPATH
+fail() { printf '%s\n' "$2" >&2; exit "$1"; }
+has() { command -v "$1" >/dev/null; }
+]]
+
+--- exit code of a script -> error code
+local CODES = { [71] = "ensure.changed", [72] = "ensure.invalid", [73] = "ensure.archive", [74] = "ensure.refused" }
+
+---@param at any
+---@param options table
+---@return ensure.Target
+function Target.new(at, options)
+  local self = setmetatable({ place = at, options = options, kind = "local", id = "local" }, Target)
+  if rawequal(at, native.globals.require("local")) then return self end
+  native.stop_if_unknown(at)
+  self.kind, self.id = tostring(getmetatable(at)), tostring(at)
+  local connection = connections[at]
+  if connection then
+    self.name = connection.name or connection.host .. (connection.port and ":" .. connection.port or "")
+    options.as_user = options.as_user or connection.as_user
+  elseif self.kind == "Container" or self.kind == "Pod" then
+    self.name = self.id:match("([^ ]+)>$")
+  else
+    frames.fail("usage.argument", "ops.ensure.on: expected the module `local`, a host from ssh.connect, a container or"
+      .. " a pod, got " .. native.describe(at))
+  end
+  return self
+end
+
+---@param code string
+---@param what string  "write /etc/hosts"
+---@param reason string
+function Target:fail(code, what, reason)
+  error(native.new_error(code, ("cannot %s%s: %s"):format(what, self.name and " on " .. self.name or "", reason),
+    { target = self.name }), 0)
+end
+
+---@param verb "read"|"run"
+---@param command ensure.Command
+---@param scope table
+---@return any
+function Target:send(verb, command, scope)
+  local options = { as_user = self.options.as_user, container = self.options.container, timeout = command.timeout,
+    stdin = command.stdin and native.hidden_text(command.stdin, "ops.ensure"), max_output = "64MiB",
+    repeatable = verb == "run" or nil }
+  if verb == "run" and self.kind == "Host" and not command.tracked then options.tracked = false end
+  -- summarize_script in host/runtime/declare/callable.cpp relies on this scope and this argv.
+  scope.filled = { "script" }
+  local argv = { "sh", "-c", PROLOGUE .. command.script, "ops.ensure", command.touches or "", unpack(command.args) }
+  local ok, result = native.pcall(frames.scoped, scope, place.call, self.place, verb, argv, options)
+  if ok then return result end
+  if not native.is_error(result) or not result.code:find("%.exit$") then error(result, 0) end
+  local said = result.detail.stderr:sub(-2000):match("^.*%S") or ("exit code " .. result.detail.exit_code)
+  local is_full = said:find("No space left on device", 1, true) or said:find("quota exceeded", 1, true)
+  self:fail(is_full and "ensure.no_space" or CODES[result.detail.exit_code] or "ensure.failed", command.what, said)
+end
+
+--- Runs a script that changes nothing.
+---@param command ensure.Command
+---@return string  its stdout
+function Target:read(command)
+  local result = self:send("read", command, {})
+  if result.stdout_dropped > 0 then self:fail("ensure.refused", command.what, "the output is larger than 64MiB") end
+  return result.stdout
+end
+
+--- Runs or plans a repeatable script. Its stdout is shown as a warning.
+---@param command ensure.Command
+function Target:change(command)
+  local user = self.options.as_user
+  local inside = (self.kind == "Container" or self.kind == "Pod")
+    and (" in the %s %s"):format(self.kind:lower(), self.name)
+  local words = native.redact(command.what .. (inside or "") .. (user and " as " .. user or ""))
+  local result = self:send("run", command,
+    { caller = words, caller_says_all = not command.diff, diff = command.kept_diff })
+  if native.is_plan() then
+    if command.touches then model.count_change() end
+    -- The list of calls has no words, so it gets the attributes as a line above the diff.
+    local diff = (command.what:find(" -> ", 1, true) and words .. "\n" or "") .. (command.diff or "")
+    if diff ~= "" then native.plan_diff(diff) end
+  elseif result.stdout:find("%S") then
+    native.warn((self.name and self.name .. ": " or "") .. result.stdout:match("%S.*%S"))
+  end
+end
+
+return Target

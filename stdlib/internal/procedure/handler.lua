@@ -1,0 +1,198 @@
+-- ctx:handler: a step that follows the changes of its body, in a run and also in a rollback.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local planned = native.internal("procedure/planned")
+local recorded = native.internal("procedure/recorded")
+local services = native.internal("procedure/handled_services")
+local steps = native.internal("procedure/step")
+
+---@class procedure.Handler
+---@field path string
+---@field options table  HandlerOptions
+---@field steps string[]  the paths of the steps in its body
+---@field rounds string[]  the paths of its own steps
+---@field outer procedure.Handler?
+---@field depth integer  1: the outermost
+---@field enclosure table?
+---@field was_running boolean?  the result of `running`
+
+local handlers = {}
+
+--- The numbers of the journal records with the earliest and the latest of these steps' last changes; nil: no change.
+---@param paths string[]
+---@return integer? first
+---@return integer? last
+local function change_range(paths)
+  local first, last
+  for _, path in ipairs(paths) do
+    local record = native.step_state(path)
+    if record and record.changed then
+      first, last = math.min(first or math.huge, record.last_change), math.max(last or 0, record.last_change)
+    end
+  end
+  return first, last
+end
+
+---@param handler procedure.Handler
+---@param fields table
+---@return table  StepOptions
+local function step_options(handler, fields)
+  for _, name in ipairs { "timeout", "every", "repeatable" } do fields[name] = handler.options[name] end
+  return fields
+end
+
+--- Runs the handler's step. The undo of the first round (add_undos) covers all rounds.
+---@param handler procedure.Handler
+---@param name string
+---@param unless_so boolean?
+---@return table  StepResult
+local function run_round(handler, name, unless_so)
+  local path = frames.path(name)
+  table.insert(handler.rounds, path)
+  services.watch(path, handler)
+  return steps.step(name, step_options(handler, { run = handler.options.run, verify = handler.options.verify,
+    undo = function() end, unless_so = unless_so, is_handler = true }))
+end
+
+---@param handler procedure.Handler
+---@param name string
+---@return table?  StepResult
+local function plan(handler, name)
+  local needed = {}
+  for _, path in ipairs(handler.steps) do needed[planned.changing[path] or "no"] = true end
+  if needed.surely or needed.maybe then return run_round(handler, name, not needed.surely) end
+end
+
+--- A resume can make changes after the handler has run, if the body tolerates failed items. Another round follows then.
+---@param handler procedure.Handler
+---@param name string
+---@return table?  StepResult
+local function follow_changes(handler, name)
+  local _, last = change_range(handler.steps)
+  if not last then return nil end
+  local result, round = run_round(handler, name), 1
+  while true do
+    local record = native.step_state(handler.rounds[round])
+    round = round + 1
+    local next_name = ("%s (%d)"):format(name, round)
+    if not record or record.ended > last and not native.step_state(frames.path(next_name)) then return result end
+    result = run_round(handler, next_name)
+  end
+end
+
+---@param name string
+---@param options table  HandlerOptions
+---@return boolean?
+local function read_running(name, options)
+  if (options.running == nil) ~= (options.stop == nil) then
+    frames.fail("usage.argument", ('the handler "%s" has only one of `running` and `stop`; give both'):format(name))
+  end
+  return options.running and recorded.fact(name .. ": running before", function()
+    local running = options.running()
+    if type(running) == "boolean" then return running end
+    frames.fail("procedure.not_boolean",
+      ('`running` of the handler "%s" returned %s, not a boolean (a missing return?)')
+      :format(name, type(running)))
+  end, {})
+end
+
+---@param name string
+---@param options table  HandlerOptions
+---@param body function
+---@return table  StepResult
+function handlers.run(name, options, body)
+  local frame, path = frames.current(), frames.path(name)
+  frames.refuse_in_read_only("the handler", path)
+  frames.claim("handler", path)
+  ---@type procedure.Handler
+  local handler = { path = path, options = options, steps = {}, rounds = {}, outer = frame.handler,
+    depth = frame.handler and frame.handler.depth + 1 or 1, enclosure = frame.enclosure,
+    was_running = read_running(name, options) }
+  table.insert(run.handlers, handler)
+  if run.mode == "plan" then
+    -- A saved plan allows the undos of the steps that it lists.
+    planned.describe_step(path, name, frame, true)
+    planned.describe_step(path .. " (stop)", name, frame, true)
+  end
+  frames.with_view({ handler = handler }, body)
+  return (run.mode == "plan" and plan or follow_changes)(handler, name) or steps.new_result(path, false)
+end
+
+--- False if the service never saw a change: the handler did not run, and the body's undos found nothing to restore.
+---@param handler procedure.Handler
+---@return boolean
+local function needs_undo(handler)
+  if change_range(handler.rounds) then return true end
+  for _, path in ipairs(handler.steps) do
+    local undo = "undo: " .. path
+    if planned.changing[undo] or change_range { run.undos[path] and undo or path } then return true end
+    -- An operator may have restored the old state of a finished step.
+    local record = native.step_state(path)
+    if record and record.changed and record.finished then return true end
+  end
+  return false
+end
+
+---@param handler procedure.Handler
+---@return table  StepOptions
+local function undo_options(handler)
+  local options = handler.options
+  local function applies() return needs_undo(handler) and (options.undo ~= nil or handler.was_running ~= false) end
+  if not options.undo then services.watch("undo: " .. handler.path, handler) end
+  return step_options(handler, {
+    undo = function(value, s)
+      if not applies() then return end
+      if options.undo then options.undo(value, s) else options.run(s) end
+    end,
+    verify_undo = function(value, s)
+      if not applies() or services.left_stopped(handler) then return true end
+      if options.verify_undo then return options.verify_undo(value, s) end
+      if options.undo or not options.verify then return true end
+      return options.verify(s)
+    end,
+  })
+end
+
+--- The undo that stops what did not run before; nil: there is nothing to stop.
+---@param handler procedure.Handler
+---@return table?  StepOptions
+local function stop_options(handler)
+  local options = handler.options
+  if handler.was_running == false then
+    return step_options(handler, {
+      undo = function() if options.running() then options.stop() end end,
+      verify_undo = function() return not options.running() end,
+    })
+  end
+  local stop = not options.undo and services.stopper(handler)
+  return stop and step_options(handler, { undo = stop }) or nil
+end
+
+--- Adds the remaining undos of all handlers to a rollback, which runs the highest `order` first.
+---@param list table[]
+---@return table<string, true>  the paths of the steps that these undos cover
+function handlers.add_undos(list)
+  local covered = {}
+  for _, handler in ipairs(run.handlers) do
+    local own = native.step_state(handler.path)
+    local function add(path, options, order)
+      local record = native.step_state("undo: " .. path)
+      if not options or record and record.finished then return end
+      list[#list + 1] = { path = "undo: " .. path, options = options, order = order, enclosure = handler.enclosure,
+        value = own and own.value, s = { attempt = own and own.attempts or 0, in_doubt = false } }
+    end
+    local first, last = change_range(handler.steps)
+    if first then
+      -- Between two records. An inner handler runs before the outer one, as in the run.
+      local offset = 1 / (handler.depth + 2)
+      add(handler.path .. " (stop)", stop_options(handler), (select(2, change_range(handler.rounds)) or last) + offset)
+      add(handler.path, undo_options(handler), first - offset)
+      covered[handler.path] = true
+    end
+  end
+  return covered
+end
+
+return handlers

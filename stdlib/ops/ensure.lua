@@ -1,0 +1,188 @@
+-- Ready steps. This file declares them; each one is a file of internal/ensure/steps.
+local native = ...
+
+local declare = native.internal("declare")
+local frames = native.internal("procedure/frame")
+local Target = native.internal("ensure/target")
+
+local module = declare.module("ops.ensure", "Ready steps for files, users, packages and services, with undo", {
+  doc = [[
+Each method is one step of a procedure. It changes only what differs, shows its diff in a plan, resumes without a
+question, and restores the previous state in a rollback. `uses` needs "change" for the target's module. The target needs
+`sh`, and coreutils or BusyBox.
+
+Previous content is kept on the target: in /var/lib/opshost-backups for root, in /var/tmp/opshost-backups-UID for other
+users, and beside the journal for `local`. `opshost runs --prune` deletes it. An undo stops if somebody else has changed
+the file since the step.
+
+A relative `source` starts at the procedure's file. A file is replaced by a rename, so a mount point cannot be
+written.]],
+  example = [[
+local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
+
+return procedure.define {
+  summary = "Configure the shop", api = 1, uses = { ["local"] = "change" },
+  run = function(ctx)
+    local on = ensure.on(ctx, machine)
+    on:directory("shop", { mode = "0750" })
+    on:setting("shop/shop.ini", "http.port", 8080, { create = true })
+  end,
+}]],
+})
+
+for _, entry in ipairs {
+  { "refused", "the target is not in a state that the step can work on; nothing was changed",
+    "remove the cause in the message, then plan, run or resume again" },
+  { "failed", "a command of a ready step failed on the target",
+    'repair the cause in the message, then resume; for missing permissions, connect with as_user = "root"' },
+  { "invalid", "the `validate` command rejected the new content; the file is unchanged",
+    "correct the content or its template, then resume" },
+  { "archive", "the archive is damaged or unsafe; nothing was unpacked",
+    "build or download the archive again, then resume" },
+  { "no_space", "the file system of the path or of its backup is full", "free some space on the target, then resume" },
+  { "changed", "somebody else has changed what the step manages; it was left as it is",
+    "review that change, then resume. For a rollback, first revert that change or restore the previous state by hand" },
+  { "no_backup", "the backup that an undo needs was deleted",
+    "restore the previous state by hand and resume, or abandon the run" },
+} do
+  module.error("ensure." .. entry[1], entry[2], entry[3])
+end
+
+local OWNER = {
+  { "owner", "string", "name or number; default: unchanged, or the user of the step" },
+  { "group", "string", "name or number; default: unchanged" },
+}
+local MODE = { { "mode", "string", 'octal; default: unchanged, or "0755" for a new directory' } }
+local FILE = {
+  { "mode", "string", 'octal; default: unchanged. A new file gets "0644", or "0600" if it contains a secret' },
+  { "validate", "string[]",
+    'a command that must accept the new file first; "%s" is its path: { "visudo", "-cf", "%s" }' },
+  { "sensitive", "boolean", "true: no diff is shown or recorded", default = false },
+  unpack(OWNER),
+}
+local EDIT = {
+  { "absent", "boolean", "true: remove it", default = false },
+  { "create", "boolean", "true: create a missing file", default = false },
+  unpack(FILE),
+}
+local POSITION = {
+  { "after", "string", "a Lua pattern: insert after the last matching line; default: at the end" },
+  { "before", "string", "a Lua pattern: insert before the first matching line" },
+}
+local PATH = { "path", "string", "the path on the target" }
+local SOURCE = { "source", "string", "a file of this machine" }
+local NAME = { "name", "string", "its name" }
+
+local handle = module.handle("Ensure", "The ready steps for one target")
+
+---@param kind string
+---@param doc string
+---@param params table[]
+---@param timeout string
+---@param ... table[]  the fields of its options
+local function declare_step(kind, doc, params, timeout, ...)
+  local record, fields = "Ensure" .. kind:gsub("^.", string.upper) .. "Options", {}
+  for _, list in ipairs { ... } do
+    for _, field in ipairs(list) do fields[#fields + 1] = field end
+  end
+  fields[#fields + 1] = { "name", "string", "the step's name; default: its kind, its subject and the target" }
+  fields[#fields + 1] = { "timeout", "duration", "timeout of each command or wait", default = timeout }
+  module.record(record, "Options of Ensure:" .. kind, fields)
+  params[#params + 1] = { "options", record .. "?", "options of the step" }
+  handle.method { kind, params = params, doc = doc, returns = "any", returns_doc = "a StepResult, with `changed`",
+    effect = "change", repeatable = true, waits = true, touches = "the target",
+    raises = { "ensure.refused", "ensure.failed", "ensure.changed", "ensure.no_space" },
+    run = function(...) return native.internal("ensure/steps/" .. kind)(...) end }
+end
+
+declare_step("file", "Ensure a file's content and attributes", { PATH, { "content", "string|secret", "all of it" } },
+  "60s", FILE)
+declare_step("copy", "Ensure that a file equals a local one; at most 64MiB for a container or pod", { SOURCE, PATH },
+  "10m", FILE)
+declare_step("template", "Ensure that a file equals a rendered Jinja template (ops.template)", { SOURCE, PATH }, "60s",
+  { { "vars", "any", "variables; a host of the inventory also has its own" } }, FILE)
+declare_step("directory", "Ensure a directory and its parents. An undo removes new ones only if they are empty",
+  { PATH }, "60s",
+  MODE, OWNER)
+declare_step("link", "Ensure a symbolic link; it is switched atomically",
+  { PATH, { "target", "string", "what it points to" } },
+  "60s", OWNER)
+declare_step("absent", "Ensure that a path does not exist; it is kept in the backup", { PATH }, "10m",
+  { { "recursive", "boolean", "true: also a directory that is not empty", default = false } })
+declare_step("line", "Ensure one line of a text of at most 16MiB",
+  { PATH, { "line", "string|secret", "without a line break" } }, "60s",
+  { { "match", "string", "a Lua pattern: the last matching line is replaced; with `absent`, all are removed" } },
+    POSITION, EDIT)
+declare_step("block", "Ensure the lines between two markers", { PATH, { "text", "string|secret", "the lines" } }, "60s",
+  { { "marker", "string", "identifies the block; {mark} becomes BEGIN and END", default = "# {mark} opshost" } },
+    POSITION, EDIT)
+declare_step("setting", "Ensure one value of an INI, YAML, JSON, XML, properties or shell text",
+  { PATH, { "key", "any", 'a path as in the editors of `data`: "mysqld.port"' },
+    { "value", "any", "the value, or a secret" } },
+  "60s", {
+    { "format", '"ini"|"yaml"|"json"|"xml"|"properties"|"shell"', "default: by the file's name" },
+    { "dialect", "string", "for INI, as in data.edit_ini" },
+  }, EDIT)
+declare_step("archive",
+  "Unpack a tar archive into a new or empty directory, completely or not at all. `owner` and `group`"
+  .. " apply to all members. Needs GNU tar on this machine", { SOURCE, PATH }, "10m",
+  { { "strip", "integer", "leading components to remove from each name", default = 0 } }, MODE, OWNER)
+declare_step("user", "Ensure an account. An undo removes a new one, but never its home directory", { NAME }, "60s", {
+  { "uid", "integer", "its number" },
+  { "group", "string", "its primary group; default for a new user: a group with its name" },
+  { "groups", "string[]", "supplementary groups; it stays in its others" },
+  { "home", "string", "its home directory; an existing one is not moved" },
+  { "shell", "string", "its login shell" },
+  { "comment", "string", "its full name" },
+  { "system", "boolean", "true: a new user is a system account", default = false },
+  { "create_home", "boolean", "create the home directory of a new user; default: unless `system`" },
+})
+declare_step("group", "Ensure a group of accounts", { NAME }, "60s", {
+  { "gid", "integer", "its number" },
+  { "system", "boolean", "true: a new group is a system group", default = false },
+})
+declare_step("package",
+  "Ensure packages with apt, dnf or yum. An undo removes new ones with their new dependencies, and"
+  .. " keeps their configuration and data", { { "names", "any", "a name or a list of names, without versions" } },
+  "10m", {
+  { "absent", "boolean", "true: remove them; refused if other packages need them", default = false },
+  { "update", "boolean", "true: refresh the package lists before an installation", default = false },
+})
+declare_step("service", "Ensure that a service is running or stopped, enabled or disabled", { NAME }, "60s", {
+  { "state", '"running"|"stopped"', 'default: "running", or unchanged if `enabled` is given' },
+  { "enabled", "boolean", "whether it starts at boot; default: unchanged" },
+})
+declare_step("sysctl", "Ensure a kernel parameter, now and after a reboot",
+  { NAME, { "value", "any", "a text or an integer" } },
+  "60s", { { "file", "string", "the file that keeps it", default = "/etc/sysctl.d/zz-opshost.conf" } })
+declare_step("rebooted", "Reboot a host once in this run, and wait until it is up. It has no undo", {}, "10m", {
+  { "if_exists", "string", 'reboot only if this file exists: "/run/reboot-required"' },
+  { "command", "string[]", 'default: { "reboot" }' },
+})
+
+module.record("TargetOptions", "How ready steps work on a target", {
+  { "as_user", "string", "the user of all steps; default: that of the connection" },
+  { "container", "string", "for a pod: its container" },
+  { "backups", "string", "an absolute path: the directory for backups on the target, owned by that user" },
+})
+
+module.fn { "on",
+  params = { { "ctx", "any", "the procedure's context" },
+    { "target", "any", "the module `local`, a host from ssh.connect, a container or a pod" },
+    { "options", "TargetOptions?", "user and backups" } },
+  returns = "Ensure",
+  doc = "The ready steps for a target; nothing is sent yet",
+  run = function(ctx, place, options)
+    if not ctx or not rawequal(ctx, native.internal("procedure/main").context) then
+      frames.fail("usage.argument", "ops.ensure.on: the first argument must be the `ctx` of a procedure's `run`")
+    end
+    if options.backups and not options.backups:find("^/%C+$") then
+      frames.fail("usage.argument",
+        "ops.ensure.on: `backups` must be an absolute path, got " .. native.describe(options.backups))
+    end
+    local target = Target.new(place, options)
+    return handle.new(target, "ready steps on " .. (target.name or "this machine"))
+  end,
+}
+
+return module.seal()

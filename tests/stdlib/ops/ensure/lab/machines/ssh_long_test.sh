@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# The steps on a system, over ssh with sudo; STRIDE=1 kills at every point.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/nodes.sh"
+source "$OPSHOST_SOURCE/tests/support/ready_steps.sh"
+
+there() { on node1 "$1"; }
+place="require('ssh').connect { host = '$LAB_NODE1', user = '$LAB_NODES_SSH_USER', key = '$LAB_NODES_SSH_KEY',
+  known_hosts = '$LAB_NODES_KNOWN_HOSTS', as_user = 'root' }"
+source "$OPSHOST_SOURCE/tests/stdlib/ops/ensure/lab/machines/system.sh"
+
+steps "on:rebooted { if_exists = '/run/reboot-required' }"
+run run p.lua
+exits 0 "no reboot is required"
+same "its changes" 0 "$(changes_sent)"
+finish
