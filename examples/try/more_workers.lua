@@ -1,6 +1,6 @@
 -- Gives a web service more workers: changes its configuration, then has the service read it. `make try` plans this
 -- procedure, kills it in its middle and resumes it.
-local http, machine, procedure = require "http", require "local", require "ops.procedure"
+local ensure, http, machine, procedure = require "ops.ensure", require "http", require "local", require "ops.procedure"
 
 return procedure.define {
   summary = "Give a web service more workers",
@@ -8,15 +8,10 @@ return procedure.define {
   params = { workers = procedure.param.integer { default = 8, doc = "the new number of workers" } },
   uses = { ["local"] = "change", http = "change" },
   run = function(ctx, p)
-    local function setting(name) return tonumber(machine.read_file("service.conf"):match(name .. " = (%d+)")) end
-    local service = "http://127.0.0.1:" .. setting "port"
+    local service = "http://127.0.0.1:" .. machine.read_file("service.conf"):match("port = (%d+)")
 
-    ctx:step("change the configuration", {
-      done = function() return setting "workers" == p.workers, setting "workers" end,
-      run = function()
-        machine.edit("service.conf", function(text) return (text:gsub("workers = %d+", "workers = " .. p.workers)) end)
-      end,
-    })
+    ensure.on(ctx, machine):line("service.conf", "workers = " .. p.workers,
+      { match = "^workers =", name = "change the configuration" })
     -- `done` asks the service itself. After an interruption this tells whether the reload still has to be sent.
     ctx:step("reload the service", {
       done = function()
