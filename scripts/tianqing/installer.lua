@@ -94,8 +94,8 @@ end
 local function watch(world, about, over)
   local last, due = nil, 0
   while not over.it_is do
-    if os.time() >= due then
-      due = os.time() + ops.seconds(site.times.look)
+    if ops.now() >= due then
+      due = ops.now() + ops.seconds(site.times.look)
       ops.try(function()
         local programs = world.first:read({ "sh", "-c", SHOWING }, { stdin = about.password(), accept = "any" }).stdout
         for name in programs:gmatch("[^\n]+") do over.showing[name] = true end
@@ -137,9 +137,7 @@ end
 
 -- The installer's own programs may take the password as an argument.
 local function tell_of_password(ctx, showing)
-  local names = {}
-  for name in pairs(showing) do names[#names + 1] = name end
-  table.sort(names)
+  local names = ops.table.keys(showing)
   if #names == 0 then return end
   ctx:log("change the password for the machines: it was in the process list, as an argument of "
     .. table.concat(names, ", "))

@@ -15,17 +15,10 @@ M.data = { name = "databases and big data", of = "data", roles = { "db", "bigdat
 -- From here on the kernel gives ports to whoever asks for any. After a restart they are others.
 local FIRST_RANDOM_PORT = 32768
 
-local function has(list, wanted)
-  for _, one in ipairs(list) do
-    if one == wanted then return true end
-  end
-  return false
-end
-
 --- Whether a machine is in both levels.
 function M.overlap(world)
   for _, machine in ipairs(world.app) do
-    if has(world.data, machine) then return true end
+    if ops.list.contains(world.data, machine) then return true end
   end
   return false
 end
@@ -34,8 +27,8 @@ end
 local function known_units(world, machine, level)
   local units = {}
   for _, role in ipairs(level.roles) do
-    for _, unit in ipairs(has(world[role], machine) and site.units[role] or {}) do
-      if not has(units, unit) then units[#units + 1] = unit end
+    for _, unit in ipairs(ops.list.contains(world[role], machine) and site.units[role] or {}) do
+      if not ops.list.contains(units, unit) then units[#units + 1] = unit end
     end
   end
   return units

@@ -7,13 +7,6 @@ local site = require "tianqing.site"
 
 local M = {}
 
-local function is_in(host, group)
-  for _, name in ipairs(host.groups) do
-    if name == group then return true end
-  end
-  return false
-end
-
 --- Opens the site of the cluster `target`, a host of the inventory. `groups`: instead of `site.groups`; an access point
 --- has only the group `app`. Returns a world with
 ---   app, db, bigdata   the machines of each group, as `tianqing.machine`, in the order of the inventory
@@ -35,7 +28,7 @@ function M.of_hosts(hosts, target, groups)
     local one
     if host.name == target then world.cluster = k8s.connect(host) end
     for _, role in ipairs { "app", "db", "bigdata" } do
-      if groups[role] and is_in(host, groups[role]) then
+      if groups[role] and ops.list.contains(host.groups, groups[role]) then
         one = one or machine.open(host)
         table.insert(world[role], one)
       end
