@@ -72,12 +72,12 @@ double cpu_of(const Bench& bench, const std::string& operation, int count) {
 }
 
 void report_calls(const Bench& bench, Report& report) {
-  constexpr double kMost = 0.3;
+  constexpr double kShare = 0.01;  // of the docker command's CPU time
   const auto inspected = bench.command("inspect bench-1");
   const auto listed = bench.command("ps -a");
-  report.add({"an inspect, its table made", cpu_of(bench, "inspect", 500), kMost, "ms CPU",
+  report.add({"an inspect, its table made", cpu_of(bench, "inspect", 500), kShare * inspected.cpu_ms, "ms CPU",
               Alternative{"docker inspect", inspected.cpu_ms}});
-  report.add({"a list of 20, its table made", cpu_of(bench, "list", 300), kMost, "ms CPU",
+  report.add({"a list of 20, its table made", cpu_of(bench, "list", 300), kShare * listed.cpu_ms, "ms CPU",
               Alternative{"docker ps", listed.cpu_ms}});
 }
 

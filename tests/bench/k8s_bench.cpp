@@ -30,7 +30,8 @@ Usage kubectl(const Words& words) {
 void report_first_answer(const std::string& opshost, Report& report) {
   const auto least = least_of(15, {[&] { return ours(opshost, "answer", 1).wall_ms; },
                                    [] { return kubectl({"get", "namespace", "default", "-o", "json"}).wall_ms; }});
-  report.add({"start, connect and the first answer", least[0], 30, "ms", Alternative{"kubectl", least[1]}});
+  report.add(
+      {"start, connect and the first answer", least[0], 0.42 * least[1], "ms", Alternative{"kubectl", least[1]}});
 }
 
 void report_list(const std::string& opshost, Report& report) {

@@ -86,7 +86,7 @@ int measure(const std::string& opshost) {
   const auto resume = least({opshost, "resume", "last"}, kStepFailed);
   report.add({.name = "taking on a run of 1,000 steps",
               .value = resume.wall_ms,
-              .target = 50,
+              .target = 5.5 * nothing.wall_ms,
               .unit = "ms",
               .beside = Alternative{"opshost eval 1", nothing.wall_ms}});
   std::filesystem::remove_all(folder);

@@ -64,7 +64,7 @@ void measure_start(const std::string& opshost, bool is_static, Report& report) {
   const auto& luajit = least[1];
   report.add({.name = "run an empty script, wall",
               .value = ours.wall_ms,
-              .target = is_static ? 3.0 : 12.0,
+              .target = (is_static ? 2.5 : 10.0) * luajit.wall_ms,
               .unit = "ms",
               .beside = Alternative{"luajit -e ''", luajit.wall_ms}});
   report.add({.name = "run an empty script, resident memory",
