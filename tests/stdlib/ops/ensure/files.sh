@@ -49,7 +49,7 @@ all_file_steps() {
 }
 
 files_are_right() {
-  holds "the plan is exact" grep -q '^11 changes.*the plan is exact' page
+  holds "the plan's conclusion" grep -q "^11 changes.*the plan is ${exactness:-exact}" page
   holds "it shows attributes" grep -q '0644 -> 0640' <(tr -s '\n ' ' ' <page)
   same "file" "second 640 $owner" "$(cat "$dir/motd") $(stat -c '%a %u' "$dir/motd")"
   same "directory" "755 750 $group 700" "$(stat -c %a "$dir/etc") $(stat -c '%a %g' "$dir/etc/shop") $(stat -c %a "$dir/shared")"
