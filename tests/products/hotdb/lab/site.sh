@@ -87,3 +87,6 @@ written() {
 
 # starts HOST: how often the installed version of its compute node was started.
 starts() { on "$1" 'grep -c "manager port .* is open" /usr/local/hotdb/hotdb-server/logs/hotdb.log'; }
+
+# can_switch: whether hotdb2 could take over. keepalived's checks pass only some seconds after a start.
+can_switch() { [[ $("$OPSHOST" run --inventory "$LAB_HOTDB_INVENTORY" hotdb.facts) == *"hotdb2 can take over"* ]]; }

@@ -8,6 +8,7 @@ source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 server_xml=/usr/local/hotdb/hotdb-server/conf/server.xml
 keepalived_conf=/etc/keepalived/keepalived.conf
 upgrade=(--nodes "hotdb1,hotdb2" --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)")
+wait_until can_switch
 
 # sees: what the refusal has seen, one a line, without keepalived's own check of the port, which fails some seconds later.
 sees() { grep -v check_hotdb_connect_state < <(sed -nE 's/.*does not hold, and nothing was begun; seen: "(.*)" \[procedure.refused\].*/\1/p' "$TMPDIR/stderr" | sed 's/\\"/"/g; s/; /\n/g'); }

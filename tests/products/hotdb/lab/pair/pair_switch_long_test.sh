@@ -16,6 +16,7 @@ same "confirmed rows of a client" "$confirmed" "$(written)"
 "$LAB_COMMAND" mend hotdb online-fails >/dev/null
 
 "$OPSHOST" abandon last --reason "its cause is repaired" >/dev/null
+wait_until can_switch
 procedure run pair.switch --nodes "hotdb1,hotdb2"
 exits 0 "a switch"
 same "the pair" "hotdb2 BACKUP OFF 2.5.3 MASTER ON 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"

@@ -6,6 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
 upgrade=(--nodes "hotdb1,hotdb2" --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)")
+wait_until can_switch
 long plan --inventory "$LAB_HOTDB_INVENTORY" --save plan.json hotdb.upgrade.pair "${upgrade[@]}"
 exits 10 "a saved plan"
 begin_writer
