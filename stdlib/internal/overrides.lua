@@ -84,6 +84,21 @@ local function merge(own, defaults, path, about)
   end
 end
 
+--- An __index that finds the functions of a built-in module. The module runs only when one is needed.
+---@param name string
+---@param run_built_in fun(name: string): any
+---@return fun(own: table, key: any): function?
+local function built_in_functions(name, run_built_in)
+  local built_in
+  return function(_, key)
+    -- Scripts such as ark.facts do their work when they run, so they must not run for this.
+    local source = select(2, native.find_built_in(name))
+    if type(key) ~= "string" or not source:find("\nfunction M." .. key .. "(", 1, true) then return nil end
+    built_in = built_in or run_built_in(name)
+    return built_in[key]
+  end
+end
+
 --- The module of a site's file that replaces the built-in script `name`.
 ---@param name string
 ---@param file string
@@ -104,9 +119,9 @@ function overrides.complete(name, file, own, run_built_in)
   end
   local path = name:gsub("%.", "/")
   local has_old_name = not file:find(path .. ".lua", 1, true) and not file:find(path .. "/init.lua", 1, true)
-  if has_old_name and type(own) == "table" and getmetatable(own) == nil then
-    -- Procedures that are newer than the old name call functions that such a copy cannot have.
-    setmetatable(own, { __index = run_built_in(name) })
+  if type(own) == "table" and getmetatable(own) == nil then
+    -- Newer built-in scripts call functions that a copy from an older version cannot have.
+    setmetatable(own, { __index = has_old_name and run_built_in(name) or built_in_functions(name, run_built_in) })
   end
   return own
 end

@@ -94,5 +94,8 @@ for release in cf2f6ff 8b391838; do
   exits 0 "all files of $release"
   prints $'the copy runs\n1'
   says_nothing
+  evaluates 'local answers = require "ark.answers" return answers.role("[RW]") .. " " .. type(answers.no_such)'
+  exits 0 "a copy of $release gets the functions that were added since"
+  prints "RW nil"
 done
 finish
