@@ -30,6 +30,7 @@ make_it() {
   cd "$1" || return
   make_ca ca "opshost lab CA"
   make_ca other-ca "opshost lab CA that nobody trusts"
-  make_certificate server "opshost lab server" "subjectAltName=$PKI_SERVER_NAMES\nextendedKeyUsage=serverAuth"
+  # A Swarm manager shows its server certificate to the engines, too.
+  make_certificate server "opshost lab server" "subjectAltName=$PKI_SERVER_NAMES\nextendedKeyUsage=serverAuth,clientAuth"
   make_certificate client "opshost lab client" "extendedKeyUsage=clientAuth"
 }

@@ -1,4 +1,7 @@
-"""mqadmin clusterList [-n HOST:PORT]: the brokers that the name server knows now."""
+"""mqadmin clusterList [-n HOST:PORT]: the brokers that the name server knows now.
+
+As in RocketMQ 3.x (ClusterListSubCommand, MQAdminStartup), a failure prints a stack trace and exits with 0.
+"""
 
 import json
 import socket
@@ -28,8 +31,8 @@ def main(arguments):
     try:
         brokers = ask(address)
     except OSError as error:
-        print(f"mqadmin: connect to {address} failed: {error}", file=sys.stderr)
-        return 1
+        print(f"RemotingConnectException: connect to <{address}> failed\n\tat {error}", file=sys.stderr)
+        return 0
     print(COLUMNS % ("#Cluster Name", "#Broker Name", "#BID", "#Addr", "#Version"))
     for broker in sorted(brokers, key=lambda b: (b["cluster"], b["name"], b["id"])):
         print(COLUMNS % (broker["cluster"], broker["name"], broker["id"], broker["address"], "V3_5_8"))
