@@ -1,4 +1,5 @@
 -- Finds the owner of an IP address: a container with an address of its own, or a host.
+local answers = require "ark.answers"
 local site = require "ark.site"
 
 local M = {}
@@ -8,13 +9,41 @@ local function bare(address)
   return (address:gsub("/%d+$", ""))
 end
 
---- The fixed address of a container, which it keeps while it is stopped; nil if the engine chooses one.
-function M.given(engine, container)
-  local document = engine:container(container.id):inspect()
+local function fixed_in(document)
   for _, network in pairs(document.NetworkSettings and document.NetworkSettings.Networks or {}) do
     if network.IPAMConfig and network.IPAMConfig.IPv4Address then return network.IPAMConfig.IPv4Address end
   end
   return nil
+end
+
+--- The fixed address of a container, which it keeps while it is stopped; nil if the engine chooses one.
+function M.given(engine, container)
+  if container.is_host_down then return container.last_address end
+  return fixed_in(engine:container(container.id):inspect())
+end
+
+--- The address at which a container serves: its own, or its host's if it uses the host's network; nil: unknown.
+--- `document`: of `inspect`, if the caller has it.
+function M.of(engine, container, document)
+  local _, address = next(container.addresses)
+  if address and address ~= "" then return address end
+  if container.is_host_down then return container.last_address end
+  document = document or engine:container(container.id):inspect()
+  local shares_network = document.HostConfig and document.HostConfig.NetworkMode == "host"
+  if not shares_network or container.class == "base" then return fixed_in(document) end
+  if document.Node then return document.Node.IP end
+  for _, node in ipairs(answers.swarm_nodes(engine:info())) do
+    if node.name == container.host then return node.address end
+  end
+  return nil
+end
+
+--- Whether a running container serves at this address, in any of its networks.
+function M.is_at(engine, container, address)
+  for _, has in pairs(container.addresses) do
+    if has == address then return true end
+  end
+  return M.of(engine, container) == address
 end
 
 local function of_running(containers, address)
@@ -47,10 +76,13 @@ end
 local function endpoints(engine)
   local list = {}
   for _, summary in ipairs(engine:networks()) do
-    if summary.name:find(site.vlan) then
-      for id, endpoint in pairs(engine:network(summary.name):inspect().Containers or {}) do
+    -- Swarm calls a network of the local scope "HOST/NAME".
+    local name = summary.name:match("[^/]*$")
+    if name:find(site.vlan) then
+      local key = name == summary.name and name or summary.id
+      for id, endpoint in pairs(engine:network(key):inspect().Containers or {}) do
         list[#list + 1] = { id = id, name = endpoint.Name, address = bare(endpoint.IPv4Address or ""),
-          network = summary.name }
+          network = name }
       end
     end
   end

@@ -11,6 +11,24 @@ function M.roles(text)
   return roles
 end
 
+--- For a message: what a command did instead of printing what was expected.
+function M.unexpected(command, result)
+  local line = result.stderr:match("%S[^\r\n]*") or result.stdout:match("%S[^\r\n]*")
+  return ("`%s` exited with %d and printed %s"):format(table.concat(command, " "), result.exit_code,
+    line and '"' .. line:sub(1, 200):gsub("%c", " ") .. '"' or "nothing")
+end
+
+--- The role in the output of `dbs`: "RW" or "RO"; nil: unknown. The guides show only these marks, so the port counts
+--- only if the output has both.
+function M.role(text, port)
+  local writes, reads = text:find("[RW]", 1, true), text:find("[RO]", 1, true)
+  if not (writes and reads) then return writes and "RW" or reads and "RO" or nil end
+  for line in text:gmatch("[^\n]+") do
+    if port and line:find("%f[%d]" .. port .. "%f[%D]") then return M.role(line) end
+  end
+  return nil
+end
+
 local function yes_or_no(value)
   if value == "Yes" then return true end
   return false
@@ -28,11 +46,12 @@ end
 
 --- Parses SHOW SLAVE STATUS in vertical form to {from, io, sql, lag, errno, error, connecting, log, position}; nil if
 --- the server does not replicate. `io` and `sql`: whether that thread runs. `lag`: in seconds, nil if the server does
---- not know it. `log` and `position`: how far it has applied the other server's binary log.
+--- not know it. `log` and `position`: how far it has applied the other server's binary log. The second result is true
+--- for an output that is neither empty nor a complete status.
 function M.replication(text)
   local fields = {}
   local last
-  for line in text:gmatch("[^\n]+") do
+  for line in text:gmatch("[^\r\n]+") do
     local name, value = line:match("^%s*([%w_]+): ?(.*)$")
     if name then
       fields[name], last = value, name
@@ -41,7 +60,9 @@ function M.replication(text)
     end
   end
   local io = field(fields, "Slave_IO_Running")
-  if not io then return nil end
+  if not (io and field(fields, "Slave_SQL_Running") and field(fields, "Seconds_Behind_Master")) then
+    return nil, text:find("%S") and true or nil
+  end
   local host, port = known(field(fields, "Master_Host")), known(field(fields, "Master_Port"))
   local sql_errno, io_errno = tonumber(fields.Last_SQL_Errno) or 0, tonumber(fields.Last_IO_Errno) or 0
   return {
@@ -59,17 +80,21 @@ end
 
 --- The end of a server's binary log, from SHOW MASTER STATUS in vertical form: file and position, or nil.
 function M.written(text)
-  local log, position = text:match("File: (%S+)"), text:match("Position: (%d+)")
+  local log, position = text:match("File: (%S+)"), text:match("Position: (%d+)%s")
   if log and position then return log, tonumber(position) end
   return nil
 end
 
 --- The brokers printed by `mqadmin clusterList`: a list of {cluster, name, id, address}. The id "0" is the primary.
+--- The second result is true if the text is not such a list. RocketMQ 3.x exits with 0 after a failure, too, and prints
+--- the header only after the name server has answered.
 function M.brokers(text)
-  local brokers = {}
-  for line in text:gmatch("[^\n]+") do
-    local cluster, name, id, address = line:match("^([^#%s]%S*)%s+(%S+)%s+(%d+)%s+(%S+)")
-    if cluster then brokers[#brokers + 1] = { cluster = cluster, name = name, id = id, address = address } end
+  local brokers, rows = {}, text:match("#Cluster Name[^\n]*\n(.*)$")
+  if not rows then return {}, true end
+  for line, ending in rows:gmatch("(%S[^\n]*)(\n?)") do
+    local cluster, name, id, address = line:match("^(%S+)%s+(%S+)%s+(%d+)%s+(%S+:%d+)")
+    if not cluster or ending == "" then return {}, true end
+    brokers[#brokers + 1] = { cluster = cluster, name = name, id = id, address = address }
   end
   return brokers
 end
@@ -77,7 +102,7 @@ end
 --- The ZooKeeper servers and the path in the arguments of a Swarm manager ("zk://h1:2181,h2:2181/path"); nil: none.
 function M.discovery(arguments)
   for _, argument in ipairs(arguments) do
-    local list, path = argument:match("^zk://([^/]+)(/?.*)$")
+    local list, path = argument:match("zk://([^/%s]+)(%S*)")
     if list then
       local servers = {}
       for server in list:gmatch("[^,]+") do
@@ -119,8 +144,9 @@ local function address_of(hex)
   return table.concat(bytes, ".")
 end
 
---- The default gateway in /proc/net/route; nil: there is none.
+--- The default gateway in /proc/net/route; nil: there is none. The second result is true for another text.
 function M.gateway(text)
+  if not text:find("^Iface%s.*\n$") then return nil, true end
   for destination, gateway in text:gmatch("\n%S+%s+(%x+)%s+(%x+)") do
     if destination == "00000000" then return address_of(gateway) end
   end

@@ -10,8 +10,6 @@ local M = {}
 
 local function ask_name_servers(world) return survey.brokers(world.swarm, survey.containers(world.swarm)) end
 
-local function listed(world) return ask_name_servers(world).brokers end
-
 --- The entry of a broker in the lists of the name servers; nil: none lists it. The second result is false if no name
 --- server can be asked, which says nothing about the broker.
 function M.entry_of(world, container)
@@ -24,7 +22,10 @@ end
 
 --- Whether another broker of its group runs.
 function M.other_is_listed(world, container)
-  return guards.other_broker(world.before.brokers, listed(world), container.address)
+  if container.running == false and not world.machine:runs(container.name) then return true, "it does not run" end
+  local now = ask_name_servers(world)
+  if #now.asked == 0 then return false, table.concat(now.problems, "; ") end
+  return guards.other_broker(world.before.brokers, now.brokers, container.address)
 end
 
 function M.stop(ctx, world, container)
@@ -32,7 +33,8 @@ function M.stop(ctx, world, container)
   ctx:guard(name, function() return M.other_is_listed(world, container) end, function()
     container_steps.hold_back(ctx, world.machine, container)
     container_steps.stop(ctx, world.machine, container, world.mq_grace, function()
-      return not M.entry_of(world, container), "the brokers the name servers list"
+      local entry, is_known = M.entry_of(world, container)
+      return is_known and not entry, is_known and "the brokers the name servers list" or "no name server can be asked"
     end)
   end)
 end

@@ -1,5 +1,6 @@
 -- Determines the class of a container: part of the base, control database, broker, DRDS server, other middleware, or
 -- unknown. The operator has to decide about unknown ones.
+local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 
 local M = {}
@@ -74,15 +75,58 @@ local function is_beside(name)
 end
 
 local function class_of_site(container)
-  local class = site.classes[container.name]
-  if not class then return nil end
+  local entry = site.classes[container.name]
+  if not entry then return nil end
+  if type(entry) ~= "table" then entry = { class = entry } end
   local named = M.parse_name(container.name) or {}
-  local component = container.labels[site.labels.component] or named.component
-  local product = container.labels[site.labels.product] or named.product
-  return {
-    class = class, why = "ark.site says so", component = component, product = product, number = named.number,
-    pair = class == "database" and component and M.database_of(component, product) or nil,
-  }
+  local component = entry.component or container.labels[site.labels.component] or named.component
+  local product = entry.product or container.labels[site.labels.product] or named.product
+  local class = entry.class or class_of_component(component, product)
+  local pair = class == "database" and M.database_of(component, product) or nil
+  if class == "database" and not pair then
+    return { class = "unknown", why = "it is in no pair; give it a component and a product in `classes` of ark.site" }
+  end
+  return { class = class, why = "ark.site says so", component = component, product = product, number = named.number,
+    pair = pair }
+end
+
+-- The components that the guides find by a text anywhere in the line of `docker ps`: a list of {text, component,
+-- product, is_database}. The more exact texts come first.
+local function searched_texts()
+  local list = {}
+  for _, pair in ipairs(site.databases) do
+    table.insert(list, 1, { text = pair.name, component = pair.component, product = pair.product, is_database = true })
+    list[#list + 1] = { text = pair.component, component = pair.component, is_database = true }
+  end
+  local known = site.components
+  for _, component in ipairs { known.broker, known.name_server, known.drds_server, known.drds_manager,
+    known.zookeeper, settings.components.registrator } do
+    list[#list + 1] = { text = component, component = component }
+  end
+  list[#list + 1] = { text = "zookeeper", component = known.zookeeper }
+  return list
+end
+
+-- Whether a name is this text, apart from a prefix and a number: "adha-zookeeper-1", but not "zookeeper-exporter".
+local function is_named_as(name, text) return name:find("%f[%w]" .. text:gsub("%p", "%%%0") .. "[-_.%d]*$") ~= nil end
+
+-- The class of a container whose label names no component with steps of its own; nil: nothing suggests one. `from`:
+-- {component, product} from its labels or its name, or empty.
+local function class_by_text(container, from)
+  local texts = { name = from.component or container.name, image = repository(container.image) }
+  local searched, doubt = searched_texts(), nil
+  for _, where in ipairs { "name", "image" } do
+    for _, one in ipairs(searched) do
+      local product = one.product or from.product
+      local class, pair = class_of_component(one.component, product)
+      local why = ("its %s has %s in it"):format(where, one.text)
+      if is_named_as(texts[where], one.text) and (pair or not one.is_database) then
+        return { class = class, why = why, component = one.component, product = product, pair = pair }
+      end
+      if (one.is_database or class ~= "middleware") and texts[where]:find(one.text, 1, true) then doubt = why end
+    end
+  end
+  return doubt and { class = "unknown", why = doubt .. "; say what it is in `classes` of ark.site" }
 end
 
 --- Returns {class, why, component, product, number, pair, is_kept, is_foreign}. `class` is "base", "database",
@@ -104,6 +148,11 @@ function M.of(container)
   local from = labelled.component and labelled or named
   if from then
     local class, pair = class_of_component(from.component, from.product)
+    local found = class == "middleware" and class_by_text(container, from)
+    if found and found.component ~= from.component then
+      found.number = named and named.number
+      return found
+    end
     return {
       class = class,
       why = (labelled.component and "its label" or "its name") .. " says " .. from.component,
@@ -115,8 +164,8 @@ function M.of(container)
   end
   local mark = M.base_mark(container)
   if mark then return { class = "base", why = mark } end
-  return { class = "unknown", why = "no label and no name of the platform, and nothing of the base in it",
-    is_foreign = true }
+  return class_by_text(container, {}) or { class = "unknown", is_foreign = true,
+    why = "no label and no name of the platform, and nothing of the base in it" }
 end
 
 return M

@@ -13,9 +13,14 @@ local M = {}
 
 --- The current state of a side. `engine` has to see its machine.
 function M.look(engine, side)
-  local status = ops.try(function() return engine:container(side.id):status() end, { "docker.not_found" })
+  local status, failure = ops.try(function() return engine:container(side.id):status() end,
+    { "docker.not_found", "docker.server" })
+  -- Swarm's answer for a container on a host that it does not reach.
+  local is_host_down = failure ~= nil and failure.message:find("unhealthy node", 1, true) ~= nil
+  if failure and failure.code == "docker.server" and not is_host_down then error(failure, 0) end
   return survey.database_side(engine, {
     id = side.id, name = side.container, host = side.host, running = status ~= nil and status.status == "running",
+    is_host_down = is_host_down,
   })
 end
 
@@ -124,7 +129,7 @@ end
 
 -- Whether both replication threads run and all received changes are applied.
 local function level(side)
-  if not side.server_runs then return false, side.error or "its server does not run" end
+  if not side.server_runs or side.is_unknown then return false, side.error or "its server does not run" end
   local both, seen = M.threads(side)
   local lag = side.replication and side.replication.lag
   if not both then return false, seen end
@@ -185,6 +190,7 @@ function M.may_write(world, of, partner_dead, levelled)
   if not of.other then return true, "there is no other side" end
   local other = M.look(world.swarm, of.other)
   if other.role == "RW" then return false, place(other) .. " is writable: two writable sides would diverge" end
+  if other.is_unknown then return false, place(other) .. ": " .. other.error end
   if other.role ~= "RO" then
     return partner_dead, place(other) .. " does not answer" .. (other.error and ": " .. other.error or "")
   end

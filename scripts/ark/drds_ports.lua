@@ -16,10 +16,10 @@ function M.words()
   return table.concat(words, " and ")
 end
 
---- A command that prints those ports of a node that are closed, and nothing where it cannot tell.
+--- A command that prints those ports of a node that are closed, and fails if it cannot check them.
 function M.command(address)
-  local command = { "sh", "-c", ('for port in %s; do "$@" "$port" 2>/dev/null || [ $? -ge %d ] || echo "$port"; done')
-    :format(table.concat(site.drds_ports, " "), CANNOT_TELL), "sh" }
+  local script = 'for port in %s; do "$@" "$port" || { [ $? -lt %d ] || exit 2; echo "$port"; }; done'
+  local command = { "sh", "-c", script:format(table.concat(site.drds_ports, " "), CANNOT_TELL), "sh" }
   for _, word in ipairs(site.commands.connect) do command[#command + 1] = word end
   command[#command + 1] = address
   return command
@@ -32,16 +32,17 @@ local function on_vlan(container)
   return false
 end
 
--- The DRDS-Manager, which can reach every node, or another container in the same network.
-local function find_looker(world)
-  local found
+-- The containers that may check, the best first: the DRDS-Manager, which reaches every node; then others in its
+-- network; then those on their host's network.
+local function find_lookers(world)
+  local found, on_hosts = {}, {}
   for _, container in ipairs(survey.select(survey.containers(world.swarm), { class = "middleware", running = true })) do
-    if container.host ~= world.before.node and on_vlan(container) then
-      if container.component == site.components.drds_manager then return container end
-      found = found or container
+    local list = on_vlan(container) and found or next(container.addresses) == nil and on_hosts
+    if list and container.host ~= world.before.node then
+      table.insert(list, container.component == site.components.drds_manager and 1 or #list + 1, container)
     end
   end
-  return found
+  return #found > 0 and found or on_hosts
 end
 
 local function is_open(world, looker, address, port)
@@ -53,22 +54,29 @@ local function is_open(world, looker, address, port)
   return result.exit_code == 0
 end
 
--- Returns whether all ports are open (or closed, by `wanted`), and what was seen. If they cannot be checked, it returns
--- true and says so.
-local function all_are(world, address, wanted, seen)
-  local looker = address and find_looker(world)
-  if not looker then return true, seen .. "; its ports cannot be checked" end
+-- Returns whether all ports are open (or closed, by `wanted`), and what was seen; nil: the container cannot check.
+local function check_from(world, looker, address, wanted, seen)
   local looks = ops.each(site.drds_ports, {}, function(port)
     return { open = is_open(world, looker, address, port) }
   end)
   local words, as_wanted = {}, true
   for index, port in ipairs(site.drds_ports) do
     local open = looks[index].value.open
-    if open == nil then return true, ("%s; %s cannot check its ports"):format(seen, looker.name) end
+    if open == nil then return nil end
     as_wanted = as_wanted and open == wanted
     words[index] = port .. (open and " is open" or " is closed")
   end
   return as_wanted, ("%s; of %s %s"):format(seen, address, table.concat(words, ", "))
+end
+
+-- The same from the first container that can check. If none can, the third result is true.
+local function all_are(world, address, wanted, seen)
+  for _, looker in ipairs(address and find_lookers(world) or {}) do
+    local as_wanted, text = check_from(world, looker, address, wanted, seen)
+    if as_wanted ~= nil then return as_wanted, text end
+  end
+  return false, seen .. (address and "; no middleware container on another host can check its ports"
+    or "; its address is unknown"), true
 end
 
 --- Whether all ports are open. `seen`: what else is known about the node, shown before the result.

@@ -1,5 +1,6 @@
 -- Steps for DRDS nodes. Only the console of the DRDS-Manager can remove a node from its instance and add it again. The
 -- operator does that, or a function of the site. These steps check the node's container and ports.
+local addresses = require "ark.addresses"
 local container_steps = require "ark.container_steps"
 local drds_ports = require "ark.drds_ports"
 local site = require "ark.site"
@@ -16,9 +17,7 @@ end
 -- Whether a DRDS server with this address runs anywhere in the site.
 local function runs_somewhere(world, address)
   for _, container in ipairs(drds_servers(world)) do
-    for _, has in pairs(container.addresses) do
-      if has == address then return true, container.host .. "/" .. container.name end
-    end
+    if addresses.is_at(world.swarm, container, address) then return true, container.host .. "/" .. container.name end
   end
   return false, "no running DRDS server has the address " .. address
 end

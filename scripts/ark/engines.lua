@@ -1,5 +1,5 @@
 -- All engines of a site as one, for recoveries: Swarm may be down itself. It has the methods with which this library
--- reads a site through Swarm: containers, container, networks, network.
+-- reads a site through Swarm: info, containers, container, networks, network.
 local ops = require "ops"
 local site = require "ark.site"
 
@@ -9,7 +9,8 @@ Engines.__index = Engines
 
 --- `machines`: a list from ark.machine.
 function M.open(machines)
-  return setmetatable({ machines = machines, owners = {}, answered = {}, units = {}, problems = {} }, Engines)
+  return setmetatable({ machines = machines, owners = {}, answered = {}, units = {}, problems = {}, refused = {} },
+    Engines)
 end
 
 -- Whether a machine's Docker runs. Then `self.units` has the state of its service, "none" if there is no such service.
@@ -22,15 +23,27 @@ local function docker_runs(self, machine)
   return machine.docker_ran
 end
 
+local REFUSALS = { ["docker.permission"] = true, ["docker.tls"] = true, ["docker.tls_file"] = true,
+  ["docker.api_version"] = true, ["ssh.as_user"] = true }
+
+-- Whether the fault is in our access and not in the engine, so that a restart of Docker would only do harm.
+local function is_refused(machine, failure)
+  return REFUSALS[failure.code] or ops.try(function()
+    return machine.ssh:read({ "docker", "ps", "-q" }, { as_user = site.docker.as_user, timeout = "10s" })
+  end, { "ssh.*" }) ~= nil
+end
+
 -- The result of fn(engine), and nil if the machine's Docker does not run or cannot be asked. Then `self.problems` says
--- why it could not.
+-- why it could not, and `self.refused` whether it is for lack of access.
 local function ask(self, machine, fn)
   if not docker_runs(self, machine) then return nil end
   local result, failure = ops.try(function() return fn(machine.engine) end, { "docker.*", "ssh.*" })
   if not failure then return result end
   -- Docker or the machine may have stopped since it was seen running.
   machine.docker_ran = nil
-  if docker_runs(self, machine) then self.problems[machine.name] = failure.message end
+  if docker_runs(self, machine) then
+    self.problems[machine.name], self.refused[machine.name] = failure.message, is_refused(machine, failure)
+  end
   return nil
 end
 
@@ -63,6 +76,18 @@ function Engines:containers()
   end
   self.answered = answered
   return list
+end
+
+--- The machines with Docker, as Swarm reports its nodes. Their states are those of the last list of containers.
+function Engines:info()
+  local rows = {}
+  for _, machine in ipairs(self.machines) do
+    if self.units[machine.name] ~= "none" then
+      rows[#rows + 1] = { " " .. machine.name, machine.address .. ":0" }
+      rows[#rows + 1] = { "Status", self.answered[machine.name] and "Healthy" or "Unhealthy" }
+    end
+  end
+  return { SystemStatus = rows }
 end
 
 --- The machines with Docker that did not answer then: a list of names. A machine for databases alone has no Docker.

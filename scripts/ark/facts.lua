@@ -1,12 +1,14 @@
--- opshost run ark.facts tcp://SWARM:4000: shows the state of an Ark site. Changes nothing.
-local docker = require "docker"
+-- opshost run ark.facts tcp://SWARM:4000: shows the state of an Ark site. Exit code 2: a part of it is unknown.
+-- Changes nothing.
 local ensembles = require "ark.ensembles"
 local ops = require "ops"
 local report = require "ark.report"
 local survey = require "ark.survey"
+local swarm = require "ark.swarm"
 
 local endpoint = ops.args[1] or error("where is Swarm? for example: opshost run ark.facts tcp://10.0.0.1:4000", 0)
-local engine = docker.connect(endpoint, { tls = false })
+local engine = swarm.open(endpoint)
 local site = survey.read(engine)
 site.ensembles = ensembles.read(engine, site)
 print(report.text(site))
+if report.has_unknowns(site) then os.exit(2) end

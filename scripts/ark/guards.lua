@@ -68,6 +68,7 @@ end
 
 --- Whether an ensemble keeps its quorum without the servers at the given addresses ("10.0.0.1").
 function M.quorum(ensemble, addresses)
+  if ensemble.problem then return false, ensemble.problem end
   local serving, not_serving, here = voters_elsewhere(ensemble, addresses)
   if here == 0 then return true, "none of its servers is there" end
   local voters = here + serving + #not_serving
@@ -94,6 +95,7 @@ end
 --- Whether all voters of an ensemble serve, except those at the given addresses. The rest has to be a quorum, with one
 --- leader and followers in sync with it.
 function M.whole(ensemble, addresses)
+  if ensemble.problem then return false, ensemble.problem end
   local only = ensemble.health.servers[1]
   local serving, not_serving, here = voters_elsewhere(ensemble, addresses)
   local voters = here + serving + #not_serving
@@ -120,6 +122,7 @@ local function place(side) return side.host .. "/" .. side.container end
 --- other side still runs, it also has to be up to date and connected. Afterwards a missing connection is no error.
 function M.survivor(side, goes_runs)
   if not side then return false, "the database has no other side" end
+  if side.is_unknown or side.error and not side.container_runs then return false, place(side) .. ": " .. side.error end
   if not side.container_runs then return false, place(side) .. ": its container does not run" end
   if not side.server_runs then return false, place(side) .. ": " .. (side.error or "its server does not run") end
   local problem
@@ -132,20 +135,26 @@ function M.survivor(side, goes_runs)
 end
 
 --- Whether another broker of the same group as the one at `address` ("10.0.0.1") is listed now. `known`: the brokers
---- before anything was stopped; they show its group.
+--- before anything was stopped; they show its group. On a host's network, several brokers may have this address.
 function M.other_broker(known, now, address)
-  local own
-  for _, broker in ipairs(known) do
-    if broker.address:match("^(.*):%d+$") == address then own = broker end
-  end
-  if not own then return true, "it was not listed itself" end
-  local others = {}
-  for _, broker in ipairs(now) do
-    if broker.cluster == own.cluster and broker.name == own.name and broker.address ~= own.address then
-      others[#others + 1] = broker.address
+  local function is_own(broker) return broker.address:match("^(.*):%d+$") == address end
+  local seen
+  for _, list in ipairs { known, now } do
+    for _, own in ipairs(list) do
+      local others = {}
+      for _, broker in ipairs(now) do
+        if broker.cluster == own.cluster and broker.name == own.name and not is_own(broker) then
+          others[#others + 1] = broker.address
+        end
+      end
+      if is_own(own) then
+        seen = ("other brokers of %s/%s: %s"):format(own.cluster, own.name, named(others))
+        if #others == 0 then return false, seen end
+      end
     end
   end
-  return #others > 0, ("beside it of %s/%s there is listed: %s"):format(own.cluster, own.name, named(others))
+  return seen ~= nil, seen or ("no name server lists %s, so its group is unknown; repair that with ark.recover, or "
+    .. "stop this broker by hand"):format(address or "a broker without an address")
 end
 
 --- Whether all containers have a known class.

@@ -43,22 +43,21 @@ end
 -- Exit codes of `site.commands.connect` from this one on mean that nothing was checked.
 local CANNOT_TELL = 125
 
-local function is_closed(handle, port)
+-- The result of a probe that connects to a port.
+local function probe_port(handle, port)
   local command = {}
   for _, word in ipairs(site.commands.connect) do command[#command + 1] = word end
   command[#command + 1], command[#command + 2] = "127.0.0.1", port
-  local exit_code = handle:read(command, { accept = "any" }).exit_code
-  return exit_code ~= 0 and exit_code < CANNOT_TELL
+  local result = handle:read(command, { accept = "any" })
+  local is_unknown = result.exit_code >= CANNOT_TELL
+  return { exit_code = result.exit_code, is_unknown = is_unknown, stderr = "",
+    stdout = is_unknown and answers.unexpected(command, result)
+      or ("port %s %s"):format(port, result.exit_code == 0 and "answers" or "does not answer") }
 end
 
 local function run(engine, container, command, port)
   local handle = engine:container(container.id)
-  if port and is_empty(command) then
-    if is_closed(handle, port) then
-      return { exit_code = 1, stdout = ("port %s does not answer"):format(port), stderr = "" }
-    end
-    return { exit_code = 0, stdout = "", stderr = "" }
-  end
+  if port and is_empty(command) then return probe_port(handle, port) end
   return handle:read(answers.probe_words(command), { accept = "any", timeout = probe_timeout(container) })
 end
 
@@ -78,14 +77,16 @@ local function last_line(text)
   return text:match("([^\n]+)%s*$")
 end
 
---- Returns {container, host, state, says, timed_out}. `state` is "healthy", "failing", "no probe" or "not running".
---- `says` is the last output of the probe, or why there is no result. A failure counts only after the initial delay in
---- the container's label. `port_label`: optional label with a port that stands in for a probe that says nothing.
+--- Returns {container, host, state, says, timed_out}. `state` is "healthy", "failing", "no probe", "not running" or
+--- "unknown". `says` is the last output of the probe, or why there is no result. A failure counts only after the delay
+--- in the container's label. `port_label`: optional label with a port that stands in for a probe that says nothing.
 --- `more`: optional command to run after the probe, in the same program; `said` has the result, if the probe succeeded.
 function M.check(engine, container, port_label, more)
   local check = { container = container.name, host = container.host }
   local command, port = container.labels[site.labels.probe], port_label and container.labels[port_label]
-  if not container.running then
+  if container.is_host_down then
+    check.state, check.says = "unknown", "Swarm does not reach its host"
+  elseif not container.running then
     check.state = "not running"
   elseif not command then
     check.state = "no probe"
@@ -96,10 +97,10 @@ function M.check(engine, container, port_label, more)
     check.said = both[2]
     local result, failure = ops.try(function() return run_until_due(engine, container, command, port, both[1]) end,
       { "docker.exit", "docker.timeout", "docker.not_running", "docker.not_found" })
-    check.state = result and result.exit_code == 0 and "healthy" or "failing"
+    check.state = result and (result.exit_code == 0 and "healthy" or result.is_unknown and "unknown") or "failing"
     check.says = failure and failure.message or last_line(result.stderr) or last_line(result.stdout)
     check.timed_out = failure and failure.code == "docker.timeout" or nil
-    if check.state == "healthy" and is_empty(command) then
+    if check.state == "healthy" and is_empty(command) and not port then
       check.says = "its probe is " .. command .. ", which says nothing about the server"
     end
   end

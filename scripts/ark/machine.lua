@@ -1,5 +1,6 @@
 -- One machine of the site: services through ssh, containers through its own engine. Trap: a connection to Docker's
 -- socket starts Docker. So systemd is asked first whether Docker runs.
+local answers = require "ark.answers"
 local docker = require "docker"
 local ops = require "ops"
 local service = require "ops.service"
@@ -14,10 +15,13 @@ Machine.__index = Machine
 --- Docker is stopped if it does not answer; by default that is an error.
 function M.open(host, options)
   local timeout = options and options.may_be_down
+  -- The guides use `sudo docker`. With a connection of its own, the engine cannot use up sshd's sessions for commands.
+  local is_behind_ssh = not host.vars.docker_endpoint and not (host.vars.ansible_connection or ""):find("local$")
+  local via = is_behind_ssh and ssh.connect({ host = host, socket_user = site.docker.as_user }) or nil
   return setmetatable({
     name = host.name, address = host.address, host = host, may_be_down = timeout ~= nil, handles = {},
     ssh = ssh.connect({ host = host, connect_timeout = timeout }),
-    engine = docker.connect(host, { connect_timeout = timeout }),
+    engine = docker.connect(host, { connect_timeout = timeout, via = via }),
   }, Machine)
 end
 
@@ -56,7 +60,8 @@ function M.daemons(text)
   local found = {}
   for line in text:gmatch("[^\n]+") do
     local pid, program, first = line:match("^%s*(%d+)%s+(%S+)%s*(%S*)")
-    program = program and program:match("[^/]+$")
+    -- CentOS 7 has dockerd-current and docker-latest.
+    program = program and program:match("[^/]*$"):gsub("%-current$", ""):gsub("%-latest$", "")
     if program == "dockerd" or program == "docker" and (first == "daemon" or first == "-d") then
       found[#found + 1] = pid
     end
@@ -80,7 +85,18 @@ function M.shims(text)
   return found
 end
 
-local function processes(self) return self.ssh:read({ "ps", "-eo", "pid,args", "-ww" }).stdout end
+--- The process list; nil and the problem if it lacks process 1, as it does where /proc hides other users' processes.
+function M.processes(machine)
+  local command = { "ps", "-eo", "pid,args", "-ww" }
+  local result = machine.ssh:read(command, { as_user = site.docker.as_user })
+  if result.stdout:find("\n%s*1%s.*\n$") and (result.stdout_dropped or 0) == 0 then return result.stdout end
+  return nil, ("the processes of %s are unknown: %s"):format(machine.name, answers.unexpected(command, result))
+end
+
+local function processes(self)
+  local text, problem = M.processes(self)
+  return text or error(problem, 0)
+end
 
 --- The running containers, in the format of M.shims, even without a Docker daemon.
 function Machine:shims() return M.shims(processes(self)) end
@@ -90,12 +106,12 @@ function Machine:daemons() return M.daemons(processes(self)) end
 --- Whether a kernel module is available, loaded or built in.
 function Machine:has_module(name) return self.ssh:exists("/sys/module/" .. name) ~= nil end
 
---- The first path that exists.
+local FIRST_PATH = 'IFS=; for pattern; do for path in $pattern; do [ ! -e "$path" ] || exec echo "$path"; done; done'
+
+--- The first path that exists. A path may have wildcards, and be in another account's home.
 function Machine:first_path(paths)
-  for _, path in ipairs(paths) do
-    if self.ssh:exists(path) then return path end
-  end
-  return nil
+  local result = self.ssh:read({ "sh", "-c", FIRST_PATH, "sh", unpack(paths) }, { as_user = site.docker.as_user })
+  return result.stdout:match("[^\n]+")
 end
 
 --- The handle of a container, by name. Its id is looked up once.

@@ -6,6 +6,9 @@ local site = require "ark.site"
 
 local M = {}
 
+-- Higher exit codes mean that ping did not run.
+local LAST_CODE_OF_PING = 2
+
 --- Loads the kernel module, if it was loaded before the stop. Returns whether that changed something.
 function M.load_module(ctx, machine, needed)
   if not needed then return false end
@@ -53,17 +56,21 @@ function M.witness_after_boot(containers)
 end
 
 --- Whether a container reaches its gateway, which needs the network of the containers. Returns a boolean and what was
---- seen.
+--- seen. The third result is true if the container cannot check that.
 function M.reaches_gateway(machine, container)
   local routes, state = machine:ask(container.name, site.commands.routes)
   if not routes then return false, container.name .. ": " .. state end
-  local gateway = answers.gateway(routes.stdout)
+  local gateway, is_unknown = answers.gateway(routes.stdout)
+  if is_unknown then return false, container.name .. ": " .. answers.unexpected(site.commands.routes, routes), true end
   if not gateway then return false, container.name .. " has no way out" end
   local command = {}
   for _, word in ipairs(site.commands.ping) do command[#command + 1] = word end
   command[#command + 1] = gateway
   local result, why = machine:ask(container.name, command, { accept = "any" })
   if result and result.exit_code == 0 then return true, container.name .. " pings its gateway " .. gateway end
+  if result and result.exit_code > LAST_CODE_OF_PING then
+    return false, container.name .. ": " .. answers.unexpected(command, result), true
+  end
   return false, container.name .. " does not reach its gateway " .. gateway .. (result and "" or ": " .. why)
 end
 

@@ -20,7 +20,7 @@ end
 --- The problem of one side; nil: none. A side is {container, host, container_runs, server_runs, role, replication,
 --- error}.
 function M.side_problem(side)
-  if not side.container_runs then return "its container does not run" end
+  if not side.container_runs then return side.error or "its container does not run" end
   if side.error then return side.error end
   if not side.server_runs then return "its server does not run" end
   return thread_problem(side)

@@ -1,15 +1,16 @@
 -- opshost run ark.probe tcp://SWARM:4000 [HOST | CONTAINER]: runs the health probes of a whole site, a host or a
 -- container. Exit code 0: every container runs, no probe fails, and at least one succeeded; otherwise 2. Changes
 -- nothing.
-local docker = require "docker"
 local health = require "ark.health"
 local ops = require "ops"
 local report = require "ark.report"
+local settings = require "ark.recovery.settings"
 local survey = require "ark.survey"
+local swarm = require "ark.swarm"
 
 local endpoint = ops.args[1] or error("where is Swarm? for example: opshost run ark.probe tcp://10.0.0.1:4000", 0)
 local wanted = ops.args[2]
-local engine = docker.connect(endpoint, { tls = false })
+local engine = swarm.open(endpoint)
 
 local function choose()
   local chosen, of_base = {}, 0
@@ -33,6 +34,10 @@ end
 
 -- Summarises the checks, and returns whether all is well.
 local function verdict(counts, total)
+  if counts.unknown > 0 then
+    return ("of %d containers %d are in an unknown state, %d have a failing probe and %d do not run"):format(total,
+      counts.unknown, counts.failing, counts["not running"]), false
+  end
   if counts.failing + counts["not running"] > 0 then
     return ("of %d containers %d have a failing probe and %d do not run"):format(total, counts.failing,
       counts["not running"]), false
@@ -45,8 +50,8 @@ local chosen, of_base = choose()
 if #chosen == 0 then error(why_nothing(of_base), 0) end
 
 local rows = { { "host", "container", "state", "the probe says" } }
-local counts = { healthy = 0, failing = 0, ["no probe"] = 0, ["not running"] = 0 }
-for _, check in ipairs(health.check_all(engine, chosen)) do
+local counts = { healthy = 0, failing = 0, unknown = 0, ["no probe"] = 0, ["not running"] = 0 }
+for _, check in ipairs(health.check_all(engine, chosen, settings.labels.port)) do
   rows[#rows + 1] = { check.host, check.container, check.state, check.says }
   counts[check.state] = counts[check.state] + 1
 end

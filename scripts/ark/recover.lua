@@ -1,6 +1,7 @@
 -- opshost run ark.recover --inventory FILE [--target WHAT]: finds what is broken in an Ark site and recovers it, each
 -- part by its own procedure. WHAT is what the alarm names: an address, a container, a host or a business database.
 local agendas = require "ark.recovery.agenda"
+local assumptions = require "ark.assumptions"
 local component = require "ark.recovery.component"
 local diagnosis = require "ark.recovery.diagnosis"
 local ops = require "ops"
@@ -147,6 +148,12 @@ local function require_an_answer(ctx, world, states)
   for _, state in pairs(states) do
     if state == "up" then return end
   end
+  for _, machine in ipairs(world.machines) do
+    if states[machine.name] == "unknown" then
+      ctx:refuse(("no host can be checked; no access to %s: %s"):format(machine.name,
+        world.swarm.problems[machine.name]))
+    end
+  end
   if #world.machines > 1 then
     ctx:refuse(("none of the %d hosts answers: is it the way from here?"):format(#world.machines))
   end
@@ -161,7 +168,8 @@ local function look(ctx, world)
     if world.agenda.crashed[finding.host or ""] and finding.fault == "software" then finding.fault = "crash" end
     if not world.away[finding.host or ""] then findings[#findings + 1] = finding end
   end
-  seen.findings, seen.unseen = targets.select(findings, world.target), targets.unseen(seen.unseen, world.target)
+  seen.findings = targets.select(findings, world.target)
+  seen.unseen, seen.left_alone = targets.unseen(seen.unseen, world.target)
   -- What the target needs may be among them.
   seen.others = #findings - #seen.findings
   return seen
@@ -272,9 +280,11 @@ local function conclude(ctx, world)
   end
   local broken, problems, unseen = agenda:open(seen.findings), {}, table.concat(seen.unseen, "; ")
   if #agenda.left > 0 then problems[1] = "this was left as it is, and the rest went on:\n" .. agenda:text() end
+  for _, text in ipairs(seen.left_alone or {}) do problems[#problems + 1] = text end
   if #broken > 0 then
     problems[#problems + 1] = "this is still broken:\n" .. table_of(broken)
-  elseif unseen ~= "" then
+  end
+  if unseen ~= "" then
     problems[#problems + 1] = (#problems == 0 and "nothing broken was found of " .. title .. ", but this" or "this")
       .. " could not be looked at: " .. unseen
   end
@@ -298,6 +308,7 @@ end
 
 local function run(ctx, p)
   local world, round = worlds.open(ctx), 1
+  assumptions:require(ctx, world, { "settings", "recoveries" })
   world.agenda = agendas.new()
   world.target = p.target and ctx:fact("target", function() return targets.find(ctx, world, p.target) end) or nil
   check_maintenance(ctx, world)

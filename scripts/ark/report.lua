@@ -97,16 +97,30 @@ local function ensembles(survey)
       rows[#rows + 1] = { ensemble.name, server.server, server.mode, state }
       state = ""
     end
+    if ensemble.problem then rows[#rows + 1] = { ensemble.name, nil, "unknown", ensemble.problem } end
   end
   return M.columns(rows, 4)
 end
 
 local function managers(survey)
   local rows = { { "host", "swarm manager", "state" } }
+  local down = {}
+  for _, host in ipairs(survey.hosts) do down[host.name] = not host.healthy and "HOST DOWN" end
   for _, manager in ipairs(survey.managers) do
-    rows[#rows + 1] = { manager.host, manager.container, manager.running and "runs" or "STOPPED" }
+    rows[#rows + 1] = { manager.host, manager.container, manager.running and "runs" or down[manager.host]
+      or "STOPPED" }
   end
   return M.columns(rows, 3)
+end
+
+--- Whether a container or the output of a command was not recognised.
+function M.has_unknowns(survey)
+  local found = unknown(survey) ~= nil or survey.brokers.is_unknown
+  for _, ensemble in ipairs(survey.ensembles) do found = found or ensemble.problem end
+  for _, pair in ipairs(survey.databases) do
+    for _, side in ipairs(pair.sides) do found = found or side.is_unknown end
+  end
+  return found and true or false
 end
 
 --- The whole survey, without empty sections.

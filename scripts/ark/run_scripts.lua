@@ -1,116 +1,39 @@
 -- The run scripts that the deployment left on the control host: for each container the `docker run` that made it. Their
 -- variables have passwords, so no script and no variable may get into the journal.
 local container_class = require "ark.container_class"
+local docker_run = require "ark.docker_run"
 local secret = require "ops.secret"
 local shell_words = require "ark.shell_words"
 local site = require "ark.site"
 
 local M = {}
 
--- Options of `docker run` without a value; `false`: they do not concern the container itself.
-local FLAGS = { ["-d"] = false, ["--detach"] = false, ["-t"] = "tty", ["--tty"] = "tty", ["-i"] = false,
-  ["--interactive"] = false, ["-it"] = "tty", ["-itd"] = "tty", ["--init"] = "init" }
+M.CONSTRAINTS = docker_run.CONSTRAINTS
 
--- Options with a value, by the field that gets it. Lists and maps are added to.
-local OPTIONS = {
-  ["-l"] = "labels", ["--label"] = "labels", ["-e"] = "env", ["--env"] = "env", ["-v"] = "volumes",
-  ["--volume"] = "volumes", ["--restart"] = "restart", ["--name"] = "name", ["--net"] = "network",
-  ["--network"] = "network", ["--ip"] = "ip", ["--memory"] = "memory", ["-m"] = "memory", ["--cpus"] = "cpus",
-  ["-h"] = "hostname", ["--hostname"] = "hostname", ["-u"] = "as_user", ["--user"] = "as_user", ["-w"] = "cwd",
-  ["--workdir"] = "cwd", ["--entrypoint"] = "entrypoint",
-}
-
-local UNITS = { b = 1, k = 1024, m = 1024 ^ 2, g = 1024 ^ 3, t = 1024 ^ 4 }
-
-local function bytes(text)
-  local number, unit = text:match("^(%d+)(%a?)$")
-  return number and UNITS[(unit == "" and "b" or unit):lower()] * tonumber(number)
-end
-
---- Swarm chooses a host by variables such as "constraint:nodetype==drds", and keeps them in labels.
-M.CONSTRAINTS = "com.docker.swarm.constraints"
-local CHOICES = { affinity = "com.docker.swarm.affinities", constraint = M.CONSTRAINTS }
-
--- Swarm's labels are lists in JSON, and all their rules count.
-local function add_label(spec, name, text)
-  local is_list = name == CHOICES.affinity or name == CHOICES.constraint
-  local known = is_list and (spec.labels[name] or ""):match("^%[(.+)%]$")
-  local more = known and (text == "[]" and "" or text:match("^%[(.+)%]$"))
-  spec.labels[name] = more and ("[%s%s%s]"):format(known, more == "" and "" or ",", more) or text
-end
-
-local function add_variable(spec, text)
-  local choice, rule = text:match("^(%a+):(.*)$")
-  if CHOICES[choice] then
-    add_label(spec, CHOICES[choice], ('["%s"]'):format((rule:gsub('["\\]', "\\%0"))))
-    return
-  end
-  local name, value = text:match("^([^=]+)=(.*)$")
-  if not name then error("the variable " .. text .. " has no value there", 0) end
-  spec.env[name] = value
-end
-
-local function set(spec, field, value)
-  if field == "labels" then
-    local name, text = value:match("^([^=]+)=(.*)$")
-    add_label(spec, name or value, text or "")
-  elseif field == "env" then
-    add_variable(spec, value)
-  elseif field == "volumes" then
-    spec.volumes[#spec.volumes + 1] = value
-  elseif field == "memory" then
-    spec.memory = bytes(value) or error("--memory " .. value .. " is no size", 0)
-  elseif field == "entrypoint" then
-    spec.entrypoint = { value }
-  else
-    spec[field] = field == "cpus" and tonumber(value) or value
-  end
-end
-
--- The words behind "docker run"; nil: the command is another one.
+-- The position of the first word after "docker run"; nil: the command is another one.
 local function run_words(words)
   for index = 1, #words - 1 do
-    if words[index]:match("[^/]*$") == "docker" and words[index + 1] == "run" then return index + 2 end
+    local verb = words[index + 1] == "container" and index + 2 or index + 1
+    if words[index]:match("[^/]*$") == "docker" and words[verb] == "run" then return verb + 1 end
   end
   return nil
 end
 
-local function parse_options(words, at)
-  local spec = { labels = {}, env = {}, volumes = {} }
-  while words[at] and words[at]:sub(1, 1) == "-" do
-    local option, value = words[at]:match("^(%-%-[^=]+)=(.*)$")
-    option = option or words[at]
-    if FLAGS[option] ~= nil then
-      if FLAGS[option] then spec[FLAGS[option]] = true end
-    else
-      local field = OPTIONS[option] or error("the option " .. option .. " of `docker run` is not understood", 0)
-      if not value then
-        at = at + 1
-        value = words[at] or error(option .. " has no value", 0)
-      end
-      set(spec, field, value)
-    end
-    at = at + 1
-  end
-  return spec, at
-end
-
---- Parses a run script to options of `Engine:create`; nil if it has no `docker run`. Raises a text for what is not
---- understood.
-function M.parse(text)
+--- Parses each `docker run` of a script to options of `Engine:create`. Raises a text for what is not understood.
+function M.parse_all(text)
+  local specs = {}
   for _, words in ipairs(shell_words.commands(text)) do
     local at = run_words(words)
-    if at then
-      local spec, behind = parse_options(words, at)
-      spec.image = words[behind] or error("`docker run` names no image", 0)
-      for index = behind + 1, #words do
-        spec.command = spec.command or {}
-        spec.command[#spec.command + 1] = words[index]
-      end
-      return spec
-    end
+    if at then specs[#specs + 1] = docker_run.options(words, at) end
   end
-  return nil
+  return specs
+end
+
+--- The same for a script of one container; nil if it has no `docker run`.
+function M.parse(text)
+  local specs = M.parse_all(text)
+  if #specs > 1 then error(("it makes %d containers; give each a script of its own"):format(#specs), 0) end
+  return specs[1]
 end
 
 local function is_password_name(name)
@@ -207,6 +130,19 @@ function M.host_in(path, hosts)
   return nil
 end
 
+-- The named containers of one file: a list of {name, spec, problem}.
+local function scripts_in(text)
+  local scripts, ok, specs = {}, pcall(M.parse_all, text)
+  for _, spec in ipairs(ok and specs or {}) do
+    if spec.name then scripts[#scripts + 1] = { name = spec.name, spec = spec } end
+  end
+  if ok and #specs > 0 then return scripts end
+  for name in ("\n" .. text):gsub("\n%s*#[^\n]*", ""):gmatch("%-%-name[= ]['\"]?([%w_.-]+)") do
+    scripts[#scripts + 1] = { name = name, problem = ok and "it has no plain `docker run`" or tostring(specs) }
+  end
+  return scripts
+end
+
 --- The scripts of all containers: a list of {name, path, host, spec, problem}. `host`: of the folder that it is in, nil
 --- if that is named after none; `problem`: why there is no `spec`. Nil and the reason if they cannot be read.
 function M.read(world)
@@ -224,23 +160,25 @@ function M.read(world)
   end
   local scripts = {}
   for _, file in ipairs(files_in(result.stdout)) do
-    local ok, spec = pcall(M.parse, file.content)
-    local name = ok and spec and spec.name or file.content:match("%-%-name[= ]['\"]?([%w_.-]+)")
-    if name then
-      scripts[#scripts + 1] = {
-        name = name, path = file.path,
-        host = M.host_in(file.path:sub(#control.host.vars.run_scripts + 1), world.machines), spec = ok and spec or nil,
-        problem = not ok and tostring(spec) or nil,
-      }
+    local host = M.host_in(file.path:sub(#control.host.vars.run_scripts + 1), world.machines)
+    for _, script in ipairs(scripts_in(file.content)) do
+      script.path, script.host = file.path, host
+      scripts[#scripts + 1] = script
     end
   end
   return scripts
 end
 
+-- False for a container that is recognised only by its image or a text in its name, such as a registrator.
+local function is_of_platform(container)
+  return container.component ~= nil
+    and (container_class.parse_name(container.name) or container.labels[site.labels.component]) ~= nil
+end
+
 -- Whether a script may make a container on this host. Those of the platform may have moved since; others, such as the
 -- base, have the same name on each host, and a script of their own there.
 local function is_for(script, host)
-  return script.host == nil or script.host == host or M.container(script, script.host).component ~= nil
+  return script.host == nil or script.host == host or is_of_platform(M.container(script, script.host))
 end
 
 --- The script of one container on this host; nil and the reason if there is none.
@@ -275,14 +213,15 @@ end
 
 -- What a container is, whatever the deployment task that made it. A snapshot has no number, but the name does.
 local function part(container)
-  local number = container.number or (container_class.parse_name(container.name) or {}).number
-  return ("%s/%s/%s"):format(container.component or container.name, container.product or "", number or "")
+  local named = container_class.parse_name(container.name) or {}
+  return ("%s/%s/%s"):format(named.component or container.component or container.name, container.product or "",
+    container.number or named.number or "")
 end
 
 -- Whether a container exists. Those of the platform may have moved to another host with a newer task; others, such as
 -- the base, have the same name on each host.
 local function is_there(there, container)
-  if container.component then return there[container.name] or there[part(container)] end
+  if is_of_platform(container) then return there[container.name] or there[part(container)] end
   return there[container.host and container.host .. "/" .. container.name or container.name]
 end
 
@@ -296,7 +235,7 @@ end
 local function latest(containers)
   local list, place = {}, {}
   for _, container in ipairs(containers) do
-    local key = container.component and part(container) or (container.host or "") .. "/" .. container.name
+    local key = is_of_platform(container) and part(container) or (container.host or "") .. "/" .. container.name
     local known = place[key]
     if not known then
       list[#list + 1], place[key] = container, #list + 1
@@ -316,24 +255,29 @@ function M.lost(world, containers)
   local there, lost = {}, {}
   for _, container in ipairs(containers) do
     there[container.name], there[container.host .. "/" .. container.name] = true, true
-    if container.component then there[part(container)] = true end
+    if is_of_platform(container) then there[part(container)] = true end
   end
   for _, script in ipairs(scripts) do
     local container = M.container(script, script.host)
+    for _, machine in ipairs(script.spec and script.spec.network == "host" and world.machines or {}) do
+      if machine.name == script.host then container.address = machine.address end
+    end
     if not is_there(there, container) then lost[#lost + 1] = container end
   end
   return latest(lost)
 end
 
---- The paths of all scripts that make this container, those of older tasks included.
+--- The paths of all scripts that make this container, those of older tasks included. The second result is one of them
+--- that also makes another container.
 function M.paths(world, container)
-  local paths = {}
+  local paths, of_others, shared = {}, {}, nil
   for _, script in ipairs(M.read(world) or {}) do
     local other = M.container(script, script.host)
-    local is_same = other.component and part(other) == part(container)
-    if is_same or other.name == container.name then paths[#paths + 1] = script.path end
+    local is_same = is_of_platform(other) and part(other) == part(container) or other.name == container.name
+    if is_same then paths[#paths + 1] = script.path else of_others[script.path] = true end
   end
-  return paths
+  for _, path in ipairs(paths) do shared = of_others[path] and path or shared end
+  return paths, shared
 end
 
 return M

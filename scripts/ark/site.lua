@@ -1,5 +1,5 @@
--- Settings of an Ark site: names, classes, orders and commands. To change them, copy this file to
--- /etc/opshost/scripts/ark/site.lua and edit the copy, which then replaces this one.
+-- Settings of an Ark site: names, classes, orders and commands. To change some, return them from
+-- /etc/opshost/scripts/ark/site.lua.
 local site = {}
 
 -- Labels of the platform's containers. They take precedence over names.
@@ -22,7 +22,8 @@ site.base = {
   names = { "ovs", "vlan", "registry" },
 }
 -- Classes of containers that have neither a label nor a known name: name -> "base", "database", "broker",
--- "drds_server", "middleware". An entry overrides labels and names.
+-- "drds_server", "middleware"; or name -> { component = "ark-metadb", product = "ark" }. An entry overrides labels,
+-- names and images.
 site.classes = {}
 -- Stop order of the base. Containers that provide the network stop last and start first.
 site.base_stop_order = { "swarm", "networkplugin", "vlan", "openvswitch", "ovs" }
@@ -54,10 +55,12 @@ site.components = {
 }
 -- Middleware that starts before the rest, in this order.
 site.middleware_first = { "zk", "middleware-mq-deploy-namesrv" }
--- Swarm managers are base containers with this name and command. `count`: their number in a site.
+-- Swarm managers are base containers with this name or command. `count`: their number in a site.
 site.swarm_manager = { name = "swarm-manager", command = "manage", count = 3 }
 -- Port of the Swarm managers, unless the inventory's variable `swarm` ("HOST:PORT") sets it.
 site.swarm_port = 4000
+-- For a Swarm with TLS: a folder on this machine with ca.pem, cert.pem and key.pem. Also a variable of the inventory.
+site.swarm_cert_path = false
 
 -- Ports that are open while a DRDS node serves.
 site.drds_ports = { 3306, 3406 }
@@ -69,14 +72,22 @@ site.docker_users = { "kubelet" }
 -- Kernel module of Open vSwitch. If it was loaded before the stop, it is loaded again before the base starts.
 site.network_module = "openvswitch"
 
--- Files that exist only on a client node, which is more than a machine with containers.
-site.client_node = { "/home/admin/ark/conf/ark.properties", "/home/admin/registry" }
+-- Files that exist only on a client node, which is more than a machine with containers. * is any text.
+site.client_node = {
+  "/home/*/ark*/conf/ark.properties", "/home/*/ark*/bin/ark.properties", "/root/ark*/*/ark.properties",
+  "/home/admin/registry",
+}
 
 -- Classes of containers that must not start with Docker after maintenance. Their restart policy is "no" meanwhile.
 site.held_back = { database = true, broker = true, drds_server = true }
 
 -- Port of the middleware's ZooKeeper in each of its containers. Swarm's port is in the arguments of its managers.
 site.zookeeper_port = 2188
+-- The ZooKeeper containers of each product are one ensemble. This is the product of the middleware's.
+site.zookeeper_product = "middleWare"
+-- Ports of other ensembles, such as ADHA's, by the name that ark.facts shows. Default: the container's variable
+-- zookeeper.port, or 2181.
+site.zookeeper_ports = {}
 
 -- Lua pattern for the names of networks whose containers have addresses of their own.
 site.vlan = "^vlan%d+$"

@@ -1,9 +1,9 @@
 -- Connects both procedures to the site: the machine itself through its engine and ssh, everything else through a Swarm
 -- manager on another machine.
-local docker = require "docker"
 local machine = require "ark.machine"
 local ops = require "ops"
 local site = require "ark.site"
+local swarm = require "ark.swarm"
 
 local M = {}
 
@@ -28,13 +28,14 @@ function M.find_swarm(hosts, target)
     if host.name ~= target.name then others[#others + 1] = host end
   end
   local looks = ops.each(others, {}, function(host)
-    return docker.connect(("tcp://%s:%s"):format(host.address, port_of(host)), { tls = false, connect_timeout = "3s" })
-      :alive()
+    local manager = swarm.connect(("tcp://%s:%s"):format(host.address, port_of(host)), host, "3s")
+    return { failure = swarm.failure_of(manager) }
   end)
   for index, host in ipairs(others) do
     local endpoint = ("tcp://%s:%s"):format(host.address, port_of(host))
-    if looks[index].value then return endpoint end
-    tried[#tried + 1] = endpoint
+    local failure = looks[index].value.failure
+    if not failure then return endpoint end
+    tried[#tried + 1] = endpoint .. (failure.code ~= "docker.unreachable" and " (" .. failure.message .. ")" or "")
   end
   return nil, table.concat(tried, ", ")
 end
@@ -47,7 +48,7 @@ function M.open(ctx, hosts, name, given)
     local found, tried = M.find_swarm(hosts, target)
     return found or ctx:refuse("no Swarm manager on another host answers", tried)
   end)
-  return { machine = machine.open(target), swarm = docker.connect(endpoint, { tls = false }) }
+  return { machine = machine.open(target), swarm = swarm.connect(endpoint, target) }
 end
 
 return M

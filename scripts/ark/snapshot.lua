@@ -35,16 +35,15 @@ local function networks(document, container)
 end
 
 --- A container of ark.survey with what only its engine knows: {id, host, name, class, why, component, product, pair,
---- labels, running, status, policy, mounts, address, networks}. `address` is its fixed one if it does not run.
+--- labels, running, status, policy, mounts, address, networks}. `address`: see `of` in ark.addresses.
 function M.describe(swarm, container)
   local document = swarm:container(container.id):inspect()
-  local _, address = next(container.addresses)
-  if not address or address == "" then address = addresses.given(swarm, container) end
   return {
     id = container.id, host = container.host, name = container.name, class = container.class, why = container.why,
     component = container.component, product = container.product, pair = container.pair, labels = container.labels,
     running = container.running, status = container.status, policy = M.policy(document), mounts = mounts(document),
-    address = address, networks = networks(document, container),
+    address = addresses.of(swarm, container, document), networks = networks(document, container),
+    is_manager = survey.have_manager({ container }) or nil,
   }
 end
 
@@ -75,8 +74,12 @@ end
 --- Returns {node, machine, primary_manager, containers, databases, brokers, managers, ensembles, drds}. `containers`
 --- has only those of the machine; the other fields describe the whole site.
 function M.take(swarm, machine)
-  local found = survey.read(swarm)
-  local node = node_of(found.hosts, machine)
+  local node, listed = node_of(survey.hosts(swarm), machine), {}
+  for _, container in ipairs(survey.containers(swarm)) do
+    -- An earlier stop has the containers of a host whose Docker is stopped.
+    if container.host ~= node or not container.is_host_down then listed[#listed + 1] = container end
+  end
+  local found = survey.read(swarm, listed)
   local of_node = survey.select(found.containers, { host = node })
   local looks = ops.each(of_node, {}, function(container) return M.describe(swarm, container) end)
   local containers = {}

@@ -34,7 +34,8 @@ local function by_host_and_name(a, b)
 end
 
 --- All containers of the site, running or not: a list of {id, host, name, image, command, labels, addresses, status,
---- running}, with the fields of ark.container_class (class, why, component, product, number, pair).
+--- running}, with the fields of ark.container_class (class, why, component, product, number, pair). For a host that
+--- Swarm does not reach, it lists the last known states: these containers have `is_host_down`, and cannot be inspected.
 function M.containers(engine)
   local only_host
   local list = {}
@@ -46,6 +47,10 @@ function M.containers(engine)
       labels = summary.labels, addresses = summary.addresses, status = summary.status,
       running = summary.status == "running",
     }
+    if summary.description == "Host Down" then
+      container.is_host_down, container.status, container.running = true, "host down", false
+      container.last_address = summary.all_addresses[1]
+    end
     for key, value in pairs(container_class.of(container)) do container[key] = value end
     list[#list + 1] = container
   end
@@ -103,40 +108,59 @@ function M.ask_in_turn(engine, container, commands)
   return results
 end
 
--- A control database has only one server, so take the first port.
 local function role_in(text)
-  local _, role = next(answers.roles(text))
-  return role
+  return answers.role(text, table.concat(site.commands.database_client, " "):match("%d+"))
+end
+
+local STATUS = "SHOW SLAVE STATUS\\G"
+-- Exit codes of a shell for a program that it cannot start.
+local NOT_STARTED = { [126] = true, [127] = true }
+
+-- `dbs` may succeed without a server, so the client's failure decides.
+local function is_down(engine, container, status)
+  if status.stderr:find("ERROR 200[23]") then return true end
+  local processes = M.ask(engine, container, site.commands.database_processes)
+  return processes ~= nil and processes.exit_code == 1
+end
+
+-- Why the client's output says nothing about replication; nil: it does. A server without replication prints nothing,
+-- and so does a client that ignores -e.
+local function status_problem(engine, container, status)
+  if status.exit_code ~= 0 then return "its replication could not be asked: " .. status.stderr:gsub("%s+$", "") end
+  local replication, is_unknown = answers.replication(status.stdout)
+  if replication then return nil end
+  if is_unknown then return answers.unexpected(M.client(STATUS), status) end
+  local command = M.client("SELECT 6 * 7")
+  local result, problem = M.ask(engine, container, command)
+  return problem or not result.stdout:find("42", 1, true) and answers.unexpected(command, result) or nil
 end
 
 --- The state of one side of a control database: role, whether its server runs, replication. A server that does not
---- answer is no error; the reason is in `error`. `more`: another command for its container; `said` has the result, if
---- it was run.
+--- answer is no error; the reason is in `error`. `is_unknown`: the output of its tools was not recognised. `more`:
+--- another command for its container; `said` has the result, if it was run.
 function M.database_side(engine, container, more)
   local side = {
     container = container.name, host = container.host, id = container.id, container_runs = container.running,
-    server_runs = false,
+    server_runs = false, error = container.is_host_down and "Swarm does not reach its host" or nil,
   }
   if not container.running then return side end
-  local results, problem = M.ask_in_turn(engine, container,
-    { site.commands.database_role, M.client("SHOW SLAVE STATUS\\G"), more })
+  local results, problem = M.ask_in_turn(engine, container, { site.commands.database_role, M.client(STATUS), more })
   local roles, status = unpack(results or {})
   if not roles then
     side.error = problem
     -- Replication may block (during STOP SLAVE), but the role is still needed to judge the pair: ask for it alone.
     roles = M.ask(engine, container, site.commands.database_role)
-    side.server_runs = roles ~= nil and roles.exit_code == 0
-    if side.server_runs then side.role = role_in(roles.stdout) end
+    side.role = roles and roles.exit_code == 0 and role_in(roles.stdout) or nil
+    side.server_runs = side.role ~= nil
     return side
   end
-  if roles.exit_code ~= 0 then return side end
-  side.server_runs = true
-  side.role = role_in(roles.stdout)
-  if status.exit_code ~= 0 then
-    side.error = "its replication could not be asked: " .. status.stderr:gsub("%s+$", "")
-    return side
-  end
-  side.replication, side.said = answers.replication(status.stdout), results[3]
+  if roles.exit_code ~= 0 and not NOT_STARTED[roles.exit_code] then return side end
+  if status and status.exit_code ~= 0 and is_down(engine, container, status) then return side end
+  side.server_runs, side.role = status ~= nil, status and role_in(roles.stdout)
+  side.error = not side.role and "its role is unknown: " .. answers.unexpected(site.commands.database_role, roles)
+    or status_problem(engine, container, status)
+  side.is_unknown = side.error and true
+  if status then side.replication, side.said = answers.replication(status.stdout), results[3] end
   return side
 end
 
@@ -159,7 +183,8 @@ end
 
 --- Asks all running name servers for their brokers. Returns {brokers, asked, problems}. A broker counts if any server
 --- lists it, because a name server that lost its brokers still answers. If not all list it, `everywhere` is false,
---- which is also a problem. `said`: what servers have answered already, by the id of their container.
+--- which is also a problem. `said`: what servers have answered already, by the id of their container. `is_unknown`: a
+--- running name server gave no list.
 function M.brokers(engine, containers, said)
   local servers = M.select(containers, { component = site.components.name_server, running = true })
   local report = { brokers = {}, asked = {}, problems = {} }
@@ -167,13 +192,18 @@ function M.brokers(engine, containers, said)
   local results = ops.each(servers, {}, function(server)
     local result, problem = said and said[server.id], nil
     if not result then result, problem = M.ask(engine, server, site.commands.brokers) end
-    if not result or result.exit_code ~= 0 then return { problem = problem or result.stderr:gsub("%s+$", "") } end
-    return { brokers = answers.brokers(result.stdout) }
+    if not result then return { problem = problem } end
+    local brokers, is_unknown = answers.brokers(result.stdout)
+    if result.exit_code ~= 0 or is_unknown then
+      return { problem = answers.unexpected(site.commands.brokers, result) }
+    end
+    return { brokers = brokers }
   end)
   for index, server in ipairs(servers) do
     local answer = results[index].value
     if answer.problem then
       report.problems[#report.problems + 1] = server.name .. ": " .. answer.problem
+      report.is_unknown = true
     else
       report.asked[#report.asked + 1] = server.name
       for _, broker in ipairs(answer.brokers) do
@@ -196,7 +226,9 @@ function M.brokers(engine, containers, said)
 end
 
 local function is_manager(container)
-  return container.class == "base" and container.name:find(site.swarm_manager.name, 1, true) ~= nil
+  if container.class ~= "base" then return false end
+  return container.is_manager or container.name:find(site.swarm_manager.name, 1, true) ~= nil
+    or (container.command or ""):find("swarm " .. site.swarm_manager.command, 1, true) ~= nil
 end
 
 --- Whether one of the containers is a Swarm manager.
@@ -213,7 +245,7 @@ function M.managers(engine, containers)
   local managers = {}
   for _, container in ipairs(containers) do
     if is_manager(container) then
-      local document = engine:container(container.id):inspect()
+      local document = container.is_host_down and {} or engine:container(container.id):inspect()
       local servers, path = answers.discovery(document.Args or {})
       managers[#managers + 1] = {
         container = container.name, host = container.host, running = container.running, servers = servers, path = path,
@@ -227,8 +259,9 @@ end
 function M.hosts(engine) return answers.swarm_nodes(engine:info()) end
 
 --- The whole site: {hosts, containers, databases, brokers, managers}. For ZooKeeper see ark.ensembles.
-function M.read(engine)
-  local containers = M.containers(engine)
+--- `containers`: from M.containers, if the caller has them.
+function M.read(engine, containers)
+  containers = containers or M.containers(engine)
   local survey = { containers = containers }
   ops.group(function(group)
     group:spawn(function() survey.hosts = M.hosts(engine) end)

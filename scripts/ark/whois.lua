@@ -1,13 +1,13 @@
 -- opshost run ark.whois tcp://SWARM:4000 ADDRESS: shows the owner of an IP address. Changes nothing.
 local addresses = require "ark.addresses"
-local docker = require "docker"
 local ops = require "ops"
 local report = require "ark.report"
 local survey = require "ark.survey"
+local swarm = require "ark.swarm"
 
 local endpoint, address = ops.args[1], ops.args[2]
 if not address then error("which address? for example: opshost run ark.whois tcp://10.0.0.1:4000 10.0.1.42", 0) end
-local engine = docker.connect(endpoint, { tls = false })
+local engine = swarm.open(endpoint)
 local known = { containers = survey.containers(engine), hosts = survey.hosts(engine) }
 
 local rows = { { "what", "host", "name", "state", "network" } }

@@ -1,6 +1,7 @@
 -- opshost run ark.maintenance.start --inventory FILE --target HOST: brings a host back after ark.maintenance.stop. The
 -- journal of that stop says what to restore, and which side of a database was writable. Each step first checks whether
 -- it is already done, because Docker starts containers by itself, in any order.
+local assumptions = require "ark.assumptions"
 local broker_steps = require "ark.broker_steps"
 local comparison = require "ark.maintenance.comparison"
 local container_steps = require "ark.container_steps"
@@ -44,6 +45,9 @@ local function check_other(ctx, world, of)
   if not of.other or of.other.host == of.side.host then return false end
   local state = ctx:fact("the other side of " .. name, function()
     local other = database_steps.look(world.swarm, of.other)
+    if other.is_unknown then
+      ctx:refuse(("%s may be writable: %s; see ark.doctor"):format(other.container, other.error))
+    end
     local own = database_steps.look_here(world, of)
     return { role = other.role, own = own.role }
   end)
@@ -183,6 +187,7 @@ end
 local function run(ctx, p)
   local world = site_access.open(ctx, ctx:fact("hosts", inventory.hosts), p.target, p.swarm)
   local stop = ctx:fact("the stop", function() return stop_of(ctx, p.target) end)
+  assumptions:require(ctx, world, { "settings", "sudo", "host tools" })
   world.before, world.decided = stop.before, stop.decided
   world.grace, world.mq_grace = p.grace, p.mq_grace
   world.sides = sides_in_order(world)

@@ -1,5 +1,6 @@
 -- opshost run ark.maintenance.stop --inventory FILE --target HOST: takes one host out of an Ark site for maintenance.
 -- Stops nothing on any other host. The run's journal records what ran; ark.maintenance.start reads it.
+local assumptions = require "ark.assumptions"
 local broker_steps = require "ark.broker_steps"
 local container_steps = require "ark.container_steps"
 local database_steps = require "ark.database_steps"
@@ -45,14 +46,6 @@ end
 
 -- Checks ------------------------------------------------------------------------------------------------------------
 
-local function ensemble_now(world, name)
-  local found = { managers = world.before.managers, containers = survey.containers(world.swarm) }
-  for _, ensemble in ipairs(ensembles.read(world.swarm, found)) do
-    if ensemble.name == name then return ensemble end
-  end
-  return nil
-end
-
 local function addresses_of_machine(world)
   local list = { world.machine.address, world.machine.name }
   for _, container in ipairs(world.before.containers) do list[#list + 1] = container.address end
@@ -65,11 +58,17 @@ local function managers_hold(world, judge)
   return judge(survey.managers(world.swarm, survey.containers(world.swarm)), world.before.node, here)
 end
 
--- `judge`: guards.quorum or guards.whole.
+-- `judge`: guards.quorum or guards.whole. `name`: "swarm", or "middleware" for all ensembles in containers.
 local function ensemble_holds(world, name, judge)
-  local ensemble = ensemble_now(world, name)
-  if not ensemble then return true, "the site has no such ensemble" end
-  return judge(ensemble, addresses_of_machine(world))
+  local found = name == "swarm" and { managers = world.before.managers, containers = {} }
+    or { managers = {}, containers = survey.containers(world.swarm) }
+  local texts = {}
+  for index, ensemble in ipairs(ensembles.read(world.swarm, found)) do
+    local holds, seen = judge(ensemble, addresses_of_machine(world))
+    texts[index] = (ensemble.name ~= name and ensemble.name .. ": " or "") .. seen
+    if not holds then return false, texts[index] end
+  end
+  return true, #texts > 0 and table.concat(texts, "; ") or "the site has no such ensemble"
 end
 
 local function check_site(ctx, world)
@@ -245,17 +244,17 @@ end
 
 -- The middleware to stop: containers that others need come last, the reverse of the start.
 local function middleware(world)
-  local first, last = {}, {}
+  local first, last, places = {}, {}, { [site.components.zookeeper] = 0 }
+  for index, component in ipairs(site.middleware_first) do places[component] = index end
   for _, container in ipairs(snapshot.of_class(world.before, "middleware")) do
-    local place
-    for index, component in ipairs(site.middleware_first) do
-      if container.component == component then place = index end
-    end
     if not world.excluded[container.name] and container.running then
-      local list = place and last or first
-      list[#list + 1] = container
+      table.insert(places[container.component] and last or first, container)
     end
   end
+  table.sort(last, function(one, other)
+    if one.component ~= other.component then return places[one.component] > places[other.component] end
+    return one.name < other.name
+  end)
   return first, last
 end
 
@@ -294,6 +293,7 @@ end
 
 local function run(ctx, p)
   local world = site_access.open(ctx, ctx:fact("hosts", inventory.hosts), p.target, p.swarm)
+  assumptions:require(ctx, world, { "settings", "sudo", "host tools", "Swarm", "database tools", "DRDS ports" })
   local earlier = earlier_stop(ctx, world)
   world.before = ctx:fact("before", function()
     return snapshot.merge(earlier.before, snapshot.take(world.swarm, world.machine))

@@ -4,6 +4,7 @@ local broker_group = require "ark.recovery.broker_group"
 local broker_steps = require "ark.broker_steps"
 local broker_store = require "ark.recovery.broker_store"
 local component = require "ark.recovery.component"
+local container_steps = require "ark.container_steps"
 local patience = require "ark.patience"
 local ops = require "ops"
 local remake = require "ark.recovery.remake"
@@ -50,6 +51,11 @@ local function group_of(ctx, world, container)
   local unfinished = remake.find_unfinished(world, container)
   group.has_copy = unfinished ~= nil and broker_store.is_in(world.machine, unfinished)
   group.source, group.old = find_store(world, container, group, group.has_copy)
+  if group.source == "own" or group.source == "peer" then
+    local on = group.old and world.machine or worlds.machine(world, group.peer_host)
+    group.owner, problem = broker_store.owner_in(on, group.old or group.peer_name)
+    if problem then ctx:fail(problem) end
+  end
   return group
 end
 
@@ -84,11 +90,25 @@ local function prepare(ctx, world, container)
 end
 
 local function restore(ctx, world, container, group, kept, name)
+  container.store_owner = group.owner ~= "0:0" and group.owner or nil
   if group.source == "own" then
     broker_store.restore(ctx, world.machine, container.name, name, { old = kept ~= "" and kept or group.old })
   elseif group.source == "peer" then
     broker_store.restore(ctx, world.machine, container.name, name, { copy = group.copy })
   end
+end
+
+-- Only a running container can change the owner, so the broker has to start again afterwards.
+local function correct_owner(ctx, world, container)
+  local is_wrong = ctx:fact("the store has another owner", function()
+    return broker_store.owner_in(world.machine, container.name) ~= container.store_owner
+  end, { if_unrecorded = false })
+  if not is_wrong then return end
+  ctx:group("owner of the store", function()
+    container_steps.start(ctx, world.machine, container)
+    broker_store.give_to(ctx, world.machine, container.name, container.store_owner)
+    revival.restart(ctx, world, container, world.mq_grace)
+  end)
 end
 
 local function after(ctx, world, container)
@@ -110,6 +130,7 @@ return component.define {
   restore = restore,
   after = after,
   recover = function(ctx, world, container)
+    if container.store_owner then correct_owner(ctx, world, container) end
     if not revival.revive(ctx, world, container, { grace = world.mq_grace, look = look }) then return end
     if container.address then broker_steps.await_registration(ctx, world, container) end
   end,

@@ -1,18 +1,26 @@
 -- The group of a message broker, a primary and a replica, as the brokers' failover keeps it in the middleware's
 -- ZooKeeper.
+local addresses = require "ark.addresses"
 local data = require "data"
+local ops = require "ops"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.survey"
 local zookeepers = require "ark.recovery.zookeepers"
 
 local M = {}
 
--- The ids in a state machine, by address, and how many are primaries.
+-- The ids in a state machine, by address, and how many are primaries. The guide does not print its JSON, so a shape
+-- other than {"IP[:PORT]": {"brokerId": N}} has no ids.
 local function ids_of(state)
   local ids, primaries = {}, 0
-  for address, entry in pairs(state) do
-    ids[address] = tonumber(entry.brokerId)
-    if ids[address] == 0 then primaries = primaries + 1 end
+  for key, entry in pairs(type(state) == "table" and state or {}) do
+    local address = tostring(key):gsub(":%d+$", ""):match("^%d+%.%d+%.%d+%.%d+$")
+    local id = type(entry) == "table" and tonumber(entry.brokerId)
+    if address or type(entry) == "table" then
+      if not address or not id or id < 0 or ids[address] then return {}, 0 end
+      ids[address] = id
+      if id == 0 then primaries = primaries + 1 end
+    end
   end
   return ids, primaries
 end
@@ -46,12 +54,15 @@ end
 
 local function state_of(client, group)
   local node = client:find_node(settings.broker_states .. group)
-  return node and data.from_json(node.data) or {}
+  return node and ops.try(function() return data.from_json(node.data or "") end, { "data.*" }) or {}
 end
 
 --- Finds the group of a broker by its address: {cluster, name, role, peer}. `role` is nil if nobody knows it; `peer`:
 --- the address of the other broker. Nil and the reason if no group has the address.
 function M.find(world, address)
+  if not address then
+    return nil, "the broker's address is unknown; put its run script in a folder with the name of its host"
+  end
   local client, problem = zookeepers.connect(world)
   if not client then return nil, ("nobody knows the group of the broker %s: %s"):format(address, problem) end
   local group, peer = path_of(client, address)
@@ -83,9 +94,7 @@ end
 --- The running container of a broker with this address; nil: it is down.
 function M.container_of(world, address)
   for _, broker in ipairs(survey.select(survey.containers(world.swarm), { class = "broker", running = true })) do
-    for _, has in pairs(broker.addresses) do
-      if has == address then return broker end
-    end
+    if addresses.is_at(world.swarm, broker, address) then return broker end
   end
   return nil
 end

@@ -1,5 +1,6 @@
 -- The messages of a broker whose disk is lost: where a copy comes from, what that means for them, and the steps that
 -- put it into the new container.
+local answers = require "ark.answers"
 local machine = require "local"
 local ops = require "ops"
 local settings = require "ark.recovery.settings"
@@ -52,9 +53,12 @@ local PACK_HERE = [[
 umask 077; mkdir -p "$(dirname "$0")" && docker exec "$1" sh -c "$2" "$3" >"$0.part" && mv "$0.part" "$0"]]
 
 -- Free bytes where a path is or will be. `read`: runs a command there.
-local FREE = 'p=$0; while [ ! -e "$p" ]; do p=$(dirname "$p"); done; df --output=avail -B1 "$p" | tail -n 1'
+local FREE = 'p=$0; while [ ! -e "$p" ]; do p=$(dirname "$p"); done; df -Pk "$p"'
 
-local function free(read, path) return tonumber(read({ "sh", "-c", FREE, path }).stdout:match("%d+")) end
+local function free(read, path)
+  local result = read({ "sh", "-c", FREE, path })
+  return 1024 * (result.stdout:match("(%d+)%s+%d+%%%s") or error(answers.unexpected({ "df", "-Pk", path }, result), 0))
+end
 
 -- The copy is on the disk of the last broker that lives, on this machine and on the new one's.
 local function require_room(ctx, from, to, container)
@@ -126,6 +130,29 @@ function M.restore(ctx, to, container, name, source)
           settings.broker_store, name(), into }
         or { "sh", "-c", 'docker cp - "$1:$2" <"$0"', source.copy, name(), into }
       to.ssh:run(command, as_root({ repeatable = true }))
+    end,
+    repeatable = true,
+    timeout = settings.times.store,
+  })
+end
+
+local FIRST_ENTRY = 'docker cp "$0:$1" - | head -c 10240 | tar -tv --numeric-owner -f - | head -n 1'
+
+--- "UID:GID" of the store in a container, running or not; nil and the problem if that is unknown.
+function M.owner_in(on, container)
+  local result = on.ssh:read({ "sh", "-c", FIRST_ENTRY, container, settings.broker_store }, as_root())
+  local user, group = result.stdout:match("^%S+ (%d+)/(%d+) ")
+  if user then return user .. ":" .. group end
+  return nil, ("the owner of the store in %s is unknown: %s"):format(container,
+    answers.unexpected({ "docker", "cp" }, result))
+end
+
+--- Gives the store in a running container to `owner`. Up to Docker 17.05, `docker cp` gives all files to root.
+function M.give_to(ctx, on, container, owner)
+  ctx:step("set the owner of the store in " .. container, {
+    run = function()
+      on:container(container):run({ "chown", "-R", owner, settings.broker_store },
+        { as_user = "0", repeatable = true, timeout = settings.times.store })
     end,
     repeatable = true,
     timeout = settings.times.store,

@@ -1,5 +1,6 @@
 -- opshost run ark.recovery.business_database --inventory FILE --target HOST [--port PORT]: recovers the business
 -- databases of a host. ADHA switches them over by itself; only if it does not, a person forces the switch.
+local assumptions = require "ark.assumptions"
 local component = require "ark.recovery.component"
 local instances = require "ark.recovery.instances"
 local ops = require "ops"
@@ -23,7 +24,8 @@ end
 
 -- The pairs with a side on the target: a list of {own, other}.
 local function pairs_of(ctx, world, port)
-  local list, found = instances.list(world, platform_of(ctx, world)), {}
+  local found, list, unknown = {}, instances.list(world, platform_of(ctx, world))
+  if unknown then ctx:fail(unknown) end
   for _, own in ipairs(list) do
     if own.host == world.machine.name and (not port or own.port == port) then
       local pair = { own = own }
@@ -310,6 +312,8 @@ return procedure.define {
     ctx:require("the inventory names the account for business databases", function()
       return instances.has_account(world.machine.host), "dbnode_user, dbnode_password"
     end)
+    -- The switch to the partner of a host that is down needs nothing of that host.
+    assumptions:require(ctx, world, world.machine:answers() and { "sudo", "host tools" } or {})
     local list = ctx:fact("databases", function() return pairs_of(ctx, world, p.port) end)
     -- Clients wait for the first part of each, and the second one may take hours.
     for index, pair in ipairs(list) do

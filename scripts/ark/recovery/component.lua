@@ -1,5 +1,6 @@
 -- What the procedures of all components have in common: their parameters, the containers they are for, and new
 -- containers in the place of lost ones.
+local assumptions = require "ark.assumptions"
 local kinds = require "ark.recovery.kinds"
 local ops = require "ops"
 local other_nodes = require "ark.recovery.other_nodes"
@@ -151,6 +152,7 @@ end
 ---   summary, source
 ---   recover        called as recover(ctx, world, container, fault) for each container
 ---   of_host        optional; called as of_host(ctx, world, fault) first, unless a container is named
+---   assumes        optional; ids of ark.assumptions that are checked on the host first
 ---   can_be_remade  whether a container may be made anew from its run script
 ---   is_moved       whether lost hardware also means a new container where the old one is still there
 ---   takes_lost     whether `recover` itself takes containers that are gone
@@ -172,6 +174,7 @@ function M.define(about)
     uses = M.USES,
     run = function(ctx, p)
       local world = worlds.of_host(ctx, p.target)
+      assumptions:require(ctx, world, { "settings", unpack(about.assumes or {}) })
       local whole_host = about.of_host ~= nil and not p.container
       if whole_host then about.of_host(ctx, world, p.fault) end
       local containers = ctx:fact("containers", function()

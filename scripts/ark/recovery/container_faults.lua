@@ -26,6 +26,9 @@ local function state_of(world, name)
   if unit == nil then return { state = "unknown", problem = problem } end
   if unit == "unreachable" then return { state = "down", problem = "it does not answer" } end
   if unit == "running" then
+    if world.swarm.refused and world.swarm.refused[name] then
+      return { state = "unknown", problem = "no access to its Docker: " .. (problem or "no reason is known") }
+    end
     return { state = "up", problem = "its Docker runs and does not answer: " .. (problem or "no reason is known") }
   end
   return { state = "up", problem = unit == "changing" and "its Docker is starting or stopping"
@@ -63,13 +66,14 @@ function M.networks(world, containers, found)
     if witness then
       -- A ping may be lost while the host is busy.
       local look, failure = ops.try(function()
-        local reached, seen = patience.look(5, function()
+        local reached, seen, is_unknown = patience.look(5, function()
           return network_steps.reaches_gateway(worlds.machine(world, host), witness)
         end)
-        return { reached = reached, seen = seen }
+        return { reached = reached, seen = seen, problem = is_unknown and seen }
       end, { "docker.*", "ssh.*", "service.*" })
-      if failure then
-        found:miss(("the network of the containers on %s: %s"):format(host, failure.message), host)
+      local problem = failure and failure.message or look.problem
+      if problem then
+        found:miss(("the network of the containers on %s: %s"):format(host, problem), host)
       elseif not look.reached then
         found:add_host(host, "its containers have no network: " .. look.seen)
       end
@@ -86,8 +90,29 @@ local function add_stopped(world, found, container)
     is_lost and ", and " .. rebuild.GONE or ""), { is_down = true, fault = is_lost and "hardware" or nil })
 end
 
+-- The service that is down while this container is stopped; nil: others provide it.
+local function outage_without(world, containers, container)
+  if container.class == "database" then
+    for _, other in ipairs(survey.select(containers, { pair = container.pair, running = true })) do
+      if survey.database_side(world.swarm, other).role == "RW" then return nil end
+    end
+    return container.pair .. " has no writable server"
+  end
+  if container.component == site.components.zookeeper then
+    local ensemble = zookeepers.ensemble_of(world, container)
+    local has_quorum = #survey.select(ensemble.members, { running = true }) * 2 > #ensemble.members
+    return not has_quorum and ("the ZooKeeper of %s has no quorum"):format(ensemble.name) or nil
+  end
+  local is_last = container.component
+    and #survey.select(containers, { component = container.component, running = true }) == 0
+  -- Other containers may be jobs that have finished.
+  local is_service = container.labels[site.labels.probe] or container.class ~= "middleware"
+  return is_last and is_service and ("no container of %s runs"):format(container.component) or nil
+end
+
 --- A container without a restart policy was stopped on purpose: by a person, or by ark.maintenance.stop.
 function M.stopped(world, containers, found)
+  local left = {}
   for _, container in ipairs(containers) do
     -- One that is kept beside the new one does not count.
     if not container.running and not container.is_kept then
@@ -97,9 +122,18 @@ function M.stopped(world, containers, found)
       if not is_named and snapshot.policy(world.swarm:container(container.id):inspect()) == "no" then
         found:note(("%s on %s is stopped, and its restart policy is \"no\": left alone"):format(container.name,
           container.host))
+        left[#left + 1] = container
       else
         add_stopped(world, found, container)
       end
+    end
+  end
+  for _, container in ipairs(left) do
+    local outage = outage_without(world, containers, container)
+    if outage then
+      found:leave(("%s, and %s on %s is stopped with the restart policy \"no\". End its maintenance with "
+        .. "ark.maintenance.start, or name it with --target"):format(outage, container.name, container.host),
+        container.host, container.pair)
     end
   end
 end
@@ -113,7 +147,8 @@ function M.detached_in(container)
   return nil
 end
 
---- A site may run containers of its own. So a detached one is a fault only if the alarm names it.
+--- A site may run containers of its own. So a detached one is a fault only if the alarm names it. Otherwise it is
+--- unknown, like each running container without a class.
 function M.detached(world, containers, found)
   local target = world.target or {}
   for _, container in ipairs(containers) do
@@ -122,9 +157,11 @@ function M.detached(world, containers, found)
     if seen and target.host == container.host and target.container == container.name then
       found:add({ host = container.host, container = container.name, procedure = "detached", fault = "software",
         seen = seen, place = select(2, kinds.of(container)), is_decided_once = true })
-    elseif seen and not world.target then
-      found:note(("%s on %s: %s; ark.cleanup_detached removes such containers"):format(container.name, container.host,
-        seen))
+    elseif container.class == "unknown" and container.running and not target.port
+      and (target.container or container.name) == container.name then
+      found:miss(("%s on %s has no known class: %s"):format(container.name, container.host, container.is_foreign
+        and "add it to `classes` of ark.site" .. (seen and ", or remove it with ark.cleanup_detached" or "")
+        or container.why), container.host)
     end
   end
 end
@@ -182,8 +219,11 @@ function M.failing(world, containers, found, more)
     end
   end
   for index, check in ipairs(health.check_all(world.swarm, probed, settings.labels.port, more)) do
-    said[probed[index].id] = check.said
-    if check.timed_out then
+    local lacks_probe = more and check.state == "no probe"
+    said[probed[index].id] = check.said or lacks_probe and survey.ask(world.swarm, probed[index], more) or nil
+    if check.state == "unknown" then
+      found:miss(("the probe of %s: %s"):format(check.container, check.says), check.host)
+    elseif check.timed_out then
       add_failing(world, found, probed[index], check)
     elseif check.state == "failing" then
       suspects[#suspects + 1] = probed[index]

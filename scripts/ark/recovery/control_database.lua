@@ -31,6 +31,7 @@ local function pair_of(ctx, world, container)
   local found = survey_pair(world, container.pair)
   local pair = { name = container.pair, healthy = found.healthy, silent = table.concat(world.swarm:silent(), ", ") }
   for _, side in ipairs(found.sides) do
+    if side.is_unknown then ctx:fail(("%s: %s; see ark.doctor"):format(place(side), side.error)) end
     if side.container == container.name and side.host == world.machine.name then
       pair.side = side
     elseif pair.other then
@@ -91,6 +92,7 @@ end
 local function open(ctx, world, of, has_partner)
   ctx:guard("no other side of " .. of.pair.name .. " writes", function()
     for _, side in ipairs(survey_pair(world, of.pair.name).sides) do
+      if side.is_unknown then return false, place(side) .. ": " .. side.error end
       if side.role == "RW" and place(side) ~= place(of.side) then return false, place(side) .. " is writable" end
     end
     return true, "none is seen writable"
@@ -106,8 +108,8 @@ end
 local function fence(ctx, world, of)
   ctx:step("keep " .. of.side.container .. " read-only", {
     done = function()
-      local role = database_steps.look_here(world, of).role
-      return role ~= "RW", role or "it does not answer"
+      local side = database_steps.look_here(world, of)
+      return side.role ~= "RW" and not side.is_unknown, side.role or side.error or "it does not answer"
     end,
     run = function() database_steps.run_sql(world, of.side.container, "SET GLOBAL read_only = 1") end,
   })
@@ -206,6 +208,7 @@ return component.define {
   summary = "Recover the sides of control databases on a host of an Ark site",
   source = "Ark fault recovery guide 1.7-1.11, 2.8-2.12, 4.2",
   can_be_remade = true,
+  assumes = { "sudo", "database tools" },
   prepare = prepare,
   recover = recover,
 }

@@ -59,8 +59,9 @@ local function control(world, containers, found)
     for index, side in ipairs(pair.sides) do
       local problem = side_problem(side, pair.sides[3 - index]) or index == 1 and role_problem(pair.sides)
       local container = survey.select(containers, { host = side.host, name = side.container })[1]
-      -- Containers that do not run are found by their state.
-      if problem and container.running then
+      if side.is_unknown then
+        found:miss(("%s on %s: %s"):format(side.container, side.host, side.error), side.host, pair.name)
+      elseif problem and container.running then  -- containers that do not run are found by their state
         local is_lost = lacks_data(world, side, container)
         found:add_container(container, ("%s: %s"):format(pair.name, is_lost and rebuild.GONE or problem),
           { is_down = not side.server_runs, fault = is_lost and "hardware" or nil })
@@ -189,11 +190,12 @@ local function business(world, databases, found, states)
     found:miss("the business databases: " .. problem)
     return false
   end
-  local list = instances.list(world, platform)
+  local list, unknown = instances.list(world, platform)
+  if unknown then found:miss(unknown) end
   for _, instance in ipairs(list) do
     if not instance.host then
-      found:note(("the business database %s:%d was not looked at: the inventory has no such host"):format(
-        instance.address, instance.port))
+      found:miss(("the business database %s:%d: the inventory has no such host"):format(instance.address,
+        instance.port), instance.address, "instance " .. instance.pair)
     end
   end
   for _, pair in ipairs(look_at_pairs(world, list, states)) do judge_pair(world, found, pair, states) end

@@ -25,7 +25,8 @@ local function cells(line)
   return list
 end
 
---- Parses what `mysql --batch` prints.
+--- Parses what `mysql --batch` prints. The list has `is_unknown` if the text is cut off, or is only one line: the
+--- client prints no header without a row.
 function M.rows(text)
   local rows, columns = {}, nil
   for line in text:gmatch("([^\n]*)\n") do
@@ -37,6 +38,7 @@ function M.rows(text)
       rows[#rows + 1] = row
     end
   end
+  rows.is_unknown = text ~= "" and (#rows == 0 or text:sub(-1) ~= "\n") or nil
   return rows
 end
 

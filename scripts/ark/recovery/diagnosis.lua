@@ -21,6 +21,7 @@ local LOOKS = {
   { name = "Swarm's ZooKeeper", look = service_faults.swarm_zookeeper },
   { name = "the databases", look = database_faults.all },
   { name = "the probes", look = service_faults.failing },
+  { name = "the ZooKeeper containers", look = service_faults.zookeepers },
   { name = "ADHA", look = service_faults.adha },
   { name = "the ports of DRDS", look = service_faults.drds },
   { name = "the brokers", look = service_faults.brokers },

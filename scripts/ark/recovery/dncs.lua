@@ -26,6 +26,10 @@ local function restart_registrators(ctx, world)
     local list = {}
     local found = survey.select(survey.containers(world.swarm), { component = settings.components.registrator })
     for _, one in ipairs(found) do list[one.host] = one.name end
+    if #found == 0 then
+      ctx:fail("no registrator was found; give each the component " .. settings.components.registrator
+        .. " in `classes` of ark.site")
+    end
     return list
   end)
   for _, host in ipairs(world.hosts) do
@@ -49,6 +53,7 @@ local function restore_domains(ctx, world)
   ctx:step("all nodes know the domains", {
     done = function()
       local read = domains.read(world, survey.containers(world.swarm))
+      if read.silent[1] then return false, read.silent[1].name .. " prints no list of domains" end
       local complete = not read.missing and #read.behind == 0
       return complete, complete and read.count .. " domains" or read.missing and "nobody knows " .. read.missing
         or read.behind[1].node.name .. " does not know " .. read.behind[1].domain

@@ -13,7 +13,7 @@ local function of_node(world, node, said)
   local result = said or survey.ask(world.swarm, node, settings.commands.domains)
   if not result or result.exit_code ~= 0 then return nil end
   local document = ops.try(function() return data.from_json(result.stdout) end, { "data.*" })
-  if not document or type(document.doms) ~= "table" then return nil end
+  if type(document) ~= "table" or type(document.doms) ~= "table" then return nil end
   local set = {}
   for _, name in ipairs(document.doms) do set[name] = true end
   return set

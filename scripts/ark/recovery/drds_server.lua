@@ -63,7 +63,14 @@ end
 -- A run script without a container means that the container is lost. This one is not to come back.
 local function retire_scripts(ctx, world, container)
   local control = run_scripts.control(world)
-  local paths = ctx:fact("run scripts", function() return run_scripts.paths(world, container) end)
+  local paths = ctx:fact("run scripts", function()
+    local found, shared = run_scripts.paths(world, container)
+    if shared then
+      ctx:fail(("%s also makes other containers; delete the command for %s from it, then resume"):format(shared,
+        container.name))
+    end
+    return found
+  end)
   if #paths == 0 then return end
   local machine = worlds.also(ctx, world, control.name).machine
   for index, path in ipairs(paths) do
@@ -99,13 +106,25 @@ end
 local function look(world, container)
   local state = revival.look(world, container)
   if state.is ~= "well" then return state end
-  local open, seen = drds_ports.open(world, container.address, state.seen)
-  return { is = open and "well" or "failing", seen = seen }
+  local open, seen, is_unknown = drds_ports.open(world, container.address, state.seen)
+  return { is = open and "well" or is_unknown and "unknown" or "failing", seen = seen }
+end
+
+-- Without the hook this is advice and no question, so that a run without an operator can finish.
+local function check_anomalies(ctx, world, container)
+  local text = ("In the DRDS-Manager's monitoring, check that the page of anomalies no longer lists %s."):format(
+    container.address)
+  if not site_hooks.find("ark.drds.no_anomalies") then return ctx:log(text) end
+  ctx:manual("no anomalies", { text = text, hook = "ark.drds.no_anomalies",
+    args = { host = world.machine.name, container = container.name, address = container.address } })
 end
 
 local function recover(ctx, world, container, fault)
   world.before = { node = world.machine.name }
-  local state = ctx:fact("state of the node", function() return look(world, container) end)
+  local state = ctx:fact("state of the node", function()
+    local now = look(world, container)
+    return now.is ~= "unknown" and now or ctx:fail(("the state of %s is unknown: %s"):format(container.name, now.seen))
+  end)
   if state.is == "well" then
     ctx:log(("%s on %s is well: %s"):format(container.name, world.machine.name, state.seen))
     return
@@ -123,6 +142,7 @@ local function recover(ctx, world, container, fault)
   else
     replace(ctx, world, container, state.is == "gone")
   end
+  check_anomalies(ctx, world, container)
 end
 
 return component.define {

@@ -2,7 +2,7 @@
 --   findings   what is broken: {host, container, port, pair, procedure, fault, seen, place, is_down, partner,
 --              is_decided_once, is_for_switches}
 --   notes      what a person should know
---   unseen     what could not be looked at: {host, pair, seen}
+--   unseen     what could not be looked at: {host, pair, seen}; with `is_fault`, what is broken and left alone
 -- A finding without a container is the host itself, or the business database at `port`. `procedure` recovers it,
 -- without "ark.recovery.", or is "detached" for ark.cleanup_detached; `fault` is "software", "crash" or "hardware". The
 -- sides of a database have the same `pair`. Of a side that is to take over, `partner` is the host of the other one, and
@@ -78,7 +78,12 @@ function Findings:note(text) self.notes[#self.notes + 1] = text end
 
 --- `host`: where; nil if it concerns the whole site. `pair`: the database that it concerns, with both its sides.
 function Findings:miss(seen, host, pair)
-  self.unseen[#self.unseen + 1] = { host = host, pair = pair, seen = short(seen) }
+  self.unseen[#self.unseen + 1] = { host = host, pair = pair, seen = seen }
+end
+
+--- A fault that no recovery repairs, because a person may have caused it on purpose. The site is not healthy with it.
+function Findings:leave(seen, host, pair)
+  self.unseen[#self.unseen + 1] = { host = host, pair = pair, seen = seen, is_fault = true }
 end
 
 local function comes_first(one, other)

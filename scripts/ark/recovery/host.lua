@@ -1,5 +1,6 @@
 -- opshost run ark.recovery.host --inventory FILE --target HOST: brings a host back after a crash: the machine itself,
 -- Docker, the base containers and their network. Its other containers have procedures of their own.
+local assumptions = require "ark.assumptions"
 local component = require "ark.recovery.component"
 local container_steps = require "ark.container_steps"
 local docker_steps = require "ark.docker_steps"
@@ -162,7 +163,11 @@ local function check_network(ctx, world, witness, is_late)
     container_steps.start(ctx, world.machine, witness)
   end, { "docker.*" })
   local reached = not failure and ctx:fact("reaches its gateway", function()
-    return (patience.look(SOON, function() return network_steps.reaches_gateway(world.machine, witness) end))
+    local answers, seen, is_unknown = patience.look(SOON, function()
+      return network_steps.reaches_gateway(world.machine, witness)
+    end)
+    if is_unknown then ctx:fail("the containers' network cannot be checked: " .. seen) end
+    return answers
   end)
   if reached then return end
   if not is_late then
@@ -178,6 +183,7 @@ local function run(ctx, p)
   local machine = world.machine
   power_on(ctx, world)
   await_answer(ctx, machine.name, function() return machine:answers() end, settings.times.boot)
+  assumptions:require(ctx, world, { "sudo", "host tools" })
   local is_late = start_docker(ctx, world)
   local containers = ctx:fact("containers", function() return containers_of(ctx, world) end)
   world.before = { node = machine.name, containers = containers }

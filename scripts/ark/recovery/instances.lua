@@ -44,10 +44,13 @@ local function host_of(world, row)
 end
 
 --- All instances, as the platform lists them: {pair, host, address, port, role}. `role` is "master" or "slave". `host`
---- is nil if the inventory lacks it.
+--- is nil if the inventory lacks it. For an output of another format the list is empty, and a second result says so.
 function M.list(world, platform)
-  local list = {}
-  for _, row in ipairs(platform.listed or platform.query(LIST)) do
+  local list, rows = {}, platform.listed or platform.query(LIST)
+  local unknown = "the platform's list of business databases has an unknown format; see ark.doctor"
+  if rows.is_unknown then return {}, unknown end
+  for _, row in ipairs(rows) do
+    if not (row.instance_id and row.ip and row.role and tonumber(row.port)) then return {}, unknown end
     list[#list + 1] = {
       pair = row.instance_id, host = host_of(world, row), address = row.ip, port = tonumber(row.port),
       role = row.role,

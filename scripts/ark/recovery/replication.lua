@@ -57,7 +57,7 @@ local function catch_up(ctx, server, partner)
       done = function()
         local replication = server.look().replication
         if not replication then return true, "it does not replicate" end
-        if is_stuck(replication) then return true, error_of(replication) end
+        if is_stuck(replication) then return true, "no: replication stopped with " .. error_of(replication) end
         goal = goal or partner.query("SHOW MASTER STATUS")[1] or {}
         return replication.lag == 0 and (not goal.File or has_applied(replication, goal.File, tonumber(goal.Position))),
           (replication.lag or "unknown") .. " s behind"

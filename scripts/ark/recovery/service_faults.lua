@@ -1,7 +1,9 @@
 -- Finds what is broken in services that span hosts, although each of their containers looks well.
+local answers = require "ark.answers"
 local container_faults = require "ark.recovery.container_faults"
 local domains = require "ark.recovery.domains"
 local drds_ports = require "ark.drds_ports"
+local ensembles = require "ark.ensembles"
 local ops = require "ops"
 local patience = require "ark.patience"
 local settings = require "ark.recovery.settings"
@@ -37,6 +39,19 @@ function M.swarm_zookeeper(world, containers, found, states)
   end
 end
 
+--- ZooKeeper containers without a probe, such as ADHA's: each has to be a leader or a follower.
+function M.zookeepers(world, containers, found)
+  for _, ensemble in ipairs(ensembles.in_containers(world.swarm, containers)) do
+    for _, member in ipairs(survey.select(ensemble.members, { running = true })) do
+      if not member.labels[site.labels.probe] then
+        local state = zookeepers.settled_state(world, member)
+        if state.is == "failing" then found:add_container(member, state.seen) end
+        if state.is == "unknown" then found:miss(member.name .. ": " .. state.seen, member.host) end
+      end
+    end
+  end
+end
+
 -- With the network of its host, a broker has no address of its own.
 local function is_listed(world, broker, brokers)
   local own = { [worlds.machine(world, broker.host).address] = next(broker.addresses) == nil }
@@ -67,6 +82,9 @@ function M.adha(world, containers, found)
   for _, console in ipairs(consoles) do
     local result = said[console.id]
     if result and result.exit_code == 1 then found:add_container(console, "its monitor does not run") end
+    if result and result.exit_code > 1 then
+      found:miss("the monitor of ADHA: " .. answers.unexpected(settings.commands.adha_monitor, result), console.host)
+    end
   end
 end
 
@@ -75,6 +93,10 @@ function M.drds(world, containers, found)
   ops.each(survey.select(containers, { component = site.components.drds_server, running = true }), {}, function(node)
     local _, address = next(node.addresses)
     local said = container_faults.failing(world, { node }, found, drds_ports.command(address or "127.0.0.1"))[node.id]
+    if said and said.exit_code ~= 0 then
+      return found:miss(("the ports of %s: %s"):format(node.name, answers.unexpected(site.commands.connect, said)),
+        node.host)
+    end
     local closed = said and said.stdout:match("%d+")
     if closed then found:add_container(node, ("its port %s is closed"):format(closed)) end
   end)
@@ -95,11 +117,20 @@ function M.brokers(world, containers, found)
     end
     return #left == 0 or #seen.asked == 0, left, seen
   end)
-  if #seen.asked == 0 then
+  if #seen.asked == 0 or seen.is_unknown then
     found:miss("the registration of the brokers: " .. table.concat(seen.problems, "; "))
     return
   end
-  for _, broker in ipairs(left) do found:add_container(broker, "no name server lists it") end
+  -- A broker on its host's network may have registered another address of that host.
+  local has_others = #seen.brokers > #brokers - #left
+  for _, broker in ipairs(left) do
+    if has_others and next(broker.addresses) == nil then
+      found:miss(("the registration of %s: the name servers list other addresses than its host's in the inventory")
+        :format(broker.name), broker.host)
+    else
+      found:add_container(broker, "no name server lists it")
+    end
+  end
 end
 
 --- The probes of DNCS, domains that it has lost, and nodes that do not copy them from the others.

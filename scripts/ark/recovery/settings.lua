@@ -1,5 +1,5 @@
--- Settings of recoveries; those of the site itself are in ark.site. To change them, copy this file to
--- /etc/opshost/scripts/ark/recovery/settings.lua and edit the copy, which then replaces this one.
+-- Settings of recoveries; those of the site itself are in ark.site. To change some, return them from
+-- /etc/opshost/scripts/ark/recovery/settings.lua.
 local site = require "ark.site"
 
 local settings = {}
@@ -71,7 +71,7 @@ settings.secret_columns = { "pass", "pwd", "secret", "token", "key" }
 settings.commands = {
   -- Prints {"count": N, "doms": [...]}.
   domains = { "curl", "-sS", "--max-time", "5", "http://127.0.0.1/vipserver/api/allDomNames" },
-  -- Prints what a ZooKeeper server answers to "srvr".
+  -- Prints what a ZooKeeper server answers to "srvr". The last word is replaced by the port of its ensemble.
   zookeeper_state = { "timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/$0 && printf srvr >&3 && cat <&3",
     tostring(site.zookeeper_port) },
   -- Exit code 0: the monitor of ADHA runs.
@@ -116,6 +116,7 @@ settings.times = {
 --   ark.swarm.start_zookeeper      start Swarm's ZooKeeper on a host where it is no service  {host, address}
 --   ark.drds.release               stop and release the machine of a node that is in no instance
 --                                                                                {host, container, address, node}
+--   ark.drds.no_anomalies          return whether the DRDS-Manager lists none for a node  {host, container, address}
 --   ark.business_database.switch   force a side of a business database to become writable  {instance, from, to}
 --   ark.support.rebuild_database   make a database whose data is lost a read-only copy of its partner  {lost, partner}
 --   ark.support.repair_replication have replication repaired where the guide cannot  {server, state}

@@ -33,7 +33,9 @@ local function find_instance(ctx, world, containers, host, port)
   if not platform then
     ctx:fail(("nobody knows whether port %d of %s is a business database: %s"):format(port, host, problem))
   end
-  for _, instance in ipairs(instances.list(world, platform)) do
+  local list, unknown = instances.list(world, platform)
+  if unknown then ctx:fail(unknown) end
+  for _, instance in ipairs(list) do
     if instance.host == host and instance.port == port then
       return { host = host, port = port, pair = "instance " .. instance.pair,
         title = ("the business database %s:%d"):format(host, port) }
@@ -96,14 +98,17 @@ function M.select(findings, target)
   return found
 end
 
---- What could not be looked at and concerns the target: a list of texts.
+--- What could not be looked at and concerns the target: a list of texts. The second list has the faults that are left
+--- alone.
 function M.unseen(list, target)
-  local texts = {}
+  local texts, faults = {}, {}
   for _, one in ipairs(list) do
     local is_there = not target or not one.host or one.host == target.host and (not one.pair or is_host(target))
-    if is_there or one.pair and one.pair == target.pair then texts[#texts + 1] = one.seen end
+    if is_there or one.pair and one.pair == target.pair then
+      table.insert(one.is_fault and faults or texts, one.seen)
+    end
   end
-  return texts
+  return texts, faults
 end
 
 return M

@@ -9,8 +9,8 @@ local site_access = require "ark.site_access"
 local M = {}
 
 --- Returns {hosts, machines, swarm, grace, mq_grace}. `swarm` sees the containers of all machines that answer.
-function M.open(ctx)
-  local hosts, machines = ctx:fact("hosts", inventory.hosts), {}
+function M.of_hosts(hosts)
+  local machines = {}
   for index, host in ipairs(hosts) do
     machines[index] = machine.open(host, { may_be_down = settings.times.connect })
   end
@@ -19,6 +19,9 @@ function M.open(ctx)
     mq_grace = site.times.broker_grace,
   }
 end
+
+--- The same for the hosts of a run.
+function M.open(ctx) return M.of_hosts(ctx:fact("hosts", inventory.hosts)) end
 
 --- The machine with this name.
 function M.machine(world, name)

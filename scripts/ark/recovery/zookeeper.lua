@@ -52,6 +52,10 @@ end
 -- A server that only waits for a quorum is well: a restart would not help it.
 local function look(world, container)
   local state = revival.look(world, container)
+  if state.is == "well" and not container.labels[site.labels.probe] then
+    state = zookeepers.settled_state(world, container)
+    return { is = state.waits and "well" or state.is, seen = state.seen }
+  end
   if state.is ~= "failing" then return state end
   local waits, seen = zookeepers.waits_for_others(world, container)
   return waits and { is = "well", seen = seen } or state
@@ -64,6 +68,9 @@ return component.define {
   can_be_remade = true,
   of_host = recover_service,
   recover = function(ctx, world, container)
-    revival.revive(ctx, world, container, { look = look, settled = look })
+    if not revival.revive(ctx, world, container, { look = look, settled = look }) then return end
+    ctx:log(("the top nodes of %s: %s"):format(container.name, ctx:fact("top nodes of " .. container.name, function()
+      return zookeepers.top_nodes(world, container)
+    end, { if_unrecorded = "not listed" })))
   end,
 }

@@ -1,7 +1,9 @@
 -- ZooKeeper servers of a site, each asked where it is: this machine may reach neither the hosts' ports nor the
 -- containers' network.
+local addresses = require "ark.addresses"
 local ensembles = require "ark.ensembles"
 local ops = require "ops"
+local patience = require "ark.patience"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.survey"
 local zk = require "zk"
@@ -72,7 +74,7 @@ function M.look(world, servers)
   return asked
 end
 
--- The middleware's, in containers -------------------------------------------------------------------------------------
+-- In containers -------------------------------------------------------------------------------------------------------
 
 local function serves(servers, via)
   for _, server in ipairs(zk.ensemble(servers, { via = via, timeout = "5s", connect_timeout = "3s" }).servers) do
@@ -82,9 +84,9 @@ local function serves(servers, via)
 end
 
 --- A client of the ensemble, through the first host from which a server serves. A host may reach only the containers of
---- others. Nil and the reason if there is none.
-function M.connect(world)
-  local servers = ensembles.middleware_servers(world.swarm, survey.containers(world.swarm))
+--- others. Nil and the reason if there is none. `servers`: default is the middleware's.
+function M.connect(world, servers)
+  servers = servers or ensembles.middleware_servers(world.swarm, survey.containers(world.swarm))
   if #servers == 0 then return nil, "the site has no ZooKeeper of the middleware" end
   local ways, names = {}, {}
   for _, machine in ipairs(world.machines) do
@@ -102,24 +104,82 @@ function M.connect(world)
     table.concat(names, ", "), table.concat(servers, ", "))
 end
 
+--- The ensemble of a ZooKeeper container, as ark.ensembles has it.
+function M.ensemble_of(world, container)
+  for _, ensemble in ipairs(ensembles.in_containers(world.swarm, survey.containers(world.swarm))) do
+    local own = survey.select(ensemble.members, { name = container.name, host = container.host })[1]
+    if own then return ensemble, own end
+  end
+  return { name = container.name, members = {} }, container
+end
+
 -- The state of a server, asked in its container.
-local function mode_in(world, container)
-  local result = container.running and survey.ask(world.swarm, container, settings.commands.zookeeper_state) or nil
+local function mode_in(world, container, port)
+  local command = { unpack(settings.commands.zookeeper_state) }
+  if port and tonumber(command[#command]) then command[#command] = tostring(port) end
+  local result = container.running and survey.ask(world.swarm, container, command) or nil
   if not result or result.exit_code ~= 0 then return "unreachable" end
   -- Other texts, such as a refusal of the command, do not tell that it only lacks a quorum.
-  return result.stdout:match("Mode: (%S+)") or result.stdout:find("not currently serving", 1, true) and "not_serving"
-    or "unreachable"
+  return result.stdout:match("Mode: (%S+)%s") or result.stdout:find("not currently serving", 1, true) and "not_serving"
+    or "unknown"
+end
+
+-- The modes that the servers of an ensemble have, as a set; `serves` is true if any serves.
+local function modes_in(world, ensemble)
+  local modes = {}
+  ops.each(ensemble.members, {}, function(member)
+    local mode = mode_in(world, member, ensemble.port)
+    modes[mode], modes.serves = true, modes.serves or SERVES[mode]
+  end)
+  return modes
 end
 
 --- Whether a server runs and only waits for a quorum. Returns a boolean and what was seen.
 function M.waits_for_others(world, container)
-  local own = mode_in(world, container)
+  local ensemble, member = M.ensemble_of(world, container)
+  local own = mode_in(world, member, ensemble.port)
   if own ~= "not_serving" then return false, own end
-  local nodes = survey.select(survey.containers(world.swarm), { component = container.component })
-  for _, look in ipairs(ops.each(nodes, {}, function(node) return { mode = mode_in(world, node) } end)) do
-    if SERVES[look.value.mode] then return false, "it does not serve, and others do" end
+  if modes_in(world, ensemble).serves then return false, "it does not serve, and others do" end
+  return true, "it runs, and none of the " .. #ensemble.members .. " servers has a quorum"
+end
+
+local function state_of(world, container)
+  local ensemble, member = M.ensemble_of(world, container)
+  local own = mode_in(world, member, ensemble.port)
+  if SERVES[own] or own == "observer" then return { is = "well", seen = "it is a " .. own } end
+  local modes, seen = modes_in(world, ensemble), "its ZooKeeper is " .. own:gsub("_", " ")
+  if own == "unknown" or not modes.serves and not modes.not_serving then
+    return { is = "unknown", seen = ("no ZooKeeper reports its mode at port %s; check zookeeper_ports in ark.site")
+      :format(ensemble.port) }
   end
-  return true, "it runs, and none of the " .. #nodes .. " servers has a quorum"
+  if own == "not_serving" and not modes.serves then
+    return { is = "unknown", seen = "it runs, and its ensemble has no quorum", waits = true }
+  end
+  return { is = "failing", seen = seen }
+end
+
+-- Seconds for a server that has just started to join its ensemble.
+local JOIN = 20
+
+--- The state of a running server without a probe: {is, seen, waits}. `is` is "well", "failing" or "unknown"; `waits`:
+--- it only lacks a quorum.
+function M.settled_state(world, container)
+  return (select(2, patience.look(JOIN, function()
+    local state = state_of(world, container)
+    return state.is == "well", state
+  end)))
+end
+
+--- What `ls /` shows on this server, as text.
+function M.top_nodes(world, container)
+  local ensemble, member = M.ensemble_of(world, container)
+  if not SERVES[mode_in(world, member, ensemble.port)] then return "not listed, because it does not serve yet" end
+  local address = addresses.of(world.swarm, member)
+  local client = address and M.connect(world, { address .. ":" .. ensemble.port })
+  if not client then return "not listed, because no host reaches it" end
+  local names = client:children("/")
+  client:close()
+  return table.concat(names, ", ")
 end
 
 return M

@@ -23,6 +23,7 @@ end)
 local function replace(has_store, peer)
   local scripts = { ["/s/h1/a.sh"] = ("docker run -d --name %s --ip 10.0.1.33 mq:1"):format(BROKER) }
   local function on_host(words)
+    if words:find("--numeric-owner", 1, true) then return "drwxr-xr-x 500/500 0 2018-03-31 10:00 store/\n" end
     if words:find("docker cp", 1, true) then return { exit_code = has_store and 0 or 1, stdout = "", stderr = "" } end
     return { exit_code = 1, stdout = "", stderr = "" }
   end
@@ -61,6 +62,18 @@ test("and it is kept beside the new one if another broker of the group runs, whi
   t.truthy(asked:find("What an earlier recovery had copied is kept in a container beside the new one. Go on?", 1, true))
   t.equal({ (did[1]:gsub("%x+$", "ID")), did[2] }, { ("rename %s.new %s.new.old-ID"):format(BROKER, BROKER),
     ("create %s.new"):format(BROKER) })
+end)
+
+test("a restored store that belongs to root is given to its owner, and the broker starts again", function()
+  for owner, expected in pairs { ["500/500"] = { "start " .. BROKER }, ["0/0"] = { "start " .. BROKER,
+    "exec " .. BROKER .. ": chown -R 500:500 /home/admin/store", "stop " .. BROKER, "start " .. BROKER } } do
+    local world = fake_site.world(fake_site.machine { name = "h1",
+      containers = { { name = BROKER, status = "created" } },
+      answers = { any = function() return "drwxr-xr-x " .. owner .. " 0 2018-03-31 10:00 store/\n" end } })
+    fake_site.component("broker").recover(fake_site.ctx(), world,
+      { name = BROKER, labels = {}, store_owner = "500:500" })
+    t.equal(world.machine.did, expected)
+  end
 end)
 
 test("one without messages is deleted", function()

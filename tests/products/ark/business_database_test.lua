@@ -21,7 +21,8 @@ local function recover(sides, on_switch)
     local side = sides[name]
     machines[index] = fake_site.machine { name = name, vars = { dbnode_user = "looker" },
       files = side.files or { [DATA] = {} },
-      answers = { any = function() return { exit_code = side.role and 0 or 1, stdout = "" } end } }
+      answers = { ["ps -eo pid,args -ww"] = "PID COMMAND\n  1 systemd\n",
+        any = function() return { exit_code = side.role and 0 or 1, stdout = "" } end } }
     machines[index].ssh.run = function()
       did[#did + 1] = "start " .. name
       side.role, side.replication = side.starts_as or "RO", {}

@@ -71,8 +71,35 @@ test("every control database, and what only looks like one", function()
     is, found = class { name = name }
     t.equal({ is, found.pair }, { "database", row[3] })
   end
-  t.equal(class { name = "task_9_g0_dbpaas-metadb-backup_dbpaas_1" }, "middleware")
-  t.equal(class { name = "task_9_g0_dbpaas-metadb_otherdbpaas_1" }, "middleware")
+  t.equal(class { name = "task_9_g0_dbpaas-metadb-backup_dbpaas_1" }, "unknown")
+  t.equal(class { name = "task_9_g0_dbpaas-metadb_otherdbpaas_1" }, "unknown")
+end)
+
+test("as in the guides, the name or the image alone tells what a container is", function()
+  for _, row in ipairs {
+    { "task_1_g0_mq-broker_mq_1", "r.example/x/middleware-mq-deploy-broker:1", "broker" },
+    { "task_1_g0_metadb_ark_1", "r.example/centos-ark-metadb@sha256:0a", "database", "ark-metadb" },
+    { "dbpaas-metadb_minidbpaas_2", "mysql:5.6", "database", "dbpaas-metadb_minidbpaas" },
+    { "task_1_g0_metadb_other_1", "x/dbpaas-metadb:1", "unknown" },
+    { "task_1_g0_tools_mq_1", "x/middleware-mq-deploy-broker-tools:1", "unknown" },
+    { "task_1_g0_middleware-mq-deploy-namesrv_mq_1", "x/middleware-mq-deploy-broker:1", "middleware" },
+    { "eager_turing", "gliderlabs/registrator:v7", "middleware", "registrator" },
+    { "task_1_g0_adha-zk_dbpaas_1", "x/base:1", "middleware", "zk" },
+    { "task_1_g0_coordinator_dbpaas_1", "x/centos-zookeeper:1", "middleware", "zk" },
+    { "task_1_g0_zookeeper-exporter_butler_1", "x/base:1", "middleware", "zookeeper-exporter" },
+    { "swarm-zookeeper", "x/zookeeper:1", "base" },
+  } do
+    local is, found = class { name = row[1], image = row[2] }
+    t.equal({ row[1], is, row[4] and (found.pair or found.component) }, { row[1], row[3], row[4] })
+  end
+end)
+
+test("the settings can give a container its component", function()
+  local classes = require("ark.site").classes
+  classes.one, classes.two = { component = "dbpaas-metadb", product = "dbpaas" }, "database"
+  local one, two = select(2, class { name = "one" }), class { name = "two" }
+  classes.one, classes.two = nil, nil
+  t.equal({ one.class, one.pair, two }, { "database", "dbpaas-metadb_dbpaas", "unknown" })
 end)
 
 test("broker and DRDS server have classes of their own, their neighbours have not", function()

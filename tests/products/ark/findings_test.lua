@@ -68,13 +68,17 @@ test("an alarm concerns its host, and the other side of its database", function(
 end)
 
 test("the role of a broker", function()
-  local both = { a = { brokerId = "0" }, b = { brokerId = "1" } }
-  t.equal(broker_group.role(both, "a"), "primary")
-  t.equal(broker_group.role(both, "b"), "replica")
-  t.equal(broker_group.role({ b = { brokerId = 1 } }, "a"), "primary")
-  t.equal(broker_group.role({ b = { brokerId = 0 } }, "a"), "replica")
-  t.equal(broker_group.role({}, "a"), nil)
-  t.equal(broker_group.role({ a = { brokerId = 0 }, b = { brokerId = 0 } }, "a"), nil)
+  local a, b, primary, replica = "10.0.1.33", "10.0.1.34", { brokerId = "0" }, { brokerId = 1 }
+  t.equal(broker_group.role({ [a] = primary, [b] = replica, version = 7 }, a), "primary")
+  t.equal(broker_group.role({ [a] = primary, [b] = replica }, b), "replica")
+  t.equal(broker_group.role({ [b] = replica }, a), "primary")
+  t.equal(broker_group.role({ [b] = primary }, a), "replica")
+  t.equal(broker_group.role({ [a .. ":10911"] = primary }, a), "primary")
+  for _, unknown in ipairs { {}, 7, "text", { [a] = primary, [b] = primary }, { { ip = a, brokerId = 0 } },
+    { master = primary }, { [a] = 0, [b] = primary }, { [a] = {}, [b] = primary }, { [a] = { brokerId = -1 } },
+    { [a .. ":1"] = primary, [a .. ":2"] = replica } } do
+    t.equal(broker_group.role(unknown, a), nil)
+  end
 end)
 
 local SCRIPTS = "/s/h1/ovs.sh\0docker run --name ovs base/openvswitch\n"

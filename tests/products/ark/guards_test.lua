@@ -165,12 +165,17 @@ local function broker(name, address) return { cluster = "c", name = name, id = "
 test("brokers: another one of the group has to be listed now", function()
   local known = { broker("a", "10.0.0.1"), broker("a", "10.0.0.2"), broker("b", "10.0.0.3") }
   t.equal({ guards.other_broker(known, known, "10.0.0.1") },
-    { true, "beside it of c/a there is listed: 10.0.0.2:10911" })
+    { true, "other brokers of c/a: 10.0.0.2:10911" })
   t.equal({ guards.other_broker(known, { broker("a", "10.0.0.1"), broker("b", "10.0.0.3") }, "10.0.0.1") },
-    { false, "beside it of c/a there is listed: none" })
+    { false, "other brokers of c/a: none" })
   -- Its own end is what the guard's body does.
   t.equal(guards.other_broker(known, { broker("a", "10.0.0.2") }, "10.0.0.1"), true)
-  t.equal({ guards.other_broker(known, known, "10.0.0.9") }, { true, "it was not listed itself" })
+  t.equal({ guards.other_broker(known, known, "10.0.0.9") }, { false, "no name server lists 10.0.0.9, so its group is "
+    .. "unknown; repair that with ark.recover, or stop this broker by hand" })
+  t.equal(guards.other_broker(known, known, nil), false)
+  -- On its host's network, with a second broker at another port.
+  known[4] = { cluster = "c", name = "d", id = "0", address = "10.0.0.1:10921" }
+  t.equal(guards.other_broker(known, known, "10.0.0.1"), false)
 end)
 
 test("a container that nobody can class", function()

@@ -94,3 +94,25 @@ test("passwords in arguments and labels are found by their names", function()
     image start first-1 --password fourth-4 --token=fifth-5 --no-password --port 80 --pwd dbpaas]])),
     { "fifth-5", "first-1", "fourth-4", "second 2", "third-3" })
 end)
+
+test("each `docker run` of a file counts, also if the file cannot be parsed", function()
+  local fake_site = require "products.ark.fake_site"
+  local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
+    answers = fake_site.run_scripts { ["/s/1.sh"] = "docker run --name a i; sudo docker container run --name b i",
+      ["/s/2.sh"] = "docker run --name c $IMAGE; docker run --name=d i", ["/s/3.sh"] = "# docker run --name e i" } })
+  local found = {}
+  for _, script in ipairs(run_scripts.read(world)) do found[script.name] = script.spec ~= nil end
+  t.equal(found, { a = true, b = true, c = false, d = false })
+  t.equal({ run_scripts.paths(world, { name = "a" }) }, { { "/s/1.sh" }, "/s/1.sh" })
+end)
+
+test("a wrong value of an option is refused", function()
+  for option, message in pairs {
+    ["--cpus many"] = "--cpus many is not a number", ["-m 4x"] = "-m 4x is no size",
+    ["-p localhost:80:80"] = "-p: localhost is not an IP address", ["--tty=yes"] = "--tty takes true or false",
+    ["-p 1-2:1-3"] = "-p 1-2:1-3: the two ranges have different sizes",
+    ["--expose 1-99999999"] = "--expose: 1-99999999 is not a port or a range of ports",
+    ["--health-timeout 5"] = "--health-timeout 5 is not a duration such as 30s",
+    ["-dZ"] = "the option -Z of `docker run` is not understood",
+  } do t.equal({ pcall(run_scripts.parse, "docker run " .. option .. " i") }, { false, message }) end
+end)

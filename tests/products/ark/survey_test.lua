@@ -74,7 +74,9 @@ local function database_with(script, status)
   function engine.container()
     return {
       read = function(_, command)
-        return machine.read({ "sh", "-c", (script or "") .. "\n" .. command[3] }, { accept = "any" })
+        local line = command[1] == "sh" and command[3] or '"$@"'
+        return machine.read({ "sh", "-c", "pgrep() { echo 7; }\n" .. (script or "") .. "\n" .. line, "sh",
+          unpack(command) }, { accept = "any" })
       end,
     }
   end
@@ -118,12 +120,44 @@ test("a side that answers, but not what it replicates from", function()
   t.equal(side.error, "its replication could not be asked: ERROR 1227: denied")
 end)
 
+test("each plausible output of dbs gives the role, and none hides a dead server", function()
+  for _, output in ipairs { "[RW]", "\27[32m[RW]\27[0m", "port: 3306\nstate: [RW]", "3307 [RO]\n[RW] my3306" } do
+    local dbs = ("dbs() { echo '%s'; }\n"):format(output)
+    t.equal(database_with(dbs .. REPLICATES).role, "RW")
+    for _, dead in ipairs { "my() { echo 'ERROR 2002 (HY000)' >&2; return 1; }",
+      "my() { echo 'not started'; return 1; }; pgrep() { return 1; }" } do
+      local side = database_with(dbs .. dead)
+      t.equal({ side.server_runs, side.role, side.is_unknown }, { false })
+    end
+  end
+end)
+
+test("empty, failed, truncated and foreign output of dbs or my is unknown, and blocks the guard", function()
+  local dbs = "dbs() { echo '[RW]'; }\n"
+  for _, script in ipairs { REPLICATES, "dbs() { :; }\n" .. REPLICATES, "dbs() { echo '3306 [R'; }\n" .. REPLICATES,
+    "dbs() { echo '[RW] [RO]'; }\n" .. REPLICATES, dbs, dbs .. "my() { :; }", dbs .. "my() { echo Usage; }",
+    dbs .. "my() { echo 'Slave_IO_Running: Yes'; }" } do
+    local side = database_with(script)
+    t.equal({ script, side.is_unknown, (require("ark.guards").survivor(side, false)) }, { script, true, false })
+  end
+  t.equal(database_with(dbs .. 'my() { [ "$3" != "SELECT 6 * 7" ] || echo 42; }').is_unknown, nil)
+end)
+
+test("containers of a host that Swarm does not reach do not run, and are not inspected", function()
+  local summary = summary_of(container("h1", "swarm-manager", {}), "1", true)
+  summary.description, summary.all_addresses = "Host Down", {}
+  local engine = { containers = function() return { summary } end }
+  local list = survey.containers(engine)
+  t.equal({ list[1].status, survey.managers(engine, list)[1].running }, { "host down", false })
+  t.equal(require("ark.health").check(engine, list[1]).state, "unknown")
+end)
+
 local LISTED = said [[
 #Cluster Name     #Broker Name           #BID  #Addr                  #Version
 c                 broker-a               0     10.0.1.33:10911        V3
 c                 broker-a               1     10.0.1.34:10911        V3
 ]]
-local LISTED_HALF = said "c                 broker-a               1     10.0.1.34:10911        V3\n"
+local LISTED_HALF = said "#Cluster Name\nc                 broker-a               1     10.0.1.34:10911        V3\n"
 
 local function brokers(...)
   local list = {}
@@ -150,8 +184,19 @@ end)
 test("a name server that does not answer, and none at all", function()
   local found = brokers(LISTED, failed "connect failed\n")
   t.equal({ #found.brokers, found.problems },
-    { 2, { "task_1_g0_middleware-mq-deploy-namesrv_mq_2: connect failed" } })
+    { 2, { "task_1_g0_middleware-mq-deploy-namesrv_mq_2: `sh /home/admin/rmq/bin/mqadmin clusterList` exited with 1 "
+      .. 'and printed "connect failed"' } })
   t.equal(brokers().problems, { "no name server could be asked" })
+end)
+
+test("mqadmin exits with 0 after a failure: only a complete list counts", function()
+  for _, text in ipairs { "", "RemotingConnectException\n\tat a.B.c(B.java:1)\n", LISTED.stdout:sub(1, -15),
+    "#Cluster Name\nException in thread main\n", "<html>\n" } do
+    local found = brokers(said(text))
+    t.equal({ text, found.asked, found.is_unknown }, { text, {}, true })
+  end
+  t.equal(#brokers(said("log4j:WARN No appenders\r\n" .. LISTED.stdout:gsub("\n", "\r\n\r\n"))).brokers, 2)
+  t.equal(#brokers(said "#Cluster Name  #Broker Name\n").asked, 1)
 end)
 
 test("swarm managers, with the ZooKeeper in their arguments", function()

@@ -10,6 +10,7 @@ local REPLICATES = "Slave_IO_Running: Yes\nSlave_SQL_Running: Yes\nSeconds_Behin
 local function host(number, server)
   local function answer(words)
     if words:find("SHOW DATABASES", 1, true) then return "Database\nmysql\norders\n" end
+    if words:find("SELECT 6 * 7", 1, true) or words:find("^pgrep") then return "42\n" end
     local role = ("mysql 3306 [%s]\n--- and then ---\n"):format(server.role)
     if server.is_mute then return { exit_code = 1, stdout = role, stderr = "too many connections" } end
     return role .. (server.replication or "")

@@ -8,6 +8,7 @@ t.test("a container with an address of its own has to reach its gateway", functi
   local world = { hosts = { { name = "h1" }, { name = "h2" } },
     scripts = { { name = "a", host = "h1", spec = {} }, { name = "b", host = "h1", spec = { ip = "10.0.1.9" } } },
     of = { h1 = fake.machine { name = "h1", containers = { { name = "b", status = "running", answers = answers } } } } }
+  answers["ping -c 1 -W 2 10.0.1.1"] = { exit_code = 1, stdout = "", stderr = "" }
   local _, failure = pcall(network_check.run_for_task, fake.ctx(), world)
   t.equal(failure.message, 'the step "look at the network" waited; last seen: b does not reach its gateway 10.0.1.1')
   answers["ping -c 1 -W 2 10.0.1.1"] = ""

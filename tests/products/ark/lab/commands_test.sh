@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ark.facts, ark.probe and ark.whois as commands: what they print of the lab's site, what they end with, and what they say
+# ark.facts, ark.probe, ark.whois and ark.doctor: what they print of the lab's site, what they end with, and what they say
 # to who does not know how to call them.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
@@ -78,6 +78,10 @@ cluster      broker    id  address
 ark-cluster  broker-a  0   10.96.14.33:10911
 ark-cluster  broker-a  1   10.96.14.34:10911"
 
+long run --inventory "$LAB_ARK_INVENTORY" ark.doctor
+exits 0 "the doctor"
+holds "it confirms the site" grep -q '^All assumptions that can be checked without a change are confirmed' "$TMPDIR/stdout"
+
 # --- whois ---------------------------------------------------------------------------------------------------------------
 
 run run ark.whois "$swarm" 10.96.14.31
@@ -97,7 +101,7 @@ run run ark.probe "$swarm" ark1
 exits 0 "the probes of a host"
 prints "host  container                                       state     the probe says
 ark1  ${task}ark-metadb_ark_2                   healthy   -
-ark1  ${task}arms-console-process_arms          healthy   its probe is /bin/ls, which says nothing about the server
+ark1  ${task}arms-console-process_arms          healthy   port 80 answers
 ark1  ${task}csb-broker_csb_1                   healthy   -
 ark1  ${task}dbpaas-metadb_dbpaas_2             healthy   -
 ark1  ${task}dbpaas-metadb_minidbpaas_1         healthy   -

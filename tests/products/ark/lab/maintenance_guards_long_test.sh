@@ -110,7 +110,7 @@ sql ark1 dbpaas-metadb_minidbpaas_1 "DELETE FROM lab.note WHERE id = 77"
 
 "$LAB_COMMAND" break ark broker-down >/dev/null
 stop_is_refused "the group's other broker is not listed" \
-  "$(unmet "another broker of the group of $(container middleware-mq-deploy-broker_mq_2) is listed" "beside it of ark-cluster/broker-a there is listed: none")" ark3
+  "$(unmet "another broker of the group of $(container middleware-mq-deploy-broker_mq_2) is listed" "other brokers of ark-cluster/broker-a: none")" ark3
 "$LAB_COMMAND" mend ark broker-down >/dev/null
 
 image=$(engine ark1 inspect -f '{{.Config.Image}}' "$(container csb-broker_csb_1)")

@@ -50,8 +50,8 @@ holds "it names the container" grep -qF "By their metrics responsible: $arms (cp
 
 lab break ark detached
 recover run
-exits 0 "a site with a container of its own"
-holds "it is named" grep -qxF "left-over on ark2: it has the address 10.96.14.99, and the platform does not manage it; ark.cleanup_detached removes such containers" "$TMPDIR/stdout"
+exits 2 "a site with a container that matches no rule"
+holds "it is named" grep -q "left-over on ark2 has no known class: .*ark.cleanup_detached" "$TMPDIR/stderr"
 echo '{ "ark2 left-over/recovery/ark.cleanup_detached/ark2 left-over/remove it": "remove" }' >answers.json
 recover run --target 10.96.14.99
 exits 0 "an alarm with its address"

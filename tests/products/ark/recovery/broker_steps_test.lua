@@ -10,7 +10,7 @@ local LISTED = "ark-cluster  broker-a  0  10.96.14.33:10911\n"
 local function world(lists, probe)
   local function server(index)
     return { status = "running", answers = { ["sh /home/admin/rmq/bin/mqadmin clusterList"] = function()
-      return { exit_code = 0, stdout = lists[index] or "", stderr = "" }
+      return { exit_code = 0, stdout = "#Cluster Name\n" .. (lists[index] or ""), stderr = "" }
     end } }
   end
   local broker = { status = "exited", answers = { ["/check.sh"] = function()

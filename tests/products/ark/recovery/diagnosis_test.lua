@@ -59,7 +59,7 @@ end
 
 test("a site that is well starts one program in each container", function()
   local known = '{"doms": ["a.b"], "count": 1}'
-  local listed = "c  broker-a  0  10.0.1.33:10911  V3\n"
+  local listed = "#Cluster Name\nc  broker-a  0  10.0.1.33:10911  V3\n"
   local listing = "instance_id\thost_name\tip\tport\trole\n5\telsewhere\t10.0.0.9\t3701\tmaster\n"
   local containers = { {
     server("middleware-mq-deploy-namesrv_mq_1", "fine\n" .. BETWEEN .. listed),
@@ -76,11 +76,33 @@ test("a site that is well starts one program in each container", function()
   local world = fake_site.world(fake_site.machine { name = "h1", vars = vars, containers = containers[1],
     answers = fake_site.run_scripts {} }, fake_site.machine { name = "h2", containers = containers[2] })
   local seen = diagnosis.read(world)
-  t.equal({ seen.findings, seen.unseen }, { {}, {} })
-  t.equal(seen.notes, { "the business database 10.0.0.9:3701 was not looked at: the inventory has no such host" })
+  t.equal({ seen.findings, seen.notes }, { {}, {} })
+  t.equal(targets.unseen(seen.unseen), { "the business database 10.0.0.9:3701: the inventory has no such host" })
   for _, of_host in ipairs(containers) do
     for _, one in ipairs(of_host) do t.equal({ one.name, one.asked }, { one.name, 1 }) end
   end
+end)
+
+test("a database whose primary was stopped on purpose is left alone, and is a fault", function()
+  for role, count in pairs { RO = 1, RW = 0 } do
+    local stopped = { name = "task_7_g0_ark-metadb_ark_1", status = "exited", policy = "no" }
+    local seen = diagnosis.read(fake_site.world(fake_site.machine { name = "h1", containers = { stopped } },
+      fake_site.machine { name = "h2", containers = { side("ark-metadb_ark_2", role) } }))
+    local _, faults = targets.unseen(seen.unseen)
+    t.equal({ seen.findings, #faults }, { {}, count })
+  end
+end)
+
+test("what is not recognised is unknown, and nothing is restarted for it", function()
+  local seen = diagnosis.read(fake_site.world(fake_site.machine { name = "h1", containers = {
+    server("middleware-mq-deploy-namesrv_mq_1", BETWEEN), server("middleware-mq-deploy-broker_mq_1", "", "10.0.1.33"),
+    side("ark-metadb_ark_1", "online"), { name = "stranger", status = "running" } } }))
+  t.equal(seen.findings, {})
+  t.equal(targets.unseen(seen.unseen), {
+    'task_7_g0_ark-metadb_ark_1 on h1: its role is unknown: `dbs` exited with 0 and printed "mysql 3306 [online]"',
+    "the registration of the brokers: task_7_g0_middleware-mq-deploy-namesrv_mq_1: `sh /home/admin/rmq/bin/mqadmin "
+      .. "clusterList` exited with 0 and printed nothing; no name server could be asked",
+    "stranger on h1 has no known class: add it to `classes` of ark.site" })
 end)
 
 -- States of a business database. Of the last one the data is gone.

@@ -146,12 +146,11 @@ test("the stand-in is released once the node is back, and not sooner", function(
     .. "the stand-in 10.0.0.5 out of the instance again (scale down)." } })
 end)
 
-test("where nobody can look at the ports the container alone tells", function()
+test("a node whose ports cannot be checked does not count as back", function()
   local one = world({}, {})
   function one.swarm.containers() return {} end
   local ctx = fake.ctx()
   with_hooks({ ["ark.drds.node"] = function() return NODE.node end }, function()
-    drds_steps.bring_back(ctx, one, { NODE })
+    t.raises("answer.needed", "scale up", function() drds_steps.bring_back(ctx, one, { NODE }) end)
   end)
-  t.equal(ctx.said, {})
 end)

@@ -254,9 +254,11 @@ end
 -- Recovers a lost node of which the console shows this; returns what was done.
 local function replace(shown)
   local stand_in = { name = "task_7_g0_drds-server_drds_4", status = "running", address = "10.0.1.44" }
+  local manager = { name = "task_7_g0_drds-manager_drds", status = "running", address = "10.0.1.40",
+    answers = { any = function() return "" end } }
   local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
     answers = fake_site.run_scripts { ["/s/h1/a.sh"] = drds_script(1), ["/s/h2/b.sh"] = drds_script(2) },
-    files = { ["/s/h1/a.sh"] = {} } }, fake_site.machine { name = "h2", containers = { stand_in } })
+    files = { ["/s/h1/a.sh"] = {} } }, fake_site.machine { name = "h2", containers = { stand_in, manager } })
   local called = {}
   local hooks = { ["ark.drds.node"] = function() return shown end, ["ark.drds.stand_in"] = function()
     called[#called + 1] = "stand-in"

@@ -11,7 +11,7 @@ return { open = function() return { machines = {}, hosts = {} } end }
 END
 cat >own/ark/recovery/component.lua <<'END'
 for _, name in ipairs { "ops.service", "docker", "ssh", "zk", "mysql", "http" } do require(name) end
-return { USES = { ["local"] = "change" } }
+return { USES = { ["local"] = "change" }, FAULTS = { "software", "crash" } }
 END
 cat >own/ark/recovery/diagnosis.lua <<'END'
 local machine = require "local"
