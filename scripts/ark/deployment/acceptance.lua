@@ -1,9 +1,8 @@
 -- The end of an installation: the site as `ark.facts` shows it has to be well.
-local docker = require "docker"
+local engines = require "ark.engines"
 local ensembles = require "ark.ensembles"
 local ops = require "ops"
 local settings = require "ark.deployment.site"
-local site = require "ark.site"
 local survey = require "ark.survey"
 
 local M = {}
@@ -14,10 +13,11 @@ function M.problems(seen)
   local function check(is_well, text, ...)
     if not is_well then problems[#problems + 1] = text:format(...) end
   end
-  for _, host in ipairs(seen.hosts) do check(host.healthy, "Swarm does not reach %s", host.name) end
+  for _, host in ipairs(seen.hosts) do check(host.healthy, "Docker on %s does not answer", host.name) end
   for _, one in ipairs(seen.containers) do check(one.running, "%s on %s is %s", one.name, one.host, one.status) end
   for _, ensemble in ipairs(seen.ensembles) do
     check(ensemble.health.quorum, "the ZooKeeper of %s has no quorum", ensemble.name)
+    check(not ensemble.problem, "the ZooKeeper of %s: %s", ensemble.name, ensemble.problem)
   end
   for _, pair in ipairs(seen.databases) do
     check(#pair.sides == 0 or pair.healthy, "%s: %s", pair.name, table.concat(pair.problems, "; "))
@@ -27,8 +27,8 @@ function M.problems(seen)
   return problems
 end
 
-local function look(endpoint)
-  local engine = docker.connect(endpoint, { tls = false })
+-- Reads the engines themselves, because this machine has no certificate for Swarm yet.
+local function look(engine)
   local seen = survey.read(engine)
   seen.ensembles = ensembles.read(engine, seen)
   return M.problems(seen)
@@ -36,12 +36,13 @@ end
 
 --- Waits until the site is well.
 function M.await(ctx, world)
-  local endpoint = ("tcp://%s:%d"):format(world.client.address, site.swarm_port)
+  local machines = {}
+  for index, host in ipairs(world.hosts) do machines[index] = world.of[host.name] end
   ctx:step("the site is well", {
     done = function()
-      local problems, failure = ops.try(function() return look(endpoint) end, { "docker.*", "zk.*" })
+      local problems, failure = ops.try(function() return look(engines.open(machines)) end, { "docker.*", "zk.*" })
       if failure then return false, failure.message end
-      return #problems == 0, #problems == 0 and endpoint or table.concat(problems, "; ")
+      return #problems == 0, #problems == 0 and #machines .. " hosts" or table.concat(problems, "; ")
     end,
     run = function() end,
     timeout = settings.times.acceptance,

@@ -14,7 +14,7 @@ local param = procedure.param
 -- Looks at the host as ark.recover does. Databases and servers do not all come up by themselves.
 local function conclude(ctx, world, name)
   local seen, target = diagnosis.read(world), { host = name }
-  local broken, unseen = targets.select(seen.findings, target), targets.unseen(seen.unseen, target)
+  local broken, unseen, left_alone = targets.select(seen.findings, target), targets.unseen(seen.unseen, target)
   for _, note in ipairs(seen.notes) do ctx:log(note) end
   if #broken > 0 then
     local rows = { { "container", "what is wrong" } }
@@ -22,6 +22,7 @@ local function conclude(ctx, world, name)
     ctx:fail(("this is broken on %s; ark.recover --target %s repairs it:\n%s"):format(name, name,
       report.columns(rows, 2)))
   end
+  if left_alone and #left_alone > 0 then ctx:fail(table.concat(left_alone, "; ")) end
   if #unseen > 0 then
     ctx:fail(("nothing broken was found on %s, but this could not be looked at: %s"):format(name,
       table.concat(unseen, "; ")))

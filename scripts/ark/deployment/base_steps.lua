@@ -3,10 +3,8 @@
 local answers = require "ark.answers"
 local base_scripts = require "ark.deployment.base_scripts"
 local boot_steps = require "ark.deployment.boot_steps"
-local docker = require "docker"
 local maker = require "ark.deployment.container_maker"
 local network_steps = require "ark.network_steps"
-local ops = require "ops"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
 
@@ -58,16 +56,31 @@ end
 
 -- Swarm ---------------------------------------------------------------------------------------------------------------
 
+-- `docker info` of the manager on the client host, which has the certificates. Its own loopback needs no verification.
+local function swarm_info(world)
+  local command, folder = { "docker", "-H", "tcp://127.0.0.1:" .. site.swarm_port }, settings.engine.certificates
+  for _, script in ipairs(of_host(world.base, world.client.name, is_fetched)) do
+    if table.concat(script.spec.command or {}, " "):find("^" .. site.swarm_manager.command .. " .*%-%-tls") then
+      command = { "docker", "-H", command[3], "--tls", "--tlscert", folder .. "/client.pem", "--tlskey",
+        folder .. "/client-key.pem" }
+    end
+  end
+  command[#command + 1] = "info"
+  local result = world.client.ssh:read(command, { as_user = site.docker.as_user, accept = "any" })
+  if result.exit_code == 0 then return result.stdout end
+  return nil, answers.unexpected(command, result)
+end
+
 local function await_swarm(ctx, world)
   local endpoint = ("tcp://%s:%d"):format(world.client.address, site.swarm_port)
   ctx:step("Swarm has all hosts", {
     done = function()
-      local info, failure = ops.try(function()
-        return docker.connect(endpoint, { tls = false, connect_timeout = "3s" }):info()
-      end, { "docker.*" })
-      if failure then return false, failure.message end
+      local info, problem = swarm_info(world)
+      if not info then return false, problem end
       local healthy = {}
-      for _, node in ipairs(answers.swarm_nodes(info)) do healthy[node.address] = node.healthy end
+      for address, status in info:gmatch(": (%S+):" .. settings.engine.port .. "\n.-Status: (%a+)") do
+        healthy[address] = status == "Healthy"
+      end
       for _, host in ipairs(world.hosts) do
         if not healthy[host.address] then return false, host.name .. " is not healthy there" end
       end

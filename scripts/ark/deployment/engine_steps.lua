@@ -13,31 +13,33 @@ local AGAIN = { as_user = site.docker.as_user, repeatable = true }
 
 -- Certificates --------------------------------------------------------------------------------------------------------
 
--- Runs on the client host. Arguments: the folders of the authority and of the certificates, and name and address of a
--- host. Signs a certificate for that host, and brings it there with those of the authority and of the clients. They
--- last for ten years.
-local CERTIFY = [==[
-set -euo pipefail
-sudo -n bash -euc '
-  umask 077
-  mkdir -p "$0/$1"
-  cd "$0"
-  exec 9>lock
-  flock 9
-  sign() {
-    openssl req -newkey rsa:2048 -nodes -keyout "$1-key.pem" -out "$1.csr" -subj "/CN=$2"
-    openssl x509 -req -in "$1.csr" -CA ca.pem -CAkey ca-key.pem -set_serial "0x$(openssl rand -hex 15)" -days 3650 \
-      -extfile <(printf "%b" "$3") -out "$1.new"
-    mv "$1.new" "$1.pem"
-  }
-  [ -e ca.pem ] || {
-    openssl req -x509 -newkey rsa:2048 -nodes -keyout ca-key.pem -out ca.new -days 3650 -subj "/CN=engines of Ark"
-    mv ca.new ca.pem
-  }
-  [ -e client.pem ] || sign client "clients of the engines" "extendedKeyUsage=clientAuth"
-  sign "$1/server" "$1" "subjectAltName=IP:$2,DNS:$1\nextendedKeyUsage=serverAuth"' "$1" "$3" "$4"
-sudo -n tar -c -C "$1" ca.pem client.pem client-key.pem -C "$3" server.pem server-key.pem |
-  ssh -o BatchMode=yes "$4" "sudo -n sh -c 'umask 077 && mkdir -p $2 && tar -x -C $2'"]==]
+-- Each host creates its own key, so only public texts travel. Arguments: the folder of the certificates, and the host's
+-- name. Prints a signing request.
+local REQUEST = [[
+set -e; umask 077; mkdir -p "$0"; cd "$0"
+[ -s server-key.pem ] || { openssl genrsa -out key.new 2048 >&2; mv key.new server-key.pem; }
+openssl req -new -key server-key.pem -subj "/CN=$1"]]
+
+-- Runs on the client host. Arguments: the folder of the authority, and name and address of a host. Signs the request in
+-- its input for ten years, and prints that certificate and the authority's. A Swarm manager uses one certificate as
+-- server and as client.
+local SIGN = [[
+set -e; umask 077; mkdir -p "$0"; cd "$0"
+exec 9>lock
+flock 9
+[ -e ca.pem ] || {
+  openssl req -x509 -newkey rsa:2048 -nodes -keyout ca-key.pem -out ca.new -days 3650 -subj "/CN=engines of Ark" >&2
+  mv ca.new ca.pem
+}
+openssl x509 -req -CA ca.pem -CAkey ca-key.pem -set_serial "0x$(openssl rand -hex 15)" -days 3650 \
+  -extfile <(printf '%s\n' "subjectAltName=IP:$2,DNS:$1" extendedKeyUsage=serverAuth,clientAuth)
+cat ca.pem]]
+
+local INSTALL = [[
+set -e; umask 077; cd "$0"
+awk '/BEGIN/ { count++ } { print >(count == 1 ? "server.pem" : "ca.pem") }'
+cp server-key.pem client-key.pem
+cp server.pem client.pem]]
 
 -- Prints a line for each certificate that the authority has signed and whose key is there.
 local VERIFY = [[cd "$0" && [ -s server-key.pem ] && [ -s client-key.pem ] &&
@@ -52,8 +54,12 @@ local function certify(ctx, client, machine)
       return select(2, result.stdout:gsub("\n", "")) == 2, about.certificates
     end,
     run = function()
-      client.ssh:run({ "bash", "-c", CERTIFY, "bash", about.authority, about.certificates, machine.name,
-        machine.address }, { repeatable = true })
+      local function run(on, stdin, ...)
+        return on.ssh:run({ "bash", "-c", ... }, { as_user = site.docker.as_user, repeatable = true, stdin = stdin })
+      end
+      local request = run(machine, nil, REQUEST, about.certificates, machine.name).stdout
+      local signed = run(client, request, SIGN, about.authority, machine.name, machine.address).stdout
+      run(machine, signed, INSTALL, about.certificates)
     end,
   })
 end

@@ -31,7 +31,7 @@ function M.judge(world)
 end
 
 local function cell_text(cell)
-  if cell.seen and (cell.state == "fail" or cell.state == "ask") then return cell.state .. ": " .. cell.seen end
+  if cell.seen and cell.state ~= "ok" then return cell.state .. ": " .. cell.seen end
   return cell.state
 end
 

@@ -13,6 +13,7 @@ local procedure = require "ops.procedure"
 local readiness = require "ark.deployment.readiness"
 local run_script_files = require "ark.deployment.run_script_files"
 local trust_steps = require "ark.deployment.trust_steps"
+local vendor_installer = require "ark.deployment.vendor_installer"
 local param = procedure.param
 
 local function set_up_hosts(ctx, world)
@@ -71,6 +72,7 @@ end
 
 local function run(ctx, p)
   local is_chosen, last = chosen(ctx, p.steps)
+  if vendor_installer.is_chosen(ctx, p) then return vendor_installer.run(ctx, p, is_chosen, last) end
   local world = installation.read(ctx, p)
   if is_chosen.middleware then customer_database.require_schemas(ctx, world.database, world.schemas) end
   ctx:require("Docker is installed", function() return engine_steps.is_installed(world) end)
@@ -94,6 +96,8 @@ return procedure.define {
   params = {
     target = param.host { doc = "the client host" },
     folder = param.string { doc = "folder of Ark on it, with bin/ark.properties and tasks/task_ID.tgz" },
+    installer = param.choice { choices = { "vendor", "opshost" }, optional = true,
+      doc = "vendor: guide through bin/setup.sh; default is to ask if the folder has it" },
     task = param.string { optional = true, doc = "number of the task, if there are several" },
     steps = param.strings { default = NAMES, doc = "only these, always in the order " .. table.concat(NAMES, ", ") },
     accept = param.strings { default = {}, doc = "numbers of requirements (ark.deployment.check) that may fail" },

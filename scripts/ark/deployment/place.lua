@@ -6,7 +6,6 @@
 local addresses = require "ark.addresses"
 local csv = require "shared.csv"
 local data = require "data"
-local docker = require "docker"
 local host_labels = require "ark.deployment.host_labels"
 local inventory = require "ops.inventory"
 local ipv4 = require "ark.deployment.ipv4"
@@ -16,6 +15,7 @@ local placement = require "ark.deployment.placement"
 local procedure = require "ops.procedure"
 local sizing = require "ark.deployment.sizing"
 local survey = require "ark.survey"
+local swarm = require "ark.swarm"
 local param = procedure.param
 
 local COLUMNS = { "container", "host", "address" }
@@ -51,7 +51,7 @@ end
 
 -- What the site has already: the addresses in use, and the number of containers of each host.
 local function read_site(endpoint, hosts)
-  local engine = docker.connect("tcp://" .. endpoint, { tls = false })
+  local engine = swarm.open("tcp://" .. endpoint)
   local containers = survey.containers(engine)
   return addresses.used(engine, containers), placement.counts(containers, survey.hosts(engine), hosts)
 end

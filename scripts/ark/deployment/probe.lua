@@ -29,6 +29,12 @@ greets() {
   item sudo; sudo -n true && echo yes
   item release; cat /etc/redhat-release || sed -n 's/^PRETTY_NAME="\(.*\)"/\1/p' /etc/os-release
   item architecture; uname -m
+  item kernel; uname -r
+  item cores; getconf _NPROCESSORS_ONLN
+  item memory; awk '$1 == "MemTotal:" { print $2 }' /proc/meminfo
+  item file_system; df -Pk / /data | awk 'NR > 1 { print $2 }' | sort -nr
+  item docker; docker --version
+  item openvswitch; ovs-vsctl --version
   item host_name; uname -n
   item interface; ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
   item addresses; ip -4 -o addr show scope global | awk '{ sub("/.*", "", $4); print $4 }'
@@ -173,7 +179,8 @@ end
 --- port that does not greet as one, and "no".
 function M.parse(output)
   local items = items_of(output)
-  local function first(name) return items[name][1] end
+  if not items.ntp then error("the check of the host ended early, or its login runs another program", 0) end
+  local function first(name) return items[name] and items[name][1] end
   local function is_yes(name) return items[name][#items[name]] == "yes" end
   return {
     user = first "user", has_sudo = is_yes "sudo", release = first "release", architecture = first "architecture",
@@ -183,6 +190,8 @@ function M.parse(output)
     lasting = lasting_of(items.lasting), disks = disks_of(items.disks), raid = set_of(items.raid),
     has_web_server = is_yes "web_server", packages = packages_of(items), sms = first "sms",
     mail = is_yes "mail" and "yes" or first "mail" or "no",
+    kernel = first "kernel", cores = tonumber(first "cores"), memory_kib = tonumber(first "memory"),
+    disk_kib = tonumber(first "file_system"), docker = first "docker", openvswitch = first "openvswitch",
     has_ping = first "ping" ~= nil, reaches_gateway = is_yes "gateway",
     clock_offset = M.clock_offset(table.concat(items.ntp, " ")),
   }
@@ -198,12 +207,12 @@ end
 ---   ntp, gateway     addresses
 ---   sms, mail        "HOST PORT"
 ---   packages         true: whether packages can be installed, which takes yum some seconds
---- `password`: a secret for sudo, or nil. Returns what `M.parse` does.
+--- `password`: a secret for sudo; nil: the inventory's. Returns what `M.parse` does.
 function M.ask(connection, about, password)
   local command = { "bash", "-c", SCRIPT, about.ntp or "", about.gateway or "", about.sms or "", about.mail or "",
     about.packages and "yes" or "" }
   local seen = M.parse(connection:read(command, { timeout = site.times.host }).stdout)
-  if not seen.has_sudo and password then
+  if not seen.has_sudo then
     seen.has_sudo = takes_password(connection, password)
     seen.has_password = seen.has_sudo
   end

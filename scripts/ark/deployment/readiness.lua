@@ -66,11 +66,14 @@ function M.correct(ctx, sorted, found, accepted)
     if not accepted[row.requirement.number] then rows[#rows + 1] = row end
   end
   fixes.run(ctx, sorted, found, rows)
-  ctx:require("the hosts are as required", function()
-    local now = { about = found.about, others = {}, hosts = survey.read_hosts(sorted, found.about) }
-    local list = failures(now, accepted, function() return true end)
-    return #list == 0, text_of(list)
-  end)
+  ctx:require("the hosts are as required", function() return M.are_met(sorted, found.about, accepted) end)
+end
+
+--- Whether the hosts meet the requirements now, and what they lack.
+function M.are_met(sorted, about, accepted)
+  local now = { about = about, others = {}, hosts = survey.read_hosts(sorted, about) }
+  local list = failures(now, accepted, function() return true end)
+  return #list == 0, text_of(list)
 end
 
 return M

@@ -1,14 +1,15 @@
 -- What the deployment guide (3.2) requires of the environment. Each requirement has
 --   number, name   as in the guide; the name is short enough for a table
---   mode           only for "physical" machines
+--   mode           only for "physical" or "virtual" machines
 --   product        only if this product is deployed
 --   since          only from this version of Aliware on
---   look           look(host, world): "ok", "fail", "ask" or "-" (does not concern the host), and what was seen.
+--   look           look(host, world): "ok", "fail", "warn", "ask" or "-" (not for this host), and what was seen.
 --                  Without it nobody but a person can tell
 --   question       for a person who has to tell; its answer is yes if the requirement is met
 --   is_of_site     true: `look` is called as look(world) and counts for all hosts
 -- `host` has {name, groups, seen}, with `seen` as `ark.deployment.probe` returns it. `world` has all `hosts`, the
 -- parameters of the check in `about`, and in `others` what is around the hosts (`ark.deployment.survey`).
+local hardware = require "ark.deployment.hardware"
 local ipv4 = require "ark.deployment.ipv4"
 local ops = require "ops"
 local site = require "ark.deployment.site"
@@ -68,7 +69,7 @@ local function login(host, world)
   if seen.user == "root" then return "fail", "the login is root" end
   if seen.user ~= usual then return "fail", ("the login is %s, elsewhere %s"):format(seen.user, usual) end
   if not seen.has_sudo then
-    return "fail", "sudo does not accept the login; if it wants a password, name it with --sudo-password"
+    return "fail", "sudo does not accept the login; if it wants a password, set ssh_as_user_password in the inventory"
   end
   if not seen.has_password then return "ask", "its password was not tried, and the installer uses one for all hosts" end
   return "ok"
@@ -244,6 +245,12 @@ M.list = {
     question = "Are there hosts for ARMS alone, whose disks are large enough for it?" },
   { number = 23, name = "vm.max_map_count for Elasticsearch", since = "3.3.0",
     look = kernel_setting "vm.max_map_count" },
+  -- From 3.1.1 and 3.1.2, where they have no numbers.
+  { number = 24, name = "Linux 3.10 or newer", look = hardware.kernel },
+  { number = 25, name = "the recommended cores", look = hardware.cores },
+  { number = 26, name = "the recommended memory", look = hardware.memory },
+  { number = 27, name = "the recommended size of / or /data", mode = "virtual", look = hardware.disk },
+  { number = 28, name = "the versions of Docker and Open vSwitch", mode = "physical", look = hardware.versions },
 }
 
 --- The requirements that apply. `about`: {mode, products, version}; without products or a version all of them do.

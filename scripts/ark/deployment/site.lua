@@ -1,5 +1,4 @@
--- Settings for the deployment of Ark. To change them, copy this file to /etc/opshost/scripts/ark/deployment/site.lua
--- and edit the copy, which then replaces this one.
+-- Settings for the deployment of Ark. To change some, return them from /etc/opshost/scripts/ark/deployment/site.lua.
 local site = {}
 
 -- Where ark.properties may be below the folder of Ark.
@@ -61,6 +60,12 @@ site.groups = { hosts = "ark_hosts", arms = "ark_arms", database = "ark_metadb",
 --   arms     the largest disk of a host for ARMS
 site.sizes = { raw = 2.38e12, usable = 1.19e12, arms = 1.99e12 }
 
+-- The machines that the guide recommends, with memory and disk in GiB; and its versions.
+site.hardware = {
+  physical = { cores = 56, memory = 192 }, arms = { cores = 56, memory = 384 },
+  virtual = { cores = 8, memory = 32, disk = 300 }, kernel = "3.10", docker = "1.11.1", openvswitch = "2.3.2",
+}
+
 -- Most addresses of a VLAN that are looked at.
 site.most_addresses = 1024
 
@@ -83,6 +88,8 @@ site.times = { host = "3m", clock = "1s", unpack = "1h", registry = "10s", image
 -- Folder of the tasks below the folder of Ark on the client host. Panama's archives are there (task_7.tgz, with one run
 -- script for each container), and the run scripts of an installed site (task_7/HOST/NAME.sh).
 site.tasks = "tasks"
+-- The vendor's installer, below the same folder.
+site.installer = "bin/setup.sh"
 
 -- Services that set the clock, the first that a host has: their unit and the file that names their servers.
 site.time_services = {
@@ -96,7 +103,7 @@ site.time_services = {
 site.host_info = { path = "/etc/hostinfo", text = "ip=ADDRESS\nhostname=HOST\n" }
 
 -- Settings of Docker on all hosts. Swarm reaches the engines at `port`, with certificates in `certificates`; the client
--- host makes them, and keeps their authority in `authority`.
+-- host signs them, and keeps their authority in `authority`.
 site.engine = {
   settings = "/etc/docker/daemon.json",
   unit_settings = "/etc/systemd/system/docker.service.d/ark.conf",
@@ -156,7 +163,10 @@ site.middleware_parts = {
 -- The account with which the sides of a control database replicate. The installation gives it a random password.
 site.replication_account = "ark_replication"
 
--- The hook of an installation, with the fields of `args`. The end of ark/site.lua says where hooks are.
+-- The hooks of an installation, with the fields of `args`. The end of ark/site.lua says where hooks are.
 --   ark.metadb.initialise  load the SQL files of Aliware 3.0 into the customer's MySQL  {address, port, user, schemas}
+--   ark.installer.unpack   put the vendor's installer on the client host                {host, folder}
+--   ark.installer.upload   put Panama's two files there                                 {host, folder}
+--   ark.installer.STEP     run one menu step: trust, hosts, base, network, middleware   {host, folder, number, task}
 
 return site

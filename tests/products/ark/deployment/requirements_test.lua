@@ -74,18 +74,35 @@ local function is(number, state, seen, changes, about, around)
   t.equal({ number, got, got ~= "ok" and what or nil }, { number, state, seen })
 end
 
-test("23 requirements, each with a name and a question where a person may have to tell", function()
+test("28 requirements, each with a name and a question where a person may have to tell", function()
   for i, one in ipairs(requirements.list) do
     t.equal(one.number, i)
     if not one.look then t.truthy(one.question, one.name) end
   end
-  t.equal(#requirements.list, 23)
+  t.equal(#requirements.list, 28)
 end)
 
 test("a good host meets all that a machine can tell", function()
   local of_person = { [10] = true, [11] = true, [12] = true, [14] = true, [15] = true, [17] = true, [20] = true }
   for number = 1, 23 do t.equal({ number, (judge(number)) }, { number, of_person[number] and "ask" or "ok" }) end
   t.equal({ judge(22) }, { "ok", "the largest disk has 2.0 TB", "-" })
+end)
+
+test("24 to 28: the kernel is required, the rest only recommended", function()
+  local function check(number, mode, seen, groups)
+    return { requirements.list[number].look({ seen = seen, groups = groups or {} }, { about = { mode = mode } }) }
+  end
+  t.equal(check(24, "virtual", { kernel = "3.10.0-327.el7.x86_64" })[1], "ok")
+  t.equal(check(24, "virtual", { kernel = "3.8.13" }), { "fail", "3.8.13" })
+  t.equal(check(25, "virtual", { cores = 8 }), { "ok" })
+  t.equal(check(25, "physical", { cores = 8 }), { "warn", "8 of 56 cores" })
+  t.equal(check(26, "physical", { memory_kib = 188 * 2 ^ 20 }), { "ok" })
+  t.equal(check(26, "physical", { memory_kib = 188 * 2 ^ 20 }, { "ark_arms" }), { "warn", "188 of 384 GiB" })
+  t.equal(check(27, "virtual", { disk_kib = 40 * 2 ^ 20 }), { "warn", "40 of 300 GiB" })
+  t.equal(check(28, "physical", {}), { "-" })
+  t.equal(check(28, "physical", { docker = "Docker version 1.11.1, build 5604cbe",
+    openvswitch = "ovs-vsctl (Open vSwitch) 2.5.0" }), { "warn", "openvswitch 2.5.0 instead of 2.3.2" })
+  for number = 24, 27 do t.equal(check(number, "virtual", {}), { "warn", "unknown" }) end
 end)
 
 test("1 to 3: system, packages, clock", function()
@@ -107,7 +124,7 @@ end)
 test("4 to 8: login, firewall, SELinux, names", function()
   is(4, "fail", "the login is root", { user = "root" })
   is(4, "fail", "the login is other, elsewhere admin", { user = "other" })
-  is(4, "fail", "sudo does not accept the login; if it wants a password, name it with --sudo-password",
+  is(4, "fail", "sudo does not accept the login; if it wants a password, set ssh_as_user_password in the inventory",
     { has_sudo = false })
   is(4, "ask", "its password was not tried, and the installer uses one for all hosts", { has_password = false })
   is(5, "fail", "firewalld runs", { firewalls = { running = { "firewalld" }, enabled = {}, is_known = true } })

@@ -45,8 +45,11 @@ same "what it tells" 'NO REQUIREMENT NODE1, NODE2, NODE3
 21 a mail server for alarms ok
 22 large disks for ARMS ask: put the hosts for ARMS into the group ark_arms of the inventory
 23 vm.max_map_count for Elasticsearch ok
+24 Linux 3.10 or newer ok
 A person has to tell about 4, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 22: --ask' \
-  "$(sed -E 's/ +/ /g; s/^ //' "$TMPDIR/stdout")"
+  "$(sed -E 's/ +/ /g; s/^ //; /^2[568] /d' "$TMPDIR/stdout")"
+holds "the cores of this machine" grep -Eq "^25 .* (ok|warn: $(getconf _NPROCESSORS_ONLN) of 56 cores)" "$TMPDIR/stdout"
+holds "its memory" grep -Eq '^26 .* (ok|warn: [0-9]+ of 192 GiB)' "$TMPDIR/stdout"
 
 check ark.deployment.check "${vlan[@]}" --mail "127.9.0.2:$LAB_SSH_PORT"
 holds "a port that is no mail server" grep -q "ask: 127.9.0.2:$LAB_SSH_PORT answers, but does not greet as a mail server" \

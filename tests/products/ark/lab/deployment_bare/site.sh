@@ -26,6 +26,17 @@ customer_sql() { mariadb --no-defaults -uroot -S "$LAB_BARE_DATABASE_SOCKET" -e 
 # set_property KEY VALUE: in ark.properties.
 set_property() { on_machine ark1 sed -i "s/^$1=.*/$1=$2/" "$LAB_BARE_FOLDER/bin/ark.properties"; }
 
+# use_swarm: fetches the certificates for Swarm's TLS, as docs/ark-deployment.md says.
+use_swarm() {
+  local pair
+  mkdir -p tls
+  for pair in ca:ca client:cert client-key:key; do
+    on_machine ark1 cat "/etc/docker/tls/${pair%:*}.pem" >"tls/${pair#*:}.pem"
+  done
+  grep -q swarm_cert_path site.yml || sed -i "s|^    user: admin$|&\n    swarm_cert_path: $PWD/tls|" site.yml
+}
+facts() { use_swarm && "$OPSHOST" run --inventory site.yml ark.facts "tcp://$(address "$1"):4000"; }
+
 # site_is_well: what ark.facts says of a site with all its containers.
 site_is_well() {
   facts ark1 >facts.txt
