@@ -18,15 +18,23 @@ function M.unexpected(command, result)
     line and '"' .. line:sub(1, 200):gsub("%c", " ") .. '"' or "nothing")
 end
 
---- The role in the output of `dbs`: "RW" or "RO"; nil: unknown. The guides show only these marks, so the port counts
---- only if the output has both.
-function M.role(text, port)
+local function only_mark(text)
   local writes, reads = text:find("[RW]", 1, true), text:find("[RO]", 1, true)
-  if not (writes and reads) then return writes and "RW" or reads and "RO" or nil end
+  return writes and not reads and "RW" or reads and not writes and "RO" or nil
+end
+
+--- The role in the output of `dbs`: "RW" or "RO"; nil: unknown. The guides show only these marks. If lines name the
+--- port, a mark beside another number may be that of another server.
+function M.role(text, port)
+  local own, without_port = "", ""
   for line in text:gmatch("[^\n]+") do
-    if port and line:find("%f[%d]" .. port .. "%f[%D]") then return M.role(line) end
+    if port and line:find("%f[%d]" .. port .. "%f[%D]") then
+      own = own .. line
+    elseif not line:find("%d%d%d%d") then
+      without_port = without_port .. line
+    end
   end
-  return nil
+  return only_mark(own == "" and text or own:find("%[R[WO]%]") and own or without_port)
 end
 
 local function yes_or_no(value)

@@ -12,7 +12,7 @@ return assumptions.declare("ark", {
   { id = "recoveries", check = settings.recoveries,
     text = "Each recovery names a procedure that exists.",
     source = "fault recovery guide 1 to 4", setting = "recoveries in ark.recovery.settings" },
-  { id = "sudo", subjects = hosts.all, check = hosts.sudo,
+  { id = "sudo", subjects = hosts.all, check = hosts.sudo, is_prerequisite = true,
     text = "The login may run any command as root with sudo.",
     source = "deployment guide 3.2", setting = "ssh_as_user_password in the inventory" },
   { id = "host tools", subjects = hosts.all, check = hosts.tools,

@@ -1,5 +1,6 @@
 -- Steps for a message broker. It needs enough time to write its messages to disk, and another broker of its group has
 -- to run meanwhile.
+local addresses = require "ark.addresses"
 local container_steps = require "ark.container_steps"
 local guards = require "ark.guards"
 local network_steps = require "ark.network_steps"
@@ -18,6 +19,22 @@ function M.entry_of(world, container)
     if broker.address:match("^(.*):%d+$") == container.address then return broker, true end
   end
   return nil, #answer.asked > 0
+end
+
+--- A text about a listed address that no running broker is known to have; nil: there is none. A broker on its host's
+--- network may have registered another address of that host.
+function M.unclaimed_entry(world)
+  local brokers = survey.select(survey.containers(world.swarm), { class = "broker", running = true })
+  for _, entry in ipairs(ask_name_servers(world).brokers) do
+    local is_claimed = false
+    for _, broker in ipairs(brokers) do
+      is_claimed = is_claimed or addresses.is_at(world.swarm, broker, entry.address:match("^(.*):%d+$"))
+    end
+    if not is_claimed then
+      return ("it may be listed as %s; if so, give its host this address in the inventory"):format(entry.address)
+    end
+  end
+  return nil
 end
 
 --- Whether another broker of its group runs.

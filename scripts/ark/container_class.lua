@@ -111,7 +111,7 @@ end
 local function is_named_as(name, text) return name:find("%f[%w]" .. text:gsub("%p", "%%%0") .. "[-_.%d]*$") ~= nil end
 
 -- The class of a container whose label names no component with steps of its own; nil: nothing suggests one. `from`:
--- {component, product} from its labels or its name, or empty.
+-- {component, product} from its labels or its name, or empty. The second result is "name" or "image".
 local function class_by_text(container, from)
   local texts = { name = from.component or container.name, image = repository(container.image) }
   local searched, doubt = searched_texts(), nil
@@ -121,12 +121,32 @@ local function class_by_text(container, from)
       local class, pair = class_of_component(one.component, product)
       local why = ("its %s has %s in it"):format(where, one.text)
       if is_named_as(texts[where], one.text) and (pair or not one.is_database) then
-        return { class = class, why = why, component = one.component, product = product, pair = pair }
+        return { class = class, why = why, component = one.component, product = product, pair = pair }, where
       end
       if (one.is_database or class ~= "middleware") and texts[where]:find(one.text, 1, true) then doubt = why end
     end
   end
   return doubt and { class = "unknown", why = doubt .. "; say what it is in `classes` of ark.site" }
+end
+
+local function has_recovery(component)
+  for _, entry in ipairs(settings.recoveries) do
+    for _, known in ipairs(entry.components or {}) do
+      if known == component then return true end
+    end
+  end
+  return false
+end
+
+-- Anybody can start a container from a database's image. So without the platform's labels or name, the image alone
+-- identifies only a registrator that takes none of the platform's addresses.
+local function class_without_labels(container)
+  local found, where = class_by_text(container, {})
+  local is_registrator = found and found.component == settings.components.registrator
+  for network in pairs(container.addresses or {}) do is_registrator = is_registrator and not network:find(site.vlan) end
+  if where == "name" or is_registrator then return found end
+  return { class = "unknown", why = "no label and no name of the platform, and nothing of the base in it",
+    is_foreign = true }
 end
 
 --- Returns {class, why, component, product, number, pair, is_kept, is_foreign}. `class` is "base", "database",
@@ -148,7 +168,7 @@ function M.of(container)
   local from = labelled.component and labelled or named
   if from then
     local class, pair = class_of_component(from.component, from.product)
-    local found = class == "middleware" and class_by_text(container, from)
+    local found = class == "middleware" and not has_recovery(from.component) and class_by_text(container, from)
     if found and found.component ~= from.component then
       found.number = named and named.number
       return found
@@ -164,8 +184,7 @@ function M.of(container)
   end
   local mark = M.base_mark(container)
   if mark then return { class = "base", why = mark } end
-  return class_by_text(container, {}) or { class = "unknown", is_foreign = true,
-    why = "no label and no name of the platform, and nothing of the base in it" }
+  return class_without_labels(container)
 end
 
 return M

@@ -46,10 +46,13 @@ local function probed(machine, container, port_label)
     id = machine:container(container.name):id(), name = container.name, host = machine.name,
     labels = container.labels, running = true,
   }, port_label)
-  return check.state ~= "failing", check.state .. (check.says and ": " .. check.says or "")
+  local seen = check.state .. (check.says and ": " .. check.says or "")
+  if check.state == "unknown" then return false, seen, true end
+  return check.state ~= "failing", seen
 end
 
 --- Whether it runs and its probe does not fail. Without a probe it only has to run. `port_label`: see ark.health.
+--- The third result is true if its state is unknown.
 function M.is_well(machine, container, port_label)
   local runs, state = machine:runs(container.name)
   if not runs then return false, state end

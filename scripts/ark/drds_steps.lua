@@ -107,6 +107,7 @@ end
 --- anything is stopped. `earlier`: nodes removed by an earlier stop; nil: none.
 function M.drain(ctx, world, earlier)
   local nodes = serving(ctx, world)
+  snapshot.complete(world.before, world.machine, nodes)
   if #nodes == 0 then
     ctx:log("no DRDS node serves on " .. world.machine.name)
     ctx:fact("drained", function() return earlier or {} end)

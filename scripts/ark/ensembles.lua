@@ -30,8 +30,8 @@ local function key_of(container)
 end
 
 local function port_of(engine, group)
-  if group.name == "middleware" then return site.zookeeper_port end
   if site.zookeeper_ports[group.name] then return site.zookeeper_ports[group.name] end
+  if group.name == "middleware" then return site.zookeeper_port end
   for _, member in ipairs(group.members) do
     for _, variable in ipairs(not member.is_host_down and engine:container(member.id):inspect().Config.Env or {}) do
       local port = variable:match("^zookeeper%.port=(%d+)$")
@@ -85,7 +85,7 @@ function M.middleware_servers(engine, containers)
 end
 
 --- The ensembles whose servers are in a survey of ark.survey: a list of {name, servers, health, problem}. `health` is
---- the result of zk.ensemble. `problem`: why not all its servers are known.
+--- the result of zk.ensemble. `problem`: why not all its servers are known. One in containers has the set `hosts`.
 function M.read(engine, survey)
   local ensembles = {}
   if #survey.managers > 0 then
@@ -95,7 +95,9 @@ function M.read(engine, survey)
   end
   for _, group in ipairs(M.in_containers(engine, survey.containers)) do
     local servers, problem = servers_of(engine, group)
-    ensembles[#ensembles + 1] = { name = group.name, servers = servers, problem = problem }
+    local hosts = {}
+    for _, member in ipairs(group.members) do hosts[member.host or ""] = true end
+    ensembles[#ensembles + 1] = { name = group.name, servers = servers, problem = problem, hosts = hosts }
   end
   local looks = ops.each(ensembles, {}, function(known)
     if #known.servers == 0 then return { servers = {}, quorum = false } end

@@ -19,19 +19,14 @@ local function run_words(words)
   return nil
 end
 
---- Parses each `docker run` of a script to options of `Engine:create`. Raises a text for what is not understood.
-function M.parse_all(text)
+--- Parses the script of one container to options of `Engine:create`; nil if it has no `docker run`. Raises a text for
+--- what is not understood.
+function M.parse(text)
   local specs = {}
   for _, words in ipairs(shell_words.commands(text)) do
     local at = run_words(words)
     if at then specs[#specs + 1] = docker_run.options(words, at) end
   end
-  return specs
-end
-
---- The same for a script of one container; nil if it has no `docker run`.
-function M.parse(text)
-  local specs = M.parse_all(text)
   if #specs > 1 then error(("it makes %d containers; give each a script of its own"):format(#specs), 0) end
   return specs[1]
 end
@@ -130,15 +125,26 @@ function M.host_in(path, hosts)
   return nil
 end
 
+local function add_unparsed(scripts, text, problem)
+  for name in text:gmatch("%-%-name[= ]['\"]?([%w_.-]+)") do
+    scripts[#scripts + 1] = { name = name, problem = problem }
+  end
+  return scripts
+end
+
 -- The named containers of one file: a list of {name, spec, problem}.
 local function scripts_in(text)
-  local scripts, ok, specs = {}, pcall(M.parse_all, text)
-  for _, spec in ipairs(ok and specs or {}) do
-    if spec.name then scripts[#scripts + 1] = { name = spec.name, spec = spec } end
-  end
-  if ok and #specs > 0 then return scripts end
-  for name in ("\n" .. text):gsub("\n%s*#[^\n]*", ""):gmatch("%-%-name[= ]['\"]?([%w_.-]+)") do
-    scripts[#scripts + 1] = { name = name, problem = ok and "it has no plain `docker run`" or tostring(specs) }
+  local scripts, is_split, commands = {}, pcall(shell_words.commands, text)
+  if not is_split then return add_unparsed(scripts, ("\n" .. text):gsub("\n%s*#[^\n]*", ""), commands) end
+  for _, words in ipairs(commands) do
+    local at, ok, spec = run_words(words), false, "it has no plain `docker run`"
+    if at then ok, spec = pcall(docker_run.options, words, at) end
+    local line = table.concat(words, " ")
+    if ok and spec.name then
+      scripts[#scripts + 1] = { name = spec.name, spec = spec }
+    elseif not ok and line:find("docker", 1, true) and not line:find(" volume create ", 1, true) then
+      add_unparsed(scripts, line, spec)
+    end
   end
   return scripts
 end

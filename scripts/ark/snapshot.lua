@@ -159,6 +159,14 @@ function M.merge(before, now)
   return now
 end
 
+--- Gives containers on the host's network its address, which older journals lack. `nodes`: DRDS nodes of that journal.
+function M.complete(snapshot, machine, nodes)
+  for _, container in ipairs(snapshot.containers) do
+    if container.networks and container.networks.host then container.address = container.address or machine.address end
+  end
+  for _, node in ipairs(nodes or {}) do node.address = node.address or M.container(snapshot, node.container).address end
+end
+
 --- The containers of a class.
 function M.of_class(snapshot, class) return survey.select(snapshot.containers, { class = class }) end
 

@@ -113,12 +113,10 @@ local function role_in(text)
 end
 
 local STATUS = "SHOW SLAVE STATUS\\G"
--- Exit codes of a shell for a program that it cannot start.
-local NOT_STARTED = { [126] = true, [127] = true }
 
--- `dbs` may succeed without a server, so the client's failure decides.
-local function is_down(engine, container, status)
-  if status.stderr:find("ERROR 200[23]") then return true end
+-- Whether a tool has failed because no server runs. `dbs` may also fail beside a server, or succeed without one.
+local function is_down(engine, container, failed)
+  if failed.stderr:find("ERROR 200[23]") then return true end
   local processes = M.ask(engine, container, site.commands.database_processes)
   return processes ~= nil and processes.exit_code == 1
 end
@@ -154,8 +152,8 @@ function M.database_side(engine, container, more)
     side.server_runs = side.role ~= nil
     return side
   end
-  if roles.exit_code ~= 0 and not NOT_STARTED[roles.exit_code] then return side end
-  if status and status.exit_code ~= 0 and is_down(engine, container, status) then return side end
+  local last = status or roles
+  if last.exit_code ~= 0 and is_down(engine, container, last) then return side end
   side.server_runs, side.role = status ~= nil, status and role_in(roles.stdout)
   side.error = not side.role and "its role is unknown: " .. answers.unexpected(site.commands.database_role, roles)
     or status_problem(engine, container, status)

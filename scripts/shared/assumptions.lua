@@ -13,6 +13,7 @@ local assumptions = {}
 ---@field setting? string what to change if the site differs
 ---@field subjects? fun(site: any): {name: string}[] what to check, one row each; default: the site as a whole
 ---@field check? fun(subject: any, site: any): boolean?, string? only reads; holds (nil: unknown), and what was seen
+---@field is_prerequisite? boolean if it differs, the rest is not checked: a wrong password could lock the account
 ---@field needs_change? string instead of `check`: why only a change can show it
 
 ---@class AssumptionRow
@@ -98,10 +99,17 @@ end
 ---@param ids? string[]
 ---@return AssumptionRow[]
 function Assumptions:check(site, ids)
-  local rows = {}
+  local rows, is_blocked = {}, nil
   for _, item in ipairs(ids or self.list) do
     local one = ids and assert(self.by_id[item], "no assumption has the id " .. tostring(item)) or item
-    for _, row in ipairs(rows_of(one --[[@as Assumption]], site)) do rows[#rows + 1] = row end
+    for _, row in ipairs(rows_of(one --[[@as Assumption]], site)) do
+      rows[#rows + 1] = row
+      is_blocked = is_blocked or one.is_prerequisite and row.verdict == "differs"
+    end
+    if is_blocked then
+      rows[#rows + 1] = { id = "the rest", where = "", verdict = "unknown", seen = "not checked without " .. one.id }
+      break
+    end
   end
   return rows
 end

@@ -38,7 +38,7 @@ function M.running(class)
   return function(world)
     if world.machine and not world.machine:docker_runs() then return {} end
     local engine = world.machine and world.machine.engine or world.swarm
-    return survey.select(survey.containers(engine), { class = class, running = true })
+    return survey.select(survey.containers(engine), { class = class, running = true, name = world.only_container })
   end
 end
 
@@ -169,14 +169,15 @@ M.domains = of_all(function(world, containers)
   return count > 0, ("%d domains, %d registrators"):format(read.count, count)
 end)
 
+--- Before a procedure it is enough that the check can run: a broken network is a reason for maintenance.
 ---@type SubjectCheck
-function M.gateway(machine)
+function M.gateway(machine, world)
   local state = machine:unit(site.docker.service)
-  if state ~= "running" then return not state or nil, "Docker is " .. (state or "not installed") end
+  if state ~= "running" then return not state or world.machine and true, "Docker is " .. (state or "not installed") end
   for _, one in ipairs(survey.select(survey.containers(machine.engine), { class = "middleware", running = true })) do
     if network_steps.witness { { networks = one.addresses } } then
-      local reached, seen = network_steps.reaches_gateway(machine, one)
-      return reached, seen
+      local reached, seen, is_unknown = network_steps.reaches_gateway(machine, one)
+      return reached or world.machine ~= nil and not is_unknown, seen
     end
   end
   return true, "no container has its own address"

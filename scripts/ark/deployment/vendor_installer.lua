@@ -19,17 +19,16 @@ local M = {}
 ---@field name string as in --steps
 ---@field text string what the menu step does, and how its success shows
 ---@field check fun(world: any): boolean, string whether its result is there
----@field only_checks? boolean it leaves nothing behind, so only the operator knows that it has run
 
 ---@type VendorStep[]
 local STEPS = {
   { name = "trust", check = vendor_checks.trust,
     text = "It sets up ssh to all hosts and checks ark.properties. It must report no error." },
-  { name = "hosts", check = vendor_checks.hosts, only_checks = true,
+  { name = "hosts", check = vendor_checks.hosts,
     text = "It checks the hosts. Every item must be OK." },
   { name = "base", check = vendor_checks.base,
     text = "It installs the base. Answer y for each part, in the order shown. No line may be red." },
-  { name = "network", check = vendor_checks.network, only_checks = true,
+  { name = "network", check = vendor_checks.network,
     text = "It checks the containers' network. Every item must be OK." },
   { name = "middleware", check = vendor_checks.middleware,
     text = "It installs the middleware. Choose the task, then 5 for all parts. If a line is red, repair the cause "
@@ -76,15 +75,15 @@ end
 --- Most keys of ark.properties are guesses, and the installer checks the file itself. So findings only warn here.
 ---@param ctx any
 ---@param world any
----@return {mode: string, version: string?, user: string?}
+---@return {mode: string?, version: string?, user: string?}
 local function read_properties(ctx, world)
   local client = world.client.ssh
   local place = { exists = function(path) return client:exists(path) end,
     read_file = function(path) return client:read_file(path) end }
   local found = properties_check.read(place, world.folder, "physical", world.client.name)
   -- vlan_id is one of the keys that the guide prints.
-  local mode = (virtual_mode.is_meant(found.values.mode) or not found.values["VLAN id"]) and "virtual" or "physical"
-  found = properties_check.read(place, world.folder, mode, world.client.name)
+  local mode = virtual_mode.is_meant(found.values.mode) and "virtual" or found.values["VLAN id"] and "physical" or nil
+  found = properties_check.read(place, world.folder, mode or "virtual", world.client.name)
   if #found.problems > 0 then
     ctx:log("opshost guesses most keys, so the installer may accept this: " .. properties_check.problem_text(found))
   end
@@ -96,18 +95,15 @@ end
 ---@param number integer
 local function guide(ctx, world, number)
   local step = STEPS[number]
-  local function check() return step.check(world) end
+  -- No `done`: our check sees only a part of what the step does, so it must not skip the step.
   ctx:manual(("menu step %d"):format(number), {
     text = ("On %s, as %s: in %s run `sh %s` and choose %d. %s"):format(world.client.name,
       world.about.user or "the account of ark.properties", world.folder, settings.installer, number, step.text),
     hook = "ark.installer." .. step.name,
     args = { host = world.client.name, folder = world.folder, number = number, task = world.task },
-    done = not step.only_checks and check or nil,
-    timeout = settings.times.acceptance, every = "3s",
   })
-  if step.only_checks then
-    ctx:step("check the result", { done = check, run = function() end, timeout = settings.times.host, every = "3s" })
-  end
+  ctx:step("check the result", { done = function() return step.check(world) end, run = function() end,
+    timeout = settings.times.acceptance, every = "3s" })
 end
 
 ---@param ctx any
@@ -125,6 +121,8 @@ function M.run(ctx, p, is_chosen, last)
   provide_files(ctx, world)
   ctx:require("the client host has Panama's files", function() return vendor_checks.files(world) end)
   world.about = ctx:fact("ark.properties", function() return read_properties(ctx, world) end)
+  world.about.mode = world.about.mode or ctx:choose("mode", { choices = { "physical", "virtual" }, assume = "physical",
+    text = "ark.properties has no vlan_id. Are the hosts physical or virtual machines?" })
   world.about.packages = true
   local task = ctx:fact("the task", function() return vendor_checks.read_task(ctx, world, p.task) end)
   world.task, world.expected = task.name, task.containers
@@ -142,7 +140,8 @@ function M.run(ctx, p, is_chosen, last)
   end
   if not is_chosen.middleware then return end
   acceptance.await(ctx, world)
-  ctx:log(("The site runs %d containers of %s. Run ark.doctor next."):format(#world.expected, world.task))
+  ctx:log(("The site runs %d containers of %s. Swarm's nodes are not checked yet: run ark.doctor next."):format(
+    #world.expected, world.task))
 end
 
 return M

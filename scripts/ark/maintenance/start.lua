@@ -189,6 +189,7 @@ local function run(ctx, p)
   local stop = ctx:fact("the stop", function() return stop_of(ctx, p.target) end)
   assumptions:require(ctx, world, { "settings", "sudo", "host tools" })
   world.before, world.decided = stop.before, stop.decided
+  snapshot.complete(world.before, world.machine, stop.drained)
   world.grace, world.mq_grace = p.grace, p.mq_grace
   world.sides = sides_in_order(world)
   ctx:log("back to what run " .. stop.run .. " found before it stopped " .. p.target)

@@ -58,15 +58,17 @@ local function managers_hold(world, judge)
   return judge(survey.managers(world.swarm, survey.containers(world.swarm)), world.before.node, here)
 end
 
--- `judge`: guards.quorum or guards.whole. `name`: "swarm", or "middleware" for all ensembles in containers.
+-- `judge`: guards.quorum or guards.whole. `name`: "swarm", or "middleware" for that one and the host's others.
 local function ensemble_holds(world, name, judge)
   local found = name == "swarm" and { managers = world.before.managers, containers = {} }
     or { managers = {}, containers = survey.containers(world.swarm) }
   local texts = {}
-  for index, ensemble in ipairs(ensembles.read(world.swarm, found)) do
-    local holds, seen = judge(ensemble, addresses_of_machine(world))
-    texts[index] = (ensemble.name ~= name and ensemble.name .. ": " or "") .. seen
-    if not holds then return false, texts[index] end
+  for _, ensemble in ipairs(ensembles.read(world.swarm, found)) do
+    if ensemble.name == name or ensemble.hosts[world.before.node] then
+      local holds, seen = judge(ensemble, addresses_of_machine(world))
+      texts[#texts + 1] = (ensemble.name ~= name and ensemble.name .. ": " or "") .. seen
+      if not holds then return false, texts[#texts] end
+    end
   end
   return true, #texts > 0 and table.concat(texts, "; ") or "the site has no such ensemble"
 end
@@ -167,6 +169,10 @@ local function decide(ctx, world, given, earlier)
   for _, pair in ipairs(world.before.databases) do
     local sides = snapshot.sides(world.before, pair.name)
     local of = sides[1]
+    if of and #pair.sides > 2 then
+      ctx:refuse(("%s has %d containers, so its partner is unknown; correct that with `classes` of ark.site"):format(
+        pair.name, #pair.sides))
+    end
     for _, one in ipairs(sides) do
       ctx:require("the role of " .. one.side.container .. " is known", function()
         return database_steps.role_is_known(world, one)
@@ -293,11 +299,13 @@ end
 
 local function run(ctx, p)
   local world = site_access.open(ctx, ctx:fact("hosts", inventory.hosts), p.target, p.swarm)
-  assumptions:require(ctx, world, { "settings", "sudo", "host tools", "Swarm", "database tools", "DRDS ports" })
+  assumptions:require(ctx, world,
+    { "settings", "sudo", "host tools", "Swarm", "database tools", "DRDS ports", "gateway" })
   local earlier = earlier_stop(ctx, world)
   world.before = ctx:fact("before", function()
     return snapshot.merge(earlier.before, snapshot.take(world.swarm, world.machine))
   end)
+  snapshot.complete(world.before, world.machine)
   world.grace, world.mq_grace = p.grace, p.mq_grace
   world.excluded = excluded_names(ctx, world.before, p.exclude)
   world.machine:know(snapshot.names(world.before))

@@ -24,8 +24,9 @@ local function look(world, container)
     return entry ~= nil or not is_known, entry, is_known
   end)
   if entry then return state end
-  return is_known and { is = "failing", seen = "no name server lists it" }
-    or { is = "well", seen = state.seen .. ", but no name server can be asked for it" }
+  if not is_known then return { is = "unknown", seen = state.seen .. ", but no name server can be asked for it" } end
+  local doubt = container.address == world.machine.address and broker_steps.unclaimed_entry(world)
+  return doubt and { is = "unknown", seen = doubt } or { is = "failing", seen = "no name server lists it" }
 end
 
 -- Lost disk -----------------------------------------------------------------------------------------------------------
@@ -98,16 +99,13 @@ local function restore(ctx, world, container, group, kept, name)
   end
 end
 
--- Only a running container can change the owner, so the broker has to start again afterwards.
+-- Without a volume, only the running container can change the owner. Then the broker has to start again.
 local function correct_owner(ctx, world, container)
-  local is_wrong = ctx:fact("the store has another owner", function()
-    return broker_store.owner_in(world.machine, container.name) ~= container.store_owner
-  end, { if_unrecorded = false })
-  if not is_wrong then return end
+  local on_host = volumes.on_host(world.machine, container, settings.broker_store)
   ctx:group("owner of the store", function()
-    container_steps.start(ctx, world.machine, container)
-    broker_store.give_to(ctx, world.machine, container.name, container.store_owner)
-    revival.restart(ctx, world, container, world.mq_grace)
+    if not on_host then container_steps.start(ctx, world.machine, container) end
+    broker_store.give_to(ctx, world.machine, container.name, container.store_owner, on_host)
+    if not on_host then revival.restart(ctx, world, container, world.mq_grace) end
   end)
 end
 

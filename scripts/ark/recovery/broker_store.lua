@@ -147,12 +147,17 @@ function M.owner_in(on, container)
     answers.unexpected({ "docker", "cp" }, result))
 end
 
---- Gives the store in a running container to `owner`. Up to Docker 17.05, `docker cp` gives all files to root.
-function M.give_to(ctx, on, container, owner)
+--- Gives the store to `owner`, because `docker cp` may have given its files to root. `on_host`: its path in a volume;
+--- nil: it is in the container, which has to run.
+function M.give_to(ctx, on, container, owner, on_host)
   ctx:step("set the owner of the store in " .. container, {
     run = function()
-      on:container(container):run({ "chown", "-R", owner, settings.broker_store },
-        { as_user = "0", repeatable = true, timeout = settings.times.store })
+      local command = { "chown", "-R", owner, on_host or settings.broker_store }
+      if on_host then
+        on.ssh:run(command, as_root({ repeatable = true }))
+      else
+        on:container(container):run(command, { as_user = "0", repeatable = true, timeout = settings.times.store })
+      end
     end,
     repeatable = true,
     timeout = settings.times.store,

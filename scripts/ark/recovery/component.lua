@@ -174,6 +174,7 @@ function M.define(about)
     uses = M.USES,
     run = function(ctx, p)
       local world = worlds.of_host(ctx, p.target)
+      world.only_container = p.container
       assumptions:require(ctx, world, { "settings", unpack(about.assumes or {}) })
       local whole_host = about.of_host ~= nil and not p.container
       if whole_host then about.of_host(ctx, world, p.fault) end

@@ -1,4 +1,6 @@
 -- Finds hosts and containers that are broken: what does not answer, does not run, is gone, or fails its probe.
+local addresses = require "ark.addresses"
+local broker_group = require "ark.recovery.broker_group"
 local health = require "ark.health"
 local kinds = require "ark.recovery.kinds"
 local network_steps = require "ark.network_steps"
@@ -97,6 +99,11 @@ local function outage_without(world, containers, container)
       if survey.database_side(world.swarm, other).role == "RW" then return nil end
     end
     return container.pair .. " has no writable server"
+  end
+  if container.class == "broker" then
+    local group = broker_group.find(world, addresses.of(world.swarm, container))
+    local peer = group and group.peer and broker_group.container_of(world, group.peer)
+    return not peer and "no other broker of its group is known to run" or nil
   end
   if container.component == site.components.zookeeper then
     local ensemble = zookeepers.ensemble_of(world, container)

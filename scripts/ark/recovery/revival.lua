@@ -5,14 +5,14 @@ local site = require "ark.site"
 
 local M = {}
 
---- What is wrong with a container: {is, seen}. `is` is "gone", "paused", "stopped", "failing" or "well".
+--- What is wrong with a container: {is, seen}. `is` is "gone", "paused", "stopped", "failing", "unknown" or "well".
 function M.look(world, container)
   local runs, state = world.machine:runs(container.name)
   if state == "gone" or state == "paused" then return { is = state, seen = "it is " .. state } end
   -- One that Docker starts again and again has to be stopped first.
   if not runs then return { is = state == "restarting" and "failing" or "stopped", seen = "it is " .. state } end
-  local well, seen = container_steps.is_well(world.machine, container, settings.labels.port)
-  return { is = well and "well" or "failing", seen = seen }
+  local well, seen, is_unknown = container_steps.is_well(world.machine, container, settings.labels.port)
+  return { is = well and "well" or is_unknown and "unknown" or "failing", seen = seen }
 end
 
 -- Starts the server of a container whose start does not include it.
@@ -95,7 +95,10 @@ end
 function M.revive(ctx, world, container, options)
   options = options or {}
   local look, settled = options.look or M.look, options.settled or M.look
-  local state = ctx:fact("state of " .. container.name, function() return look(world, container) end)
+  local state = ctx:fact("state of " .. container.name, function()
+    local now = look(world, container)
+    return now.is ~= "unknown" and now or ctx:fail(("the state of %s is unknown: %s"):format(container.name, now.seen))
+  end)
   if state.is == "well" then
     ctx:log(("%s on %s is well: %s"):format(container.name, world.machine.name, state.seen))
     return false

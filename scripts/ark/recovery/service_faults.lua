@@ -1,5 +1,6 @@
 -- Finds what is broken in services that span hosts, although each of their containers looks well.
 local answers = require "ark.answers"
+local broker_steps = require "ark.broker_steps"
 local container_faults = require "ark.recovery.container_faults"
 local domains = require "ark.recovery.domains"
 local drds_ports = require "ark.drds_ports"
@@ -119,14 +120,11 @@ function M.brokers(world, containers, found)
   end)
   if #seen.asked == 0 or seen.is_unknown then
     found:miss("the registration of the brokers: " .. table.concat(seen.problems, "; "))
-    return
   end
-  -- A broker on its host's network may have registered another address of that host.
-  local has_others = #seen.brokers > #brokers - #left
-  for _, broker in ipairs(left) do
-    if has_others and next(broker.addresses) == nil then
-      found:miss(("the registration of %s: the name servers list other addresses than its host's in the inventory")
-        :format(broker.name), broker.host)
+  for _, broker in ipairs(#seen.asked > 0 and left or {}) do
+    local doubt = next(broker.addresses) == nil and broker_steps.unclaimed_entry(world)
+    if doubt then
+      found:miss(("the registration of %s: %s"):format(broker.name, doubt), broker.host)
     else
       found:add_container(broker, "no name server lists it")
     end

@@ -12,10 +12,11 @@ test("a broker is not restarted because no name server can be asked", function()
   local name_server = { name = "task_7_g0_middleware-mq-deploy-namesrv_mq_1", status = "running", answers = {} }
   local world = fake_site.world(fake_site.machine { name = "h1", containers = {
     { name = BROKER, status = "running", address = "10.0.1.33" }, name_server } })
-  local ctx = fake_site.ctx()
-  fake_site.component("broker").recover(ctx, world, { name = BROKER, address = "10.0.1.33", labels = {} })
-  t.equal({ world.machine.did, ctx.said },
-    { {}, { "log " .. BROKER .. " on h1 is well: no probe, but no name server can be asked for it" } })
+  t.raises("procedure.failed", "the state of " .. BROKER .. " is unknown: no probe, but no name server can be asked "
+    .. "for it", function()
+    fake_site.component("broker").recover(fake_site.ctx(), world, { name = BROKER, address = "10.0.1.33", labels = {} })
+  end)
+  t.equal(world.machine.did, {})
 end)
 
 -- Replaces a broker that is gone, while an earlier recovery has left a new one. `peer`: the name of the other broker,
@@ -64,14 +65,14 @@ test("and it is kept beside the new one if another broker of the group runs, whi
     ("create %s.new"):format(BROKER) })
 end)
 
-test("a restored store that belongs to root is given to its owner, and the broker starts again", function()
-  for owner, expected in pairs { ["500/500"] = { "start " .. BROKER }, ["0/0"] = { "start " .. BROKER,
-    "exec " .. BROKER .. ": chown -R 500:500 /home/admin/store", "stop " .. BROKER, "start " .. BROKER } } do
+test("a restored store is given to its owner: in a volume before the start, or else with a restart", function()
+  for mount, expected in pairs { ["/v:/home/admin"] = { "ssh chown -R 500:500 /v/store", "start " .. BROKER },
+    ["/v:/logs"] = { "start " .. BROKER, "exec " .. BROKER .. ": chown -R 500:500 /home/admin/store", "stop " .. BROKER,
+      "start " .. BROKER } } do
     local world = fake_site.world(fake_site.machine { name = "h1",
-      containers = { { name = BROKER, status = "created" } },
-      answers = { any = function() return "drwxr-xr-x " .. owner .. " 0 2018-03-31 10:00 store/\n" end } })
+      containers = { { name = BROKER, status = "created" } } })
     fake_site.component("broker").recover(fake_site.ctx(), world,
-      { name = BROKER, labels = {}, store_owner = "500:500" })
+      { name = BROKER, labels = {}, store_owner = "500:500", mounts = { mount } })
     t.equal(world.machine.did, expected)
   end
 end)

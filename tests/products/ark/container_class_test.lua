@@ -87,6 +87,8 @@ test("as in the guides, the name or the image alone tells what a container is", 
     { "task_1_g0_adha-zk_dbpaas_1", "x/base:1", "middleware", "zk" },
     { "task_1_g0_coordinator_dbpaas_1", "x/centos-zookeeper:1", "middleware", "zk" },
     { "task_1_g0_zookeeper-exporter_butler_1", "x/base:1", "middleware", "zookeeper-exporter" },
+    { "happy_bell", "x/ark-metadb:1", "unknown" },
+    { "task_1_g0_adha-console_adha", "x/adha-zk:1", "middleware", "adha-console" },
     { "swarm-zookeeper", "x/zookeeper:1", "base" },
   } do
     local is, found = class { name = row[1], image = row[2] }

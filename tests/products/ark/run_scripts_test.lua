@@ -99,10 +99,11 @@ test("each `docker run` of a file counts, also if the file cannot be parsed", fu
   local fake_site = require "products.ark.fake_site"
   local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
     answers = fake_site.run_scripts { ["/s/1.sh"] = "docker run --name a i; sudo docker container run --name b i",
-      ["/s/2.sh"] = "docker run --name c $IMAGE; docker run --name=d i", ["/s/3.sh"] = "# docker run --name e i" } })
+      ["/s/2.sh"] = "docker run --name c $IMAGE; docker run --name=d i", ["/s/3.sh"] = "# docker run --name e i",
+      ["/s/4.sh"] = "docker run --name f i; docker -H :4000 run --name g i; docker run --rm i ls" } })
   local found = {}
   for _, script in ipairs(run_scripts.read(world)) do found[script.name] = script.spec ~= nil end
-  t.equal(found, { a = true, b = true, c = false, d = false })
+  t.equal(found, { a = true, b = true, c = false, d = false, f = true, g = false })
   t.equal({ run_scripts.paths(world, { name = "a" }) }, { { "/s/1.sh" }, "/s/1.sh" })
 end)
 

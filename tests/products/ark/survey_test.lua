@@ -109,7 +109,7 @@ test("a side whose replication does not answer, as while it is being stopped, st
 end)
 
 test("a side whose server is dead, and one whose container is", function()
-  local side = database_with("dbs() { echo no server >&2; return 1; }\n" .. REPLICATES)
+  local side = database_with("dbs() { echo no server >&2; return 1; }; pgrep() { return 1; }\n" .. REPLICATES)
   t.equal({ side.container_runs, side.server_runs, side.role, side.error }, { true, false })
   side = database_with(nil, "exited")
   t.equal({ side.container_runs, side.server_runs }, { false, false })
@@ -136,6 +136,8 @@ test("empty, failed, truncated and foreign output of dbs or my is unknown, and b
   local dbs = "dbs() { echo '[RW]'; }\n"
   for _, script in ipairs { REPLICATES, "dbs() { :; }\n" .. REPLICATES, "dbs() { echo '3306 [R'; }\n" .. REPLICATES,
     "dbs() { echo '[RW] [RO]'; }\n" .. REPLICATES, dbs, dbs .. "my() { :; }", dbs .. "my() { echo Usage; }",
+    "dbs() { return 1; }", "dbs() { echo 3306 down; echo '3307 [RW]'; }\n" .. REPLICATES,
+    "dbs() { echo 'peer:3306 [RO]'; echo '3306 [RW]'; }\n" .. REPLICATES,
     dbs .. "my() { echo 'Slave_IO_Running: Yes'; }" } do
     local side = database_with(script)
     t.equal({ script, side.is_unknown, (require("ark.guards").survivor(side, false)) }, { script, true, false })

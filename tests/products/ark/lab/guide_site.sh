@@ -37,7 +37,7 @@ END
     machine=ark$((n + 1))
     replace "$machine" "$(container "middleware-mq-deploy-broker_mq_$n")" "$(container "store_mq_$n")" \
       "s/component=.*broker/component=store/; s,ark/mq-broker:3.5.8,ark/middleware-mq-deploy-broker:1,; /--ip=/d
-      s/--net=$LAB_ARK_VLAN/--net=host --ulimit nofile=4096 --cap-add SYS_NICE/
+      s/--net=$LAB_ARK_VLAN/--net=host --ulimit nofile=4096 --cap-drop MKNOD/
       s/10.96.14.33/$LAB_ARK2/; s/10.96.14.34/$LAB_ARK3/"
   done
   broker_addresses "$LAB_ARK2" "$LAB_ARK3"
@@ -52,7 +52,7 @@ dbs_style() { engine "$1" exec "$(container "$2")" sh -c "echo $3 >/etc/dbs-styl
 
 # broker_addresses PRIMARY REPLICA: what the brokers' failover keeps in ZooKeeper.
 broker_addresses() {
-  "$OPSHOST" eval "local client = require('zk').connect('$LAB_ARK_ZK')
+  "$OPSHOST" eval "local client = require('zk').connect { hosts = '$LAB_ARK_ZK' }
     local group = '/mq/brokerNames/cluster/ark-cluster/broker-a'
     for _, name in ipairs(client:children(group)) do client:delete(group .. '/' .. name) end
     for _, name in ipairs { '$1', '$2' } do client:create(group .. '/' .. name, '') end

@@ -60,8 +60,8 @@ printf '{ "ark3 %s/recovery/ark.recovery.broker/anew/messages": "go on" }' "$(co
 recover run
 exits 0 "their recovery"
 holds "it lists ZooKeeper's nodes" grep -q '^the top nodes of .*adha-zookeeper_dbpaas_3: zookeeper' "$TMPDIR/stdout"
-same "the new broker" "host [SYS_NICE]" \
-  "$(engine ark3 inspect -f '{{.HostConfig.NetworkMode}} {{.HostConfig.CapAdd}}' "$(container store_mq_2)")"
+same "the new broker" "host [MKNOD]" \
+  "$(engine ark3 inspect -f '{{.HostConfig.NetworkMode}} {{.HostConfig.CapDrop}}' "$(container store_mq_2)")"
 same "the owner of its store" 500:500 "$(engine ark3 exec "$(container store_mq_2)" stat -c %u:%g /home/admin/store)"
 
 # --- maintenance ---------------------------------------------------------------------------------------------------------

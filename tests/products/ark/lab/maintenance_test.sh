@@ -32,6 +32,8 @@ sh -c 'dbs' || exit; echo '--- and then ---'; 'my' '3306' '-e' 'SHOW SLAVE STATU
 my 3306 -e SHOW SLAVE STATUS\G
 my 3306 -N -B -e SELECT @@read_only, @@gtid_binlog_pos, @@gtid_slave_pos; CHECKSUM TABLE lab.note
 pgrep -x mysqld|mariadbd
+cat /proc/net/route
+ping -c 1 -W 2 10.96.14.1
 sh -c for tool in $0; do command -v "$tool" >/dev/null || printf "%s " "$tool"; done dbs my myadm myadm pgrep
 sh /home/admin/rmq/bin/mqadmin clusterList
 END

@@ -26,7 +26,7 @@ What to do: remove the reason in the message, then run or resume it.
 END
 install run --accept all
 refused "a requirement that there is not" <<'END'
---accept takes numbers of requirements, from 1 to 23; seen: "all" [procedure.refused]
+--accept takes numbers of requirements, from 1 to 28; seen: "all" [procedure.refused]
 What to do: remove the reason in the message, then run or resume it.
 END
 
