@@ -250,7 +250,10 @@ replication.add_method { "wait_caught_up",
     end)
     wait("the replica to apply " .. goal, function()
       status = look()
-      return reached(db, status), seen_of(status)
+      if not reached(db, status) then return false, seen_of(status) end
+      -- GTIDs are read after the status, which may be from before the last transaction.
+      status = replication.pick(replication.channels(db, options), options) or status
+      return true
     end)
     return status
   end,

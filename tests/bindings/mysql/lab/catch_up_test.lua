@@ -16,7 +16,8 @@ local function diverge()
   local function sequence(db) return tonumber(db:one("SELECT @@gtid_binlog_pos AS gtid").gtid:match("%d+$")) end
   repeat support.recreate(primary, "DATABASE", "filler") until not support.is_mariadb
     or sequence(primary) > sequence(other)
-  return replica:wait_caught_up(primary, SOON)
+  replica:wait_caught_up(primary, SOON)
+  return support.end_of_log(primary)
 end
 
 local function refusal(server_id, why)
@@ -30,7 +31,7 @@ test("with GTIDs, the replica never catches up with a server whose transactions 
 end)
 
 test("with positions, another server than the replica's primary is refused", function()
-  support.follow(replica, diverge().applied)
+  support.follow(replica, diverge())
   local failure = t.raises("mysql.other_primary",
     refusal(3, "positions in the binary logs of different servers cannot be compared"),
     function() replica:wait_caught_up(other, SOON) end)
@@ -44,7 +45,7 @@ test("a server of another pair is refused although it has the primary's server_i
   other:close()  -- MariaDB copies the server_id into each session
   other = support.administrator("TLS")
   local ok, failure = pcall(function()
-    local applied = diverge().applied
+    local applied = diverge()
     local why = support.is_mariadb and refusal(1, "the replica has received more than that server has written") or nil
     if support.is_mariadb then t.raises("mysql.other_primary", why, function() replica:wait_caught_up(other, SOON)
       end) end
