@@ -2,6 +2,7 @@
 local differential = require "bindings.docker.lab.differential"
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"
+local ops = require "ops"
 local t = require "testing"
 local test = t.test
 
@@ -16,9 +17,12 @@ test("a container in a crash loop has an exit code, and does not count as runnin
       container:wait_running { timeout = "8s", every = "20ms" }
     end)
     t.truthy(failure.message:find(", restart count %d"), failure.message)
-    differential.wait_for(container:name(), "{{.State.Status}} {{gt .RestartCount 4}}", "restarting true")
-    local status = container:status()
-    t.equal({ status.status, status.exit_code }, { "restarting", 3 })
+    local status
+    ops.wait_until(function()
+      status = container:status()
+      return status.status == "restarting", status.status
+    end, { every = "50ms" })
+    t.equal(status.exit_code, 3)
   end)
 end)
 

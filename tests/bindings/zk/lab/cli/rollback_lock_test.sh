@@ -13,6 +13,7 @@ role() {
     print(db:variables('read_only').read_only .. ', ' .. (db:replica_status() or { io = 'none' }).io)"
 }
 roles() { echo "$(role PRIMARY); $(role REPLICA)"; }
+is_connected() { [[ $(role "$1") == *running ]]; }
 
 run plan "$procedure"
 exits 10 "its plan"
@@ -20,6 +21,7 @@ OPSHOST_KILL_AT=40 run run "$procedure"
 exits 137 "killed in its middle"
 run resume last
 exits 0 "resumed"
+wait_until is_connected PRIMARY
 same "the roles are swapped" "ON, running; OFF, none" "$(roles)"
 token_of_run=$(sed -n '$s/.*token //p' "$TMPDIR/stdout")
 
@@ -43,6 +45,7 @@ wait "$holder"
 status=0
 wait "$rollback" || status=$?
 exits 0 "rolled back"
+wait_until is_connected REPLICA
 same "the roles are as before" "OFF, none; ON, running" "$(roles)"
 same "four undos under one lock" "4 undo: 1 holder" "$(uniq -c undone | sed 's/^ *//; s/, token.*//')"
 holds "with the token of that holder" test "$(sed -n '1s/.*token //p' undone)" != "$token_of_run"

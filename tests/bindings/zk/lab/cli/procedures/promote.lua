@@ -12,7 +12,8 @@ return procedure.define {
     end
     local first, first_port = server("PRIMARY")
     local second, second_port = server("REPLICA")
-    local keeper = zk.connect { hosts = os.getenv("LAB_ZK_CONNECT"), session_timeout = "2s" }
+    local keeper = zk.connect { hosts = os.getenv("LAB_ZK_CONNECT"),
+      session_timeout = os.getenv("OPSHOST_KILL_AT") and "2s" or nil }
     local password = ops.secret.env("LAB_MYSQL_REPLICATION_PASSWORD")
 
     local function replicate(db, port)
