@@ -15,21 +15,27 @@ local CHOICES = { affinity = "com.docker.swarm.affinities", constraint = M.CONST
 
 local UNITS = { [""] = 1, k = 1024, m = 1024 ^ 2, g = 1024 ^ 3, t = 1024 ^ 4 }
 
----@type RunValue
+---@param text string
+---@param option string
+---@return any
 local function bytes(text, option)
   local amount, unit = text:lower():match("^(%d+%.?%d*) ?([kmgt]?)i?b?$")
   if not amount then error(("%s %s is no size"):format(option, text), 0) end
   return math.floor(tonumber(amount) * UNITS[unit])
 end
 
----@type RunValue
+---@param text string
+---@param option string
+---@return any
 local function number(text, option)
   return text:find("^%-?[%d.]+$") and tonumber(text) or error(("%s %s is not a number"):format(option, text), 0)
 end
 
 local NANOSECONDS = { ms = 1e6, s = 1e9, m = 60e9, h = 3600e9 }
 
----@type RunValue
+---@param text string
+---@param option string
+---@return any
 local function duration(text, option)
   local sum = 0
   local rest = text:gsub("(%d+%.?%d*)(%a+)", function(amount, unit)
@@ -39,14 +45,17 @@ local function duration(text, option)
   return rest == "" and sum or error(("%s %s is not a duration such as 30s"):format(option, text), 0)
 end
 
----@type RunValue
+---@param text string
+---@param option string
+---@return any
 local function ulimit(text, option)
   local name, soft, hard = text:match("^(%l+)=([^:]+):?(.*)$")
   if not name then error(("%s %s is not NAME=SOFT[:HARD]"):format(option, text), 0) end
   return { Name = name, Soft = number(soft, option), Hard = number(hard ~= "" and hard or soft, option) }
 end
 
----@type RunValue
+---@param text string
+---@return any
 local function device(text)
   local source, target, rights = text:match("^([^:]*):?([^:]*):?(.*)$")
   if rights == "" and target:find("^[rwm]+$") then target, rights = "", target end
@@ -54,7 +63,9 @@ local function device(text)
     CgroupPermissions = rights ~= "" and rights or "rwm" }
 end
 
----@type RunValue
+---@param text string
+---@param option string
+---@return any
 local function security_option(text, option)
   local profile = text:match("^seccomp[=:](.*)$")
   if profile and profile ~= "unconfined" then
@@ -117,10 +128,12 @@ local function add_label(spec, name, text)
   spec.labels[name] = more and ("[%s%s%s]"):format(known, more == "" and "" or ",", more) or text
 end
 
----@type RunOption
+---@param spec table
+---@param text string
 local function label(spec, text) add_label(spec, text:match("^([^=]*)=?(.*)$")) end
 
----@type RunOption
+---@param spec table
+---@param text string
 local function variable(spec, text)
   local choice, rule = text:match("^(%a+):(.*)$")
   if CHOICES[choice] then
@@ -160,7 +173,9 @@ local function expose(spec, text, option)
   return names
 end
 
----@type RunOption
+---@param spec table
+---@param text string
+---@param option string
 local function publish(spec, text, option)
   local outside, inside = text:match("^(.-):?([^:]*)$")
   local address, ports = outside:match("^(.-):?([^:]*)$")

@@ -17,7 +17,6 @@ local survey = require "ark.survey"
 local M = {}
 
 ---@alias SiteCheck fun(world: any): boolean?, string?
----@alias SubjectCheck fun(subject: any, world: any): boolean?, string?
 
 --- A check of all containers is unknown while a host's containers are missing from the list.
 ---@param check fun(world: any, containers: any[]): boolean?, string?
@@ -83,7 +82,9 @@ M.database_pairs = of_all(function(_, containers)
   return true, #site.databases .. " pairs"
 end)
 
----@type SubjectCheck
+---@param container any
+---@param world any
+---@return boolean?, string?
 function M.database_tools(container, world)
   local tools = {}
   for index, use in ipairs { "role", "client", "start", "stop", "processes" } do
@@ -94,7 +95,9 @@ function M.database_tools(container, world)
   return missing == "", missing ~= "" and "missing: " .. missing:gsub(" $", "") or ""
 end
 
----@type SubjectCheck
+---@param container any
+---@param world any
+---@return boolean?, string?
 function M.database_output(container, world)
   local side = survey.database_side(world.swarm, container)
   if side.is_unknown then return false, side.error end
@@ -107,7 +110,9 @@ function M.database_output(container, world)
   return (row.value == "0") == (side.role == "RW"), ("[%s], read_only = %s"):format(side.role, row.value)
 end
 
----@type SubjectCheck
+---@param container any
+---@param world any
+---@return boolean?, string?
 function M.database_data(container, world)
   local found, problem = output_of(world, container, { "ls", "-d", settings.database_data })
   return found ~= nil, problem
@@ -134,7 +139,9 @@ end)
 
 -- Middleware ----------------------------------------------------------------------------------------------------------
 
----@type SubjectCheck
+---@param container any
+---@param world any
+---@return boolean?, string?
 function M.broker_list(container, world)
   local address = addresses.of(world.swarm, container)
   local listed = survey.brokers(world.swarm, survey.containers(world.swarm))
@@ -145,14 +152,18 @@ function M.broker_list(container, world)
   return false, "no name server lists " .. (address or "it: its address is unknown")
 end
 
----@type SubjectCheck
+---@param container any
+---@param world any
+---@return boolean?, string?
 function M.broker_role(container, world)
   local group, problem = broker_group.find(world, addresses.of(world.swarm, container))
   if not group then return nil, problem end
   return group.role ~= nil, group.role or "the state of its group has an unknown format"
 end
 
----@type SubjectCheck
+---@param container any
+---@param world any
+---@return boolean?, string?
 function M.drds_ports(container, world)
   local seen_from = { swarm = world.swarm, before = world.before or { node = container.host } }
   local _, seen, is_unknown = drds_ports.open(seen_from, addresses.of(world.swarm, container), "it runs")
@@ -170,7 +181,9 @@ M.domains = of_all(function(world, containers)
 end)
 
 --- Before a procedure it is enough that the check can run: a broken network is a reason for maintenance.
----@type SubjectCheck
+---@param machine any
+---@param world any
+---@return boolean?, string?
 function M.gateway(machine, world)
   local state = machine:unit(site.docker.service)
   if state ~= "running" then return not state or world.machine and true, "Docker is " .. (state or "not installed") end

@@ -5,8 +5,6 @@ local version = require "ops.version"
 
 local M = {}
 
----@alias HardwareCheck fun(host: any, world: any): string, string?
-
 -- The kernel and the file system keep a part of the nominal size for themselves.
 local USABLE = 0.9
 
@@ -31,22 +29,28 @@ local function at_least(seen, wanted, share, unit)
   return "warn", ("%.0f of %d %s"):format(seen, wanted, unit)
 end
 
----@type HardwareCheck
+---@param host any
+---@param world any
+---@return string, string?
 function M.cores(host, world) return at_least(host.seen.cores, recommended(host, world).cores, 1, "cores") end
 
----@type HardwareCheck
+---@param host any
+---@param world any
+---@return string, string?
 function M.memory(host, world)
   local kib = host.seen.memory_kib
   return at_least(kib and kib / 2 ^ 20, recommended(host, world).memory, USABLE, "GiB")
 end
 
----@type HardwareCheck
+---@param host any
+---@return string, string?
 function M.disk(host)
   local kib = host.seen.disk_kib
   return at_least(kib and kib / 2 ^ 20, site.hardware.virtual.disk, USABLE, "GiB")
 end
 
----@type HardwareCheck
+---@param host any
+---@return string, string?
 function M.kernel(host)
   local number = (host.seen.kernel or ""):match("^%d+%.%d+")
   if not number then return "warn", "unknown" end
@@ -54,7 +58,8 @@ function M.kernel(host)
 end
 
 --- Before the installation a host may have neither program.
----@type HardwareCheck
+---@param host any
+---@return string, string?
 function M.versions(host)
   local differences, is_installed = {}, false
   for _, program in ipairs { "docker", "openvswitch" } do

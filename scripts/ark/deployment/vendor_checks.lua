@@ -12,16 +12,15 @@ local trust_steps = require "ark.deployment.trust_steps"
 
 local M = {}
 
----@alias VendorCheck fun(world: any): boolean, string
-
----@type VendorCheck
+---@param world any
+---@return boolean, string
 function M.files(world)
   local folder, properties = world.folder, {}
   for index, name in ipairs(settings.properties_files) do properties[index] = folder .. "/" .. name end
   if not world.client:first_path(properties) then return false, "there is no ark.properties below " .. folder end
   local tasks = folder .. "/" .. settings.tasks
   local archive = world.client:first_path { tasks .. "/*.tgz", tasks .. "/*.tar.gz" }
-  return archive ~= nil, archive or "there is no archive in " .. tasks
+  return archive ~= nil, archive or ("there is no archive in " .. tasks)
 end
 
 --- Reads only the names from the run scripts, so they may use all that a shell can do.
@@ -42,7 +41,8 @@ function M.read_task(ctx, world, wanted)
   return { name = name, containers = containers }
 end
 
----@type VendorCheck
+---@param world any
+---@return boolean, string
 function M.trust(world)
   for _, machine in ipairs(world.machines) do
     local reaches, seen = trust_steps.is_done(world, machine)
@@ -51,7 +51,8 @@ function M.trust(world)
   return true, world.client.name .. " logs in on all hosts"
 end
 
----@type VendorCheck
+---@param world any
+---@return boolean, string
 function M.hosts(world) return readiness.are_met(world.sorted, world.about, world.accepted) end
 
 ---@param containers any[]
@@ -64,7 +65,8 @@ local function have_word(containers, word)
   return false
 end
 
----@type VendorCheck
+---@param world any
+---@return boolean, string
 function M.base(world)
   local base = survey.select(survey.containers(world.swarm), { class = "base", running = true })
   for _, machine in ipairs(world.machines) do
@@ -83,7 +85,8 @@ function M.base(world)
 end
 
 --- The gateway is checked after the last step, when there are containers in this network.
----@type VendorCheck
+---@param world any
+---@return boolean, string
 function M.network(world)
   if world.about.mode == "virtual" then return true, "the containers use the network of their host" end
   for _, machine in ipairs(world.machines) do
@@ -96,7 +99,8 @@ function M.network(world)
   return true, "all hosts have the containers' network"
 end
 
----@type VendorCheck
+---@param world any
+---@return boolean, string
 function M.middleware(world)
   local containers, of_task, witnesses = survey.containers(world.swarm), {}, {}
   for index, name in ipairs(world.expected) do
