@@ -72,7 +72,8 @@ seen() {
 }
 # programs FILE: those that were run in containers, "NAME COMMAND" each, with names as in `container`.
 programs() {
-  sed -nE "s/^exec_start: ([^\t]*)\t([^\t]*)\t.*/\2 \1/p" "$1" | sed -E "s/^${LAB_ARK_TASK}_g0_//; s/ +$//"
+  sed -nE "s/^exec_start: ([^\t]*)\t([^\t]*)\t.*/\2 \1/p" "$1" |
+    sed -E "s/^${LAB_ARK_TASK}_g0_//; s/ env OPSHOST_EXEC=[0-9a-f]+//; s/ +$//"  # Swarm's API takes no variables
 }
 end_with_children() {
   local child
