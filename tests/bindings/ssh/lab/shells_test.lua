@@ -75,6 +75,15 @@ test("requiretty: files, jobs and commands work as another user, with a password
   end)
 end)
 
+test("sudo's demand for a password is no exit code, although another rule needs none", function()
+  own.with_login({ sudoers = "mon ALL=(root) PASSWD: /usr/bin/test" }, function(_, connect)
+    t.raises("ssh.as_user", nil, function()
+      connect({ user = "mon", key = lab.env "LAB_SSH_KEY" }):read({ "test", "-e", "/" },
+        { as_user = "root", accept = { 0, 1 } })
+    end)
+  end)
+end)
+
 test("a tracked command and a job ignore the same signals as a plain command", function()
   local host, command = lab.connect(), { "grep", "SigIgn", "/proc/self/status" }
   local plain = host:run(command).stdout
