@@ -6,10 +6,10 @@ local M = {}
 
 --- Calls look() once a second, until it returns true or `seconds` are over. Returns the last results.
 function M.look(seconds, look)
-  local due = os.time() + seconds
+  local due = ops.now() + seconds
   while true do
     local decided, one, other = look()
-    if decided or os.time() >= due then return decided, one, other end
+    if decided or ops.now() >= due then return decided, one, other end
     ops.sleep("1s")
   end
 end

@@ -6,10 +6,10 @@ local M = {}
 --- Calls look() once a second, until it returns true or the time is over. Returns its last results: a boolean and what
 --- was seen.
 function M.look(time, look)
-  local due = os.time() + ops.seconds(time)
+  local due = ops.now() + ops.seconds(time)
   while true do
     local reached, seen = look()
-    if reached or os.time() >= due then return reached, seen end
+    if reached or ops.now() >= due then return reached, seen end
     ops.sleep("1s")
   end
 end

@@ -7,12 +7,7 @@ local site = require "hotdb.site"
 local M = {}
 
 --- Whether a host is in a group: "nodes", "platform" or "storage".
-function M.is_in(host, group)
-  for _, name in ipairs(host.groups) do
-    if name == site.groups[group] then return true end
-  end
-  return false
-end
+function M.is_in(host, group) return ops.list.contains(host.groups, site.groups[group]) end
 
 --- The records of the hosts in a group. `hosts`: those of the inventory. In a procedure they are a fact:
 --- `ctx:fact("hosts", inventory.hosts)`.

@@ -8,13 +8,6 @@ local ssh = require "ssh"
 
 local M = {}
 
-local function is_in(host, group)
-  for _, name in ipairs(host.groups) do
-    if name == group then return true end
-  end
-  return false
-end
-
 --- The hosts of an inventory by what they are for: "hosts" that get the platform, and the groups of `site.groups`.
 --- `is_named`: whether a group names those that get the platform; otherwise others may be among them.
 function M.sort(hosts)
@@ -22,7 +15,7 @@ function M.sort(hosts)
   for _, host in ipairs(hosts) do
     local is_apart = false
     for role, group in pairs(site.groups) do
-      if is_in(host, group) then
+      if ops.list.contains(host.groups, group) then
         sorted[role] = sorted[role] or {}
         table.insert(sorted[role], host)
         is_apart = is_apart or role ~= "arms"
