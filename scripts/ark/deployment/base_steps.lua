@@ -61,8 +61,8 @@ local function swarm_info(world)
   local command, folder = { "docker", "-H", "tcp://127.0.0.1:" .. site.swarm_port }, settings.engine.certificates
   for _, script in ipairs(of_host(world.base, world.client.name, is_fetched)) do
     if table.concat(script.spec.command or {}, " "):find("^" .. site.swarm_manager.command .. " .*%-%-tls") then
-      command = { "docker", "-H", command[3], "--tls", "--tlscert", folder .. "/client.pem", "--tlskey",
-        folder .. "/client-key.pem" }
+      command = { "docker", "-H", command[3], "--tls", "--tlscacert", folder .. "/ca.pem",
+        "--tlscert", folder .. "/client.pem", "--tlskey", folder .. "/client-key.pem" }
     end
   end
   command[#command + 1] = "info"
