@@ -60,7 +60,8 @@ local function settings(folder, neighbour)
     { { "--read-only" } },
     { { "--cap-drop", "CHOWN", "--cap-add", "NET_ADMIN" } },
     { { "--group-add", "77" } },
-    { { "--ulimit", "nofile=500:600" } },
+    -- Not nofile: Go raises that soft limit while runc sets it, so it differs from run to run.
+    { { "--ulimit", "msgqueue=500:600" } },
     { { "--stop-signal", "SIGUSR1", "--stop-timeout", "3" } },
     { { "--health-cmd", "true", "--health-interval", "1h", "--health-retries", "7" } },
     { { "--log-opt", "max-size=1m" } },
@@ -83,7 +84,7 @@ local function choose(all, only_with_options)
   return flags, options
 end
 
-local SEEN_INSIDE = [[id; pwd; ulimit -n; ulimit -Hn; grep -E '^(Cap|NoNewPrivs)' /proc/1/status
+local SEEN_INSIDE = [[id; pwd; grep msgqueue /proc/1/limits; grep -E '^(Cap|NoNewPrivs)' /proc/1/status
   tr '\0' ' ' </proc/1/cmdline
   tr '\0' '\n' </proc/1/environ | grep -v '^HOSTNAME=\|^DB_NAME=' | sort; cat /etc/resolv.conf /proc/1/oom_score_adj
   grep -w 'db\|db.test' /etc/hosts; cut -d ' ' -f 5,6 /proc/1/mountinfo | sort; ls /sys/class/net; cat /etc/file; true]]
