@@ -242,8 +242,9 @@ Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> c
   if (failure) std::rethrow_exception(failure);
   const bool no_directory = options.cwd && remote.found_no_directory();
   CommandResult result = remote.finish();
-  // With any NOPASSWD rule, `sudo -l` also lists programs that need a password.
-  if (bare_sudo && result.exit_code == 1 && result.errors == "sudo: a password is required\n")
+  // With any NOPASSWD rule, `sudo -l` also lists programs that need a password. sudo may print warnings first.
+  if (bare_sudo && result.exit_code == 1 && result.output.empty() && result.errors.starts_with("sudo: ") &&
+      result.errors.ends_with("sudo: a password is required\n"))
     throw Error("ssh.as_user", connection->name() + ": command: sudo asks for a password").on(connection->name());
   if (no_directory) throw directory_error(*connection, options, result);
   throw_unless_accepted(*connection, command, options.accept, result);
