@@ -58,7 +58,9 @@ local CALLS = {
 local WITHOUT_ARGUMENTS = { "Container:start", "Container:pause", "Container:unpause", "Job:delete" }
 -- Their arguments are flags, durations and functions, which the declaration checks for a plan and a run alike.
 local CHECKED_BY_TYPES = { "Container:stop", "Container:restart", "Container:delete", "Image:delete", "Job:stop",
-  "Database:set_read_only", "Database:transaction" }
+  "Database:set_read_only", "Database:transaction", "Database:reset_replica",
+  -- It only passes the fields of its typed record to Database:execute.
+  "Database:replicate_from" }
 
 local WRONG = { "", "a\0b", "a\nb", "relative/..", "/missing/.", "/missing/", "9x", 1.5, true, {}, { {} },
   { [""] = "a" }, unchanged, ops.secret.hide("9x") }
