@@ -11,11 +11,11 @@ local platform_page = require "hotdb.platform_page"
 local program_steps = require "hotdb.program_steps"
 local site = require "hotdb.site"
 local snapshot = require "hotdb.snapshot"
+local tools = require "shared.tools"
 
 ---@alias hotdb.Check fun(program: any): boolean?, string?
 
 local TOOLS = "chown cp df find grep gzip mv ps readlink sha256sum ss stat tail tar tr xargs"
-local MISSING_TOOLS = 'for tool in $0; do command -v "$tool" >/dev/null || printf " %s" "$tool"; done'
 local INSTALL, COMMANDS = "install-and-deploy.md", "hotdb-server-manager-commands.md"
 
 --- One program of each host.
@@ -95,8 +95,8 @@ end
 ---@return boolean?, string?
 local function check_tools(program)
   local machine = program.machine
-  local missing = machine:read({ "sh", "-c", MISSING_TOOLS, TOOLS }).stdout
-  if missing ~= "" then return false, "missing:" .. missing end
+  local missing = tools.missing(machine, TOOLS)
+  if missing then return false, missing end
   machine:java_programs()
   machine:disk(site.root)
   connections.clients(machine, site.ports.listener)

@@ -7,12 +7,12 @@ local platform_check = require "tianqing.platform_check"
 local site = require "tianqing.site"
 local site_access = require "tianqing.site_access"
 local templates = require "tianqing.templates"
+local tools = require "shared.tools"
 local verification = require "tianqing.verification"
 local versions = require "tianqing.versions"
 local workloads = require "tianqing.workloads"
 
 local TOOLS = "bash dd df du find ps sha256sum ss systemctl tar"
-local MISSING_TOOLS = 'for tool in $0; do command -v "$tool" >/dev/null || printf "%s " "$tool"; done'
 
 ---@param world any
 ---@return any[]
@@ -73,8 +73,8 @@ return assumptions.declare("tianqing", {
   { id = "tools", text = "These programs exist, and ss, ps and df print their usual formats: " .. TOOLS .. ".",
     source = "this library", subjects = all_machines,
     check = parsing(function(machine)
-      local missing = machine:read({ "sh", "-c", MISSING_TOOLS, TOOLS }).stdout
-      if missing ~= "" then return false, "missing: " .. missing:gsub(" $", "") end
+      local missing = tools.missing(machine, TOOLS)
+      if missing then return false, missing end
       machine:listeners()
       machine:containers()
       machine:disk(site.data)

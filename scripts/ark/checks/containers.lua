@@ -7,12 +7,12 @@ local domains = require "ark.recovery.domains"
 local drds_ports = require "ark.drds_ports"
 local ensembles = require "ark.ensembles"
 local guards = require "ark.guards"
-local hosts = require "ark.checks.hosts"
 local instances = require "ark.recovery.instances"
 local network_steps = require "ark.network_steps"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local survey = require "ark.survey"
+local tools = require "shared.tools"
 
 local M = {}
 
@@ -86,13 +86,14 @@ end)
 ---@param world any
 ---@return boolean?, string?
 function M.database_tools(container, world)
-  local tools = {}
+  local names = {}
   for index, use in ipairs { "role", "client", "start", "stop", "processes" } do
-    tools[index] = site.commands["database_" .. use][1]
+    names[index] = site.commands["database_" .. use][1]
   end
-  local missing, problem = output_of(world, container, { "sh", "-c", hosts.MISSING_TOOLS, table.concat(tools, " ") })
-  if not missing then return nil, problem end
-  return missing == "", missing ~= "" and "missing: " .. missing:gsub(" $", "") or ""
+  local output, problem = output_of(world, container, tools.command(table.concat(names, " ")))
+  if not output then return nil, problem end
+  local missing = tools.problem(output)
+  return not missing, missing or ""
 end
 
 ---@param container any

@@ -6,13 +6,11 @@ local site = require "ark.site"
 local site_access = require "ark.site_access"
 local survey = require "ark.survey"
 local swarm = require "ark.swarm"
+local tools = require "shared.tools"
 
 local M = {}
 
 local TOOLS = "bash df find grep pgrep ps stat systemctl tar timeout"
-
---- Prints those of the programs in $0 that do not exist.
-M.MISSING_TOOLS = 'for tool in $0; do command -v "$tool" >/dev/null || printf "%s " "$tool"; done'
 
 ---@param world any
 ---@return any[] machines
@@ -31,8 +29,8 @@ end
 ---@param machine any
 ---@return boolean, string
 function M.tools(machine)
-  local missing = machine.ssh:read({ "sh", "-c", M.MISSING_TOOLS, TOOLS }).stdout
-  if missing ~= "" then return false, "missing: " .. missing:gsub(" $", "") end
+  local missing = tools.missing(machine.ssh, TOOLS)
+  if missing then return false, missing end
   local processes, problem = machines.processes(machine)
   return processes ~= nil, problem or ""
 end
