@@ -40,13 +40,14 @@ function refused_variables.unsafe_texts()
   return native.hidden("ops.inventory").unsafe_texts()
 end
 
---- Prepares a result of an inventory: a host, a group, a list of hosts, or nil.
-function refused_variables.prepare(given)
+--- Prepares a result of an inventory: a host, a group, a list of hosts, or nil. `inventory`: nil for recorded hosts.
+function refused_variables.prepare(given, inventory)
   if type(given) ~= "table" then return given end
   ansible_templates.allow(refused_variables.unsafe_texts())
   for _, owner in ipairs(given.vars and { given } or given) do
     ansible_templates.refuse_in_changes(owner)
     if owner.refused then guarded(owner) end
+    if owner.refused and inventory then native.internal("sudo_passwords").remember(owner, inventory) end
     if owner.encrypted then warn_of_encrypted(owner) end
   end
   return given
@@ -56,7 +57,7 @@ end
 function refused_variables.guard(methods)
   for _, name in ipairs { "hosts", "host", "find_host", "group" } do
     local method = methods[name]
-    methods[name] = function(...) return refused_variables.prepare(method(...)) end
+    methods[name] = function(...) return refused_variables.prepare(method(...), (...)) end
   end
 end
 

@@ -3,6 +3,7 @@
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
 #include "bindings/data/limits.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/json/document_error.hpp"
@@ -102,6 +103,24 @@ std::optional<InventoryHost> Inventory::find_host(const std::string& name) const
   const std::size_t number = model_.find_host(name);
   if (number == Model::npos) return std::nullopt;
   return resolver_->resolve(number);
+}
+
+std::optional<Secret> Inventory::plain_secret(const std::string& name, const std::string& address,
+                                              const std::string& variable) const {
+  const auto found = find_host(name);
+  if (!found || found->address != address || !found->refused) return std::nullopt;
+  const auto reason = found->refused->find(variable);
+  if (reason == found->refused->end() || reason->second.code != "inventory.plain_secret") return std::nullopt;
+  const Value* value = resolver_->find_value(model_.find_host(name), variable);
+  if (value == nullptr) return std::nullopt;
+  const auto* text = value->get_if<std::string>();
+  const auto* number = value->get_if<std::int64_t>();
+  if (text == nullptr && number == nullptr) return std::nullopt;
+  std::string password = text != nullptr ? *text : std::to_string(*number);
+  // Redacting a password that equals the login would reveal it, and change the targets in saved plans.
+  std::optional<UnregisteredSecrets> unredacted;
+  if (password == found->user) unredacted.emplace();
+  return Secret(std::move(password), variable);
 }
 
 InventoryGroup Inventory::group(const std::string& name) const {

@@ -8,6 +8,7 @@
 #include "bindings/data/inventory/bundled.hpp"
 #include "bindings/data/inventory/host.hpp"
 #include "bindings/data/inventory/model.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
 
 namespace opshost::data::inventory {
 
@@ -51,6 +52,9 @@ class Inventory {
   /// Throws Error inventory.unknown_host.
   [[nodiscard]] InventoryHost host(const std::string& name) const;
   [[nodiscard]] std::optional<InventoryHost> find_host(const std::string& name) const;
+  /// The plain-text password in a variable. nullopt: no host with this name and address has one there.
+  [[nodiscard]] std::optional<Secret> plain_secret(const std::string& name, const std::string& address,
+                                                   const std::string& variable) const;
   /// Throws Error inventory.unknown_group.
   [[nodiscard]] InventoryGroup group(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> groups() const;

@@ -66,6 +66,9 @@ void declare(Module& module) {
       "groups, and variables, of which the one nearest to the host wins. `address`, `port`, `user`, `key`, "
       "`known_hosts`, `password` and `via`, or Ansible's names for them, say how to connect; a password only says "
       "where it is. `ssh` follows the options in `ansible_ssh_common_args` and `ansible_ssh_extra_args`.\n\n"
+      "Only sudo's password may be plain text, in `ansible_become_password`. `ssh` uses it as a secret: scripts cannot "
+      "read it, and journals, bundles and the pods of a fleet do not get it. A resume reads it from the file of "
+      "`--inventory` again.\n\n"
       "`load` reads the files of `group_vars/` and `host_vars/` beside the inventory, too, in Ansible's order. What "
       "only "
       "Ansible can fill in or open (`{{ templates }}`, its vault) is an error for the host that needs it, and for no "
@@ -109,6 +112,9 @@ void declare(Module& module) {
       .observe("groups", &Inventory::groups, {}, "The names of all groups")
       .observe("add_files", interruptible<&Inventory::add_files>, {{"files", "files of group_vars/ and host_vars/"}},
                "Add the variables of files", Hidden{})
+      .observe("plain_secret", &Inventory::plain_secret,
+               {{"name", "of a host"}, {"address", "of that host"}, {"variable", "its name"}},
+               "The plain-text password in a variable", of_hosts, Returns{"nil if there is none"}, Hidden{})
       .observe("bundled", &Inventory::for_bundle, {{"named", "variables that are no secrets"}},
                "The inventory for `opshost bundle`", Hidden{});
   declare_errors(module);

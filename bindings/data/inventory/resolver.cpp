@@ -97,6 +97,13 @@ InventoryHost Resolver::resolve(std::size_t number) {
   return resolve(number, way, hops);
 }
 
+const Value* Resolver::find_value(std::size_t number, std::string_view name) {
+  const Host& host = model_.hosts()[number];
+  const Variables variables = variables_of(host, inherited(host));
+  const auto found = variables.find(name);
+  return found == variables.end() ? nullptr : &found->second.variable->value;
+}
+
 /// `hops`: number of jump hosts in front of it.
 InventoryHost Resolver::resolve(std::size_t number, Way& way, std::size_t& hops) {
   const Host& host = model_.hosts()[number];

@@ -21,6 +21,8 @@ class Resolver {
   /// Throws Error for an invalid address, jump host or variable file. Variables without a value are listed in
   /// `refused`.
   InventoryHost resolve(std::size_t number);
+  /// The effective value of a host's variable, also of a refused one; nullptr: it has none.
+  const Value* find_value(std::size_t number, std::string_view name);
   /// The group's own variables, last value each.
   void describe_variables(const Group& group, InventoryGroup& described) const;
 

@@ -3,6 +3,7 @@ local native = ...
 
 local inventory_host = native.internal("inventory_host")
 local refused_variables = native.internal("refused_variables")
+local sudo_passwords = native.internal("sudo_passwords")
 local value_of = inventory_host.value_of
 
 inventory_host.bindings.ssh = {
@@ -14,16 +15,15 @@ local function check_ssh(host)
     "ansible_ssh_extra_args" } do refused_variables.check(host, name) end
 end
 
-local ANSIBLE_SUDO_PASSWORDS = { "ansible_become_password", "ansible_become_pass", "ansible_sudo_pass" }
-
 -- Ansible's variables often hold a template or a value from its vault. Those are skipped here, because the login may
 -- need no sudo; if sudo asks, its error names the variable to set.
 local function sudo_password(host)
   local own = inventory_host.secret(host, "ssh_as_user_password", value_of(host, "ssh_as_user_password"))
   if own then return own end
-  for _, name in ipairs(ANSIBLE_SUDO_PASSWORDS) do
+  for _, name in ipairs(sudo_passwords.VARIABLES) do
+    if sudo_passwords.is_plain(host, name) then return sudo_passwords.read(host, name) end
     local reference = not (host.refused and host.refused[name]) and rawget(host.vars, name)
-    if type(reference) == "string" and not reference:find("{{", 1, true) then
+    if type(reference) == "string" and reference ~= "" and not reference:find("{{", 1, true) then
       return inventory_host.secret(host, name, reference)
     end
   end

@@ -175,8 +175,13 @@ test("the inventory gives sudo's password to all calls of a connection", functio
       db:read({ "id" }, { as_user = "root", as_user_password = ops.secret.hide "wrong" })
     end)
   end
+  local plain = connect("ansible_become_password=" .. lab.env "LAB_SSH_PASSWORD")
+  t.equal(plain:read({ "id", "-un" }, ROOT).stdout, "root\n")
+  t.raises("ssh.as_user", "lab@127.9.0.1:12222: command: cannot become root: sudo rejects the password", function()
+    connect("ansible_become_pass=918273645"):read({ "id" }, ROOT)
+  end)
   -- What only Ansible can use does not stop a login that needs no sudo.
-  for _, value in ipairs { '"{{ vault_sudo }}"', "plain" } do
+  for _, value in ipairs { '"{{ vault_sudo }}"', '""' } do
     local db = connect("ansible_become_password=" .. value)
     t.equal(db:read({ "id", "-un" }).stdout, "lab\n")
     t.raises("ssh.as_user", nil, function() db:read({ "id" }, ROOT) end)

@@ -1,0 +1,50 @@
+-- Plain-text sudo passwords of Ansible inventories. The record of a host never has one, because journals store it. So
+-- the password is read from the inventory when the host is connected, also in a resume.
+local native = ...
+
+local sudo_passwords = {}
+
+--- Ansible's variables, by priority.
+sudo_passwords.VARIABLES = { "ansible_become_password", "ansible_become_pass", "ansible_sudo_pass" }
+
+-- The inventory of each host with such a password. The key is the record's `refused`, which a shallow copy shares.
+local inventories = setmetatable({}, { __mode = "k" })
+local chosen = {}
+
+---@param host table
+---@param variable string
+---@return boolean
+function sudo_passwords.is_plain(host, variable)
+  local reason = host.refused and host.refused[variable]
+  return reason ~= nil and reason.code == "inventory.plain_secret"
+end
+
+---@param host table
+---@param inventory any where the host comes from
+function sudo_passwords.remember(host, inventory) inventories[host.refused] = inventory end
+
+---@return any? inventory that of --inventory; nil if there is none, or its file is gone or no longer valid
+local function chosen_inventory()
+  local path = native.internal("chosen_inventory").file()
+  if not path then return nil end
+  if chosen.path ~= path then
+    local ok, result = native.pcall(native.globals.require("ops.inventory").load, path)
+    if not ok then
+      if native.is_stop(result) or not native.is_error(result) then error(result, 0) end
+      native.warn("cannot read sudo's password from the inventory: " .. result.message)
+    end
+    chosen = { path = path, inventory = ok and result or nil }
+  end
+  return chosen.inventory
+end
+
+---@param host table
+---@param variable string
+---@return any? secret nil: the inventory no longer has it for this host and address
+function sudo_passwords.read(host, variable)
+  local inventory = inventories[host.refused] or chosen_inventory()
+  if not inventory then return nil end
+  return native.hidden("ops.inventory")["Inventory:plain_secret"](inventory, host.name, host.address, variable)
+end
+
+return sudo_passwords
