@@ -277,8 +277,10 @@ function M.restore(ctx, server, partner)
     local result = {}
     ctx:group(("replication of %s, %d"):format(server.name, round), function()
       start(ctx, server, partner == nil)
-      if partner then catch_up(ctx, server, partner) end
+      if partner and not ctx.planning then catch_up(ctx, server, partner) end
       local state = ctx:fact("state", function() return server.look().replication or {} end)
+      -- An error also ends the wait, so a plan would list a broken replica as caught up.
+      if partner and ctx.planning and not is_stuck(state) then catch_up(ctx, server, partner) end
       if not is_stuck(state) then return end
       local why_not = is_same(state, earlier) and "it stopped at the same place again after its repair"
         or round > settings.replication_repairs and ("it stopped again after %d repairs"):format(round - 1) or nil

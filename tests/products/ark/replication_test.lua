@@ -70,6 +70,18 @@ test("threads that stopped are started, whatever the last error was", function()
   t.equal(server.did, { "start" })
 end)
 
+test("a plan does not list a broken replica as caught up", function()
+  local function plan(server)
+    local ctx = fake.ctx()
+    ctx.planning, ctx.manual = true, function() end
+    replication.restore(ctx, server, new_server { name = "b" })
+    return ctx.said
+  end
+  t.equal(plan(new_server {}), { "did replicate in a", "already a has caught up" })
+  t.equal(plan(new_server { on_start = function(server) server.stop_with(1146, "no table") end }),
+    { "did replicate in a" })
+end)
+
 test("a server whose partner is dead only waits for it", function()
   local server = new_server { on_start = function(server)
     server.state.io, server.state.connecting, server.state.lag = false, true, nil
