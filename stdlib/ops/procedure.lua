@@ -276,6 +276,7 @@ module.record("ChooseOptions", "A question with several choices", {
   { "text", "string", "the question", required = true },
   { "choices", "string[]", "the possible answers", required = true },
   { "assume", "string", "the answer that a plan assumes" },
+  { "default", "string", "the answer without a terminal or with --yes; a plan assumes it" },
 })
 module.record("ManualOptions", "A task for a person", {
   { "text", "string", "exactly what to do", required = true },

@@ -35,7 +35,7 @@ local STEPS = {
       .. "and repeat that part." },
 }
 
---- Whether to use the vendor's installer. Asks if the package has one and --installer does not say.
+--- Whether to use the vendor's installer. Asks at a terminal if the package has one and --installer does not say.
 ---@param ctx any
 ---@param p table the parameters of ark.deployment.install
 ---@return boolean
@@ -49,7 +49,7 @@ function M.is_chosen(ctx, p)
     text = ("%s has Ark's own installer, %s. Run it yourself while opshost checks each step (vendor), or let opshost "
       .. "install the site in its own way, which is not the vendor's (opshost)?"):format(p.target, path),
     choices = { "vendor", "opshost" },
-    assume = "vendor",
+    default = "opshost",
   }) == "vendor"
 end
 

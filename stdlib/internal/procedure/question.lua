@@ -81,13 +81,19 @@ local function given_answer(path, kind, read)
 end
 
 -- nil: a replay skips the question. It cannot skip one whose answer the script uses.
-local function answer_of(path, kind, text, prompt, read)
+local function answer_of(path, kind, text, prompt, read, default)
   frames.claim("question", path)
   local record = recorded_answer(path, kind)
   if record then return record.value end
   if (kind == "confirm" or kind == "manual") and replay.skips(path) then return nil end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
   local answer, by = given_answer(path, kind, read)
+  if answer == nil and default and (run.options.yes or not native.has_terminal()) then
+    -- The default must not replace what a person chose before the resume.
+    local earlier = native.answer(path)
+    if earlier then return earlier.value end
+    answer, by = default, "default"
+  end
   if answer == nil then
     if not native.has_terminal() then
       raw_error(native.new_error("answer.needed", 'the question "' .. path .. '" needs an answer: ' .. text
@@ -132,8 +138,12 @@ end
 function question.choose(name, options)
   local path = path_of(name)
   local read = choice_reader(options.choices)
-  if run.mode == "plan" then return plan_question(path, "choose", options.text, read, options.assume) end
-  return answer_of(path, "choose", options.text, table.concat(options.choices, "/") .. "? ", read)
+  local default = options.default
+  if default and not read(default) then
+    fail("procedure.definition", ('the default "%s" of "%s" is not one of its choices'):format(default, path))
+  end
+  if run.mode == "plan" then return plan_question(path, "choose", options.text, read, default or options.assume) end
+  return answer_of(path, "choose", options.text, table.concat(options.choices, "/") .. "? ", read, default)
 end
 
 local function any_line(line)

@@ -464,6 +464,27 @@ run run p.lua --answers answers.json
 exits 0 "all answered"
 holds "as answered" grep -qx right way
 
+procedure 'local way = ctx:choose("way", { text = "Which?", choices = { "left", "right" }, default = "left" })
+if machine.exists("blocked") then ctx:fail("blocked") end
+ctx:step("go", { run = function() machine.write_file("way", way) end })'
+run plan p.lua
+holds "a plan assumes the default" grep -qF 'assumed answer: "left"' "$TMPDIR/stdout"
+run run p.lua
+exits 0 "a question with a default, off a terminal"
+same "the answer" left "$(cat way)"
+touch blocked
+on_terminal run --on-failure stop p.lua <<<right
+exits 2 "a terminal is asked"
+rm blocked
+run resume last
+exits 0 "its resume off a terminal"
+same "the answer" right "$(cat way)"
+on_terminal run --yes p.lua
+same "the answer with --yes" left "$(cat way)"
+sed -i 's/default = "left"/default = "up"/' p.lua
+run run p.lua
+holds "a default that is no choice" grep -qF 'the default "up" of "way" is not one of its choices' "$TMPDIR/stderr"
+
 # What decides the road must be a fact ------------------------------------------------------------------------------------
 
 procedure 'if not machine.exists("road") then

@@ -5,11 +5,11 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/ark/lab/deployment_bare/site.sh"
 
-export SUDO_PASSWORD=of-the-lab-7
+SUDO_PASSWORD=of-the-lab-7
 for machine in "${MACHINES[@]}"; do
   on_machine "$machine" sh -c "echo admin:$SUDO_PASSWORD | chpasswd -c SHA512; echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin"
 done
-sed -i 's/^    user: admin$/&\n    ssh_as_user_password: env:SUDO_PASSWORD/' site.yml
+sed -i "s/^    user: admin$/&\n    ansible_become_password: $SUDO_PASSWORD/" site.yml
 # shellcheck disable=SC2016  # for the machine's shell
 on_machine ark1 sh -ec 'cd "$(mktemp -d)"
   tar -xf "$0/tasks/$1.tgz" --wildcards "*_ark-metadb_*" "*_txc-server_txc_1.sh"
@@ -26,25 +26,26 @@ answer() {
 install run --installer vendor
 asks "unpack the installer"
 on_machine ark1 touch "$LAB_BARE_FOLDER/bin/setup.sh"
-install plan
+install plan --installer vendor
 holds "a plan has the five steps" test "$(grep -o 'setup.sh. and choose [1-5]' "$TMPDIR/stdout" | sort -u | wc -l)" = 5
 install run --installer vendor --steps middleware
 exits 5 "the last step alone"
 holds "it needs the first" grep -qF '"the step trust was run before" does not hold' "$TMPDIR/stderr"
 
-install run
-asks installer
-answer '"installer": "vendor"'
+echo '{ "installer": "vendor" }' >answers.json
+install run --answers answers.json
 number=0
 for step in trust hosts base network middleware; do
   question="$step/menu step $((++number))"
   asks "$question"
-  OPSHOST_STATE=$PWD/of-the-vendor install run --installer opshost --steps "$step"
+  # Without --installer and a terminal this is our own installation, although setup.sh exists.
+  OPSHOST_STATE=$PWD/of-the-vendor install run --steps "$step"
   exits 0 "the stand-in for $question"
   ((failures == 0)) || finish
-  answer "\"installer\": \"vendor\", \"$question\": \"done\""
+  answer "\"$question\": \"done\""
 done
 exits 0 "the end"
 same "its containers" "$(of_task)" "$(installed)"
 holds "Swarm answers with TLS" grep -q '^ark-metadb .* well$' <(facts ark1)
+same "files with sudo's password" "" "$(grep -rlF "$SUDO_PASSWORD" state of-the-vendor)"
 finish
