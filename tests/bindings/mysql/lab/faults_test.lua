@@ -135,19 +135,6 @@ test("no further connection: max_connections", function()
   ops.retry({ times = 20, wait = "100ms" }, function() return db:one("SELECT 1 AS a") end)
 end)
 
--- Runs fn while every connection that the server takes is in use.
-local function while_full(fn)
-  local db, full = connect(), false
-  local function hold()
-    local _, refused = ops.try(function() db:session(hold) end, { "mysql.too_many_connections" })
-    if refused and not full then
-      full = true
-      fn()
-    end
-  end
-  hold()
-end
-
 test("a statement that cannot be ended, for no further connection is to be had, is told to run on", function()
   local before = admin:variables("max_connections").max_connections
   local db = connect()
@@ -156,8 +143,9 @@ test("a statement that cannot be ended, for no further connection is to be had, 
       .. "id <> CONNECTION_ID()")
   end
   t.equal(db:one("SELECT 1 AS a").a, 1)
-  admin:set_global("max_connections", 10)
-  local ok, failure = pcall(while_full, function()
+  -- Below the two connections of this test, so the server stays full when other connections close.
+  admin:set_global("max_connections", 1)
+  local ok, failure = pcall(function()
     t.raises("mysql.timeout", "no answer within 500ms; last seen: the connection was closed, but the statement "
       .. "may still run on the server: KILL QUERY could not be sent: the server refused the connection: Too many "
       .. "connections [1040 08004]", function()
