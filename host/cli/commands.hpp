@@ -24,7 +24,6 @@ Command scripts_command(const Modules& modules);
 Command bundle_command(const Modules& modules);
 Command journal_copy_command(const Modules& modules);
 Command shard_command(const Modules& modules);
-Command new_command(const Modules& modules);
 Command version_command(const Modules& modules, const std::vector<Binding>& bindings);
 /// These two tell of all commands. `commands` must outlive them.
 Command completion_command(const Modules& modules, const std::vector<Command>& commands);

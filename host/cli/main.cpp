@@ -1,6 +1,7 @@
 // The commands of opshost and its bindings.
 #include "host/cli/binding.hpp"
 #include "host/cli/commands.hpp"
+#include "host/cli/lua_commands.hpp"
 #include "host/cli/static_runtime.hpp"
 #include "host/runtime/base/os/huge_pages.hpp"
 #include "host/runtime/base/os/standard_descriptors.hpp"
@@ -22,9 +23,9 @@ int main(int argc, char** argv) {
       cli::run_command(modules),       cli::plan_command(modules),    cli::resume_command(modules),
       cli::cleanup_command(modules),   cli::abandon_command(modules), cli::runs_command(modules),
       cli::show_command(modules),      cli::report_command(modules),  cli::describe_command(modules),
-      cli::preflight_command(modules), cli::new_command(modules),     cli::eval_command(modules),
-      cli::repl_command(modules),      cli::check_command(modules),   cli::help_command(modules),
-      cli::types_command(modules),     cli::scripts_command(modules), cli::bundle_command(modules),
+      cli::preflight_command(modules), cli::eval_command(modules),    cli::repl_command(modules),
+      cli::check_command(modules),     cli::help_command(modules),    cli::types_command(modules),
+      cli::scripts_command(modules),   cli::bundle_command(modules),
   };
   for (const auto& binding : bindings) {
     for (const auto& command : binding.commands) commands.push_back(command(modules));
@@ -34,5 +35,7 @@ int main(int argc, char** argv) {
   commands.push_back(cli::version_command(modules, bindings));
   commands.push_back(cli::completion_command(modules, commands));
   commands.push_back(cli::man_command(commands));
+  // `run` needs none of them, and its start is measured in microseconds.
+  if (argc < 2 || std::string_view(argv[1]) != "run") cli::add_lua_commands(commands, modules);
   return cli::run_command_line(commands, argc, argv);
 }

@@ -6,6 +6,7 @@
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/unknown.hpp"
+#include "host/runtime/natives/declaration_tables.hpp"
 #include "host/runtime/natives/declared.hpp"
 
 namespace opshost::lua {
@@ -95,6 +96,7 @@ void add_natives(lua_State* state) {
   add_error_natives(state);
   add_loader_natives(state);
   add_declare_natives(state);
+  add_declaration_tables(state);
   add_unknown_natives(state);
   add_text_natives(state);
   add_pause_natives(state);

@@ -1,0 +1,28 @@
+-- Calls the function of a command with its arguments, and with its options by name.
+local native = ...
+
+---@param name string "--as-user"
+---@return string key "as_user"
+local function key_of(name)
+  return (name:sub(3):gsub("%-", "_"))
+end
+
+---@param request { name: string, arguments: string[], options: table[] } each option is {name, value}
+---@return integer exit_code
+return function(request)
+  local options = {}
+  for _, command in ipairs(native.internal("commands/declared")) do
+    for _, option in ipairs(command.name == request.name and command.options or {}) do
+      if option.repeated then options[key_of(option.name)] = {} end
+    end
+  end
+  for _, given in ipairs(request.options) do
+    local key = key_of(given[1])
+    if type(options[key]) == "table" then
+      table.insert(options[key], given[2])
+    else
+      options[key] = given[2]
+    end
+  end
+  return native.internal("commands/" .. request.name)(request.arguments, options) or 0
+end

@@ -1,0 +1,43 @@
+-- opshost new NAME: writes a procedure to begin with.
+local native = ...
+
+-- It runs as it is, can be planned, resumed and rolled back, and changes one file in the current folder.
+local PROCEDURE = [[
+-- What this procedure is for, and when to run it.
+-- `opshost plan NAME.lua` shows what it would change, `run` does it, `resume last --rollback` undoes it.
+local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
+
+return procedure.define {
+  summary = "Put a notice into a file", api = 1, uses = { ["local"] = "change" },
+  params = {
+    file = procedure.param.string { default = "NAME.txt", doc = "the file" },
+    notice = procedure.param.string { default = "under maintenance", doc = "what it is to say" },
+  },
+  run = function(ctx, p)
+    -- For a server: ensure.on(ctx, ssh.connect { host = "web1", as_user = "root" }), with ssh = "change" in `uses`.
+    local on = ensure.on(ctx, machine)
+    on:file(p.file, p.notice .. "\n", { name = "write the notice" })
+    -- `opshost help ops.ensure` lists the other ready steps, and `opshost help Context:step` explains your own.
+  end,
+}
+]]
+
+--- Other scripts call a procedure by its name, so `require` must accept the name.
+---@param name string
+local function check_name(name)
+  if name:find("^[%w_]+$") then return end
+  local better = name == "" and "" or ('; did you mean "%s"?'):format((name:gsub("[^%w_]", "_")))
+  error(native.new_error("usage.argument", "the name of a procedure has letters, digits and _, so that other scripts "
+    .. 'can call it; got "' .. native.printable(name) .. '"' .. better), 0)
+end
+
+---@param arguments string[]
+return function(arguments)
+  local stem = arguments[1]:gsub("%.lua$", "")
+  local name = stem:match("[^/]*$")
+  check_name(name)
+  native.create_file(stem .. ".lua", (PROCEDURE:gsub("NAME", name)))
+  local shown = native.printable(stem)
+  native.write(("wrote %s.lua; see what it would change with: opshost plan %s.lua\n"):format(shown, shown)
+    .. "`opshost help procedures` explains its parts.\n")
+end
