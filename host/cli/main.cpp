@@ -2,6 +2,7 @@
 #include "host/cli/binding.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/lua_commands.hpp"
+#include "host/cli/seam_options.hpp"
 #include "host/cli/static_runtime.hpp"
 #include "host/runtime/base/os/huge_pages.hpp"
 #include "host/runtime/base/os/standard_descriptors.hpp"
@@ -35,6 +36,7 @@ int main(int argc, char** argv) {
   commands.push_back(cli::version_command(modules, bindings));
   commands.push_back(cli::completion_command(modules, commands));
   commands.push_back(cli::man_command(commands));
+  cli::add_seam_options(commands);
   // `run` needs none of them, and its start is measured in microseconds.
   if (argc < 2 || std::string_view(argv[1]) != "run") cli::add_lua_commands(commands, modules);
   return cli::run_command_line(commands, argc, argv);

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "host/cli/run/advice.hpp"
+#include "host/cli/seam_options.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -130,6 +131,7 @@ std::unique_ptr<Runtime> open_session(const SessionOptions& options, const Modul
   runtime->gate().observe_only = options.observe_only;
   use_json_output(options.json);
   choose_inventory(options.inventory);
+  start_seam(*runtime);
   return runtime;
 }
 

@@ -6,6 +6,7 @@
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/traceback.hpp"
 #include "host/runtime/natives/natives.hpp"
+#include "host/runtime/natives/test/test_natives.hpp"
 
 namespace opshost {
 
@@ -24,6 +25,7 @@ Runtime::Runtime(lua::VmOptions options, std::vector<lua::ModuleEntry> modules)
 // The order matters: first the fibers, which refer to the VM; then the VM, whose handles need the loop.
 Runtime::~Runtime() {
   lua::remove_interrupt();
+  lua::end_seam(vm_.state());
   scheduler_.drop_fibers();
   vm_.close();
 }

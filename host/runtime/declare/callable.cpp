@@ -5,6 +5,7 @@
 
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/declare/returned.hpp"
+#include "host/runtime/declare/seam.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/fiber/stop.hpp"
 #include "host/runtime/gate/shown_call.hpp"
@@ -143,6 +144,7 @@ void push_callable(lua_State* state, Callable& callable) {
   lua_pushlightuserdata(state, &callable);
   lua_pushcclosure(state, enter, 1);
   if (callable.waits) lua_call(state, 1, 1);
+  if (seam != nullptr && !is_native(callable)) seam(state, callable);
 }
 
 namespace {

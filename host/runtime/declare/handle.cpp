@@ -7,6 +7,7 @@
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/declare/callable.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/mock_handle.hpp"
 
 namespace opshost::lua {
 
@@ -44,6 +45,7 @@ bool close_or_push_error(lua_State* state, const HandleClass& handle_class) {
                           .during(op));
     return false;
   }
+  if (is_mock(*box)) box->object.reset();
   if (!box->object) return true;
   try {
     box->closed_subject = handle_subject(*box);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "host/runtime/declare/handle.hpp"
+#include "host/runtime/lua/mock_handle.hpp"
 #include "host/runtime/lua/protect.hpp"
 
 namespace opshost::lua {
@@ -137,7 +138,8 @@ bool push_choice(lua_State* state, int index, const Type& type, Mismatch& mismat
 
 bool push_handle_of(lua_State* state, int index, const Type& type, Mismatch& mismatch) {
   if (const auto* handle_class = class_of(type)) {
-    if (read_handle(state, index, *handle_class, mismatch) == nullptr) return false;
+    if (!is_mock_of(state, index, *handle_class) && read_handle(state, index, *handle_class, mismatch) == nullptr)
+      return false;
   } else if (!is_lua_handle(state, index, type)) {
     return wrong_type(state, index, type.name, mismatch);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "host/runtime/base/os/fault_point.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/convert.hpp"
 #include "host/runtime/fiber/event.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
@@ -176,7 +177,7 @@ Awaitable<void> Operation::ask_person() {
     if (!agreed) throw Error("gate.not_confirmed", what() + " was not confirmed; nothing was sent");
   }
   asking_ = false;
-  if (fiber::deadline_passed(*fiber, Clock::now())) Call::stop().stop(StopReason::deadline);
+  if (fiber::deadline_passed(*fiber, script_now())) Call::stop().stop(StopReason::deadline);
   start_clock(timeout_);
 }
 
@@ -257,7 +258,7 @@ void Operation::stop_waiting_callback() {
 
 void Operation::expired() {
   if (Call::stop().stopped()) return abandon();
-  stop(fiber::deadline_passed(*fiber, Clock::now()) ? StopReason::deadline : StopReason::timeout);
+  stop(fiber::deadline_passed(*fiber, script_now()) ? StopReason::deadline : StopReason::timeout);
 }
 
 // The client does not react to the stop. The fiber continues without it, and the result is unknown.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/fiber/stop.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/interrupt.hpp"
@@ -52,7 +53,7 @@ const DeadlineScope* DeadlineScope::earliest(const DeadlineScope* innermost) {
 }
 
 TimePoint from_now(Duration duration) {
-  const auto now = Clock::now();
+  const auto now = script_now();
   return duration > kNoDeadline - now ? kNoDeadline : now + duration;
 }
 
@@ -96,7 +97,7 @@ Scheduler::Verdict Scheduler::judge(StopReason requested) const {
   if (current_->stop_reason != StopReason::none) return Verdict::stop;
   // The request may be outdated: another fiber may run now, or the deadline's block has ended.
   if (requested == StopReason::deadline) {
-    return deadline_passed(*current_, Clock::now()) ? Verdict::stop : Verdict::none;
+    return deadline_passed(*current_, script_now()) ? Verdict::stop : Verdict::none;
   }
   // The loop has already stopped every fiber; those started since belong to clean-ups.
   return interrupted_ ? Verdict::none : Verdict::stop;
@@ -158,7 +159,7 @@ void Scheduler::turn(const std::function<bool()>& done) {
   heartbeat_.beat();
   resume_ready();
   if (stopped_now_ || !at_rest_.empty() || done()) return;
-  const auto now = Clock::now();
+  const auto now = script_now();
   timers_.fire(now);
   if (ready_.empty()) {
     wait_for_event();
@@ -170,6 +171,13 @@ void Scheduler::turn(const std::function<bool()>& done) {
 }
 
 void Scheduler::wait_for_event() {
+  if (virtual_clock && timers_.next() != kNoDeadline) {
+    // A mocked run has no real I/O and no other thread at work, so without a handler everything waits for a timer.
+    if (io_.poll() > 0) return;
+    virtual_clock->date += timers_.next() - virtual_clock->now;
+    virtual_clock->now = timers_.next();
+    return;
+  }
   set_alarm();
   io_.run_one();
 }
@@ -301,7 +309,7 @@ void Scheduler::stop(Fiber& fiber, StopReason reason) {
 
 void Scheduler::stop_late(const std::shared_ptr<Waiter>& waiter, Duration grace) {
   late_stops_.push_back(std::make_unique<LateStop>(waiter, StopReason::interrupted));
-  timers_.set(*late_stops_.back(), Clock::now() + grace);
+  timers_.set(*late_stops_.back(), script_now() + grace);
 }
 
 void Scheduler::interrupt_all(Duration grace) {

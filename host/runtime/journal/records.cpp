@@ -13,6 +13,7 @@
 #include "host/runtime/base/text/json_string.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 
 namespace opshost::journal {
 
@@ -255,7 +256,7 @@ Value from_journal_form(const Value& value) {
 
 std::string utc_now() {
   using namespace std::chrono;
-  const auto now = floor<milliseconds>(system_clock::now());
+  const auto now = floor<milliseconds>(script_date());
   const auto today = floor<days>(now);
   const year_month_day date(today);
   const hh_mm_ss time(now - today);

@@ -10,6 +10,7 @@
 #include "host/runtime/base/os/fault_point.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/journal/copy/sender.hpp"
 #include "host/runtime/journal/kill_points.hpp"
 
@@ -67,6 +68,12 @@ void Writer::append(Line line) {
 void Writer::hand_over() {
   hand_over_posted_ = false;
   if (queued_.empty()) return;
+  // Virtual time must not jump while a line is on its way. A test's journal need not be durable.
+  if (virtual_clock) {
+    auto lines = std::exchange(queued_, {});
+    for (auto& line : lines) line.until = Until::written;
+    return write_batch(lines);
+  }
   {
     const std::lock_guard lock(mutex_);
     for (auto& line : queued_) inbox_.push_back(std::move(line));

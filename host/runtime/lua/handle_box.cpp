@@ -1,5 +1,7 @@
 #include "host/runtime/lua/handle_box.hpp"
 
+#include "host/runtime/lua/mock_handle.hpp"
+
 namespace opshost::lua {
 
 namespace {
@@ -39,6 +41,8 @@ std::string handle_lasting_subject(const HandleBox& box) {
   return box.object && lasting ? lasting(box.object.get()) : handle_subject(box);
 }
 
-std::string handle_text(const HandleBox& box) { return "<" + handle_subject(box) + (box.object ? ">" : ", closed>"); }
+std::string handle_text(const HandleBox& box) {
+  return "<" + handle_subject(box) + (box.object || is_mock(box) ? ">" : ", closed>");
+}
 
 }  // namespace opshost::lua

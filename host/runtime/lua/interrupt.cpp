@@ -8,6 +8,7 @@
 
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/line_hook.hpp"
 #include "host/runtime/lua/script_runner.hpp"
 #include "host/runtime/lua/vm.hpp"
 
@@ -43,7 +44,11 @@ void set_hook(lua_State* state, lua_Hook wanted, int mask, int count) {
   if (arm_afterwards.exchange(false)) arm(state);
 }
 
-void disarm(lua_State* state) { set_hook(state, nullptr, 0, 0); }
+std::atomic<lua_Hook> line_hook{nullptr};
+
+int line_mask() { return line_hook.load(std::memory_order_relaxed) == nullptr ? 0 : LUA_MASKLINE; }
+
+void disarm(lua_State* state) { set_hook(state, line_hook.load(std::memory_order_relaxed), line_mask(), 0); }
 
 bool in_script_code(lua_State* state, lua_Debug* frame) {
   lua_getinfo(state, "S", frame);
@@ -58,6 +63,7 @@ void log_position(lua_State* state) {
 }
 
 void hook(lua_State* state, lua_Debug* frame) {
+  if (frame->event == LUA_HOOKLINE) return line_hook.load(std::memory_order_relaxed)(state, frame);
   Vm::of(state).collect_if_wanted(state);
   if (report_requested.exchange(false, std::memory_order_relaxed)) log_position(state);
   if (!interrupt_pending()) return disarm(state);
@@ -65,7 +71,7 @@ void hook(lua_State* state, lua_Debug* frame) {
   if (in_script_code(state, frame)) raise_interrupt(state);
 }
 
-void arm(lua_State* state) { set_hook(state, hook, LUA_MASKCOUNT, 1); }
+void arm(lua_State* state) { set_hook(state, hook, LUA_MASKCOUNT | line_mask(), 1); }
 
 void on_arm_signal(int) {
   const int saved = errno;
@@ -73,7 +79,7 @@ void on_arm_signal(int) {
   if (setting_hook.load(std::memory_order_relaxed)) {
     arm_afterwards.store(true, std::memory_order_relaxed);
   } else if (state != nullptr) {
-    lua_sethook(state, hook, LUA_MASKCOUNT, 1);
+    lua_sethook(state, hook, LUA_MASKCOUNT | line_mask(), 1);
   }
   errno = saved;
 }
@@ -91,6 +97,11 @@ void install_interrupt(lua_State* main, const ScriptRunner& running) {
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);
   sigaction(kSignal, &action, nullptr);
+}
+
+void set_line_hook(lua_State* state, lua_Hook each_line) {
+  line_hook.store(each_line);
+  arm(state);
 }
 
 void remove_interrupt() { interrupted_vm.store(nullptr); }

@@ -7,6 +7,7 @@
 #include "host/runtime/declare/type_text.hpp"
 #include "host/runtime/gate/words.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/mock_handle.hpp"
 #include "host/runtime/lua/sandbox/read_only.hpp"
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/lua/vm.hpp"
@@ -173,7 +174,8 @@ HandleClass* class_in(lua_State* state, const std::string& module, std::string_v
 /// Checks the handle on which a method is called; throws if it has another type or is closed.
 void check_self(lua_State* state, const FunctionInfo& info) {
   Mismatch mismatch;
-  if (read_handle(state, 1, *class_in(state, info.module, info.owner), mismatch) != nullptr) return;
+  const auto& wanted = *class_in(state, info.module, info.owner);
+  if (is_mock_of(state, 1, wanted) || read_handle(state, 1, wanted, mismatch) != nullptr) return;
   if (mismatch.plan_unknown) throw PlanUnknown(mismatch.got);
   throw_wrong_argument(info, 0, mismatch);
 }

@@ -3,6 +3,7 @@
 #include <memory>
 #include <random>
 
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/callable.hpp"
 #include "host/runtime/fiber/latch.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
@@ -198,7 +199,7 @@ int fiber_id(lua_State* state) {
 
 // now() -> seconds on the monotonic clock
 int now(lua_State* state) {
-  lua_pushnumber(state, std::chrono::duration<double>(Clock::now().time_since_epoch()).count());
+  lua_pushnumber(state, std::chrono::duration<double>(script_now().time_since_epoch()).count());
   return 1;
 }
 

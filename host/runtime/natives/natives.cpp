@@ -8,6 +8,7 @@
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/natives/declaration_tables.hpp"
 #include "host/runtime/natives/declared.hpp"
+#include "host/runtime/natives/test/test_natives.hpp"
 
 namespace opshost::lua {
 
@@ -103,6 +104,7 @@ void add_natives(lua_State* state) {
   add_output_natives(state);
   add_journal_natives(state);
   add_question_natives(state);
+  set_native(state, "add_test_natives", add_test_natives);
 }
 
 }  // namespace opshost::lua

@@ -6,6 +6,7 @@
 #include "host/runtime/base/text/habits.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/names.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/normalize.hpp"
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/declare/type_text.hpp"
@@ -77,7 +78,15 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   // A shard has its journal before it begins.
   const bool is_new = context.run == nullptr;
   const bool taken_on = !is_new && context.run->history().start() != nullptr;
+  if (taken_on && context.run->history().start()->flag("mock") != virtual_clock.has_value()) {
+    throw Error(
+        "procedure.refused",
+        virtual_clock
+            ? "a test cannot continue a real run"
+            : "this run was made by `opshost test` and has changed no server, so only its test can continue it");
+  }
   auto fields = *journal::to_journal_form(value_from_lua(about.state, about.index)).get_if<ValueMap>();
+  if (virtual_clock) fields.emplace_back("mock", true);
   fields.emplace_back("targets", ValueList(targets.begin(), targets.end()));
   auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
                     : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);

@@ -1,0 +1,124 @@
+-- Makes a call of a mocked run: the runtime handles it as always, and the test replies in place of a server.
+local native = ...
+
+local codec = native.internal("test/seam/codec")
+local context = native.internal("test/seam/context")
+local describe = native.internal("test/seam/describe")
+local functions = native.internal("test/seam/functions")
+local link = native.internal("test/child/link")
+
+--- Without it a loop of calls would never reach its deadline.
+local SHORTEST_CALL = 0.001
+local TRACKED = { ["Host:run"] = "run", ["Container:run"] = "run", ["Host:start_job"] = "job" }
+
+--- An option that is a duration, or its default. The argument check reports a wrong one.
+---@param options table
+---@param fields table[]
+---@param name string
+---@return number?
+local function seconds(options, fields, name)
+  local value = rawget(options, name)
+  for _, field in ipairs(type(value) == "nil" and fields or {}) do
+    if field.name == name and field.default_text then value = field.default_text:match('^"(.*)"$') end
+  end
+  if type(value) == "nil" then return nil end
+  local ok, result = pcall(native.normalize, "duration", value, name)
+  return ok and result or nil
+end
+
+--- The error of a call that is stopped before its reply.
+---@param info table
+---@param timeout number
+---@return table
+local function stop_error(info, timeout)
+  for _, code in ipairs(info.raises) do
+    if code == "wait.timeout" then return native.new_error(code, "waited " .. native.duration_text(timeout)) end
+  end
+  return native.new_error("cancelled", "the test has not answered yet", { maybe_applied = info.effect ~= "observe" })
+end
+
+--- Without its note a resume would conclude that a command was never sent (stdlib/internal/procedure/tracked.lua).
+---@param state table
+---@param info table
+---@param options table
+local function add_note(state, info, options)
+  if not TRACKED[info.qualified] then return end
+  if options.tracked == false or options.pty and not options.tracked then
+    state.untracked = options.pty and "it has a terminal" or "tracked = false"
+  else
+    state.tracked = { module = info.module, kind = TRACKED[info.qualified], name = "test" }
+  end
+end
+
+--- The table for host/runtime/natives/test/mock_natives.cpp.
+---@param info table
+---@param self any
+---@param arguments table
+---@param call test.Call
+---@return table
+local function prepare(info, self, arguments, call)
+  local options, fields = functions.options(info, arguments)
+  local own, of_handle = seconds(options, fields, "timeout"), (describe.handles[self] or {}).timeout
+  local timeout = own or (of_handle or info.timeout or 60) + (seconds(options, fields, "grace") or 0)
+  local other = link.decoder(info.module, timeout,
+    { timeout = info.name == "connect" and own or of_handle, is_bare = info.is_lua })
+  local state = { timeout = timeout, repeatable = rawequal(rawget(options, "repeatable"), true),
+    subject = info.is_lua and call.on or nil }
+  add_note(state, info, options)
+  local reply
+  state.send = function(key, repeatable)
+    call.key, call.repeatable = key ~= "" and key or nil, repeatable
+    reply = link.ask("call", call)
+    state.delay = not reply.hangs and math.max(reply.took or 0, SHORTEST_CALL) or nil
+    state.error = reply.error and codec.decode_error(reply.error, other)
+    state.stopped = state.error and state.error.code:find("%.timeout$") and state.error or stop_error(info, timeout)
+  end
+  state.receive = function()
+    for _, made in ipairs(reply.callbacks or {}) do
+      local callback = rawget(options, made[1])
+      if callback then callback(unpack(made, 2)) end
+    end
+    if reply.self then
+      native.mock_handle(info.module, info.owner, reply.self.name, self)
+      for name, value in pairs(reply.self) do describe.handles[self][name] = value end
+    end
+    state.result = codec.decode(reply.result, other)
+  end
+  return state
+end
+
+---@param state table
+---@param ... any
+---@return any ...
+local function forget(state, ...)
+  state.send, state.receive, state.result, state.stopped = nil, nil, nil, nil
+  return ...
+end
+
+--- Returns the mocked function of a declaration.
+---@param info table
+---@return function
+return function(info)
+  local pass
+  return function(...)
+    -- Such modules are not in `uses`: the bindings that they call are.
+    local is_free = info.module == "keepalived" or info.module:find("^ops%.") ~= nil
+    pass = pass or native.mock_function(info.module, info.qualified, is_free)
+    local self, arguments = describe.split(info, ...)
+    local call, here = describe.call(info, self, arguments), context.current()
+    call.at, call.own, call.outer = native.position(), here.own, here.outer and here.outer()
+    local state, count = prepare(info, self, arguments, call), select("#", ...)
+    local given = { ... }
+    given[count + 1] = state
+    if info.waits and not (call.change and native.is_plan()) then
+      return forget(state, pass(unpack(given, 1, count + 1)))
+    end
+    local unknown = pass(unpack(given, 1, count + 1))
+    if call.change then link.ask("planned", call) end
+    if call.change or type(unknown) ~= "nil" then return unknown end
+    state.send("", true)
+    if state.error then error(state.error, 0) end
+    state.receive()
+    return forget(state, state.result)
+  end
+end

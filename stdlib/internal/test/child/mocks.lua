@@ -1,0 +1,108 @@
+-- Turns this process into a mocked run: no function of a binding is real, and time is virtual.
+local native = ...
+
+local built_in = native.internal("test/child/built_in")
+local codec = native.internal("test/seam/codec")
+local context = native.internal("test/seam/context")
+local describe = native.internal("test/seam/describe")
+local functions = native.internal("test/seam/functions")
+local link = native.internal("test/child/link")
+local mocked = native.internal("test/child/calls")
+
+local ALIASES = { ["ssh.connect"] = "host ", ["mysql.connect"] = "mysql ", ["docker.connect"] = "engine " }
+
+---@param real function
+---@param info table
+---@return function
+local function replace(real, info)
+  if info.qualified == "k8s.manifest" then return describe.manifests(real) end
+  if functions.is_pure(info) then return real end
+  if built_in[info.qualified] then return built_in[info.qualified] end
+  local mock, prefix = mocked(info), ALIASES[info.qualified]
+  if info.owner and not info.waits and (info.name == "id" or info.name == "name") then
+    return function(self) return (describe.handles[self] or {})["own_" .. info.name] or mock(self) end
+  end
+  if not prefix then return mock end
+  return function(...)
+    local handle, host = mock(...), context.current().host
+    if host then describe.aliases[describe.name_of(handle)] = prefix .. host end
+    return handle
+  end
+end
+
+---@param setup table
+local function use_virtual_time(setup)
+  native.use_virtual_clock(setup.epoch + setup.now)
+  link.began = native.now() - setup.now
+  local library = native.libraries.os
+  local time, date = library.time, library.date
+  local now = function() return math.floor(setup.epoch + native.now() - link.began) end
+  library.time = function(fields) return fields and time(fields) or now() end
+  library.date = function(format, when) return date(format or "%c", when or now()) end
+  math.randomseed(1)
+  native.random = math.random
+end
+
+--- Tells the test how the procedure ended.
+---@param main table
+local function report_ending(main)
+  local run = main.run
+  main.run = function(procedure, request)
+    if request.mode == "help" then return run(procedure, request) end
+    if (request.options or {}).journal_copy or (request.options or {}).fleet then
+      link.ask("fail", { text = "a test cannot run a fleet or keep a copy of its journal" })
+    end
+    local ok, result = native.pcall(run, procedure, request)
+    if ok then
+      link.ask("ended", { value = codec.encode(result.value, describe.other) })
+      return result
+    end
+    link.ask("ended", { error = codec.encode_error(result, describe.other), at = native.to_error(result).at })
+    error(result, 0)
+  end
+end
+
+--- For in_doubt = "correct": the test knows whether the change was applied.
+---@param doubt table
+local function ask_test_in_doubt(doubt)
+  local decide = doubt.decide
+  doubt.decide = function(step, failure)
+    native.internal("procedure/run").options.in_doubt = link.ask("doubt", { part = step.path }).answer
+    return decide(step, failure)
+  end
+end
+
+---@param declare table
+local function mock_lua_functions(declare)
+  local declare_module = declare.module
+  declare.module = function(name, ...)
+    local module = declare_module(name, ...)
+    local fn = module.fn
+    module.fn = function(spec)
+      spec.run = built_in[name .. "." .. spec[1]] or spec.run
+      return fn(spec)
+    end
+    native.internal("test/child/lua_functions")(name, module)
+    return module
+  end
+end
+
+---@param socket integer
+return function(socket)
+  link.socket = socket
+  link.setup = native.parse_json(native.ask_test(socket, '{"kind":"hello"}'))
+  use_virtual_time(link.setup)
+  native.seam = replace
+  local hold = native.hold
+  native.hold = function() return hold() end
+  context.on_load("declare", mock_lua_functions)
+  context.on_load("procedure/main", report_ending)
+  if link.setup.decides_doubts then context.on_load("procedure/doubt", ask_test_in_doubt) end
+  if link.setup.coverage then native.count_lines(true) end
+  -- No fiber runs at the end, so nothing can be loaded then.
+  local to_json = native.globals.require("data").to_json
+  native.end_seam = function()
+    native.ask_test(socket,
+      to_json({ kind = "bye", now = native.now() - link.began, lines = native.take_line_counts() }, { bytes = "raw" }))
+  end
+end

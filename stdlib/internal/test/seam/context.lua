@@ -1,0 +1,126 @@
+-- Where a call comes from. It wraps a few functions of the runtime, so that ordinary runs keep no such state.
+local native = ...
+
+---@class test.Context
+---@field part string? the path of the step, fact or precondition; else that of the group
+---@field in_group boolean? `part` is a group, whose code runs again in a resume
+---@field own boolean? opshost reads its own files or credentials
+---@field branch string "/3:1/7:2": for each enclosing fan-out its number, and that of the fiber in it
+---@field host string? the inventory's name of the host that is being connected
+---@field outer table? the outermost call of a binding's Lua function
+
+local context = {}
+
+local ROOT = { branch = "", part = "", in_group = true }
+local of_fiber = {}
+
+---@return test.Context
+function context.current() return of_fiber[native.fiber()] or ROOT end
+
+---@param outer test.Context
+---@param ok boolean
+---@param ... any
+---@return any ...
+local function leave(outer, ok, ...)
+  of_fiber[native.fiber()] = outer
+  if not ok then error((...), 0) end
+  return ...
+end
+
+--- Calls `fn` with these fields changed.
+---@param fields table
+---@param fn function
+---@param ... any
+---@return any ...
+function context.with(fields, fn, ...)
+  local outer = context.current()
+  of_fiber[native.fiber()] = setmetatable(fields, { __index = outer })
+  return leave(outer, native.pcall(fn, ...))
+end
+
+local load_internal, patches, patched = native.internal, {}, {}
+
+--- Calls `patch` when that internal module is loaded; a result replaces the module. Modules are not loaded earlier than
+--- in an ordinary run, because some look whether this is a plan.
+---@param name string
+---@param patch function
+function context.on_load(name, patch) patches[name] = patch end
+
+---@param name string
+---@return any
+function native.internal(name)
+  local module = load_internal(name)
+  if patches[name] and not patched[name] then patched[name] = patches[name](module) or module end
+  return patched[name] or module
+end
+
+--- Makes `module[field](name, ...)` a part.
+---@param module table
+---@param field string
+local function as_part(module, field)
+  local plain = module[field]
+  module[field] = function(name, options, ...)
+    if native.step_path() or not context.current().in_group then return plain(name, options, ...) end
+    local path = native.internal("procedure/frame").path(type(options) == "table" and options.key or name)
+    return context.with({ part = path, in_group = field == "within" }, plain, name, options, ...)
+  end
+end
+
+context.on_load("procedure/step", function(steps) as_part(steps, "step") end)
+context.on_load("procedure/frame", function(frames) as_part(frames, "within") end)
+context.on_load("procedure/recorded", function(recorded)
+  as_part(recorded, "fact")
+  as_part(recorded, "require")
+end)
+context.on_load("with_local_reads", function(read)
+  return function(...) return context.with({ own = true }, read, ...) end
+end)
+context.on_load("k8s/connection/credentials", function(credentials)
+  for _, name in ipairs { "refresh", "replace" } do
+    local plain = credentials[name]
+    credentials[name] = function(...) return context.with({ own = true }, plain, ...) end
+  end
+end)
+
+---@param connect function
+---@param field string? the option that may name a host
+---@return function
+local function naming_host(connect, field)
+  return function(options, ...)
+    local host = type(options) == "table" and (rawget(options, "address") and options or rawget(options, field))
+    local name = type(host) == "table" and rawget(host, "name") or type(host) == "string" and host
+    return context.with({ host = name }, connect, options, ...)
+  end
+end
+context.on_load("inventory_host", function(hosts)
+  local accepts = hosts.accepts
+  hosts.accepts = function(connect, field, ...) return naming_host(accepts(connect, field, ...), field) end
+end)
+context.on_load("docker/inventory", function(accepts)
+  return function(connect) return naming_host(accepts(connect)) end
+end)
+
+-- A fan-out lasts while one of its fibers runs. So the items of a serial one are each their own, and have an order.
+local spawn, fan_outs, count = native.spawn, setmetatable({}, { __mode = "k" }), 0
+
+---@param group userdata
+---@param fn function
+---@param ... any
+---@return any
+function native.spawn(group, fn, ...)
+  local outer, fan_out = context.current(), fan_outs[group]
+  if not fan_out or fan_out.running == 0 then
+    count = count + 1
+    fan_out = { number = count, running = 0, started = 0 }
+    fan_outs[group] = fan_out
+  end
+  fan_out.running, fan_out.started = fan_out.running + 1, fan_out.started + 1
+  local own = { branch = ("%s/%d:%d"):format(outer.branch, fan_out.number, fan_out.started) }
+  return spawn(group, function(...)
+    of_fiber[native.fiber()] = setmetatable(own, { __index = outer })
+    fn(...)
+    of_fiber[native.fiber()], fan_out.running = nil, fan_out.running - 1
+  end, ...)
+end
+
+return context
