@@ -1,14 +1,14 @@
 -- opshost run ark.cleanup_detached --inventory FILE: removes what is left in the containers' networks and belongs to
 -- nothing that the platform manages: containers without its labels and name, and endpoints without a container. Nothing
 -- else on a host is touched.
-local component = require "ark.recovery.component"
-local container_faults = require "ark.recovery.container_faults"
+local component = require "ark.lib.recovery.component"
+local container_faults = require "ark.lib.recovery.container_faults"
 local procedure = require "ops.procedure"
-local report = require "ark.report"
+local report = require "ark.lib.report"
 local site = require "ark.site"
-local site_access = require "ark.site_access"
-local survey = require "ark.survey"
-local worlds = require "ark.recovery.world"
+local site_access = require "ark.lib.site_access"
+local survey = require "ark.lib.survey"
+local worlds = require "ark.lib.recovery.world"
 local param = procedure.param
 
 local function containers(list)

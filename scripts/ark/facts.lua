@@ -1,10 +1,10 @@
 -- opshost run ark.facts tcp://SWARM:4000: shows the state of an Ark site. Exit code 2: a part of it is unknown.
 -- Changes nothing.
-local ensembles = require "ark.ensembles"
+local ensembles = require "ark.lib.ensembles"
 local ops = require "ops"
-local report = require "ark.report"
-local survey = require "ark.survey"
-local swarm = require "ark.swarm"
+local report = require "ark.lib.report"
+local survey = require "ark.lib.survey"
+local swarm = require "ark.lib.swarm"
 
 local endpoint = ops.args[1] or error("where is Swarm? for example: opshost run ark.facts tcp://10.0.0.1:4000", 0)
 local engine = swarm.open(endpoint)

@@ -1,12 +1,12 @@
 -- opshost run ark.probe tcp://SWARM:4000 [HOST | CONTAINER]: runs the health probes of a whole site, a host or a
 -- container. Exit code 0: every container runs, no probe fails, and at least one succeeded; otherwise 2. Changes
 -- nothing.
-local health = require "ark.health"
+local health = require "ark.lib.health"
 local ops = require "ops"
-local report = require "ark.report"
+local report = require "ark.lib.report"
 local settings = require "ark.recovery.settings"
-local survey = require "ark.survey"
-local swarm = require "ark.swarm"
+local survey = require "ark.lib.survey"
+local swarm = require "ark.lib.swarm"
 
 local endpoint = ops.args[1] or error("where is Swarm? for example: opshost run ark.probe tcp://10.0.0.1:4000", 0)
 local wanted = ops.args[2]

@@ -1,18 +1,18 @@
 -- opshost run ark.recover --inventory FILE [--target WHAT]: finds what is broken in an Ark site and recovers it, each
 -- part by its own procedure. WHAT is what the alarm names: an address, a container, a host or a business database.
-local agendas = require "ark.recovery.agenda"
-local assumptions = require "ark.assumptions"
-local component = require "ark.recovery.component"
-local diagnosis = require "ark.recovery.diagnosis"
+local agendas = require "ark.lib.recovery.agenda"
+local assumptions = require "ark.lib.assumptions"
+local component = require "ark.lib.recovery.component"
+local diagnosis = require "ark.lib.recovery.diagnosis"
 local ops = require "ops"
 local planned = require "shared.planned"
 local procedure = require "ops.procedure"
-local report = require "ark.report"
+local report = require "ark.lib.report"
 local settings = require "ark.recovery.settings"
-local site_hooks = require "ark.site_hooks"
-local survey = require "ark.survey"
-local targets = require "ark.recovery.targets"
-local worlds = require "ark.recovery.world"
+local site_hooks = require "ark.lib.site_hooks"
+local survey = require "ark.lib.survey"
+local targets = require "ark.lib.recovery.targets"
+local worlds = require "ark.lib.recovery.world"
 local param = procedure.param
 
 -- Texts ---------------------------------------------------------------------------------------------------------------

@@ -1,9 +1,9 @@
 -- opshost run ark.whois tcp://SWARM:4000 ADDRESS: shows the owner of an IP address. Changes nothing.
-local addresses = require "ark.addresses"
+local addresses = require "ark.lib.addresses"
 local ops = require "ops"
-local report = require "ark.report"
-local survey = require "ark.survey"
-local swarm = require "ark.swarm"
+local report = require "ark.lib.report"
+local survey = require "ark.lib.survey"
+local swarm = require "ark.lib.swarm"
 
 local endpoint, address = ops.args[1], ops.args[2]
 if not address then error("which address? for example: opshost run ark.whois tcp://10.0.0.1:4000 10.0.1.42", 0) end

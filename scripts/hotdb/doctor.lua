@@ -1,9 +1,9 @@
 -- opshost run --inventory FILE hotdb.doctor: checks all that the library assumes about a site.
 -- Exit code 0: all is confirmed; 2: something differs or is unknown. Changes nothing.
-local assumptions = require "hotdb.assumptions"
+local assumptions = require "hotdb.lib.assumptions"
 local inventory = require "ops.inventory"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
+local site_access = require "hotdb.lib.site_access"
 
 local hosts, programs = inventory.hosts(), {}
 if #site_access.select(hosts, "nodes") == 0 then

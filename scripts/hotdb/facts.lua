@@ -1,12 +1,12 @@
 -- opshost run hotdb.facts --inventory FILE: shows the state of a HotDB site. Changes nothing.
 -- Exit code 2: the state of a compute node or of a pair is unknown.
-local config_db = require "hotdb.config_db"
+local config_db = require "hotdb.lib.config_db"
 local inventory = require "ops.inventory"
 local ops = require "ops"
-local pairs_of_nodes = require "hotdb.pair"
-local program_steps = require "hotdb.program_steps"
-local site_access = require "hotdb.site_access"
-local snapshot = require "hotdb.snapshot"
+local pairs_of_nodes = require "hotdb.lib.pair"
+local program_steps = require "hotdb.lib.program_steps"
+local site_access = require "hotdb.lib.site_access"
+local snapshot = require "hotdb.lib.snapshot"
 
 local hosts = inventory.hosts()
 local nodes = site_access.programs(site_access.select(hosts, "nodes"), "node")

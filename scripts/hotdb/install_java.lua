@@ -1,13 +1,13 @@
 -- opshost run hotdb.install_java --inventory FILE --hosts HOST,... --package FILE: unpacks JDK 8 beside the Java in
 -- use. Nothing restarts; an upgrade to 2.5.6 or later writes the new path into the start scripts.
 local inventory = require "ops.inventory"
-local java = require "hotdb.java"
-local package_file = require "hotdb.package_file"
-local precondition = require "hotdb.precondition"
-local preflight = require "hotdb.preflight"
+local java = require "hotdb.lib.java"
+local package_file = require "hotdb.lib.package_file"
+local precondition = require "hotdb.lib.precondition"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
+local site_access = require "hotdb.lib.site_access"
 local this_machine = require "local"
 ---@diagnostic disable-next-line: undefined-field (the stubs have only the functions of a module)
 local param = procedure.param

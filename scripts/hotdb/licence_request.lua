@@ -1,12 +1,12 @@
 -- opshost run hotdb.licence_request --inventory FILE --package FILE --folder FOLDER: collects the machine fingerprints
 -- for which the vendor issues licences of version 2.5.6 and later. The installed nodes are not touched.
-local java = require "hotdb.java"
-local node_upgrade = require "hotdb.node_upgrade"
-local package_file = require "hotdb.package_file"
-local preflight = require "hotdb.preflight"
+local java = require "hotdb.lib.java"
+local node_upgrade = require "hotdb.lib.node_upgrade"
+local package_file = require "hotdb.lib.package_file"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
+local site_access = require "hotdb.lib.site_access"
 local this_machine = require "local"
 ---@diagnostic disable-next-line: undefined-field (the stubs have only the functions of a module)
 local param = procedure.param

@@ -1,12 +1,12 @@
 -- opshost run tianqing.cdn_cache --inventory FILE --target CLUSTER: has darwin-cdn keep its cache on the machines'
 -- disks, with one pod on each machine, for emergencies in which updates of the clients use up the network. A rollback
 -- of the run gives the deployment its old settings; the folders stay.
-local assumptions = require "tianqing.assumptions"
-local deployment_steps = require "tianqing.deployment_steps"
+local assumptions = require "tianqing.lib.assumptions"
+local deployment_steps = require "tianqing.lib.deployment_steps"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
+local site_access = require "tianqing.lib.site_access"
 local param = procedure.param
 
 -- The owner of our fields: applied again without them, they go.

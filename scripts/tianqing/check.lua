@@ -1,10 +1,10 @@
 -- opshost run tianqing.check --inventory FILE --target CLUSTER: checks a site before its upgrade. Changes nothing.
-local checks = require "tianqing.checks"
+local checks = require "tianqing.lib.checks"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
-local versions = require "tianqing.versions"
+local site_access = require "tianqing.lib.site_access"
+local versions = require "tianqing.lib.versions"
 local param = procedure.param
 
 local function run(ctx, p)

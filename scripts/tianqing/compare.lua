@@ -8,7 +8,7 @@ local inventory = require "ops.inventory"
 local k8s = require "k8s"
 local machine = require "local"
 local ops = require "ops"
-local workloads = require "tianqing.workloads"
+local workloads = require "tianqing.lib.workloads"
 
 local function is_list_of_workloads(list)
   if type(list) ~= "table" or #list == 0 and next(list) ~= nil then return false end

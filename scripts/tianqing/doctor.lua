@@ -1,9 +1,9 @@
 -- opshost run --inventory FILE tianqing.doctor --target CLUSTER: checks all that the library assumes about a site.
 -- Exit code 0: all is confirmed; 2: something differs or is unknown. Changes nothing.
-local assumptions = require "tianqing.assumptions"
+local assumptions = require "tianqing.lib.assumptions"
 local inventory = require "ops.inventory"
 local ops = require "ops"
-local site_access = require "tianqing.site_access"
+local site_access = require "tianqing.lib.site_access"
 
 ---@diagnostic disable-next-line: undefined-field (each run sets ops.args, so the stubs lack it)
 local target = table.concat(ops.args, " "):match("^%-%-target[ =](%S+)$")

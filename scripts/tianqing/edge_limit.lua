@@ -1,10 +1,10 @@
 -- opshost run tianqing.edge_limit --inventory FILE --target CLUSTER --connections N: limits the connections of clients
 -- to Edge2, for emergencies after an upgrade. A rollback of the run takes the limit back.
-local arguments = require "tianqing.arguments"
-local deployment_steps = require "tianqing.deployment_steps"
+local arguments = require "tianqing.lib.arguments"
+local deployment_steps = require "tianqing.lib.deployment_steps"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
+local site_access = require "tianqing.lib.site_access"
 local param = procedure.param
 
 local FLAG = "edge2_max_clientnum"

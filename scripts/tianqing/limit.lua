@@ -1,14 +1,14 @@
 -- opshost run tianqing.limit --inventory FILE --target CLUSTER --requests N [--service NAME]: limits the requests that
 -- services take, for emergencies after an upgrade. `--no-enable` takes the limit away. A rollback of the run puts the
 -- values from before back.
-local arguments = require "tianqing.arguments"
-local assumptions = require "tianqing.assumptions"
-local deployment_steps = require "tianqing.deployment_steps"
-local etcd = require "tianqing.etcd"
+local arguments = require "tianqing.lib.arguments"
+local assumptions = require "tianqing.lib.assumptions"
+local deployment_steps = require "tianqing.lib.deployment_steps"
+local etcd = require "tianqing.lib.etcd"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
+local site_access = require "tianqing.lib.site_access"
 local param = procedure.param
 
 -- The flag with which a service reads its limits.

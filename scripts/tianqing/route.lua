@@ -1,11 +1,11 @@
 -- opshost run tianqing.route --inventory FILE --target CLUSTER: whether a site can be upgraded to 10.7.0.2800. Exit
 -- code 0: it can; 5: it cannot, and the message says why and what to do. Changes nothing.
-local installed = require "tianqing.installed"
+local installed = require "tianqing.lib.installed"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
-local versions = require "tianqing.versions"
-local workloads = require "tianqing.workloads"
+local site_access = require "tianqing.lib.site_access"
+local versions = require "tianqing.lib.versions"
+local workloads = require "tianqing.lib.workloads"
 local param = procedure.param
 
 local ANOTHER = "another"

@@ -1,13 +1,13 @@
 -- opshost run tianqing.start --inventory FILE --target CLUSTER: brings a site back after tianqing.stop, level by level:
 -- databases and big data, the BM platform, application servers. Each one is well before the next one starts. A plan of
 -- machines that are off lists the start of every unit, though most start with their machine.
-local bm_steps = require "tianqing.bm_steps"
-local levels = require "tianqing.levels"
+local bm_steps = require "tianqing.lib.bm_steps"
+local levels = require "tianqing.lib.levels"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
-local unit_steps = require "tianqing.unit_steps"
+local site_access = require "tianqing.lib.site_access"
+local unit_steps = require "tianqing.lib.unit_steps"
 local param = procedure.param
 
 -- The last stop: {run, before, back_by}. `back_by`: the run that has brought the site back since, or nil.

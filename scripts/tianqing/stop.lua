@@ -3,16 +3,16 @@
 --
 -- After a stop that did not finish, `opshost resume RUN` goes on with it. To bring the site back instead, give it up
 -- with `opshost resume RUN --rollback`, which starts nothing, and run tianqing.start.
-local acceptance = require "tianqing.acceptance"
-local assumptions = require "tianqing.assumptions"
-local bm_steps = require "tianqing.bm_steps"
-local installed = require "tianqing.installed"
-local levels = require "tianqing.levels"
+local acceptance = require "tianqing.lib.acceptance"
+local assumptions = require "tianqing.lib.assumptions"
+local bm_steps = require "tianqing.lib.bm_steps"
+local installed = require "tianqing.lib.installed"
+local levels = require "tianqing.lib.levels"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
-local unit_steps = require "tianqing.unit_steps"
-local versions = require "tianqing.versions"
+local site_access = require "tianqing.lib.site_access"
+local unit_steps = require "tianqing.lib.unit_steps"
+local versions = require "tianqing.lib.versions"
 local param = procedure.param
 
 local SCRIPT = "all_stop.sh"

@@ -1,19 +1,19 @@
 -- opshost run tianqing.upgrade --inventory FILE --target CLUSTER --package FILE --password REFERENCE: upgrades a site
 -- to 10.7.0.2800. The plan shows all of it. The vendor's installer cannot be undone: the way back is a snapshot of the
 -- machines, or the vendor. Do not use --until: the installer would be ended at that time, in the middle of its work.
-local checks = require "tianqing.checks"
-local cluster_checks = require "tianqing.cluster_checks"
+local checks = require "tianqing.lib.checks"
+local cluster_checks = require "tianqing.lib.cluster_checks"
 local data = require "data"
-local installer = require "tianqing.installer"
-local old_sabre = require "tianqing.old_sabre"
+local installer = require "tianqing.lib.installer"
+local old_sabre = require "tianqing.lib.old_sabre"
 local ops = require "ops"
-local package_steps = require "tianqing.package_steps"
-local paths = require "tianqing.paths"
+local package_steps = require "tianqing.lib.package_steps"
+local paths = require "tianqing.lib.paths"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
-local verification = require "tianqing.verification"
-local versions = require "tianqing.versions"
+local site_access = require "tianqing.lib.site_access"
+local verification = require "tianqing.lib.verification"
+local versions = require "tianqing.lib.versions"
 local param = procedure.param
 
 -- The folder for the installer's backup, or nil. Without any way back a person has to type that.

@@ -201,6 +201,9 @@ local has_checked_overrides = false
 
 local function load_module(name)
   if libraries[name] then return rawget(base, name) end
+  -- A script may have put a stand-in into package.loaded under the old name.
+  local old_name = name:gsub("%.lib%.", ".", 1)
+  if loaded[old_name] ~= nil and native.current_module_name(old_name) == name then return loaded[old_name] end
   local built_in = native.unsafe_lua and (raw_package.preload[name] or raw_package.loaded[name])
   if built_in then return raw_type(built_in) == "function" and built_in(name) or built_in end
   local kind, text, chunk_name, origin = native.find_module(name)
@@ -266,6 +269,7 @@ function base.require(name)
     raw_error(native.new_error("usage.argument",
       "require: argument 1 \"name\": expected string, got " .. raw_type(name)), 0)
   end
+  if loaded[name] == nil then name = native.current_module_name(name) end
   local fiber = native.fiber()
   while loaded[name] == nil do
     local stack = stacks[fiber] or {}

@@ -122,8 +122,8 @@ function fake.machine(options)
     self.units[name] = "stopped"
   end
   function machine:has_module(name) return self.modules[name] == true end
-  function machine:daemons() return require("ark.machine").daemons(self.processes) end
-  function machine:shims() return require("ark.machine").shims(self.processes) end
+  function machine:daemons() return require("ark.lib.machine").daemons(self.processes) end
+  function machine:shims() return require("ark.lib.machine").shims(self.processes) end
   function machine:container_state(name)
     if not self:docker_runs() then return "stopped with Docker" end
     return container_of(name) and container_of(name).status or "gone"

@@ -29,6 +29,7 @@ void declare_question_natives(Module& natives);
 void declare_run_natives(Module& natives);
 void declare_scope_natives(Module& natives);
 void declare_screen_natives(Module& natives);
+void declare_script_natives(Module& natives);
 void declare_secret_natives(Module& natives);
 void declare_text_natives(Module& natives);
 

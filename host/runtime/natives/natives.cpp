@@ -76,7 +76,8 @@ void add_declared_natives(lua_State* state) {
     for (const auto declare :
          {declare_fleet_natives, declare_gate_natives, declare_history_natives, declare_inventory_natives,
           declare_journal_natives, declare_progress_natives, declare_question_natives, declare_run_natives,
-          declare_scope_natives, declare_screen_natives, declare_secret_natives, declare_text_natives}) {
+          declare_scope_natives, declare_screen_natives, declare_script_natives, declare_secret_natives,
+          declare_text_natives}) {
       declare(natives);
     }
     return natives;

@@ -1,14 +1,14 @@
 -- opshost run --inventory FILE ark.deployment.after_reboot --target HOST: makes the containers of a physical host
 -- reachable after its reboot, and says what else is broken there. Docker starts containers in any order, also before
 -- there is a network for them.
-local boot_steps = require "ark.deployment.boot_steps"
-local component = require "ark.recovery.component"
-local diagnosis = require "ark.recovery.diagnosis"
+local boot_steps = require "ark.lib.deployment.boot_steps"
+local component = require "ark.lib.recovery.component"
+local diagnosis = require "ark.lib.recovery.diagnosis"
 local planned = require "shared.planned"
 local procedure = require "ops.procedure"
-local report = require "ark.report"
-local targets = require "ark.recovery.targets"
-local worlds = require "ark.recovery.world"
+local report = require "ark.lib.report"
+local targets = require "ark.lib.recovery.targets"
+local worlds = require "ark.lib.recovery.world"
 local param = procedure.param
 
 -- Looks at the host as ark.recover does. Databases and servers do not all come up by themselves.

@@ -3,16 +3,16 @@
 -- done then, too: repair the rest, and run it again.
 local csv = require "shared.csv"
 local data = require "data"
-local findings = require "ark.deployment.findings"
-local fixes = require "ark.deployment.fixes"
+local findings = require "ark.lib.deployment.findings"
+local fixes = require "ark.lib.deployment.fixes"
 local inventory = require "ops.inventory"
-local ipv4 = require "ark.deployment.ipv4"
+local ipv4 = require "ark.lib.deployment.ipv4"
 local ops = require "ops"
 local planned = require "shared.planned"
 local procedure = require "ops.procedure"
 local secret = require "ops.secret"
-local sizing = require "ark.deployment.sizing"
-local survey = require "ark.deployment.survey"
+local sizing = require "ark.lib.deployment.sizing"
+local survey = require "ark.lib.deployment.survey"
 local param = procedure.param
 
 local function endpoint(ctx, flag, text)

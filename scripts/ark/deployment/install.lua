@@ -1,19 +1,19 @@
 -- opshost run --inventory FILE ark.deployment.install --target HOST --folder /home/admin/ark: installs Ark on bare
 -- hosts, in the five steps of the guide. HOST is the client host. It has ark.properties and the archive of the task in
 -- its folder of Ark, and the packages of images in the registry's folder. Each step can be run alone and again.
-local base_steps = require "ark.deployment.base_steps"
-local customer_database = require "ark.deployment.customer_database"
-local engine_steps = require "ark.deployment.engine_steps"
-local host_steps = require "ark.deployment.host_steps"
-local installation = require "ark.deployment.installation"
-local middleware_steps = require "ark.deployment.middleware_steps"
-local network_check = require "ark.deployment.network_check"
+local base_steps = require "ark.lib.deployment.base_steps"
+local customer_database = require "ark.lib.deployment.customer_database"
+local engine_steps = require "ark.lib.deployment.engine_steps"
+local host_steps = require "ark.lib.deployment.host_steps"
+local installation = require "ark.lib.deployment.installation"
+local middleware_steps = require "ark.lib.deployment.middleware_steps"
+local network_check = require "ark.lib.deployment.network_check"
 local ops = require "ops"
 local procedure = require "ops.procedure"
-local readiness = require "ark.deployment.readiness"
-local run_script_files = require "ark.deployment.run_script_files"
-local trust_steps = require "ark.deployment.trust_steps"
-local vendor_installer = require "ark.deployment.vendor_installer"
+local readiness = require "ark.lib.deployment.readiness"
+local run_script_files = require "ark.lib.deployment.run_script_files"
+local trust_steps = require "ark.lib.deployment.trust_steps"
+local vendor_installer = require "ark.lib.deployment.vendor_installer"
 local param = procedure.param
 
 local function set_up_hosts(ctx, world)

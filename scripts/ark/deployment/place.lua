@@ -3,19 +3,19 @@
 -- the inventory. The file has a list of components:
 --   - { name: drds-server, count: 2, labels: { nodetype: drds } }
 -- Changes nothing.
-local addresses = require "ark.addresses"
+local addresses = require "ark.lib.addresses"
 local csv = require "shared.csv"
 local data = require "data"
-local host_labels = require "ark.deployment.host_labels"
+local host_labels = require "ark.lib.deployment.host_labels"
 local inventory = require "ops.inventory"
-local ipv4 = require "ark.deployment.ipv4"
+local ipv4 = require "ark.lib.deployment.ipv4"
 local machine = require "local"
 local ops = require "ops"
-local placement = require "ark.deployment.placement"
+local placement = require "ark.lib.deployment.placement"
 local procedure = require "ops.procedure"
-local sizing = require "ark.deployment.sizing"
-local survey = require "ark.survey"
-local swarm = require "ark.swarm"
+local sizing = require "ark.lib.deployment.sizing"
+local survey = require "ark.lib.survey"
+local swarm = require "ark.lib.swarm"
 local param = procedure.param
 
 local COLUMNS = { "container", "host", "address" }

@@ -3,7 +3,7 @@
 local machine = require "local"
 local ops = require "ops"
 local procedure = require "ops.procedure"
-local properties_check = require "ark.deployment.properties_check"
+local properties_check = require "ark.lib.deployment.properties_check"
 local ssh = require "ssh"
 local param = procedure.param
 

@@ -1,14 +1,14 @@
 -- opshost run --inventory FILE ark.deployment.registry --target HOST --root FOLDER --packages base.tar.gz,mq.tar.gz:
 -- fills the image registry of a client host that has no outside access. The packages are in that folder, or have an
 -- absolute path. They are unpacked oldest first, so that tags point to the newest images, and each once.
-local content = require "ark.deployment.registry_content"
+local content = require "ark.lib.deployment.registry_content"
 local inventory = require "ops.inventory"
 local ops = require "ops"
-local packages = require "ark.deployment.registry_packages"
+local packages = require "ark.lib.deployment.registry_packages"
 local procedure = require "ops.procedure"
 local shared = require "shared.machine"
 local site = require "ark.deployment.site"
-local site_access = require "ark.site_access"
+local site_access = require "ark.lib.site_access"
 local param = procedure.param
 
 local Machine = shared.new_class()

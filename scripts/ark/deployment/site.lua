@@ -8,7 +8,7 @@ site.properties_files = { "ark.properties", "bin/ark.properties", "conf/ark.prop
 -- with `like` is found by these Lua patterns, which are compared with the keys in lower case, without "_", "-" and ".".
 -- Where that finds a wrong key or none, replace `like` by `key`.
 --   mode       only for "physical" or "virtual" machines
---   kind       form of the value: see ark.deployment.parameters
+--   kind       form of the value: see ark.lib.deployment.parameters
 --   optional   true: it may be missing
 --   secret     true: its value is not shown
 site.parameters = {

@@ -4,8 +4,8 @@ local csv = require "shared.csv"
 local data = require "data"
 local ops = require "ops"
 local procedure = require "ops.procedure"
-local sizing = require "ark.deployment.sizing"
-local tables = require "ark.deployment.resource_tables"
+local sizing = require "ark.lib.deployment.sizing"
+local tables = require "ark.lib.deployment.resource_tables"
 local param = procedure.param
 
 local COLUMNS = { "class", "count", "cores", "memory_gb", "disks", "purpose" }

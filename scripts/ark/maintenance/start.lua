@@ -1,19 +1,19 @@
 -- opshost run ark.maintenance.start --inventory FILE --target HOST: brings a host back after ark.maintenance.stop. The
 -- journal of that stop says what to restore, and which side of a database was writable. Each step first checks whether
 -- it is already done, because Docker starts containers by itself, in any order.
-local assumptions = require "ark.assumptions"
-local broker_steps = require "ark.broker_steps"
-local comparison = require "ark.maintenance.comparison"
-local container_steps = require "ark.container_steps"
-local database_steps = require "ark.database_steps"
-local docker_steps = require "ark.docker_steps"
-local drds_steps = require "ark.drds_steps"
+local assumptions = require "ark.lib.assumptions"
+local broker_steps = require "ark.lib.broker_steps"
+local comparison = require "ark.lib.maintenance.comparison"
+local container_steps = require "ark.lib.container_steps"
+local database_steps = require "ark.lib.database_steps"
+local docker_steps = require "ark.lib.docker_steps"
+local drds_steps = require "ark.lib.drds_steps"
 local inventory = require "ops.inventory"
-local network_steps = require "ark.network_steps"
+local network_steps = require "ark.lib.network_steps"
 local procedure = require "ops.procedure"
 local site = require "ark.site"
-local site_access = require "ark.site_access"
-local snapshot = require "ark.snapshot"
+local site_access = require "ark.lib.site_access"
+local snapshot = require "ark.lib.snapshot"
 local param = procedure.param
 
 local function stop_of(ctx, target)

@@ -1,19 +1,19 @@
 -- opshost run ark.maintenance.stop --inventory FILE --target HOST: takes one host out of an Ark site for maintenance.
 -- Stops nothing on any other host. The run's journal records what ran; ark.maintenance.start reads it.
-local assumptions = require "ark.assumptions"
-local broker_steps = require "ark.broker_steps"
-local container_steps = require "ark.container_steps"
-local database_steps = require "ark.database_steps"
-local docker_steps = require "ark.docker_steps"
-local drds_steps = require "ark.drds_steps"
-local ensembles = require "ark.ensembles"
-local guards = require "ark.guards"
+local assumptions = require "ark.lib.assumptions"
+local broker_steps = require "ark.lib.broker_steps"
+local container_steps = require "ark.lib.container_steps"
+local database_steps = require "ark.lib.database_steps"
+local docker_steps = require "ark.lib.docker_steps"
+local drds_steps = require "ark.lib.drds_steps"
+local ensembles = require "ark.lib.ensembles"
+local guards = require "ark.lib.guards"
 local inventory = require "ops.inventory"
 local procedure = require "ops.procedure"
 local site = require "ark.site"
-local site_access = require "ark.site_access"
-local snapshot = require "ark.snapshot"
-local survey = require "ark.survey"
+local site_access = require "ark.lib.site_access"
+local snapshot = require "ark.lib.snapshot"
+local survey = require "ark.lib.survey"
 local param = procedure.param
 
 -- The last stop without a start after it, as far as this machine knows. Part of what ran before it may be stopped

@@ -1,7 +1,7 @@
 -- opshost run ark.recovery.adha --inventory FILE --target HOST: recovers the console of ADHA, which switches business
 -- databases over.
-local component = require "ark.recovery.component"
-local revival = require "ark.recovery.revival"
+local component = require "ark.lib.recovery.component"
+local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 

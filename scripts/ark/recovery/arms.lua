@@ -1,8 +1,8 @@
 -- opshost run ark.recovery.arms --inventory FILE --target HOST: recovers the containers of ARMS. With --fault hardware
 -- it shows which of them overloads the host: the guide has no repair for that.
-local component = require "ark.recovery.component"
-local overload = require "ark.recovery.overload"
-local revival = require "ark.recovery.revival"
+local component = require "ark.lib.recovery.component"
+local overload = require "ark.lib.recovery.overload"
+local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 

@@ -1,18 +1,18 @@
 -- opshost run ark.recovery.broker --inventory FILE --target HOST [--fault hardware]: recovers a message broker. One
 -- whose disk is lost gets a new container with the same address, and a store from its old container or from its group.
-local broker_group = require "ark.recovery.broker_group"
-local broker_steps = require "ark.broker_steps"
-local broker_store = require "ark.recovery.broker_store"
-local component = require "ark.recovery.component"
-local container_steps = require "ark.container_steps"
-local patience = require "ark.patience"
+local broker_group = require "ark.lib.recovery.broker_group"
+local broker_steps = require "ark.lib.broker_steps"
+local broker_store = require "ark.lib.recovery.broker_store"
+local component = require "ark.lib.recovery.component"
+local container_steps = require "ark.lib.container_steps"
+local patience = require "ark.lib.patience"
 local ops = require "ops"
-local remake = require "ark.recovery.remake"
-local revival = require "ark.recovery.revival"
+local remake = require "ark.lib.recovery.remake"
+local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local volumes = require "ark.recovery.volumes"
-local worlds = require "ark.recovery.world"
+local volumes = require "ark.lib.recovery.volumes"
+local worlds = require "ark.lib.recovery.world"
 
 -- A broker that runs and is on no name server's list serves nobody. Name servers that have just started learn the
 -- brokers one by one. If none can be asked, that is no fault of the broker.

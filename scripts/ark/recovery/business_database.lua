@@ -1,16 +1,16 @@
 -- opshost run ark.recovery.business_database --inventory FILE --target HOST [--port PORT]: recovers the business
 -- databases of a host. ADHA switches them over by itself; only if it does not, a person forces the switch.
-local assumptions = require "ark.assumptions"
-local component = require "ark.recovery.component"
-local instances = require "ark.recovery.instances"
+local assumptions = require "ark.lib.assumptions"
+local component = require "ark.lib.recovery.component"
+local instances = require "ark.lib.recovery.instances"
 local ops = require "ops"
 local procedure = require "ops.procedure"
-local rebuild = require "ark.recovery.rebuild"
-local replication = require "ark.recovery.replication"
+local rebuild = require "ark.lib.recovery.rebuild"
+local replication = require "ark.lib.recovery.replication"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local survey = require "ark.survey"
-local worlds = require "ark.recovery.world"
+local survey = require "ark.lib.survey"
+local worlds = require "ark.lib.recovery.world"
 local param = procedure.param
 
 local function named(instance) return ("%s:%d"):format(instance.host or instance.address, instance.port) end

@@ -1,17 +1,17 @@
 -- opshost run ark.recovery.control_database --inventory FILE --target HOST: recovers the sides of control databases on
 -- a host. A side gets its old role back: the one that was writable is opened again, but never beside another writable
 -- one.
-local component = require "ark.recovery.component"
-local container_steps = require "ark.container_steps"
-local database_server = require "ark.recovery.database_server"
-local database_steps = require "ark.database_steps"
-local last_writer = require "ark.recovery.last_writer"
-local rebuild = require "ark.recovery.rebuild"
-local replication = require "ark.recovery.replication"
+local component = require "ark.lib.recovery.component"
+local container_steps = require "ark.lib.container_steps"
+local database_server = require "ark.lib.recovery.database_server"
+local database_steps = require "ark.lib.database_steps"
+local last_writer = require "ark.lib.recovery.last_writer"
+local rebuild = require "ark.lib.recovery.rebuild"
+local replication = require "ark.lib.recovery.replication"
 local settings = require "ark.recovery.settings"
-local survey = require "ark.survey"
-local volumes = require "ark.recovery.volumes"
-local worlds = require "ark.recovery.world"
+local survey = require "ark.lib.survey"
+local volumes = require "ark.lib.recovery.volumes"
+local worlds = require "ark.lib.recovery.world"
 
 local function place(side) return side.host .. "/" .. side.container end
 

@@ -1,12 +1,12 @@
 -- opshost run ark.recovery.dncs --inventory FILE --target HOST: recovers a node of DNCS. If all nodes were lost, and
 -- with them the domains, the registrators of all hosts register these again.
-local component = require "ark.recovery.component"
-local domains = require "ark.recovery.domains"
-local revival = require "ark.recovery.revival"
+local component = require "ark.lib.recovery.component"
+local domains = require "ark.lib.recovery.domains"
+local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local survey = require "ark.survey"
-local worlds = require "ark.recovery.world"
+local survey = require "ark.lib.survey"
+local worlds = require "ark.lib.recovery.world"
 
 -- A node that runs and does not copy from the others has to start again.
 local function look(world, container)

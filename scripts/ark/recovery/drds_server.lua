@@ -1,14 +1,14 @@
 -- opshost run ark.recovery.drds_server --inventory FILE --target HOST: recovers a node of a DRDS instance. By the guide
 -- another node takes its place first, because that is fastest.
-local component = require "ark.recovery.component"
-local drds_ports = require "ark.drds_ports"
-local drds_steps = require "ark.drds_steps"
-local revival = require "ark.recovery.revival"
-local run_scripts = require "ark.run_scripts"
+local component = require "ark.lib.recovery.component"
+local drds_ports = require "ark.lib.drds_ports"
+local drds_steps = require "ark.lib.drds_steps"
+local revival = require "ark.lib.recovery.revival"
+local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local site_hooks = require "ark.site_hooks"
-local worlds = require "ark.recovery.world"
+local site_hooks = require "ark.lib.site_hooks"
+local worlds = require "ark.lib.recovery.world"
 
 -- What the console's inventory shows of a node that is in no instance, and of one that it lacks.
 local IN_STOCK, NOWHERE = "UNUSED", "none"

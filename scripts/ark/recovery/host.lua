@@ -1,21 +1,21 @@
 -- opshost run ark.recovery.host --inventory FILE --target HOST: brings a host back after a crash: the machine itself,
 -- Docker, the base containers and their network. Its other containers have procedures of their own.
-local assumptions = require "ark.assumptions"
-local component = require "ark.recovery.component"
-local container_steps = require "ark.container_steps"
-local docker_steps = require "ark.docker_steps"
+local assumptions = require "ark.lib.assumptions"
+local component = require "ark.lib.recovery.component"
+local container_steps = require "ark.lib.container_steps"
+local docker_steps = require "ark.lib.docker_steps"
 local files = require "local"
-local network_steps = require "ark.network_steps"
-local patience = require "ark.patience"
+local network_steps = require "ark.lib.network_steps"
+local patience = require "ark.lib.patience"
 local procedure = require "ops.procedure"
-local remake = require "ark.recovery.remake"
-local revival = require "ark.recovery.revival"
-local run_scripts = require "ark.run_scripts"
+local remake = require "ark.lib.recovery.remake"
+local revival = require "ark.lib.recovery.revival"
+local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local snapshot = require "ark.snapshot"
-local survey = require "ark.survey"
-local worlds = require "ark.recovery.world"
+local snapshot = require "ark.lib.snapshot"
+local survey = require "ark.lib.survey"
+local worlds = require "ark.lib.recovery.world"
 local param = procedure.param
 
 -- The machine ---------------------------------------------------------------------------------------------------------

@@ -1,11 +1,11 @@
 -- opshost run ark.recovery.zookeeper --inventory FILE --target HOST: recovers the ZooKeeper servers of a host: Swarm's,
 -- a service of the host, and those in containers.
-local component = require "ark.recovery.component"
-local revival = require "ark.recovery.revival"
+local component = require "ark.lib.recovery.component"
+local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local survey = require "ark.survey"
-local zookeepers = require "ark.recovery.zookeepers"
+local survey = require "ark.lib.survey"
+local zookeepers = require "ark.lib.recovery.zookeepers"
 
 -- Whether Swarm's server on this machine serves, or would with others. Returns a boolean and what was seen.
 local function is_well(world, servers)

@@ -1,6 +1,6 @@
 -- opshost run hotdb.pair.rebuild --inventory FILE --nodes HOST,HOST: after a switch or a failure, makes the compute
 -- node with the virtual address the primary, and the other one its backup. Until then the pair has no failover.
-local pair_steps = require "hotdb.pair_steps"
+local pair_steps = require "hotdb.lib.pair_steps"
 local procedure = require "ops.procedure"
 local param = procedure.param
 

@@ -1,10 +1,10 @@
 -- opshost run hotdb.pair.switch --inventory FILE --nodes HOST,HOST: gives the virtual address to the backup, and
 -- rebuilds the pair with the roles swapped.
-local pair_steps = require "hotdb.pair_steps"
-local precondition = require "hotdb.precondition"
+local pair_steps = require "hotdb.lib.pair_steps"
+local precondition = require "hotdb.lib.precondition"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
-local switch_steps = require "hotdb.switch_steps"
+local program_steps = require "hotdb.lib.program_steps"
+local switch_steps = require "hotdb.lib.switch_steps"
 local param = procedure.param
 
 local WAY_ON = "remove the cause, abandon this run, and switch again"

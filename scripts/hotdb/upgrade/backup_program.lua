@@ -1,14 +1,14 @@
 -- opshost run hotdb.upgrade.backup_program --inventory FILE --package FILE: upgrades the backup programs on all storage
 -- hosts, one after the other.
-local backup_tasks = require "hotdb.backup_tasks"
-local connections = require "hotdb.connections"
-local folder_swap = require "hotdb.folder_swap"
-local preflight = require "hotdb.preflight"
+local backup_tasks = require "hotdb.lib.backup_tasks"
+local connections = require "hotdb.lib.connections"
+local folder_swap = require "hotdb.lib.folder_swap"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
-local program_upgrade = require "hotdb.program_upgrade"
+local program_steps = require "hotdb.lib.program_steps"
+local program_upgrade = require "hotdb.lib.program_upgrade"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
+local site_access = require "hotdb.lib.site_access"
 local param = procedure.param
 
 -- The host and port of the platform, for the start script: {host, port}, as its own configuration has them.

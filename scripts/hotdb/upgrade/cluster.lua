@@ -1,15 +1,15 @@
 -- opshost run hotdb.upgrade.cluster --inventory FILE --package FILE --sql FILE,... [--downtime]: upgrades a cluster of
 -- three or more compute nodes. Without --downtime one node after the other, the primary last, while the others serve.
-local cluster = require "hotdb.cluster"
-local config_steps = require "hotdb.config_steps"
-local node_upgrade = require "hotdb.node_upgrade"
-local precondition = require "hotdb.precondition"
-local preflight = require "hotdb.preflight"
+local cluster = require "hotdb.lib.cluster"
+local config_steps = require "hotdb.lib.config_steps"
+local node_upgrade = require "hotdb.lib.node_upgrade"
+local precondition = require "hotdb.lib.precondition"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
+local program_steps = require "hotdb.lib.program_steps"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
-local snapshot = require "hotdb.snapshot"
+local site_access = require "hotdb.lib.site_access"
+local snapshot = require "hotdb.lib.snapshot"
 local param = procedure.param
 
 local SERVING = program_steps.SERVING

@@ -1,13 +1,13 @@
 -- opshost run hotdb.upgrade.config_db --inventory FILE --target HOST --to VERSION --sql FILE,...: upgrades the config
 -- database of the compute nodes alone, for nodes that are upgraded by hand. The other upgrades do it themselves.
-local config_steps = require "hotdb.config_steps"
-local config_users = require "hotdb.config_users"
-local page = require "hotdb.page"
-local preflight = require "hotdb.preflight"
+local config_steps = require "hotdb.lib.config_steps"
+local config_users = require "hotdb.lib.config_users"
+local page = require "hotdb.lib.page"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
-local site_access = require "hotdb.site_access"
-local snapshot = require "hotdb.snapshot"
-local sql_files = require "hotdb.sql_files"
+local site_access = require "hotdb.lib.site_access"
+local snapshot = require "hotdb.lib.snapshot"
+local sql_files = require "hotdb.lib.sql_files"
 local param = procedure.param
 
 -- The compute nodes that run with the database, or may: a list of names. The second result is for

@@ -1,17 +1,17 @@
 -- opshost run hotdb.upgrade.listener --inventory FILE --package FILE: upgrades the listeners on all storage hosts, one
 -- after the other. Transactions that are under way when a listener stops may be lost, so none may be.
-local connections = require "hotdb.connections"
-local folder_swap = require "hotdb.folder_swap"
+local connections = require "hotdb.lib.connections"
+local folder_swap = require "hotdb.lib.folder_swap"
 local ops = require "ops"
-local manager = require "hotdb.manager"
-local patience = require "hotdb.patience"
-local precondition = require "hotdb.precondition"
-local preflight = require "hotdb.preflight"
+local manager = require "hotdb.lib.manager"
+local patience = require "hotdb.lib.patience"
+local precondition = require "hotdb.lib.precondition"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
-local program_upgrade = require "hotdb.program_upgrade"
+local program_steps = require "hotdb.lib.program_steps"
+local program_upgrade = require "hotdb.lib.program_upgrade"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
+local site_access = require "hotdb.lib.site_access"
 local param = procedure.param
 
 -- The compute nodes that run: a list of {node, port}. `port`: the manager port.

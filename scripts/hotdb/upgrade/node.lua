@@ -1,18 +1,18 @@
 -- opshost run hotdb.upgrade.node --inventory FILE --target HOST --package FILE --sql FILE,...: upgrades a single
 -- compute node, with downtime. If it fails, the old version serves again, with its config database as before. Other
 -- single nodes may work with the same config database: --together HOST,... upgrades them in the same run.
-local build = require "hotdb.build"
-local config_users = require "hotdb.config_users"
-local node_upgrade = require "hotdb.node_upgrade"
+local build = require "hotdb.lib.build"
+local config_users = require "hotdb.lib.config_users"
+local node_upgrade = require "hotdb.lib.node_upgrade"
 local ops = require "ops"
-local precondition = require "hotdb.precondition"
-local preflight = require "hotdb.preflight"
+local precondition = require "hotdb.lib.precondition"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
+local program_steps = require "hotdb.lib.program_steps"
 local service = require "ops.service"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
-local snapshot = require "hotdb.snapshot"
+local site_access = require "hotdb.lib.site_access"
+local snapshot = require "hotdb.lib.snapshot"
 local param = procedure.param
 
 -- The form for pairs keeps the virtual address where the service is. Returns a boolean and what was seen.

@@ -1,12 +1,12 @@
 -- opshost run hotdb.upgrade.pair --inventory FILE --nodes HOST,HOST --package FILE --sql FILE,... [--downtime]:
 -- upgrades both compute nodes of a pair. Without --downtime clients lose their connections once, and the roles are
 -- swapped after it.
-local config_steps = require "hotdb.config_steps"
-local node_upgrade = require "hotdb.node_upgrade"
-local pair_steps = require "hotdb.pair_steps"
+local config_steps = require "hotdb.lib.config_steps"
+local node_upgrade = require "hotdb.lib.node_upgrade"
+local pair_steps = require "hotdb.lib.pair_steps"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
-local switch_steps = require "hotdb.switch_steps"
+local program_steps = require "hotdb.lib.program_steps"
+local switch_steps = require "hotdb.lib.switch_steps"
 local param = procedure.param
 
 local SERVING, WAITING = program_steps.SERVING, program_steps.WAITING

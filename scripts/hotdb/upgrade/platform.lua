@@ -1,20 +1,20 @@
 -- opshost run hotdb.upgrade.platform --inventory FILE --target HOST --package FILE [--sql FILE,...]: upgrades the
 -- management platform. Compute nodes serve meanwhile. If it fails, the old version serves again, with its database as
 -- before.
-local backup_tasks = require "hotdb.backup_tasks"
-local config_steps = require "hotdb.config_steps"
-local folder_swap = require "hotdb.folder_swap"
-local installed = require "hotdb.installed"
-local licences = require "hotdb.licence"
-local machine = require "hotdb.machine"
-local packages = require "hotdb.package"
-local platform_page = require "hotdb.platform_page"
-local preflight = require "hotdb.preflight"
+local backup_tasks = require "hotdb.lib.backup_tasks"
+local config_steps = require "hotdb.lib.config_steps"
+local folder_swap = require "hotdb.lib.folder_swap"
+local installed = require "hotdb.lib.installed"
+local licences = require "hotdb.lib.licence"
+local machine = require "hotdb.lib.machine"
+local packages = require "hotdb.lib.package"
+local platform_page = require "hotdb.lib.platform_page"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
-local program_upgrade = require "hotdb.program_upgrade"
-local secrets = require "hotdb.secrets"
-local site_access = require "hotdb.site_access"
+local program_steps = require "hotdb.lib.program_steps"
+local program_upgrade = require "hotdb.lib.program_upgrade"
+local secrets = require "hotdb.lib.secrets"
+local site_access = require "hotdb.lib.site_access"
 local param = procedure.param
 
 local EFFECTS = "nobody can use the page, and no backup begins, until the new version serves; compute nodes serve on"

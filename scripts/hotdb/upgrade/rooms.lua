@@ -2,19 +2,19 @@
 -- rooms. First the center, which serves the clients, in the form that fits its nodes; then the recovery room, whose
 -- nodes have only their manager port open, or are switched off and stay so. Its config database gets the changes by
 -- replication.
-local build = require "hotdb.build"
-local node_upgrade = require "hotdb.node_upgrade"
-local patience = require "hotdb.patience"
-local precondition = require "hotdb.precondition"
-local preflight = require "hotdb.preflight"
+local build = require "hotdb.lib.build"
+local node_upgrade = require "hotdb.lib.node_upgrade"
+local patience = require "hotdb.lib.patience"
+local precondition = require "hotdb.lib.precondition"
+local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.program_steps"
-local recovery_room = require "hotdb.recovery_room"
-local rooms = require "hotdb.rooms"
+local program_steps = require "hotdb.lib.program_steps"
+local recovery_room = require "hotdb.lib.recovery_room"
+local rooms = require "hotdb.lib.rooms"
 local site = require "hotdb.site"
-local site_access = require "hotdb.site_access"
-local snapshot = require "hotdb.snapshot"
-local switched_off = require "hotdb.switched_off"
+local site_access = require "hotdb.lib.site_access"
+local snapshot = require "hotdb.lib.snapshot"
+local switched_off = require "hotdb.lib.switched_off"
 local param = procedure.param
 
 -- Before ------------------------------------------------------------------------------------------------------------

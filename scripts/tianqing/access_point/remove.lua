@@ -3,10 +3,10 @@
 -- deployed anew.
 local data = require "data"
 local inventory = require "ops.inventory"
-local machine = require "tianqing.machine"
+local machine = require "tianqing.lib.machine"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local versions = require "tianqing.versions"
+local versions = require "tianqing.lib.versions"
 local param = procedure.param
 
 local function open(ctx, name)

@@ -1,18 +1,18 @@
 -- opshost run tianqing.access_point.upgrade --inventory FILE --target CLUSTER --version NEW --current OLD: upgrades an
 -- access point that runs in a cluster, from version 10.3.0.3201 on. Its machines are the group access_point of the
 -- inventory.
-local assumptions = require "tianqing.assumptions"
-local cluster_checks = require "tianqing.cluster_checks"
-local images = require "tianqing.access_point.images"
-local package_steps = require "tianqing.package_steps"
-local paths = require "tianqing.paths"
+local assumptions = require "tianqing.lib.assumptions"
+local cluster_checks = require "tianqing.lib.cluster_checks"
+local images = require "tianqing.lib.access_point.images"
+local package_steps = require "tianqing.lib.package_steps"
+local paths = require "tianqing.lib.paths"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
-local site_access = require "tianqing.site_access"
-local template = require "tianqing.access_point.template"
+local site_access = require "tianqing.lib.site_access"
+local template = require "tianqing.lib.access_point.template"
 local version = require "ops.version"
-local versions = require "tianqing.versions"
-local workloads = require "tianqing.workloads"
+local versions = require "tianqing.lib.versions"
+local workloads = require "tianqing.lib.workloads"
 local param = procedure.param
 
 -- The port of proxy-pp that new templates have and old services lack.

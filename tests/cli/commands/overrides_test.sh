@@ -33,7 +33,7 @@ says_nothing
 
 # Old names ---------------------------------------------------------------------------------------------------------------
 rm -r own
-evaluates 'require "ark.maintenance.guards" == require "ark.guards"'
+evaluates 'require "ark.maintenance.guards" == require "ark.guards" and require "ark.guards" == require "ark.lib.guards"'
 exits 0 "an old name loads the module"
 prints true
 own ark/maintenance/snapshot.lua <<<'return { mine = true }'
@@ -41,14 +41,14 @@ evaluates 'local new = require "ark.snapshot" print(new.mine, new == require "ar
 exits 0 "a copy under the old name replaces it, and gets the functions that it lacks"
 prints $'true\ttrue\tfunction'
 run scripts --scripts own
-holds "the list shows it under the present name" grep -qE '^ark.snapshot +own/ark/maintenance/snapshot.lua' "$TMPDIR/stdout"
+holds "the list shows it under the present name" grep -qE '^ark.lib.snapshot +own/ark/maintenance/snapshot.lua' "$TMPDIR/stdout"
 own ark/maintenance/snapshot.lua <<<'local snapshot = require "ark.snapshot" snapshot.mine = true return snapshot'
 evaluates 'local new = require "ark.snapshot" print(new.mine, type(rawget(new, "describe")))'
 exits 0 "a copy can load the module that it replaces"
 prints $'true\tfunction'
 own ark/snapshot.lua <<<'return {}'
 evaluates 'require "ark.snapshot"'
-holds "copies under both names are refused" warned 'own/ark/maintenance/snapshot.lua: this file and own/ark/snapshot.lua both replace the module ark.snapshot'
+holds "copies under both names are refused" warned 'own/ark/maintenance/snapshot.lua: this file and own/ark/snapshot.lua both replace the module ark.lib.snapshot'
 
 # Wrong names -------------------------------------------------------------------------------------------------------------
 while read -r file module; do
@@ -58,8 +58,8 @@ while read -r file module; do
   exits 0 "$file"
   says <<<"HH:MM:SS warning: own/$file is not used as a replacement of a built-in module. To replace $module, name it ${module//.//}.lua in its script folder"
 done <<'END'
-ark/gaurds.lua ark.guards
-ark/recovery/guards.lua ark.guards
+ark/gaurds.lua ark.lib.guards
+ark/recovery/guards.lua ark.lib.guards
 hotbd/site.lua hotdb.site
 Ark/Site.lua ark.site
 ark.site.lua ark.site

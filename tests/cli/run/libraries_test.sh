@@ -41,7 +41,7 @@ same "a site's own" 'plant other/plant/init.lua (--scripts)' "$(line plant)"
 same "one of several" "plant.facts site/plant/facts.lua (--scripts; instead of other/plant/facts.lua, $HOME/.config/opshost/scripts/plant/facts.lua)" \
   "$(line plant.facts)"
 same "one in place of a built-in one" 'ark.site site/ark/site.lua (--scripts; instead of the built-in one)' "$(line ark.site)"
-same "a built-in one" 'ark.pairs built in' "$(line ark.pairs)"
+same "a built-in one" 'ark.lib.pairs built in' "$(line ark.lib.pairs)"
 run eval --scripts site 'require "ark.site"'
 exits 0 "a site's file before the built-in one"
 prints edited

@@ -1,5 +1,5 @@
 -- Who has an address, asked of an engine that is made up: what no real site shows on demand.
-local addresses = require "ark.addresses"
+local addresses = require "ark.lib.addresses"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- What the commands of an Ark site print.
-local answers = require "ark.answers"
+local answers = require "ark.lib.answers"
 local t = require "testing"
 local test = t.test
 

@@ -1,8 +1,8 @@
 -- Recoveries of message brokers, on hosts that are made up.
-local broker_group = require "ark.recovery.broker_group"
-local broker_store = require "ark.recovery.broker_store"
+local broker_group = require "ark.lib.recovery.broker_group"
+local broker_store = require "ark.lib.recovery.broker_store"
 local fake_site = require "products.ark.fake_site"
-local remake = require "ark.recovery.remake"
+local remake = require "ark.lib.recovery.remake"
 local t = require "testing"
 local test = t.test
 
@@ -99,10 +99,10 @@ local function groups_with(ways)
     end,
   } }
   local kept = {}
-  for _, name in ipairs { "zk", "ark.ensembles", "ark.recovery.zookeepers", "ark.recovery.broker_group" } do
+  for _, name in ipairs { "zk", "ark.lib.ensembles", "ark.lib.recovery.zookeepers", "ark.lib.recovery.broker_group" } do
     kept[name], package.loaded[name] = package.loaded[name], fakes[name]
   end
-  local groups = require "ark.recovery.broker_group"
+  local groups = require "ark.lib.recovery.broker_group"
   for name, module in pairs(kept) do package.loaded[name] = module end
   return groups, used
 end

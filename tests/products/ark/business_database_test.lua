@@ -1,10 +1,10 @@
 -- Which side of a business database becomes writable, on hosts that are made up.
 local fake_site = require "products.ark.fake_site"
-local instances = require "ark.recovery.instances"
+local instances = require "ark.lib.recovery.instances"
 local procedure = require "ops.procedure"
-local replication = require "ark.recovery.replication"
+local replication = require "ark.lib.recovery.replication"
 local t = require "testing"
-local worlds = require "ark.recovery.world"
+local worlds = require "ark.lib.recovery.world"
 local test = t.test
 
 package.loaded["ops.procedure"] = { param = procedure.param, define = function(about) return about end }

@@ -1,6 +1,6 @@
 -- Whether a site is as it was before, with databases that are made up.
-local comparison = require "ark.maintenance.comparison"
-local survey = require "ark.survey"
+local comparison = require "ark.lib.maintenance.comparison"
+local survey = require "ark.lib.survey"
 local t = require "testing"
 local test = t.test
 
@@ -11,7 +11,7 @@ end
 
 -- comparison.databases of a site that had one pair, `before`, and now has it with `sides`.
 local function compared(before, sides, partly_stopped)
-  local judge = require("ark.pairs").judge
+  local judge = require("ark.lib.pairs").judge
   local containers, databases = survey.containers, survey.databases
   survey.containers = function() return {} end
   survey.databases = function() return { judge("pair", sides) } end

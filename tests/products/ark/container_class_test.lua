@@ -1,5 +1,5 @@
 -- What a container of an Ark site is taken for.
-local container_class = require "ark.container_class"
+local container_class = require "ark.lib.container_class"
 local t = require "testing"
 local test = t.test
 

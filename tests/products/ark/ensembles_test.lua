@@ -1,5 +1,5 @@
 -- Which servers are taken for which ensemble; nothing listens at these addresses.
-local ensembles = require "ark.ensembles"
+local ensembles = require "ark.lib.ensembles"
 local t = require "testing"
 local test = t.test
 
@@ -50,7 +50,7 @@ test("each product has its own ensemble and port, also on the hosts' network", f
   local found = ensembles.read(swarm, { managers = { {} }, containers = containers })
   t.equal({ found[2].name, found[2].servers }, { "middleware", { "127.0.0.2:2188", "127.0.0.3:2188" } })
   t.equal({ found[3].name, found[3].servers }, { "mq", { "127.0.0.2:1" } })
-  local guards = require "ark.guards"
+  local guards = require "ark.lib.guards"
   t.equal({ guards.quorum(found[3], {}) }, { false, "the address of d on h9 is unknown" })
   t.equal({ guards.whole(found[1], {}) }, { false, "no Swarm manager has an argument zk://" })
   t.equal(ensembles.in_containers(swarm, { containers[1], member("e", "adha", "h1") })[1].port, 2181)

@@ -176,7 +176,7 @@ end
 
 --- What `ark.recovery.NAME` tells ark.recovery.component about itself: {recover, prepare, ...}.
 function fake.component(name)
-  local component = require "ark.recovery.component"
+  local component = require "ark.lib.recovery.component"
   local define = component.define
   component.define = function(about) return about end
   local about = require("ark.recovery." .. name)

@@ -1,9 +1,9 @@
 -- What a look at a site finds: the order of recoveries, and what concerns an alarm.
-local broker_group = require "ark.recovery.broker_group"
-local findings = require "ark.recovery.findings"
-local run_scripts = require "ark.run_scripts"
+local broker_group = require "ark.lib.recovery.broker_group"
+local findings = require "ark.lib.recovery.findings"
+local run_scripts = require "ark.lib.run_scripts"
 local t = require "testing"
-local targets = require "ark.recovery.targets"
+local targets = require "ark.lib.recovery.targets"
 local test = t.test
 
 local function container(name, class, component, host)

@@ -1,5 +1,5 @@
 -- What may be away at the same time: managers, ensembles, sides of databases, brokers.
-local guards = require "ark.guards"
+local guards = require "ark.lib.guards"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- When a probe counts as failing, with containers that are made up.
-local health = require "ark.health"
+local health = require "ark.lib.health"
 local t = require "testing"
 local test = t.test
 

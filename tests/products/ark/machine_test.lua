@@ -1,8 +1,8 @@
 -- What a machine's processes, its routes and Swarm's answers say.
-local answers = require "ark.answers"
-local container_class = require "ark.container_class"
-local docker_steps = require "ark.docker_steps"
-local machine = require "ark.machine"
+local answers = require "ark.lib.answers"
+local container_class = require "ark.lib.container_class"
+local docker_steps = require "ark.lib.docker_steps"
+local machine = require "ark.lib.machine"
 local site = require "ark.site"
 local t = require "testing"
 local test = t.test

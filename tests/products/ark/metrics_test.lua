@@ -1,5 +1,5 @@
 -- Metrics as `tsar` prints them.
-local metrics = require "ark.recovery.metrics"
+local metrics = require "ark.lib.recovery.metrics"
 local t = require "testing"
 local test = t.test
 

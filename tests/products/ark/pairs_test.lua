@@ -1,5 +1,5 @@
 -- When a pair of databases is well.
-local pairs_of_databases = require "ark.pairs"
+local pairs_of_databases = require "ark.lib.pairs"
 local t = require "testing"
 local test = t.test
 

@@ -1,6 +1,6 @@
 -- Replication that is brought back: what is sent to a server, and what a person is asked.
 local fake = require "products.fake_run"
-local replication = require "ark.recovery.replication"
+local replication = require "ark.lib.recovery.replication"
 local t = require "testing"
 local test = t.test
 

@@ -1,6 +1,6 @@
 -- A survey as a person reads it, to the letter.
-local pairs_of_databases = require "ark.pairs"
-local report = require "ark.report"
+local pairs_of_databases = require "ark.lib.pairs"
+local report = require "ark.lib.report"
 local t = require "testing"
 local test = t.test
 

@@ -1,6 +1,6 @@
 -- What a run script says of its container, and what is not understood.
-local run_scripts = require "ark.run_scripts"
-local shell_words = require "ark.shell_words"
+local run_scripts = require "ark.lib.run_scripts"
+local shell_words = require "ark.lib.shell_words"
 local t = require "testing"
 local test = t.test
 

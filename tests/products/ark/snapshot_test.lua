@@ -1,5 +1,5 @@
 -- What is to be brought back, also after a stop that was begun twice.
-local snapshot = require "ark.snapshot"
+local snapshot = require "ark.lib.snapshot"
 local t = require "testing"
 local test = t.test
 

@@ -1,7 +1,7 @@
 -- A survey of a site that is made up: what no real site shows on demand.
 local fake = require "bindings.docker.fake_engine"
 local machine = require "local"
-local survey = require "ark.survey"
+local survey = require "ark.lib.survey"
 local t = require "testing"
 local test = t.test
 
@@ -140,7 +140,7 @@ test("empty, failed, truncated and foreign output of dbs or my is unknown, and b
     "dbs() { echo 'peer:3306 [RO]'; echo '3306 [RW]'; }\n" .. REPLICATES,
     dbs .. "my() { echo 'Slave_IO_Running: Yes'; }" } do
     local side = database_with(script)
-    t.equal({ script, side.is_unknown, (require("ark.guards").survivor(side, false)) }, { script, true, false })
+    t.equal({ script, side.is_unknown, (require("ark.lib.guards").survivor(side, false)) }, { script, true, false })
   end
   t.equal(database_with(dbs .. 'my() { [ "$3" != "SELECT 6 * 7" ] || echo 42; }').is_unknown, nil)
 end)
@@ -151,7 +151,7 @@ test("containers of a host that Swarm does not reach do not run, and are not ins
   local engine = { containers = function() return { summary } end }
   local list = survey.containers(engine)
   t.equal({ list[1].status, survey.managers(engine, list)[1].running }, { "host down", false })
-  t.equal(require("ark.health").check(engine, list[1]).state, "unknown")
+  t.equal(require("ark.lib.health").check(engine, list[1]).state, "unknown")
 end)
 
 local LISTED = said [[

@@ -1,7 +1,7 @@
 -- Empty, failed, truncated and foreign output is never a result. survey_test.lua has `dbs`, `my` and `mqadmin`.
-local answers = require "ark.answers"
+local answers = require "ark.lib.answers"
 local fake_site = require "products.ark.fake_site"
-local survey = require "ark.survey"
+local survey = require "ark.lib.survey"
 local t = require "testing"
 
 -- Checks that is_known(result) is true for `good`, and for none of the bad outputs. `cut`: the length of the truncated
@@ -25,25 +25,25 @@ local function world_with(name, result)
 end
 
 only_good("ps", "  PID COMMAND\n    1 systemd\n  700 dockerd\n", 33, function(result)
-  return require("ark.machine").processes(world_with("a_b", result).machine) ~= nil
+  return require("ark.lib.machine").processes(world_with("a_b", result).machine) ~= nil
 end)
 
 only_good("routes", "Iface\tDestination\tGateway\neth0\t00000000\t0101000A\t0003\n", 44, function(result)
   local world, container = world_with("a_b", result)
-  return not select(3, require("ark.network_steps").reaches_gateway(world.machine, container))
+  return not select(3, require("ark.lib.network_steps").reaches_gateway(world.machine, container))
 end)
 
 only_good("the domains of DNCS", '{"count": 1, "doms": ["a.b"]}', 25, function(result)
   local world, container = world_with("middleware-dncs_dncs_1", result)
-  return #require("ark.recovery.domains").read(world, { container }).silent == 0
+  return #require("ark.lib.recovery.domains").read(world, { container }).silent == 0
 end)
 
 only_good("srvr", "This ZooKeeper instance is not currently serving requests\n", 30, function(result)
-  return (require("ark.recovery.zookeepers").waits_for_others(world_with("zk_middleWare_1", result)))
+  return (require("ark.lib.recovery.zookeepers").waits_for_others(world_with("zk_middleWare_1", result)))
 end)
 
 only_good("the owner of a store", "drwxr-xr-x 500/500 0 2018-03-31 10:00 store/\n", 17, function(result)
-  return require("ark.recovery.broker_store").owner_in(world_with("a_b", result).machine, "broker") ~= nil
+  return require("ark.lib.recovery.broker_store").owner_in(world_with("a_b", result).machine, "broker") ~= nil
 end)
 
 only_good("the end of a binary log", "File: bin.000007\nPosition: 4711\n", 29, function(result)
@@ -51,13 +51,13 @@ only_good("the end of a binary log", "File: bin.000007\nPosition: 4711\n", 29, f
 end)
 
 only_good("tsar", "Time ---cpu--\nTime util\n31/03/18-10:00 1.35\n", 28, function(result)
-  return require("ark.recovery.metrics").parse(result.stdout) ~= nil
+  return require("ark.lib.recovery.metrics").parse(result.stdout) ~= nil
 end)
 
 t.test("the list of business databases may be empty, but not truncated or foreign", function()
   local function problem(text)
-    local platform = { listed = require("ark.recovery.database_server").rows(text) }
-    return (select(2, require("ark.recovery.instances").list({ machines = {} }, platform)))
+    local platform = { listed = require("ark.lib.recovery.database_server").rows(text) }
+    return (select(2, require("ark.lib.recovery.instances").list({ machines = {} }, platform)))
   end
   local good = "instance_id\thost_name\tip\tport\trole\n5\th1\t10.0.0.9\t3701\tmaster\n"
   t.equal({ problem(good), problem "" }, {})
@@ -67,25 +67,25 @@ end)
 t.test("a port that cannot be checked is neither open nor closed", function()
   local world, container = world_with("a_b", { exit_code = 127, stdout = "", stderr = "no bash\n" })
   container.labels, world.before = { ["aliyun.probe.cmd"] = "/bin/ls", port = "80" }, { node = "h2" }
-  t.equal(require("ark.health").check(world.swarm, container, "port").state, "unknown")
-  local ports = require "ark.drds_ports"
+  t.equal(require("ark.lib.health").check(world.swarm, container, "port").state, "unknown")
+  local ports = require "ark.lib.drds_ports"
   t.equal({ (ports.open(world, "10.0.1.41", "")), (ports.closed(world, "10.0.1.41", "")) }, { false, false })
 end)
 
 t.test("a check of a host that ended early is an error", function()
   for _, text in ipairs { "", "\n=== user\nadmin\n", "This account is currently not available.\n" } do
-    t.equal({ pcall(require("ark.deployment.probe").parse, text) },
+    t.equal({ pcall(require("ark.lib.deployment.probe").parse, text) },
       { false, "the check of the host ended early, or its login runs another program" })
   end
 end)
 
 t.test("the daemons of CentOS 7", function()
   local text = "7 /usr/bin/dockerd-current -s\n8 docker-latest daemon\n9 docker-containerd-current\n"
-  t.equal(require("ark.machine").daemons(text), { "7", "8" })
+  t.equal(require("ark.lib.machine").daemons(text), { "7", "8" })
 end)
 
 t.test("a typing error in the settings is found", function()
-  local check, order = require "ark.checks.settings", require("ark.site").database_stop_order
+  local check, order = require "ark.lib.checks.settings", require("ark.site").database_stop_order
   local first = require("ark.recovery.settings").recoveries[1]
   t.equal({ (check.check()), (check.recoveries()) }, { true, true })
   order[3], first.procedure = "ark_metadb", "zookeepr"

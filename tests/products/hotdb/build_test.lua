@@ -1,9 +1,9 @@
 -- The build of a compute node that reports only its version: on this machine, with packages that are made here.
-local build = require "hotdb.build"
+local build = require "hotdb.lib.build"
 local machine = require "local"
-local node_upgrade = require "hotdb.node_upgrade"
+local node_upgrade = require "hotdb.lib.node_upgrade"
 local ops = require "ops"
-local package_file = require "hotdb.package_file"
+local package_file = require "hotdb.lib.package_file"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- A site's settings in a new version: each case of the three-way comparison in each format, and what is left to people.
-local carry_over = require "hotdb.carry_over"
+local carry_over = require "hotdb.lib.carry_over"
 local t = require "testing"
 local test = t.test
 

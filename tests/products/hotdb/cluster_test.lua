@@ -1,5 +1,5 @@
 -- What the members of a cluster see of each other, and whether one of them can be stopped.
-local cluster = require "hotdb.cluster"
+local cluster = require "hotdb.lib.cluster"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- Which server of a config database a compute node uses, while clients write to the servers.
-local config_db = require "hotdb.config_db"
+local config_db = require "hotdb.lib.config_db"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- Who is connected, in the words of `ss`.
-local connections = require "hotdb.connections"
+local connections = require "hotdb.lib.connections"
 local t = require "testing"
 local test = t.test
 

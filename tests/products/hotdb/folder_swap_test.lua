@@ -1,6 +1,6 @@
 -- What the new folder of a program gets from the old one.
-local carry_over = require "hotdb.carry_over"
-local folder_swap = require "hotdb.folder_swap"
+local carry_over = require "hotdb.lib.carry_over"
+local folder_swap = require "hotdb.lib.folder_swap"
 local machine = require "local"
 local t = require "testing"
 local test = t.test

@@ -1,6 +1,6 @@
 -- The two forms of keepalived.conf in a pair: recognised, and given to the file of the other role without other
 -- changes.
-local form = require "hotdb.keepalived_form"
+local form = require "hotdb.lib.keepalived_form"
 local keepalived = require "keepalived"
 local t = require "testing"
 local test = t.test

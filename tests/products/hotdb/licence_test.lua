@@ -1,5 +1,5 @@
 -- Which licence a compute node has after an upgrade, and whether it is enough.
-local licences = require "hotdb.licence"
+local licences = require "hotdb.lib.licence"
 local t = require "testing"
 local test = t.test
 

@@ -1,6 +1,6 @@
 -- The answers of a manager port, with the columns of the vendor's documents and with others.
-local cluster = require "hotdb.cluster"
-local manager = require "hotdb.manager"
+local cluster = require "hotdb.lib.cluster"
+local manager = require "hotdb.lib.manager"
 local t = require "testing"
 local test = t.test
 

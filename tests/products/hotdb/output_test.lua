@@ -1,11 +1,11 @@
 -- No parser takes empty, failed, truncated or foreign output of a command for a healthy state.
-local backup_tasks = require "hotdb.backup_tasks"
-local connections = require "hotdb.connections"
-local hotdb_machine = require "hotdb.machine"
+local backup_tasks = require "hotdb.lib.backup_tasks"
+local connections = require "hotdb.lib.connections"
+local hotdb_machine = require "hotdb.lib.machine"
 local inventory = require "ops.inventory"
-local java = require "hotdb.java"
+local java = require "hotdb.lib.java"
 local machine = require "local"
-local program = require "hotdb.program"
+local program = require "hotdb.lib.program"
 local t = require "testing"
 local test = t.test
 

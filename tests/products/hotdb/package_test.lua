@@ -1,5 +1,5 @@
 -- What a package's name and content tell, and which upgrades a pair of versions allows.
-local packages = require "hotdb.package"
+local packages = require "hotdb.lib.package"
 local version = require "ops.version"
 local t = require "testing"
 local test = t.test

@@ -1,5 +1,5 @@
 -- Which program of HotDB a Java process belongs to.
-local program = require "hotdb.program"
+local program = require "hotdb.lib.program"
 local site = require "hotdb.site"
 local t = require "testing"
 local test = t.test

@@ -1,12 +1,12 @@
 -- In which order a recovery room is upgraded, and that its nodes are as they were afterwards: with made-up nodes, whose
 -- folders are not really replaced.
-local config_db = require "hotdb.config_db"
+local config_db = require "hotdb.lib.config_db"
 local fake = require "products.fake_run"
-local folder_swap = require "hotdb.folder_swap"
-local installed = require "hotdb.installed"
-local node_upgrade = require "hotdb.node_upgrade"
-local pairs_of_nodes = require "hotdb.pair"
-local recovery_room = require "hotdb.recovery_room"
+local folder_swap = require "hotdb.lib.folder_swap"
+local installed = require "hotdb.lib.installed"
+local node_upgrade = require "hotdb.lib.node_upgrade"
+local pairs_of_nodes = require "hotdb.lib.pair"
+local recovery_room = require "hotdb.lib.recovery_room"
 local site = require "hotdb.site"
 local t = require "testing"
 local test = t.test

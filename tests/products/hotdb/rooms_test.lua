@@ -1,5 +1,5 @@
 -- The conditions for the upgrade of a site with two rooms.
-local rooms = require "hotdb.rooms"
+local rooms = require "hotdb.lib.rooms"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- Whether SQL files fit a config database, and whether they have run there.
-local effects = require "hotdb.sql_effects"
+local effects = require "hotdb.lib.sql_effects"
 local t = require "testing"
 local test = t.test
 

@@ -1,6 +1,6 @@
 -- Which versions the vendor's SQL files are for, and whether they lead to the new one without a gap.
 local machine = require "local"
-local sql_files = require "hotdb.sql_files"
+local sql_files = require "hotdb.lib.sql_files"
 local t = require "testing"
 local test = t.test
 

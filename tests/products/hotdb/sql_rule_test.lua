@@ -1,5 +1,5 @@
 -- Which statements an upgrade without downtime may have: each row of the rule, and what is near it.
-local sql_rule = require "hotdb.sql_rule"
+local sql_rule = require "hotdb.lib.sql_rule"
 local t = require "testing"
 local test = t.test
 

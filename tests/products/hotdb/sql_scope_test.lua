@@ -1,5 +1,5 @@
 -- SQL files that use another database than the config database are refused.
-local sql_scope = require "hotdb.sql_scope"
+local sql_scope = require "hotdb.lib.sql_scope"
 local t = require "testing"
 local test = t.test
 

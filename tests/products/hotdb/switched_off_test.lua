@@ -1,10 +1,10 @@
 -- What is known of a compute node that is switched off: on this machine, with packages that are made here.
 local machine = require "local"
 local ops = require "ops"
-local package_file = require "hotdb.package_file"
-local program = require "hotdb.program"
+local package_file = require "hotdb.lib.package_file"
+local program = require "hotdb.lib.program"
 local site = require "hotdb.site"
-local switched_off = require "hotdb.switched_off"
+local switched_off = require "hotdb.lib.switched_off"
 local t = require "testing"
 local test = t.test
 

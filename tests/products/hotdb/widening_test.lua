@@ -1,7 +1,7 @@
 -- Which new definitions of a column only widen it.
 local mysql = require "mysql"
 local t = require "testing"
-local widening = require "hotdb.widening"
+local widening = require "hotdb.lib.widening"
 local test = t.test
 
 local MYSQL, MARIADB = "5.7.44-log", "10.11.6-MariaDB"

@@ -1,5 +1,5 @@
 -- Flags in the containers of a deployment, in the forms in which they are written.
-local arguments = require "tianqing.arguments"
+local arguments = require "tianqing.lib.arguments"
 local t = require "testing"
 local test = t.test
 

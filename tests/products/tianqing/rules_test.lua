@@ -1,12 +1,12 @@
 -- What decides without a site: versions, templates, the output of the platform's check, the installer's script.
-local installed = require "tianqing.installed"
-local installer = require "tianqing.installer"
-local machine = require "tianqing.machine"
-local platform_check = require "tianqing.platform_check"
+local installed = require "tianqing.lib.installed"
+local installer = require "tianqing.lib.installer"
+local machine = require "tianqing.lib.machine"
+local platform_check = require "tianqing.lib.platform_check"
 local t = require "testing"
-local template = require "tianqing.access_point.template"
-local templates = require "tianqing.templates"
-local versions = require "tianqing.versions"
+local template = require "tianqing.lib.access_point.template"
+local templates = require "tianqing.lib.templates"
+local versions = require "tianqing.lib.versions"
 local test = t.test
 
 test("31 versions can be upgraded", function()

@@ -1,7 +1,7 @@
 -- Units of a machine that is made up stop and start. docker.socket takes docker with it, as systemd does.
 local fake = require "products.fake_run"
 local t = require "testing"
-local unit_steps = require "tianqing.unit_steps"
+local unit_steps = require "tianqing.lib.unit_steps"
 local test = t.test
 
 -- `units` is name -> state. `did` gets what was changed, with a "!" where Docker would be killed after a while.

@@ -1,12 +1,12 @@
 -- What the library cannot read never counts as healthy.
-local etcd = require "tianqing.etcd"
+local etcd = require "tianqing.lib.etcd"
 local fake = require "products.fake_run"
-local machine = require "tianqing.machine"
-local platform_check = require "tianqing.platform_check"
+local machine = require "tianqing.lib.machine"
+local platform_check = require "tianqing.lib.platform_check"
 local shared = require "shared.machine"
 local t = require "testing"
-local template = require "tianqing.access_point.template"
-local verification = require "tianqing.verification"
+local template = require "tianqing.lib.access_point.template"
+local verification = require "tianqing.lib.verification"
 local test = t.test
 
 local function disk(text)

@@ -1,7 +1,7 @@
 -- What differs between two lists of workloads.
 local data = require "data"
 local t = require "testing"
-local workloads = require "tianqing.workloads"
+local workloads = require "tianqing.lib.workloads"
 local test = t.test
 
 local function one(name, more)

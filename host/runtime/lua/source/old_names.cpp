@@ -2,44 +2,46 @@
 
 #include <array>
 
+#include <algorithm>
+#include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/source_lexer.hpp"
 
 namespace opshost::lua {
 
 namespace {
 
-struct Renamed {
-  std::string_view old_name;
-  std::string_view name;
-};
+/// These helpers were in ark/maintenance/ before they were in ark/.
+constexpr std::array<std::string_view, 10> kOfMaintenance{
+    "broker_steps", "container_steps", "database_steps", "docker_steps", "drds_ports",
+    "drds_steps",   "guards",          "network_steps",  "site_access",  "snapshot"};
 
-constexpr std::array kRenamed{
-    Renamed{"ark.maintenance.broker_steps", "ark.broker_steps"},
-    Renamed{"ark.maintenance.container_steps", "ark.container_steps"},
-    Renamed{"ark.maintenance.database_steps", "ark.database_steps"},
-    Renamed{"ark.maintenance.docker_steps", "ark.docker_steps"},
-    Renamed{"ark.maintenance.drds_ports", "ark.drds_ports"},
-    Renamed{"ark.maintenance.drds_steps", "ark.drds_steps"},
-    Renamed{"ark.maintenance.guards", "ark.guards"},
-    Renamed{"ark.maintenance.network_steps", "ark.network_steps"},
-    Renamed{"ark.maintenance.site_access", "ark.site_access"},
-    Renamed{"ark.maintenance.snapshot", "ark.snapshot"},
-};
+bool is_of_maintenance(std::string_view name, std::string_view prefix) {
+  return name.starts_with(prefix) && std::ranges::count(kOfMaintenance, name.substr(prefix.size())) > 0;
+}
+
+bool is_built_in_module(std::string name) {
+  std::ranges::replace(name, '.', '/');
+  return !embedded_text("scripts/" + name + ".lua").empty();
+}
 
 }  // namespace
 
+// A helper LIBRARY.lib.NAME was LIBRARY.NAME.
 std::string current_module_name(const std::string& name) {
-  for (const auto& renamed : kRenamed) {
-    if (renamed.old_name == name) return std::string(renamed.name);
-  }
-  return name;
+  if (is_of_maintenance(name, "ark.maintenance.")) return "ark.lib" + name.substr(name.rfind('.'));
+  const auto dot = name.find('.');
+  if (dot == std::string::npos || is_built_in_module(name)) return name;
+  const auto helper = name.substr(0, dot) + ".lib" + name.substr(dot);
+  return is_built_in_module(helper) ? helper : name;
 }
 
 std::vector<std::string> old_module_names(std::string_view name) {
-  std::vector<std::string> names;
-  for (const auto& renamed : kRenamed) {
-    if (renamed.name == name) names.emplace_back(renamed.old_name);
-  }
+  const auto lib = name.find(".lib.");
+  if (lib == std::string_view::npos) return {};
+  const std::string rest(name.substr(lib + 4));
+  std::vector<std::string> names{std::string(name.substr(0, lib)) + rest};
+  if (current_module_name(names.front()) != name) return {};
+  if (is_of_maintenance(name, "ark.lib.")) names.push_back("ark.maintenance" + rest);
   return names;
 }
 
@@ -47,8 +49,8 @@ std::string forwarder_to(std::string_view name) { return "return require \"" + s
 
 bool is_forwarder_to(std::string_view name, std::string_view text) {
   SourceLexer lexer(text);
-  return lexer.next().is("return") && lexer.next().text == "require" && lexer.next().text == name &&
-         lexer.next().kind == Token::Kind::end;
+  return lexer.next().is("return") && lexer.next().text == "require" &&
+         current_module_name(std::string(lexer.next().text)) == name && lexer.next().kind == Token::Kind::end;
 }
 
 }  // namespace opshost::lua

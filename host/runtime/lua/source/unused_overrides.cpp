@@ -60,7 +60,8 @@ std::optional<std::string> intended_module(const std::string& name, const std::v
   for (const auto& known : built_in) {
     if (known == module) return known;
     const bool is_in_misspelt_library =
-        known.substr(library_of(known).size()) == module.substr(library_of(module).size()) &&
+        known.ends_with(last_name_of(module)) &&
+        known == current_module_name(library_of(known) + module.substr(library_of(module).size())) &&
         nearest_name(library_of(module), std::vector{library_of(known)});
     if (is_in_misspelt_library) return known;
     if (library_of(known) != library_of(module)) continue;

@@ -1,5 +1,5 @@
 -- The file that names kernel modules for the boot.
-local boot_modules = require "ark.deployment.boot_modules"
+local boot_modules = require "ark.lib.deployment.boot_modules"
 local t = require "testing"
 local test = t.test
 

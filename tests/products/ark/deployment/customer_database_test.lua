@@ -1,5 +1,5 @@
 -- The customer's MySQL in an installation: checked before the first change, and initialised for Aliware 3.0.
-local customer_database = require "ark.deployment.customer_database"
+local customer_database = require "ark.lib.deployment.customer_database"
 local fake = require "products.ark.fake_site"
 local t = require "testing"
 local version = require "ops.version"

@@ -1,5 +1,5 @@
 -- A second installation: where the containers of its task are, and when that is not certain.
-local earlier_places = require "ark.deployment.earlier_places"
+local earlier_places = require "ark.lib.deployment.earlier_places"
 local fake = require "products.ark.fake_site"
 local t = require "testing"
 local test = t.test

@@ -1,6 +1,6 @@
 -- Docker's settings: those of a host stay beside those of the platform.
 local data = require "data"
-local engine_settings = require "ark.deployment.engine_settings"
+local engine_settings = require "ark.lib.deployment.engine_settings"
 local t = require "testing"
 local test = t.test
 

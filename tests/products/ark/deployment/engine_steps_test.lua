@@ -1,5 +1,5 @@
 -- What a person is asked before Docker gets new settings.
-local engine_steps = require "ark.deployment.engine_steps"
+local engine_steps = require "ark.lib.deployment.engine_steps"
 local fake = require "products.ark.fake_site"
 local t = require "testing"
 

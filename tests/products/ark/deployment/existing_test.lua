@@ -1,7 +1,7 @@
 -- Containers that are in the way of an installation.
-local existing = require "ark.deployment.existing"
+local existing = require "ark.lib.deployment.existing"
 local fake = require "products.ark.fake_site"
-local maker = require "ark.deployment.container_maker"
+local maker = require "ark.lib.deployment.container_maker"
 local t = require "testing"
 local test = t.test
 

@@ -1,6 +1,6 @@
 -- What ark.deployment.check --fix asks before it changes hosts, and what it tells if some could not be changed.
-local findings = require "ark.deployment.findings"
-local fixes = require "ark.deployment.fixes"
+local findings = require "ark.lib.deployment.findings"
+local fixes = require "ark.lib.deployment.fixes"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- /etc/hosts of a host gets the names of its site, each once.
-local hosts_file = require "ark.deployment.hosts_file"
+local hosts_file = require "ark.lib.deployment.hosts_file"
 local t = require "testing"
 local test = t.test
 

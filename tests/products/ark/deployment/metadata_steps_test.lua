@@ -1,6 +1,6 @@
 -- Control databases in an installation: only servers that were never a pair are joined.
 local fake = require "products.ark.fake_site"
-local metadata_steps = require "ark.deployment.metadata_steps"
+local metadata_steps = require "ark.lib.deployment.metadata_steps"
 local t = require "testing"
 local test = t.test
 

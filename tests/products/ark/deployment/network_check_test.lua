@@ -1,6 +1,6 @@
 -- The containers of a task reach their gateway.
 local fake = require "products.ark.fake_site"
-local network_check = require "ark.deployment.network_check"
+local network_check = require "ark.lib.deployment.network_check"
 local t = require "testing"
 
 t.test("a container with an address of its own has to reach its gateway", function()

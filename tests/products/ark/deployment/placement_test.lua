@@ -1,6 +1,6 @@
 -- Where the containers of a task go: by labels, evenly, with addresses that nobody has.
-local ipv4 = require "ark.deployment.ipv4"
-local placement = require "ark.deployment.placement"
+local ipv4 = require "ark.lib.deployment.ipv4"
+local placement = require "ark.lib.deployment.placement"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- What a host answers to the questions of ark.deployment.check.
-local probe = require "ark.deployment.probe"
+local probe = require "ark.lib.deployment.probe"
 local t = require "testing"
 local test = t.test
 

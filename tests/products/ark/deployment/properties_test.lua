@@ -1,6 +1,6 @@
 -- ark.properties as people have it, and what is missing or wrong in it.
-local parameters = require "ark.deployment.parameters"
-local properties_file = require "ark.deployment.properties_file"
+local parameters = require "ark.lib.deployment.parameters"
+local properties_file = require "ark.lib.deployment.properties_file"
 local t = require "testing"
 local test = t.test
 

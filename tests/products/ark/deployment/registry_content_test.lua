@@ -1,5 +1,5 @@
 -- What an image registry has on its disk, and the pages of its catalogue.
-local content = require "ark.deployment.registry_content"
+local content = require "ark.lib.deployment.registry_content"
 local t = require "testing"
 local test = t.test
 

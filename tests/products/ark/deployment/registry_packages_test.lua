@@ -1,6 +1,6 @@
 -- The order of packages of images, and which of them may be unpacked alone.
 local machine = require "local"
-local packages = require "ark.deployment.registry_packages"
+local packages = require "ark.lib.deployment.registry_packages"
 local t = require "testing"
 local test = t.test
 

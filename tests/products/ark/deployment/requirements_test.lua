@@ -1,10 +1,10 @@
 -- Each of the 23 requirements on the environment: met, and not met. What a host says is made up.
-local findings = require "ark.deployment.findings"
-local ipv4 = require "ark.deployment.ipv4"
-local requirements = require "ark.deployment.requirements"
+local findings = require "ark.lib.deployment.findings"
+local ipv4 = require "ark.lib.deployment.ipv4"
+local requirements = require "ark.lib.deployment.requirements"
 local site = require "ark.deployment.site"
-local survey = require "ark.deployment.survey"
-local sysctl = require "ark.deployment.sysctl"
+local survey = require "ark.lib.deployment.survey"
+local sysctl = require "ark.lib.deployment.sysctl"
 local t = require "testing"
 local test = t.test
 

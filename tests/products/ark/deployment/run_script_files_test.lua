@@ -2,7 +2,7 @@
 local fake = require "products.ark.fake_site"
 local machine = require "local"
 local recovery_settings = require "ark.recovery.settings"
-local run_script_files = require "ark.deployment.run_script_files"
+local run_script_files = require "ark.lib.deployment.run_script_files"
 local t = require "testing"
 local test = t.test
 

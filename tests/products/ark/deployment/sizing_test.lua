@@ -1,7 +1,7 @@
 -- The machines that ark.deployment.size plans: the printed numbers of the guide, and what is told where it contradicts
 -- itself.
-local sizing = require "ark.deployment.sizing"
-local tables = require "ark.deployment.resource_tables"
+local sizing = require "ark.lib.deployment.sizing"
+local tables = require "ark.lib.deployment.resource_tables"
 local t = require "testing"
 local test = t.test
 

@@ -1,10 +1,10 @@
 -- The run scripts of a task: how its archive is read, and where its containers go.
-local base_scripts = require "ark.deployment.base_scripts"
+local base_scripts = require "ark.lib.deployment.base_scripts"
 local fake = require "products.ark.fake_site"
-local ipv4 = require "ark.deployment.ipv4"
-local middleware_steps = require "ark.deployment.middleware_steps"
+local ipv4 = require "ark.lib.deployment.ipv4"
+local middleware_steps = require "ark.lib.deployment.middleware_steps"
 local t = require "testing"
-local task = require "ark.deployment.task"
+local task = require "ark.lib.deployment.task"
 local version = require "ops.version"
 local test = t.test
 

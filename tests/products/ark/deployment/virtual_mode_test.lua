@@ -1,9 +1,9 @@
 -- A task for virtual machines: its containers have the addresses and ports of their hosts.
 local fake = require "products.ark.fake_site"
-local run_scripts = require "ark.run_scripts"
+local run_scripts = require "ark.lib.run_scripts"
 local t = require "testing"
-local task = require "ark.deployment.task"
-local virtual_mode = require "ark.deployment.virtual_mode"
+local task = require "ark.lib.deployment.task"
+local virtual_mode = require "ark.lib.deployment.virtual_mode"
 local test = t.test
 
 local HOSTS = { { name = "h1", address = "10.0.0.1" }, { name = "h2", address = "10.0.0.2" } }

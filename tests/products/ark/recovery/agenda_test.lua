@@ -1,6 +1,6 @@
 -- What a run of ark.recover does in which order, and what it leaves to a person.
-local agendas = require "ark.recovery.agenda"
-local findings = require "ark.recovery.findings"
+local agendas = require "ark.lib.recovery.agenda"
+local findings = require "ark.lib.recovery.findings"
 local t = require "testing"
 local test = t.test
 

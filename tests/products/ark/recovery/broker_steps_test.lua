@@ -1,5 +1,5 @@
 -- A broker comes back in its own time, with name servers that are made up.
-local broker_steps = require "ark.broker_steps"
+local broker_steps = require "ark.lib.broker_steps"
 local fake = require "products.fake_run"
 local t = require "testing"
 local test = t.test

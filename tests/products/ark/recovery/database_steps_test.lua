@@ -1,5 +1,5 @@
 -- One side of a control database stops and comes back, with servers that are made up: what no real one does on demand.
-local database_steps = require "ark.database_steps"
+local database_steps = require "ark.lib.database_steps"
 local fake = require "products.fake_run"
 local t = require "testing"
 local test = t.test

@@ -1,9 +1,9 @@
 -- What a look at a whole site finds, on hosts that are made up.
-local diagnosis = require "ark.recovery.diagnosis"
+local diagnosis = require "ark.lib.recovery.diagnosis"
 local fake_site = require "products.ark.fake_site"
-local instances = require "ark.recovery.instances"
+local instances = require "ark.lib.recovery.instances"
 local t = require "testing"
-local targets = require "ark.recovery.targets"
+local targets = require "ark.lib.recovery.targets"
 local test = t.test
 
 test("a look at a site: what does not run, what is gone, and what could not be looked at", function()
@@ -185,12 +185,12 @@ test("what a switch needs comes before it: the platform's database and ADHA", fu
 end)
 
 test("what a switch needs comes behind its own host, also if the alarm names the database alone", function()
-  local found = require("ark.recovery.findings").new()
+  local found = require("ark.lib.recovery.findings").new()
   found:add { host = "h1", container = "adha", procedure = "adha", fault = "software", seen = "", place = 3 }
   found:add { host = "h1", container = "csb", procedure = "csb", fault = "software", seen = "", place = 8 }
   found:add { host = "h2", port = 3701, procedure = "business_database", fault = "software", seen = "", place = -1 }
   found:add_host("h1", "its containers have no network")
-  require("ark.recovery.urgency").set(found, nil, {})
+  require("ark.lib.recovery.urgency").set(found, nil, {})
   local order = {}
   for index, one in ipairs(targets.select(found:data().findings, { host = "h2", port = 3701 })) do
     order[index] = one.procedure

@@ -1,7 +1,7 @@
 -- DRDS nodes leave their instances and come back, with a console and containers that are made up.
-local drds_steps = require "ark.drds_steps"
+local drds_steps = require "ark.lib.drds_steps"
 local fake = require "products.fake_run"
-local site_hooks = require "ark.site_hooks"
+local site_hooks = require "ark.lib.site_hooks"
 local t = require "testing"
 local test = t.test
 

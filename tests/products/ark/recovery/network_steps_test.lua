@@ -1,8 +1,8 @@
 -- Docker and the network come back in an order: the module, the daemon, the base, and a container that reaches its
 -- gateway before the next one starts. With machines that are made up.
-local docker_steps = require "ark.docker_steps"
+local docker_steps = require "ark.lib.docker_steps"
 local fake = require "products.fake_run"
-local network_steps = require "ark.network_steps"
+local network_steps = require "ark.lib.network_steps"
 local t = require "testing"
 local test = t.test
 

@@ -1,9 +1,9 @@
 -- Recoveries of single components, on hosts that are made up.
-local diagnosis = require "ark.recovery.diagnosis"
+local diagnosis = require "ark.lib.recovery.diagnosis"
 local fake_site = require "products.ark.fake_site"
-local revival = require "ark.recovery.revival"
-local site_hooks = require "ark.site_hooks"
-local survey = require "ark.survey"
+local revival = require "ark.lib.recovery.revival"
+local site_hooks = require "ark.lib.site_hooks"
+local survey = require "ark.lib.survey"
 local t = require "testing"
 local test = t.test
 
@@ -225,7 +225,7 @@ test("a paused container whose server is dead is restarted, and not only unpause
 end)
 
 test("a ZooKeeper server that refuses the question does not count as one that waits for others", function()
-  local zookeepers = require "ark.recovery.zookeepers"
+  local zookeepers = require "ark.lib.recovery.zookeepers"
   local name = "task_7_g0_zk_middleWare_1"
   for text, waits in pairs { ["srvr is not executed because it is not in the whitelist."] = false,
     ["This ZooKeeper instance is not currently serving requests"] = true } do

@@ -1,6 +1,6 @@
 -- The row that an applier refused, from its error and from both servers.
-local database_server = require "ark.recovery.database_server"
-local refused_row = require "ark.recovery.refused_row"
+local database_server = require "ark.lib.recovery.database_server"
+local refused_row = require "ark.lib.recovery.refused_row"
 local t = require "testing"
 local test = t.test
 

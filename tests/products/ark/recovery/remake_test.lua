@@ -1,10 +1,10 @@
 -- Containers that are made anew: nothing is made twice, and the old one is there until the new one is well.
 local fake_site = require "products.ark.fake_site"
-local remake = require "ark.recovery.remake"
-local run_scripts = require "ark.run_scripts"
+local remake = require "ark.lib.recovery.remake"
+local run_scripts = require "ark.lib.run_scripts"
 local t = require "testing"
 local test = t.test
-local volumes = require "ark.recovery.volumes"
+local volumes = require "ark.lib.recovery.volumes"
 
 local NAME = "task_7_g0_csb-broker_csb_1"
 local SCRIPT = "docker run -d --restart=always --name " .. NAME .. " --net vlan1 --ip 10.0.1.5 csb/broker:1"

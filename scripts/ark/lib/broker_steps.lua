@@ -1,0 +1,82 @@
+-- Steps for a message broker. It needs enough time to write its messages to disk, and another broker of its group has
+-- to run meanwhile.
+local addresses = require "ark.lib.addresses"
+local container_steps = require "ark.lib.container_steps"
+local guards = require "ark.lib.guards"
+local network_steps = require "ark.lib.network_steps"
+local site = require "ark.site"
+local survey = require "ark.lib.survey"
+
+local M = {}
+
+local function ask_name_servers(world) return survey.brokers(world.swarm, survey.containers(world.swarm)) end
+
+--- The entry of a broker in the lists of the name servers; nil: none lists it. The second result is false if no name
+--- server can be asked, which says nothing about the broker.
+function M.entry_of(world, container)
+  local answer = ask_name_servers(world)
+  for _, broker in ipairs(answer.brokers) do
+    if broker.address:match("^(.*):%d+$") == container.address then return broker, true end
+  end
+  return nil, #answer.asked > 0
+end
+
+--- A text about a listed address that no running broker is known to have; nil: there is none. A broker on its host's
+--- network may have registered another address of that host.
+function M.unclaimed_entry(world)
+  local brokers = survey.select(survey.containers(world.swarm), { class = "broker", running = true })
+  for _, entry in ipairs(ask_name_servers(world).brokers) do
+    local is_claimed = false
+    for _, broker in ipairs(brokers) do
+      is_claimed = is_claimed or addresses.is_at(world.swarm, broker, entry.address:match("^(.*):%d+$"))
+    end
+    if not is_claimed then
+      return ("it may be listed as %s; if so, give its host this address in the inventory"):format(entry.address)
+    end
+  end
+  return nil
+end
+
+--- Whether another broker of its group runs.
+function M.other_is_listed(world, container)
+  if container.running == false and not world.machine:runs(container.name) then return true, "it does not run" end
+  local now = ask_name_servers(world)
+  if #now.asked == 0 then return false, table.concat(now.problems, "; ") end
+  return guards.other_broker(world.before.brokers, now.brokers, container.address)
+end
+
+function M.stop(ctx, world, container)
+  local name = "another broker of the group of " .. container.name .. " stays"
+  ctx:guard(name, function() return M.other_is_listed(world, container) end, function()
+    container_steps.hold_back(ctx, world.machine, container)
+    container_steps.stop(ctx, world.machine, container, world.mq_grace, function()
+      local entry, is_known = M.entry_of(world, container)
+      return is_known and not entry, is_known and "the brokers the name servers list" or "no name server can be asked"
+    end)
+  end)
+end
+
+--- Waits until every name server lists a broker. Only waits: a broker registers with each in turn, and a restart would
+--- not speed that up.
+function M.await_registration(ctx, world, container)
+  ctx:step("registration of " .. container.name, {
+    done = function()
+      local entry, is_known = M.entry_of(world, container)
+      if not entry then
+        return false, is_known and "no name server lists " .. container.address or "no name server can be asked"
+      end
+      return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
+    end,
+    run = function() end,
+    timeout = site.times.start,
+  })
+end
+
+--- Done when its probe succeeds and every name server lists it.
+function M.start(ctx, world, container)
+  network_steps.start(ctx, world, container)
+  container_steps.await_well(ctx, world.machine, container, world.mq_grace)
+  M.await_registration(ctx, world, container)
+end
+
+return M

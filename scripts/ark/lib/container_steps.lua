@@ -1,0 +1,93 @@
+-- Steps for a container: stop it, start it, prevent it from starting with Docker. `machine` comes from ark.lib.machine,
+-- `container` from a snapshot.
+local health = require "ark.lib.health"
+local site = require "ark.site"
+local snapshot = require "ark.lib.snapshot"
+
+local M = {}
+
+--- Stops the container. `grace`: time to exit. `verify`: optional check afterwards.
+function M.stop(ctx, machine, container, grace, verify)
+  ctx:step("stop " .. container.name, {
+    done = function()
+      local runs, state = machine:runs(container.name)
+      return not runs and state ~= "restarting" and state ~= "paused", state
+    end,
+    run = function() machine:container(container.name):stop({ grace = grace }) end,
+    verify = verify,
+  })
+end
+
+--- Sets the restart policy to "no", so that the container does not start with Docker. ark.maintenance.start restores
+--- it.
+function M.hold_back(ctx, machine, container)
+  if not site.held_back[container.class] then return end
+  M.set_policy(ctx, machine, container.name, "hold back " .. container.name, "no")
+end
+
+--- Sets the container's restart policy.
+function M.set_policy(ctx, machine, name, step, policy)
+  ctx:step(step, {
+    done = function()
+      local state = machine:container_state(name)
+      if state == "gone" then return true, state end
+      if state == "stopped with Docker" then return policy == "no", state end
+      local seen = snapshot.policy(machine:container(name):inspect())
+      return seen == policy, "restart policy " .. seen
+    end,
+    run = function() machine:container(name):update({ restart = policy }) end,
+  })
+end
+
+-- The result of its probe. Waits as long as the platform allows after a start.
+local function probed(machine, container, port_label)
+  local check = health.check(machine.engine, {
+    -- Another container may have got its name.
+    id = machine:container(container.name):id(), name = container.name, host = machine.name,
+    labels = container.labels, running = true,
+  }, port_label)
+  local seen = check.state .. (check.says and ": " .. check.says or "")
+  if check.state == "unknown" then return false, seen, true end
+  return check.state ~= "failing", seen
+end
+
+--- Whether it runs and its probe does not fail. Without a probe it only has to run. `port_label`: see ark.lib.health.
+--- The third result is true if its state is unknown.
+function M.is_well(machine, container, port_label)
+  local runs, state = machine:runs(container.name)
+  if not runs then return false, state end
+  return probed(machine, container, port_label)
+end
+
+--- Starts the container, if it does not run. Its probe is checked later, when the containers that it may need run too.
+function M.start(ctx, machine, container)
+  ctx:step("start " .. container.name, {
+    done = function() return machine:runs(container.name) end,
+    run = function() machine:container(container.name):start() end,
+  })
+end
+
+local function start_again(machine, container, grace)
+  -- In a plan the container is not started yet.
+  if not machine:runs(container.name) then return end
+  local handle = machine:container(container.name)
+  local command = site.commands.after_start[container.component]
+  if command then
+    handle:run(command, { repeatable = true })
+  else
+    handle:restart({ grace = grace })
+  end
+end
+
+--- Waits until it runs and its probe does not fail. A failing probe means that the container started before its network
+--- or a server that it needs, or that its server needs a command to start. So this runs that command, or restarts the
+--- container, once.
+function M.await_well(ctx, machine, container, grace)
+  ctx:step("probe of " .. container.name, {
+    done = function() return M.is_well(machine, container) end,
+    run = function() start_again(machine, container, grace) end,
+    timeout = site.times.start,
+  })
+end
+
+return M

@@ -1,0 +1,246 @@
+-- Steps for one side of a control database. The server is stopped before its container, and gets its old role back.
+local answers = require "ark.lib.answers"
+local container_steps = require "ark.lib.container_steps"
+local guards = require "ark.lib.guards"
+local network_steps = require "ark.lib.network_steps"
+local ops = require "ops"
+local patience = require "ark.lib.patience"
+local site = require "ark.site"
+local snapshot = require "ark.lib.snapshot"
+local survey = require "ark.lib.survey"
+
+local M = {}
+
+--- The current state of a side. `engine` has to see its machine.
+function M.look(engine, side)
+  local status, failure = ops.try(function() return engine:container(side.id):status() end,
+    { "docker.not_found", "docker.server" })
+  -- Swarm's answer for a container on a host that it does not reach.
+  local is_host_down = failure ~= nil and failure.message:find("unhealthy node", 1, true) ~= nil
+  if failure and failure.code == "docker.server" and not is_host_down then error(failure, 0) end
+  return survey.database_side(engine, {
+    id = side.id, name = side.container, host = side.host, running = status ~= nil and status.status == "running",
+    is_host_down = is_host_down,
+  })
+end
+
+-- In these states the server's process exists, but cannot be queried.
+local HOLDS_A_SERVER = { paused = true, restarting = true }
+
+--- Returns whether the server's process exists, and what was seen. In a paused container it does.
+function M.server_runs(machine, name)
+  local result, state = machine:ask(name, site.commands.database_processes, { accept = { 0, 1 } })
+  if not result then return HOLDS_A_SERVER[state] == true, state end
+  return result.exit_code == 0, result.exit_code == 0 and "its server runs" or "no server runs in it"
+end
+
+--- Whether the side's role is known, because it has to be restored. If the server runs but does not answer, the role is
+--- unknown.
+function M.role_is_known(world, of)
+  local name = of.side.container
+  if of.side.role then return true, name .. " is " .. of.side.role end
+  local runs, seen = M.server_runs(world.machine, name)
+  if not runs then return true, name .. ": " .. seen end
+  return false, ("%s: its server runs, and its role is not known (%s)"):format(name,
+    of.side.error or "it did not answer")
+end
+
+--- Whether the remaining side can serve the database alone. Waits for a replica that is only behind.
+function M.survivor(world, of)
+  local _, holds, seen = patience.look(ops.seconds(site.times.database_level), function()
+    local side = of.other and M.look(world.swarm, of.other)
+    local holds, seen = guards.survivor(side, M.server_runs(world.machine, of.side.container))
+    local lag = side and side.replication and side.replication.lag or 0
+    return holds or lag == 0, holds, seen
+  end)
+  return holds, seen
+end
+
+local function stop_both(ctx, world, name)
+  local container = snapshot.container(world.before, name)
+  ctx:step("stop the server in " .. name, {
+    done = function()
+      local runs, seen = M.server_runs(world.machine, name)
+      return not runs, seen
+    end,
+    run = function()
+      world.machine:container(name):run(site.commands.database_stop,
+        { timeout = site.times.database_stop, repeatable = true })
+    end,
+    timeout = site.times.database_stop,
+  })
+  container_steps.hold_back(ctx, world.machine, container)
+  container_steps.stop(ctx, world.machine, container, world.grace)
+end
+
+--- Stops the server, then the container, while the other side serves the database. `alone`: do not check the other
+--- side.
+function M.stop(ctx, world, of, alone)
+  local name = of.side.container
+  if alone then return stop_both(ctx, world, name) end
+  ctx:guard("the other side of " .. of.pair.name .. " carries it", function() return M.survivor(world, of) end,
+    function() stop_both(ctx, world, name) end)
+end
+
+-- Start ---------------------------------------------------------------------------------------------------------------
+
+--- The current state of the side on this machine.
+function M.look_here(world, of)
+  if not world.machine:docker_runs() then
+    return { host = of.side.host, container = of.side.container, container_runs = false, server_runs = false }
+  end
+  return M.look(world.machine.engine, of.side)
+end
+
+--- Runs a statement that may run twice, in the database of a container on this machine.
+function M.run_sql(world, name, statement)
+  world.machine:container(name):run(survey.client(statement), { repeatable = true })
+end
+
+--- Starts the server of a side in its container.
+function M.start_server(ctx, world, of)
+  local name = of.side.container
+  ctx:step("start the server in " .. name, {
+    done = function()
+      local side = M.look_here(world, of)
+      return side.server_runs, side.server_runs and "it answers as " .. tostring(side.role) or side.error
+    end,
+    -- After an interrupted start the server may still be starting: then wait instead of starting it again.
+    run = function()
+      if M.server_runs(world.machine, name) then return end
+      world.machine:container(name):run(site.commands.database_start,
+        { timeout = site.times.database_start, repeatable = true })
+    end,
+    timeout = site.times.database_start,
+  })
+end
+
+--- Whether both replication threads of a side run, and what they do.
+function M.threads(side)
+  local replication = side.replication
+  if not replication then return false, "it replicates from nobody" end
+  if replication.errno then
+    return false, ("error %d: %s"):format(replication.errno, replication.error or "no text")
+  end
+  return replication.io and replication.sql, ("receiver %s, applier %s"):format(
+    replication.io and "runs" or replication.connecting and "connects" or "stopped",
+    replication.sql and "runs" or "stopped")
+end
+
+-- Whether both replication threads run and all received changes are applied.
+local function level(side)
+  if not side.server_runs or side.is_unknown then return false, side.error or "its server does not run" end
+  local both, seen = M.threads(side)
+  local lag = side.replication and side.replication.lag
+  if not both then return false, seen end
+  return lag == 0, lag and lag .. " s behind" or "it does not know how far behind it is"
+end
+
+--- Runs START SLAVE also on the side that will write, because each side replicates from the other. `nobody`: the other
+--- side is dead or not started yet, so it is enough that the receiver waits for it.
+function M.replicate(ctx, world, of, nobody)
+  local name = of.side.container
+  ctx:step("replicate in " .. name, {
+    done = function()
+      local side = M.look_here(world, of)
+      local is_level, seen = level(side)
+      if nobody and side.replication and side.replication.sql then return true, (select(2, M.threads(side))) end
+      return is_level, seen
+    end,
+    -- A server may start its replication by itself; then just wait until it has caught up.
+    run = function()
+      if M.threads(M.look_here(world, of)) then return end
+      M.run_sql(world, name, site.commands.replicate)
+    end,
+    timeout = site.times.database_start,
+  })
+end
+
+local function place(side) return side.host .. "/" .. side.container end
+
+-- Whether a side has applied all that its partner has written. Its lag alone does not tell: that is 0 s as well while
+-- the receiver has connected and not yet got the first change.
+local function has_all(replication, partner_engine, partner)
+  local result, problem = survey.ask(partner_engine, partner, survey.client("SHOW MASTER STATUS\\G"))
+  local log, position = answers.written(result and result.stdout or "")
+  if not log then
+    return false, ("%s does not tell the end of its binary log%s"):format(place(partner),
+      problem and ": " .. problem or "")
+  end
+  return replication.log == log and (replication.position or 0) >= position,
+    ("it has applied %s:%s, and %s has written %s:%d"):format(replication.log or "no log", replication.position or "-",
+      place(partner), log, position)
+end
+
+-- Why one of the two sides lacks changes of the other; nil: both have all.
+local function apart(world, of, other)
+  local here = M.look_here(world, of)
+  for _, one in ipairs { { side = here, partner = other, engine = world.swarm },
+    { side = other, partner = here, engine = world.machine.engine } } do
+    local is_level, seen = level(one.side)
+    if is_level then is_level, seen = has_all(one.side.replication, one.engine, one.partner) end
+    if not is_level then return ("%s is not level: %s"):format(place(one.side), seen) end
+  end
+  return nil
+end
+
+--- Whether this side may become writable: the other side has to answer and be read-only. `levelled`: both sides were up
+--- to date, and have to be so still.
+function M.may_write(world, of, partner_dead, levelled)
+  if not of.other then return true, "there is no other side" end
+  local other = M.look(world.swarm, of.other)
+  if other.role == "RW" then return false, place(other) .. " is writable: two writable sides would diverge" end
+  if other.is_unknown then return false, place(other) .. ": " .. other.error end
+  if other.role ~= "RO" then
+    return partner_dead, place(other) .. " does not answer" .. (other.error and ": " .. other.error or "")
+  end
+  local problem = levelled and apart(world, of, other)
+  if problem then return false, problem end
+  return true, place(other) .. " is read-only"
+end
+
+--- Waits until both sides are up to date, so that neither lacks changes of the other when this one becomes writable.
+--- Returns false in a plan, which does not wait.
+function M.await_level(ctx, world, of)
+  local result = ctx:step("both sides of " .. of.pair.name .. " are level", {
+    done = function()
+      local problem = apart(world, of, M.look(world.swarm, of.other))
+      return problem == nil, problem or "both apply all that they receive"
+    end,
+    run = function() end,
+    timeout = site.times.database_start,
+  })
+  return result.seen ~= nil
+end
+
+--- Makes a side writable while the other one is not. `partner_dead`, `levelled`: see M.may_write.
+function M.open_for_writing(ctx, world, of, partner_dead, levelled)
+  local name = of.side.container
+  ctx:guard("only one side of " .. of.pair.name .. " is writable", function()
+    return M.may_write(world, of, partner_dead, levelled)
+  end, function()
+    ctx:step("make " .. name .. " writable", {
+      done = function()
+        local side = M.look_here(world, of)
+        return side.role == "RW", side.role or side.error
+      end,
+      run = function() M.run_sql(world, name, site.commands.open_for_writing) end,
+    })
+  end)
+end
+
+-- If both sides are on this machine, the side that will not write starts first, without its partner.
+local function comes_first(of, writes) return of.other ~= nil and of.other.host == of.side.host and not writes end
+
+--- Brings a side back: container, server, replication. `writes`: make it writable. `partner_dead`: the operator decided
+--- to continue although the other side does not answer.
+function M.start(ctx, world, of, writes, partner_dead)
+  network_steps.start(ctx, world, snapshot.container(world.before, of.side.container))
+  M.start_server(ctx, world, of)
+  M.replicate(ctx, world, of, partner_dead or comes_first(of, writes))
+  if not writes then return end
+  local levelled = of.other and not partner_dead and M.await_level(ctx, world, of) or false
+  M.open_for_writing(ctx, world, of, partner_dead, levelled)
+end
+
+return M

@@ -1,0 +1,99 @@
+-- Step 4 of the deployment guide: containers reach their gateway, on each host. That proves the modes of network cards
+-- and switch ports.
+local base_scripts = require "ark.lib.deployment.base_scripts"
+local ipv4 = require "ark.lib.deployment.ipv4"
+local network_steps = require "ark.lib.network_steps"
+local ops = require "ops"
+local settings = require "ark.deployment.site"
+local site = require "ark.site"
+local survey = require "ark.lib.survey"
+
+local M = {}
+
+-- A running container of the host with an address of its own; "": there is none yet.
+local function find_witness(machine)
+  if not machine:docker_runs() then return "" end
+  local running = {}
+  for _, container in ipairs(survey.containers(machine.engine)) do
+    if container.running and container.class ~= "base" then
+      running[#running + 1] = { name = container.name, networks = container.addresses }
+    end
+  end
+  local witness = network_steps.witness(running)
+  return witness and witness.name or ""
+end
+
+-- An address for the test of each host, which no other container has or gets.
+local function free_addresses(world)
+  local used, list = {}, {}
+  for _, script in ipairs(world.scripts) do used[script.address or ""] = true end
+  for number = world.network.pool.last, world.network.pool.first, -1 do
+    local address = ipv4.text(number)
+    if not used[address] and not world.used[address] then list[#list + 1] = address end
+  end
+  return list
+end
+
+local function first_image(scripts)
+  for _, script in ipairs(scripts) do
+    if not script.saved then return script.spec.image end
+  end
+  return nil
+end
+
+-- The exit code of a ping without an answer; those of Docker's own failures begin at 125.
+local NO_ANSWER = 1
+
+local function ping(ctx, world, machine, address)
+  local network, command = world.network, {}
+  local words = { NETWORK = network.name, GATEWAY = network.gateway, ADDRESS = address,
+    IMAGE = first_image(world.base) }
+  for word in settings.network_test:gmatch("%S+") do command[#command + 1] = base_scripts.filled(word, words) end
+  ctx:step("ping " .. network.gateway, {
+    run = function()
+      local _, failure = ops.try(function()
+        machine.ssh:run(command, { as_user = site.docker.as_user, repeatable = true })
+      end, { "ssh.exit" })
+      if not failure then return end
+      if failure.detail.exit_code ~= NO_ANSWER then error(failure, 0) end
+      ctx:fail(("a container at %s gets no answer from its gateway %s: the switch port has to let VLAN %d pass (trunk "
+        .. "mode), and the network card has to be in tagged mode"):format(address, network.gateway, network.vlan))
+    end,
+  })
+end
+
+--- Has a container of each host ping its gateway: one that runs, or else one that is made for it and ends with it.
+function M.run(ctx, world)
+  if not world.network then
+    return ctx:log("On virtual machines the containers use the network of their host, so the step network is left out.")
+  end
+  local free = free_addresses(world)
+  local results = ctx:each(world.hosts, { parallel = #world.hosts, on_error = "collect" }, function(host, index)
+    local machine = world.of[host.name]
+    local witness = ctx:fact("container for the test", function() return find_witness(machine) end)
+    if witness ~= "" then return network_steps.await_gateway(ctx, { machine = machine }, { name = witness }) end
+    if not free[index] then ctx:refuse("the addresses of the containers leave none for a test of the network") end
+    return ping(ctx, world, machine, free[index])
+  end)
+  local failures = {}
+  for i, result in ipairs(results.failed) do failures[i] = ("%s: %s"):format(result.item.name, result.error.message) end
+  if #failures > 0 then
+    ctx:fail(("the network of the containers does not work on %d of %d hosts:\n  %s"):format(#failures, #world.hosts,
+      table.concat(failures, "\n  ")))
+  end
+  return nil
+end
+
+--- Has a container of the task ping its gateway, on each host that has one with an address of its own.
+function M.run_for_task(ctx, world)
+  ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
+    for _, script in ipairs(world.scripts) do
+      if script.host == host.name and script.spec.ip then
+        return network_steps.await_gateway(ctx, { machine = world.of[host.name] }, script)
+      end
+    end
+    return nil
+  end)
+end
+
+return M

@@ -1,0 +1,118 @@
+-- Runs health probes: the command in a container's label, run inside the container. Exit code 0 means healthy.
+local answers = require "ark.lib.answers"
+local ops = require "ops"
+local patience = require "ark.lib.patience"
+local site = require "ark.site"
+local survey = require "ark.lib.survey"
+
+local M = {}
+
+local function is_empty(command)
+  for _, empty in ipairs(site.empty_probes) do
+    if command == empty then return true end
+  end
+  return false
+end
+
+-- Days from 1970 to a date of the Gregorian calendar. The year starts in March here, so that a leap day is its last
+-- day.
+local function days(year, month, day)
+  if month <= 2 then year, month = year - 1, month + 12 end
+  return 365 * year + math.floor(year / 4) - math.floor(year / 100) + math.floor(year / 400)
+    + math.floor((153 * (month - 3) + 2) / 5) + day - 719469
+end
+
+--- Converts "2026-03-01T10:00:05.25Z" to seconds since 1970; nil for other texts.
+function M.seconds(text)
+  local year, month, day, hour, minute, second = text:match("^(%d+)-(%d+)-(%d+)T(%d+):(%d+):(%d+)")
+  if not year then return nil end
+  return days(tonumber(year), tonumber(month), tonumber(day)) * 86400 + hour * 3600 + minute * 60 + second
+end
+
+-- Seconds until a failing probe counts: the platform gives a server this time to start.
+local function time_to_come_up(engine, container)
+  local delay = tonumber(container.labels[site.labels.probe_delay]) or 0
+  local started = M.seconds(engine:container(container.id):status().started_at)
+  return started and math.max(0, started + delay - os.time()) or 0
+end
+
+local function probe_timeout(container)
+  return tonumber(container.labels[site.labels.probe_timeout]) or site.times.probe
+end
+
+-- Exit codes of `site.commands.connect` from this one on mean that nothing was checked.
+local CANNOT_TELL = 125
+
+-- The result of a probe that connects to a port.
+local function probe_port(handle, port)
+  local command = {}
+  for _, word in ipairs(site.commands.connect) do command[#command + 1] = word end
+  command[#command + 1], command[#command + 2] = "127.0.0.1", port
+  local result = handle:read(command, { accept = "any" })
+  local is_unknown = result.exit_code >= CANNOT_TELL
+  return { exit_code = result.exit_code, is_unknown = is_unknown, stderr = "",
+    stdout = is_unknown and answers.unexpected(command, result)
+      or ("port %s %s"):format(port, result.exit_code == 0 and "answers" or "does not answer") }
+end
+
+local function run(engine, container, command, port)
+  local handle = engine:container(container.id)
+  if port and is_empty(command) then return probe_port(handle, port) end
+  return handle:read(answers.probe_words(command), { accept = "any", timeout = probe_timeout(container) })
+end
+
+-- Repeats the probe until it succeeds or the container's start time is over. `first`: its first result, if it was run.
+local function run_until_due(engine, container, command, port, first)
+  local function look()
+    local result = first or run(engine, container, command, port)
+    first = nil
+    return result.exit_code == 0, result
+  end
+  local passed, result = look()
+  local left = passed and 0 or time_to_come_up(engine, container)
+  return left > 0 and select(2, patience.look(left, look)) or result
+end
+
+local function last_line(text)
+  return text:match("([^\n]+)%s*$")
+end
+
+--- Returns {container, host, state, says, timed_out}. `state` is "healthy", "failing", "no probe", "not running" or
+--- "unknown". `says` is the last output of the probe, or why there is no result. A failure counts only after the delay
+--- in the container's label. `port_label`: optional label with a port that stands in for a probe that says nothing.
+--- `more`: optional command to run after the probe, in the same program; `said` has the result, if the probe succeeded.
+function M.check(engine, container, port_label, more)
+  local check = { container = container.name, host = container.host }
+  local command, port = container.labels[site.labels.probe], port_label and container.labels[port_label]
+  if container.is_host_down then
+    check.state, check.says = "unknown", "Swarm does not reach its host"
+  elseif not container.running then
+    check.state = "not running"
+  elseif not command then
+    check.state = "no probe"
+  else
+    -- A port that stands in for the probe is asked for by itself.
+    local is_alone = not more or port and is_empty(command)
+    local both = not is_alone and survey.ask_in_turn(engine, container, { answers.probe_words(command), more }) or {}
+    check.said = both[2]
+    local result, failure = ops.try(function() return run_until_due(engine, container, command, port, both[1]) end,
+      { "docker.exit", "docker.timeout", "docker.not_running", "docker.not_found" })
+    check.state = result and (result.exit_code == 0 and "healthy" or result.is_unknown and "unknown") or "failing"
+    check.says = failure and failure.message or last_line(result.stderr) or last_line(result.stdout)
+    check.timed_out = failure and failure.code == "docker.timeout" or nil
+    if check.state == "healthy" and is_empty(command) and not port then
+      check.says = "its probe is " .. command .. ", which says nothing about the server"
+    end
+  end
+  return check
+end
+
+--- Checks all containers at once; returns the results in the same order. `port_label`, `more`: see M.check.
+function M.check_all(engine, containers, port_label, more)
+  local checks = {}
+  local results = ops.each(containers, {}, function(container) return M.check(engine, container, port_label, more) end)
+  for index in ipairs(containers) do checks[index] = results[index].value end
+  return checks
+end
+
+return M

@@ -1,0 +1,148 @@
+-- What a run of ark.recover has to do: in which order, what is tried again, and what waits for a person. A resume gets
+-- the same order from the same findings.
+local findings = require "ark.lib.recovery.findings"
+
+local M = {}
+local Agenda = {}
+Agenda.__index = Agenda
+
+--- `left`: what waits for a person, a list of {name, finding, failure}. `failure` is the error that says for what; nil:
+--- it waits for `other`, the name of another one.
+function M.new()
+  return setmetatable({ left = {}, tries = {}, failed = {}, decided = {}, agreed = {}, crashed = {} }, Agenda)
+end
+
+--- The name of a finding, for people and for the paths of its steps.
+function M.name(finding)
+  return ("%s %s"):format(finding.host or "-", finding.container or finding.port or finding.procedure)
+end
+local name_of = M.name
+
+-- Order ---------------------------------------------------------------------------------------------------------------
+
+-- What a switch needs, switches, hosts, the rest, what has failed before, and rebuilds by people.
+local SWITCHES, STAGES = 2, 6
+
+local function stage_of(self, finding)
+  if finding.place >= findings.LAST then return 6 end
+  if self.failed[name_of(finding)] then return 5 end
+  if finding.place < findings.FIRST then return 1 end
+  return finding.place == findings.FIRST and SWITCHES or finding.place == findings.HOST and 3 or 4
+end
+
+--- Splits findings into stages, each a list of lists: those in one are recovered at the same time. The site has to be
+--- looked at again between stages, because what one of them brings back may show what is more urgent than the next, and
+--- the last one may take days.
+function Agenda:stages(list)
+  local stages = {}
+  for number = 1, STAGES do
+    local stage = {}
+    for _, finding in ipairs(list) do
+      local is_in = stage_of(self, finding) == number
+      -- ADHA has a minute for each switch, and a person may force them together.
+      if is_in and number == SWITCHES and stage[1] then
+        table.insert(stage[1], finding)
+      elseif is_in then
+        stage[#stage + 1] = { finding }
+      end
+    end
+    if #stage > 0 then stages[#stages + 1] = stage end
+  end
+  return stages
+end
+
+--- The name under which a finding is recovered now, which no other attempt has.
+function Agenda:begin(finding)
+  local name = name_of(finding)
+  self.tries[name] = (self.tries[name] or 0) + 1
+  return self.tries[name] == 1 and name or ("%s, attempt %d"):format(name, self.tries[name])
+end
+
+--- After a failure another attempt comes behind what is still to do.
+function Agenda:finish(finding, has_succeeded)
+  local name = name_of(finding)
+  self.failed[name], self.decided[name] = not has_succeeded, has_succeeded and finding.is_decided_once
+end
+
+-- People --------------------------------------------------------------------------------------------------------------
+
+-- Lost hardware asks for other things than a program that has ended.
+local function agreement_to(finding) return name_of(finding) .. "/" .. finding.fault end
+
+function Agenda:agree(list)
+  for _, finding in ipairs(list) do self.agreed[agreement_to(finding)] = true end
+end
+
+--- A person who agrees to recover a crashed host agrees to what follows on it.
+function Agenda:follow(host) self.crashed[host] = true end
+
+--- The findings that nobody has agreed to recover.
+function Agenda:unagreed(list)
+  local found = {}
+  for _, finding in ipairs(list) do
+    local is_agreed = self.agreed[agreement_to(finding)] or self.crashed[finding.host or ""]
+    if not is_agreed then found[#found + 1] = finding end
+  end
+  return found
+end
+
+--- Leaves a finding to a person. `failure`: the question without an answer, or the refusal.
+function Agenda:leave(finding, failure)
+  self.left[#self.left + 1] = { name = name_of(finding), finding = finding, failure = failure }
+end
+
+--- Whether a finding is left to a person.
+function Agenda:is_left(finding)
+  for _, one in ipairs(self.left) do
+    if one.name == name_of(finding) then return true end
+  end
+  return false
+end
+
+--- Leaves a finding that needs one which was left: the other side of its database. Returns the name of that, or nil.
+function Agenda:leave_with(finding)
+  for _, one in ipairs(finding.pair and self.left or {}) do
+    if one.finding.pair == finding.pair then
+      self.left[#self.left + 1] = { name = name_of(finding), finding = finding, other = one.name }
+      return one.name
+    end
+  end
+  return nil
+end
+
+--- The findings that are not left to a person. `most`: without those that were recovered that often, or once where a
+--- person decides whether anything is changed.
+function Agenda:open(list, most)
+  local found = {}
+  for _, finding in ipairs(list) do
+    local name = name_of(finding)
+    local is_decided = finding.is_decided_once and self.decided[name]
+    local is_over = most and (is_decided or (self.tries[name] or 0) >= most)
+    if not self:is_left(finding) and not is_over then found[#found + 1] = finding end
+  end
+  return found
+end
+
+--- The error that ends a run which has left something: its text is `text`, and a question without an answer comes
+--- before a refusal.
+function Agenda:failure(text)
+  local first
+  for _, one in ipairs(self.left) do
+    local asks = one.failure and one.failure.code == "answer.needed"
+    if one.failure and (not first or asks and first.code ~= "answer.needed") then first = one.failure end
+  end
+  first.message = text
+  return first
+end
+
+--- What is left, and why, as text.
+function Agenda:text()
+  local lines = {}
+  for index, one in ipairs(self.left) do
+    local why = one.failure and one.failure.message:gsub("\n", "\n    ") or "it waits for " .. one.other
+    lines[index] = ("  %s: %s"):format(one.name, why)
+  end
+  return table.concat(lines, "\n")
+end
+
+return M

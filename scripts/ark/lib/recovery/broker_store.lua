@@ -1,0 +1,167 @@
+-- The messages of a broker whose disk is lost: where a copy comes from, what that means for them, and the steps that
+-- put it into the new container.
+local answers = require "ark.lib.answers"
+local machine = require "local"
+local ops = require "ops"
+local settings = require "ark.recovery.settings"
+local site = require "ark.site"
+
+local M = {}
+
+-- What happens to messages, by the role of the lost broker and the source of its store.
+local LOSSES = {
+  primary = {
+    volume = "no message is lost", own = "no message is lost",
+    peer = "the last messages before the loss may be lost: those that the replica had not copied yet",
+    unfinished = "messages may be lost: all that the copy lacks, which may have been broken off",
+    nothing = "ALL messages of the group that nobody has fetched yet are lost",
+  },
+  replica = {
+    volume = "no message is lost", own = "no message is lost", peer = "no message is lost",
+    unfinished = "no message is lost if the primary comes back; else all that the copy lacks",
+    nothing = "no message is lost if the primary comes back, from which it copies them; else ALL of the group are",
+  },
+}
+
+--- What a restored store means for the messages, as text. `source`: "volume", "own" (the old container), "peer",
+--- "unfinished" (the new container of an earlier recovery) or "nothing".
+function M.loss(role, source) return LOSSES[role][source] end
+
+local function as_root(options)
+  options = options or {}
+  options.as_user, options.timeout = site.docker.as_user, settings.times.store
+  return options
+end
+
+-- An image may have an empty folder there, which is no store. The start of the archive is enough to see a first file.
+local HAS_FILES = [[
+test -n "$(docker cp "$0:$1" - 2>/dev/null | head -c 1048576 | tar -t -f - 2>/dev/null | sed -n 2p)"]]
+
+--- Whether a container, running or not, has a store with files.
+function M.is_in(on, container)
+  return on.ssh:read({ "sh", "-c", HAS_FILES, container, settings.broker_store }, as_root({ accept = { 0, 1 } }))
+    .exit_code == 0
+end
+
+-- Everything but the lock; the log of messages last, because the rest must not be ahead of it. tar ends with 1 if a
+-- file changed meanwhile.
+local PACK = 'cd "$0/.." && name=$(basename "$0") && { tar -c $(ls -d $name/* | grep -v -e "/lock$" -e "/commitlog$") '
+  .. '$(ls -d $name/commitlog 2>/dev/null) || test $? = 1; }'
+
+-- Complete under its name, or not there.
+local PACK_HERE = [[
+umask 077; mkdir -p "$(dirname "$0")" && docker exec "$1" sh -c "$2" "$3" >"$0.part" && mv "$0.part" "$0"]]
+
+-- Free bytes where a path is or will be. `read`: runs a command there.
+local FREE = 'p=$0; while [ ! -e "$p" ]; do p=$(dirname "$p"); done; df -Pk "$p"'
+
+local function free(read, path)
+  local result = read({ "sh", "-c", FREE, path })
+  return 1024 * (result.stdout:match("(%d+)%s+%d+%%%s") or error(answers.unexpected({ "df", "-Pk", path }, result), 0))
+end
+
+-- The copy is on the disk of the last broker that lives, on this machine and on the new one's.
+local function require_room(ctx, from, to, container)
+  local seen = ctx:fact("room for the copy", function()
+    local size = tonumber(from.ssh:read({ "docker", "exec", container, "du", "-sk", settings.broker_store },
+      as_root()).stdout:match("%d+")) * 1024
+    local least = math.huge
+    for _, on in ipairs { from, to } do
+      least = math.min(least, free(function(command) return on.ssh:read(command, as_root()) end, settings.work_folder))
+    end
+    return { size = size, least = math.min(least, free(machine.read, os.getenv("TMPDIR") or "/tmp")) }
+  end)
+  -- Half of what is free stays, because the broker goes on writing.
+  if seen.size * 2 > seen.least then
+    ctx:fail(("the store of %s has %s, and %s, %s or this machine has only %s free"):format(container,
+      ops.size_text(seen.size), from.name, to.name, ops.size_text(seen.least)))
+  end
+end
+
+--- Copies the store of a running broker to the machine of the new container, and returns the path of the copy. `from`,
+--- `to`: their machines; `peer`: the name of the running one. The copies are deleted at the end, whatever happens.
+function M.fetch(ctx, from, to, peer)
+  -- Another run may have left an older copy.
+  local file = ctx:fact("file for the copy", function()
+    return ("%s/%s-%d.tar"):format(settings.work_folder, peer, os.time())
+  end)
+  require_room(ctx, from, to, peer)
+  ctx:cleanup("delete the copies of the store", function()
+    for _, on in ipairs { from, to } do
+      on.ssh:run({ "rm", "-f", file, file .. ".part" }, { as_user = site.docker.as_user, repeatable = true })
+    end
+  end)
+  ctx:step("copy the store of " .. peer, {
+    done = function()
+      return from.ssh:exists(file, { as_user = site.docker.as_user }) ~= nil, file
+    end,
+    run = function()
+      from.ssh:run({ "sh", "-c", PACK_HERE, file, peer, PACK, settings.broker_store }, as_root({ repeatable = true }))
+    end,
+    timeout = settings.times.store,
+  })
+  if from.name == to.name then return file end
+  ctx:step(("bring the copy from %s to %s"):format(from.name, to.name), {
+    done = function()
+      local there = to.ssh:exists(file, { as_user = site.docker.as_user })
+      if not there then return false, "it is not there" end
+      local same = to.ssh:checksum(file, as_root()) == from.ssh:checksum(file, as_root())
+      return same, same and "it is there" or "it is incomplete"
+    end,
+    run = function()
+      local passing = machine.temp({ type = "file" })
+      from.ssh:get(file, passing, as_root())
+      to.ssh:mkdir(settings.work_folder, { mode = "0700", parents = true, as_user = site.docker.as_user })
+      to.ssh:put(passing, file, as_root({ mode = "0600" }))
+    end,
+    timeout = settings.times.store,
+  })
+  return file
+end
+
+--- Puts a store into the new container, which has not started yet. `container`: its name later, `name()`: its present
+--- one; `source`: {old}, the name of its old container, or {copy}, a path from M.fetch.
+function M.restore(ctx, to, container, name, source)
+  local into = settings.broker_store:match("^(.*)/")
+  ctx:step("restore the store in " .. container, {
+    run = function()
+      local command = source.old
+        and { "bash", "-c", 'set -o pipefail; docker cp "$0:$1" - | docker cp - "$2:$3"', source.old,
+          settings.broker_store, name(), into }
+        or { "sh", "-c", 'docker cp - "$1:$2" <"$0"', source.copy, name(), into }
+      to.ssh:run(command, as_root({ repeatable = true }))
+    end,
+    repeatable = true,
+    timeout = settings.times.store,
+  })
+end
+
+local FIRST_ENTRY = 'docker cp "$0:$1" - | head -c 10240 | tar -tv --numeric-owner -f - | head -n 1'
+
+--- "UID:GID" of the store in a container, running or not; nil and the problem if that is unknown.
+function M.owner_in(on, container)
+  local result = on.ssh:read({ "sh", "-c", FIRST_ENTRY, container, settings.broker_store }, as_root())
+  local user, group = result.stdout:match("^%S+ (%d+)/(%d+) ")
+  if user then return user .. ":" .. group end
+  return nil, ("the owner of the store in %s is unknown: %s"):format(container,
+    answers.unexpected({ "docker", "cp" }, result))
+end
+
+--- Gives the store to `owner`, because `docker cp` may have given its files to root. `on_host`: its path in a volume;
+--- nil: it is in the container, which has to run.
+function M.give_to(ctx, on, container, owner, on_host)
+  ctx:step("set the owner of the store in " .. container, {
+    run = function()
+      local command = { "chown", "-R", owner, on_host or settings.broker_store }
+      if on_host then
+        on.ssh:run(command, as_root({ repeatable = true }))
+      else
+        on:container(container):run(command, { as_user = "0", repeatable = true, timeout = settings.times.store })
+      end
+    end,
+    repeatable = true,
+    timeout = settings.times.store,
+  })
+end
+
+return M

@@ -1,0 +1,195 @@
+-- What the procedures of all components have in common: their parameters, the containers they are for, and new
+-- containers in the place of lost ones.
+local assumptions = require "ark.lib.assumptions"
+local kinds = require "ark.lib.recovery.kinds"
+local ops = require "ops"
+local other_nodes = require "ark.lib.recovery.other_nodes"
+local procedure = require "ops.procedure"
+local remake = require "ark.lib.recovery.remake"
+local run_scripts = require "ark.lib.run_scripts"
+local settings = require "ark.recovery.settings"
+local snapshot = require "ark.lib.snapshot"
+local survey = require "ark.lib.survey"
+local volumes = require "ark.lib.recovery.volumes"
+local worlds = require "ark.lib.recovery.world"
+local param = procedure.param
+
+local M = {}
+
+--- What recoveries use; http is for the site's own functions.
+M.USES = { docker = "destroy", ssh = "change", mysql = "change", zk = "observe", http = "change",
+  ["local"] = "observe" }
+
+M.FAULTS = { "software", "crash", "hardware" }
+M.FAULT_DOC = "what broke: the software, the host, or its disk with the data"
+
+-- Containers ----------------------------------------------------------------------------------------------------------
+
+-- Lost containers that belong to this host. One whose script names no host belongs where a person says.
+local function lost_here(ctx, world, containers, wanted)
+  local list, silent = {}, table.concat(world.swarm:silent(), ", ")
+  for _, container in ipairs(run_scripts.lost(world, containers) or {}) do
+    if container.host == world.machine.name or container.name == wanted and not container.host then
+      if not container.host and silent ~= "" then
+        ctx:fail(("%s may run on %s, where Docker does not answer: recover that first"):format(wanted, silent))
+      end
+      container.host = world.machine.name
+      list[#list + 1] = container
+    end
+  end
+  return list
+end
+
+local function by_place(one, other)
+  local place, other_place = select(2, kinds.of(one)), select(2, kinds.of(other))
+  if place ~= other_place then return place < other_place end
+  return one.name < other.name
+end
+
+-- The containers of a host that the procedure `name` is for, with what their engine knows of them, in the order of
+-- their recovery. `wanted`: only this one; `may_lack`: there may be none. Without a name those that were stopped on
+-- purpose are left out.
+local function find(ctx, world, name, wanted, may_lack)
+  local containers = survey.containers(world.swarm)
+  -- What an engine does not list counts as lost, so it has to answer. A host for databases alone has none.
+  if not world.swarm.answered[world.machine.name] and world.swarm.units[world.machine.name] ~= "none" then
+    ctx:fail(("Docker on %s does not answer; ark.recovery.host brings it back"):format(world.machine.name))
+  end
+  local of_host, found, other = survey.select(containers, { host = world.machine.name }), {}, nil
+  for _, container in ipairs(lost_here(ctx, world, containers, wanted)) do of_host[#of_host + 1] = container end
+  for _, container in ipairs(of_host) do
+    local own = kinds.of(container)
+    if container.name == wanted and own ~= name then other = own end
+    local is_meant = container.name == wanted or not wanted and not container.is_kept
+    if own == name and is_meant then found[#found + 1] = container end
+  end
+  if other then
+    ctx:refuse(("%s is for the procedure ark.recovery.%s"):format(wanted, other))
+  elseif #found == 0 and not may_lack then
+    ctx:refuse(("%s has no container %s"):format(world.machine.name, wanted or "that ark.recovery." .. name
+      .. " is for"), #of_host .. " containers are there")
+  end
+  table.sort(found, by_place)
+  local described, list = ops.each(found, {}, function(container)
+    return container.is_gone and container or snapshot.describe(world.swarm, container)
+  end), {}
+  for index in ipairs(found) do
+    local container = described[index].value
+    if wanted or container.running or container.policy ~= "no" then list[#list + 1] = container end
+  end
+  return list
+end
+
+-- New containers ------------------------------------------------------------------------------------------------------
+
+-- The data of a lost node is on the others only while they are well. New nodes without data that make a quorum would
+-- even have the last one drop its data. What is in a volume is not lost.
+local function require_others(ctx, world, container)
+  if not settings.replicated[container.component] then return end
+  local bad = ctx:fact("other nodes that are not well", function()
+    return volumes.has_data(world.machine, container) and {} or other_nodes.unwell(world, container)
+  end)
+  if #bad > 0 then
+    ctx:fail(("%s is not made anew while %s is not well: together they may have the only copy of some data")
+      :format(container.name, table.concat(bad, ", ")))
+  end
+end
+
+-- A new container with the same name and address, and what could be saved of the data.
+local function replace(ctx, world, container, about)
+  if not about.can_be_remade then
+    ctx:fail(("%s has no container %s, and the guide has no procedure that makes one"):format(world.machine.name,
+      container.name))
+  end
+  container.mounts = ctx:fact("its volumes", function() return remake.volumes(ctx, world, container) end)
+  require_others(ctx, world, container)
+  local kept = remake.make(ctx, world, container, about.grace or world.grace, {
+    prepare = about.prepare and function() return about.prepare(ctx, world, container) end,
+    restore = about.restore and function(...) about.restore(ctx, world, container, ...) end,
+  })
+  about.recover(ctx, world, container, "hardware")
+  if about.after then about.after(ctx, world, container) end
+  remake.discard(ctx, world, container, kept)
+end
+
+-- What a container raises that does not come back, although its engine answers.
+local NOT_WELL = { "procedure.goal", "procedure.failed", "docker.server", "docker.conflict" }
+
+-- After a crash a container may be damaged.
+local function recover_after_crash(ctx, world, container, about)
+  local _, failure = ctx:try("as it is", function() about.recover(ctx, world, container, "crash") end, NOT_WELL)
+  if not failure then return end
+  if not about.can_be_remade or container.class == "database" then ctx:fail(failure.message) end
+  local differs = ctx:fact("differences from its run script", function()
+    local text, problem = ops.try(function() return remake.differences(ctx, world, container) end,
+      { "procedure.failed" })
+    return text or { problem = problem.message }
+  end)
+  if type(differs) == "table" then ctx:fail(("%s\n%s"):format(failure.message, differs.problem)) end
+  local answer = ctx:choose("make it anew", {
+    text = ("%s on %s does not come back: %s\nMake it anew from its run script? The old one is kept beside it.%s")
+      :format(container.name, world.machine.name, failure.message, differs == "" and ""
+      or " It differs from the script: " .. differs .. "."),
+    choices = { "make it anew", "leave it" },
+    assume = "leave it",
+  })
+  if answer == "leave it" then ctx:fail(failure.message) end
+  ctx:group("new container", function() replace(ctx, world, container, about) end)
+end
+
+local function recover(ctx, world, container, fault, about)
+  if container.is_gone and not about.takes_lost or fault == "hardware" and about.is_moved then
+    replace(ctx, world, container, about)
+  elseif fault == "crash" and not container.is_gone then
+    recover_after_crash(ctx, world, container, about)
+  else
+    about.recover(ctx, world, container, fault)
+  end
+end
+
+--- Defines the procedure of a component. `about`:
+---   name           its name, without "ark.recovery."
+---   summary, source
+---   recover        called as recover(ctx, world, container, fault) for each container
+---   of_host        optional; called as of_host(ctx, world, fault) first, unless a container is named
+---   assumes        optional; ids of ark.lib.assumptions that are checked on the host first
+---   can_be_remade  whether a container may be made anew from its run script
+---   is_moved       whether lost hardware also means a new container where the old one is still there
+---   takes_lost     whether `recover` itself takes containers that are gone
+---   grace          time to exit for an old container; default is that of the world
+---   prepare        optional, for containers with data: called as prepare(ctx, world, container) before one is replaced
+---   restore        optional; called as restore(ctx, world, container, prepared, kept, name) when the new one is there.
+---                  See ark.lib.recovery.remake
+---   after          optional; called as after(ctx, world, container) when the new one is well
+function M.define(about)
+  return procedure.define {
+    summary = about.summary,
+    source = about.source,
+    api = 1,
+    params = {
+      target = param.host { doc = "its host" },
+      container = param.string { optional = true, doc = "one container; default is all of this kind on the host" },
+      fault = param.choice { choices = M.FAULTS, default = "software", doc = M.FAULT_DOC },
+    },
+    uses = M.USES,
+    run = function(ctx, p)
+      local world = worlds.of_host(ctx, p.target)
+      world.only_container = p.container
+      assumptions:require(ctx, world, { "settings", unpack(about.assumes or {}) })
+      local whole_host = about.of_host ~= nil and not p.container
+      if whole_host then about.of_host(ctx, world, p.fault) end
+      local containers = ctx:fact("containers", function()
+        return find(ctx, world, about.name, p.container, whole_host)
+      end)
+      for _, container in ipairs(containers) do
+        if #containers == 1 then
+          recover(ctx, world, container, p.fault, about)
+        else
+          ctx:group(container.name, function() recover(ctx, world, container, p.fault, about) end)
+        end
+      end
+    end,
+  }
+end
+
+return M

@@ -1,0 +1,153 @@
+-- Business databases: MySQL servers on the hosts themselves, in pairs that the platform's own database lists. Changes
+-- nothing by itself.
+local database_server = require "ark.lib.recovery.database_server"
+local mysql = require "mysql"
+local ops = require "ops"
+local secret = require "ops.secret"
+local settings = require "ark.recovery.settings"
+local site = require "ark.site"
+local worlds = require "ark.lib.recovery.world"
+
+local M = {}
+
+-- The list -----------------------------------------------------------------------------------------------------------
+
+local LIST = ("SELECT instance_id, host_name, ip, port, role FROM %s.dbfree_instance_list "
+  .. "ORDER BY instance_id, ip, port"):format(settings.platform_database.schema)
+
+--- The question for the list, which ark.lib.survey can ask along with the state of its databases.
+M.MORE = { [settings.platform_database.pair] = database_server.command(LIST) }
+
+--- The server of the platform's database: a `database_server` that only reads; nil and why there is none. The read-only
+--- side has the list, too. `databases`: from ark.lib.survey. `listed` has the list, if that was asked for.
+function M.platform(world, databases)
+  for _, pair in ipairs(databases) do
+    if pair.name == settings.platform_database.pair then
+      local found = pair.writable
+      for _, side in ipairs(pair.sides) do found = found or side.role and side end
+      if found then
+        local server, said = database_server.in_container(world, found), found.said
+        server.listed = said and said.exit_code == 0 and database_server.rows(said.stdout) or nil
+        return server
+      end
+      return nil, ("no side of %s answers; recover it first"):format(pair.name)
+    end
+  end
+  return nil, "the site has no database " .. settings.platform_database.pair
+end
+
+local function host_of(world, row)
+  for _, machine in ipairs(world.machines) do
+    if machine.address == row.ip or machine.name == row.host_name then return machine.name end
+  end
+  return nil
+end
+
+--- All instances, as the platform lists them: {pair, host, address, port, role}. `role` is "master" or "slave". `host`
+--- is nil if the inventory lacks it. For an output of another format the list is empty, and a second result says so.
+function M.list(world, platform)
+  local list, rows = {}, platform.listed or platform.query(LIST)
+  local unknown = "the platform's list of business databases has an unknown format; see ark.doctor"
+  if rows.is_unknown then return {}, unknown end
+  for _, row in ipairs(rows) do
+    if not (row.instance_id and row.ip and row.role and tonumber(row.port)) then return {}, unknown end
+    list[#list + 1] = {
+      pair = row.instance_id, host = host_of(world, row), address = row.ip, port = tonumber(row.port),
+      role = row.role,
+    }
+  end
+  return list
+end
+
+--- What ADHA has written since yesterday about instances, the latest first: a list of texts.
+function M.switches(platform, instances)
+  local names, lines = {}, {}
+  for index, one in ipairs(instances) do
+    names[index] = ("'%s:%d'"):format(one.address:gsub("[^%w.:-]", ""), one.port)
+  end
+  for _, row in ipairs(platform.query(("SELECT objName, gmt_create, runMesg FROM %s.adha_switch_log WHERE objName IN "
+    .. "(%s) AND gmt_create >= NOW() - INTERVAL 1 DAY ORDER BY gmt_create DESC LIMIT 20"):format(
+    settings.platform_database.schema, table.concat(names, ", ")))) do
+    lines[#lines + 1] = ("%s %s: %s"):format(row.gmt_create, row.objName, row.runMesg)
+  end
+  return lines
+end
+
+-- One server ---------------------------------------------------------------------------------------------------------
+
+--- Whether the inventory has the account for the business databases of a host.
+function M.has_account(host) return host.vars.dbnode_user ~= nil end
+
+local function connect(world, instance)
+  local machine = worlds.machine(world, instance.host)
+  local vars = machine.host.vars
+  return mysql.connect({
+    host = "127.0.0.1", port = instance.port, user = vars.dbnode_user,
+    password = vars.dbnode_password and secret.from(vars.dbnode_password), via = machine.ssh,
+    connect_timeout = settings.times.connect,
+  })
+end
+
+--- Whether the data of an instance is on its host.
+function M.has_data(world, instance)
+  local folder = settings.instance_data:gsub("PORT", tostring(instance.port))
+  return worlds.machine(world, instance.host).ssh:exists(folder, { as_user = site.docker.as_user }) ~= nil
+end
+
+--- The name of an instance, for messages and rebuilds.
+function M.name(instance) return ("%s:%d"):format(instance.host, instance.port) end
+
+-- The state of replication in the form of ark.lib.answers.
+local function replication(status)
+  if not status then return nil end
+  local failure = status.applier_error or status.io_error
+  return {
+    from = ("%s:%d"):format(status.primary_host, status.primary_port), io = status.io == "running",
+    connecting = status.io == "connecting", sql = status.applier == "running", lag = status.lag,
+    errno = failure and failure.errno, error = failure and failure.message, log = status.applied.file,
+    position = status.applied.position,
+  }
+end
+
+-- Errors that show that no server runs there. All others, such as a full list of connections, do not tell.
+local DOWN = { ["mysql.unreachable"] = true, ["mysql.lost"] = true, ["ssh.channel"] = true }
+
+-- In the form of ark.lib.survey, with `is_unknown` if nothing can be said of the server; `container` is the name that
+-- messages show.
+local function look(db, instance)
+  local side = { host = instance.host, container = "mysqld " .. instance.port, container_runs = true,
+    server_runs = false }
+  local row, failure = ops.try(function()
+    local row = db:one("SELECT @@global.read_only AS read_only")
+    row.replication = replication(db:replica_status())
+    return row
+  end, { "mysql.*", "ssh.*" })
+  if failure then
+    side.is_unknown = not DOWN[failure.code]
+    side.error = side.is_unknown and "it cannot be asked: " .. failure.message or "its server does not answer"
+    return side
+  end
+  side.server_runs, side.replication = true, row.replication
+  side.role = tostring(row.read_only) == "0" and "RW" or "RO"
+  return side
+end
+
+--- The server of an instance, as ark.lib.recovery.database_server describes it.
+function M.server(world, instance)
+  local db = connect(world, instance)
+  local function run(statement) db:execute(statement, nil, { repeatable = true }) end
+  return {
+    name = M.name(instance),
+    look = function() return look(db, instance) end,
+    query = function(sql, timeout) return db:query(sql, nil, { timeout = timeout }) end,
+    start = function() db:start_replica() end,
+    stop = function() db:stop_replica() end,
+    set = function(name, value) db:set_global(name, tonumber(value) or value) end,
+    start_until = function(log, position)
+      run(("START SLAVE UNTIL MASTER_LOG_FILE = '%s', MASTER_LOG_POS = %d"):format(log, position))
+    end,
+    close_gaps = function() run(database_server.CLOSE_GAPS) end,
+  }
+end
+
+return M

@@ -1,0 +1,132 @@
+-- Steps that bring a container back: it is started, or restarted if its probe fails.
+local container_steps = require "ark.lib.container_steps"
+local settings = require "ark.recovery.settings"
+local site = require "ark.site"
+
+local M = {}
+
+--- What is wrong with a container: {is, seen}. `is` is "gone", "paused", "stopped", "failing", "unknown" or "well".
+function M.look(world, container)
+  local runs, state = world.machine:runs(container.name)
+  if state == "gone" or state == "paused" then return { is = state, seen = "it is " .. state } end
+  -- One that Docker starts again and again has to be stopped first.
+  if not runs then return { is = state == "restarting" and "failing" or "stopped", seen = "it is " .. state } end
+  local well, seen, is_unknown = container_steps.is_well(world.machine, container, settings.labels.port)
+  return { is = well and "well" or is_unknown and "unknown" or "failing", seen = seen }
+end
+
+-- Starts the server of a container whose start does not include it.
+local function serve(ctx, world, container)
+  local command = site.commands.after_start[container.component]
+  if not command then return end
+  ctx:step("start the server in " .. container.name, {
+    run = function() world.machine:container(container.name):run(command, { repeatable = true }) end,
+  })
+end
+
+local function start(ctx, world, container)
+  container_steps.start(ctx, world.machine, container)
+  serve(ctx, world, container)
+end
+
+--- Stops and starts a container: two steps, because a restart cannot be sent twice. `needed`: whether it still has to
+--- be restarted, a boolean and what was seen; default is yes.
+function M.restart(ctx, world, container, grace, needed)
+  ctx:group("restart " .. container.name, function()
+    ctx:step("stop " .. container.name, {
+      done = function()
+        local runs, state = world.machine:runs(container.name)
+        if not runs then return state ~= "restarting", state end
+        if not needed then return false, state end
+        local is_needed, seen = needed()
+        return not is_needed, seen
+      end,
+      run = function() world.machine:container(container.name):stop({ grace = grace }) end,
+    })
+    start(ctx, world, container)
+  end)
+end
+
+-- How often a container is looked at that has ended, until its start counts as failed.
+local MOST_LOOKS = 3
+
+-- Why a container does not run any more: its exit code and the engine's reason.
+local function why_ended(world, container)
+  local status = world.machine:container(container.name):status()
+  return ("exit code %s%s"):format(status.exit_code or "unknown", status.oom_killed and ", out of memory"
+    or status.error and status.error ~= "" and ", " .. status.error or "")
+end
+
+--- Waits until a container is well. Gives up early if it has ended. `look`: see M.revive.
+function M.await(ctx, world, container, look)
+  local looks = 0
+  ctx:step(container.name .. " is well", {
+    done = function()
+      local state = (look or M.look)(world, container)
+      looks = state.is == "stopped" and looks + 1 or 0
+      if looks > MOST_LOOKS then
+        ctx:fail(("%s on %s was started and has ended again; `docker logs` there says why"):format(container.name,
+          world.machine.name), why_ended(world, container))
+      end
+      return state.is == "well", state.seen
+    end,
+    run = function() end,
+    timeout = site.times.start,
+  })
+end
+
+local function unpause(ctx, world, container)
+  ctx:step("unpause " .. container.name, {
+    done = function()
+      local state = world.machine:container_state(container.name)
+      return state ~= "paused", state
+    end,
+    run = function() world.machine:container(container.name):unpause() end,
+    -- A container that is not paused any more is not unpaused again.
+    repeatable = true,
+  })
+end
+
+--- Brings a container back. `options`:
+---   grace     time to exit; default is that of the world
+---   look      says what is wrong at first, as M.look does, which is the default
+---   settled   the same for one that was started; default is M.look
+--- Returns false if nothing was wrong.
+function M.revive(ctx, world, container, options)
+  options = options or {}
+  local look, settled = options.look or M.look, options.settled or M.look
+  local state = ctx:fact("state of " .. container.name, function()
+    local now = look(world, container)
+    return now.is ~= "unknown" and now or ctx:fail(("the state of %s is unknown: %s"):format(container.name, now.seen))
+  end)
+  if state.is == "well" then
+    ctx:log(("%s on %s is well: %s"):format(container.name, world.machine.name, state.seen))
+    return false
+  end
+  if state.is == "gone" then
+    ctx:fail(("%s has no container %s any more"):format(world.machine.name, container.name))
+  end
+  if state.is == "paused" then
+    unpause(ctx, world, container)
+    state = ctx:fact("state of " .. container.name .. " after its pause", function()
+      return settled(world, container)
+    end)
+  end
+  if state.is == "stopped" then
+    start(ctx, world, container)
+    state = ctx:fact("state of " .. container.name .. " after its start", function()
+      return settled(world, container)
+    end)
+  end
+  if state.is == "failing" then
+    -- It may have come back by itself meanwhile.
+    M.restart(ctx, world, container, options.grace or world.grace, function()
+      local now = look(world, container)
+      return now.is ~= "well", now.seen
+    end)
+  end
+  M.await(ctx, world, container, settled)
+  return true
+end
+
+return M

@@ -1,0 +1,237 @@
+-- Steps that upgrade a config database: back it up, run the vendor's SQL, wait for the other server.
+local config_db = require "hotdb.lib.config_db"
+local machine = require "local"
+local mysql = require "mysql"
+local ops = require "ops"
+local patience = require "hotdb.lib.patience"
+local site = require "hotdb.site"
+local sql_effects = require "hotdb.lib.sql_effects"
+local sql_files = require "hotdb.lib.sql_files"
+local sql_scope = require "hotdb.lib.sql_scope"
+
+local M = {}
+
+--- Finds the config database of a program and checks it: writable, and level with its partner. `options`:
+---   from      the version that runs
+---   manager   a function that returns the `hotdb.manager` of a running node, which tells the server in use; nil: the
+---             first server that the configuration names
+--- Returns {db, name, database}: the `hotdb.lib.config_db`, and the name of the server to change.
+function M.find(ctx, program, options)
+  local db = config_db.open(program, options.from)
+  local name = ctx:fact("config database in use", function()
+    local found, problem = db:in_use(options.manager and options.manager())
+    return found or ctx:refuse("the config database in use was not found", problem)
+  end)
+  ctx:require("the config database is writable", function() return db:is_writable(name) end)
+  ctx:require("the config databases are level", function()
+    return patience.look(site.times.lag, function() return db:is_level() end)
+  end)
+  return { db = db, name = name, database = db.database }
+end
+
+--- Reads SQL files of this machine, as `sql_files.read` does. A resume refuses files that were edited meanwhile,
+--- because a person has signed what was in them.
+function M.read_files(ctx, paths)
+  local files = sql_files.read(paths)
+  local known = ctx:fact("checksums of the SQL files", function()
+    local sums = {}
+    for i, path in ipairs(paths) do sums[i] = machine.checksum(path) end
+    return sums
+  end)
+  for i, path in ipairs(paths) do
+    if machine.checksum(path) ~= known[i] then
+      ctx:refuse(path .. " was edited since the run began; put it back, or abandon the run and begin again")
+    end
+  end
+  return files
+end
+
+--- Checks that SQL files lead from one version to the other without a gap, and that they are for this database. A
+--- person confirms what their names do not tell. `files`: from `sql_files.read`.
+function M.check_files(ctx, target, files, from, to)
+  local names = {}
+  for _, file in ipairs(files) do
+    if names[file.name] then ctx:refuse("two SQL files have the name " .. file.name .. "; rename one of them") end
+    names[file.name] = true
+  end
+  local complete, seen = sql_files.are_complete(files, from, to)
+  if complete == false then ctx:refuse("the SQL files do not lead to the new version without a gap", seen) end
+  if complete == nil then
+    ctx:confirm("SQL files", {
+      text = ("From %s to %s: %s. Do the vendor's notes ask for exactly these files, in this order: %s?"):format(
+        from, to, seen, M.names(files)),
+    })
+  end
+  ctx:require("the SQL files are for " .. target.database, function()
+    local stays_inside, other = sql_scope.stays_inside(files, target)
+    if not stays_inside then return false, other end
+    return sql_effects.fit(files, target.db:tables(target.name))
+  end)
+  ctx:require("no SQL file has run before", function()
+    return sql_effects.are_new(files, target.db, target.name)
+  end)
+end
+
+-- The programs that dumps and restores need.
+local HAS_CLIENTS = "{ command -v mysqldump || command -v mariadb-dump; } && "
+  .. "{ command -v mysql || command -v mariadb; }"
+
+--- Whether the host of a program has the clients for dumps and restores. Returns a boolean and what was seen.
+function M.has_clients(program)
+  local found = program.machine.ssh:read({ "sh", "-c", HAS_CLIENTS }, { accept = "any" }).exit_code == 0
+  return found, found and "both are there" or program.name .. " needs the programs mysql and mysqldump"
+end
+
+--- Checks what a dump needs, before anything is stopped for it: the programs on the host, and the account's rights.
+function M.check_dump(ctx, target, program)
+  ctx:require(target.database .. " can be dumped", function()
+    local has_clients, seen = M.has_clients(program)
+    if not has_clients then return false, seen end
+    return target.db:may_dump(target.name)
+  end)
+end
+
+--- The names of files as text; "none" for an empty list.
+function M.names(files)
+  local names = {}
+  for i, file in ipairs(files) do names[i] = file.name end
+  return #names > 0 and table.concat(names, ", ") or "none"
+end
+
+--- Refuses files that running nodes would not survive, by `hotdb.lib.sql_rule`. `verdicts`: from `sql_files.judge`.
+--- `allowed`: statements that a person has excepted, each as "FILE:LINE". Asks nobody, so a fact can call it.
+function M.refuse_by_rule(ctx, verdicts, allowed)
+  local refused = sql_files.select(verdicts, "refused", allowed)
+  if #refused == 0 then return end
+  ctx:refuse(("running nodes do not survive these SQL files; upgrade with --downtime, or except single statements with "
+    .. "--allow FILE:LINE:\n%s"):format(sql_files.text(refused)))
+end
+
+--- Refuses such files, and asks about those that may disturb running nodes.
+function M.check_rule(ctx, verdicts, allowed)
+  M.refuse_by_rule(ctx, verdicts, allowed)
+  local asked = sql_files.select(verdicts, "ask", allowed)
+  if #asked == 0 then return end
+  ctx:confirm("SQL that may disturb running nodes", {
+    text = ("Nodes of the old version run on while this is in the config database:\n%s\nDo they work with that?")
+      :format(sql_files.text(asked)),
+  })
+end
+
+--- Calls `body`, which starts nodes or moves the service between them: they need config databases that are level.
+function M.while_level(ctx, target, body)
+  return ctx:guard("the config databases are level", function()
+    -- Nodes that run write to them, so they may be behind for a moment.
+    return patience.look(site.times.lag, function() return target.db:is_level() end)
+  end, body)
+end
+
+--- Dumps the database to a file on the program's host. Returns {path, step, tables, fingerprint}: the file, the step
+--- whose value is {result = DumpResult}, and what the database has in it now.
+function M.back_up(ctx, target, program, from)
+  local path = ctx:fact("dump", function()
+    local base = ("%s/%s-%s"):format(site.work_folder, target.database, from)
+    local number = 1
+    while program.machine:exists(("%s-%d.sql"):format(base, number)) do number = number + 1 end
+    return ("%s-%d.sql"):format(base, number)
+  end)
+  local before = ctx:fact("schema before", function()
+    return { tables = target.db:tables(target.name), fingerprint = target.db:fingerprint(target.name) }
+  end)
+  local step = ctx:step("back up " .. target.database, {
+    run = function()
+      program.machine:make_work_folder()
+      -- A plan would end at the bare result, whose type it does not know.
+      return { result = mysql.dump(target.db.servers[target.name], path) }
+    end,
+    timeout = "1h",
+    undo = function() end,
+  })
+  return { path = path, step = step, tables = before.tables, fingerprint = before.fingerprint }
+end
+
+-- A dump does not drop the tables that a failed upgrade has added.
+local function drop_added(target, dump)
+  local had, added = {}, {}
+  for _, name in ipairs(dump.tables) do had[name] = true end
+  for _, name in ipairs(target.db:tables(target.name)) do
+    if not had[name] then added[#added + 1] = "`" .. name:gsub("`", "``") .. "`" end
+  end
+  if #added == 0 then return end
+  target.db.servers[target.name]:execute("DROP TABLE IF EXISTS " .. table.concat(added, ", "), nil,
+    { repeatable = true })
+end
+
+--- Where `restore` keeps what was there before.
+function M.copy_of(dump) return dump.path .. ".rolled-back" end
+
+--- Puts the database back to its dump, from `back_up`, and waits until the others have it. What was there is dumped
+--- beside it. Call it in a step or an `undo`, when no node runs. `is_whole`: all SQL has run, so clients may have
+--- defined something since.
+function M.restore(target, dump, is_whole)
+  local server, result = target.db.servers[target.name], dump.step.value.result
+  -- An undo that is resumed comes by here again, when the database is restored already.
+  if not target.db.program.machine:exists(M.copy_of(dump)) then
+    -- A half-done upgrade may have left what cannot be dumped, and the old state matters more.
+    local _, failure = ops.try(function() mysql.dump(server, M.copy_of(dump)) end, { "mysql.dump" })
+    if failure and is_whole then error(failure, 0) end
+  end
+  mysql.restore(server, dump.path, { size = result.size, sha256 = result.sha256, repeatable = true })
+  drop_added(target, dump)
+  if target.db:fingerprint(target.name) ~= dump.fingerprint then
+    error(("%s was restored from %s, but its tables are not as before; compare them with the dump"):format(
+      target.db:shown(target.name), dump.path), 0)
+  end
+  -- A node starts only then.
+  ops.wait_until(function() return target.db:is_level() end,
+    { timeout = site.times.config_db_level, what = "the other config databases" })
+end
+
+-- The mysql client on the program's host runs a file: so its result is known even if this machine fails meanwhile, and
+-- no file runs twice. `mysql.restore` takes files with this end only.
+local LAST_LINE = "\n-- Dump completed: this line was added to the vendor's file\n"
+
+local function run_file(ctx, target, file, dump)
+  local path = site.work_folder .. "/" .. file.name
+  target.db.program.machine.ssh:write_file(path, file.sql .. LAST_LINE, { mode = "0600" })
+  local _, failure = ops.try(function() return mysql.restore(target.db.servers[target.name], path) end,
+    { "mysql.restore" })
+  if not failure then return end
+  ctx:fail(("%s failed in %s, and what is behind that was not run: %s. If the statement is wrong, send the vendor this "
+    .. "message and the dump %s"):format(file.name, target.db:shown(target.name), failure.detail.message, dump.path))
+end
+
+--- Runs the files, each in a step of its own. The server commits each change of a table at once, so a file that failed
+--- is never run again. `dump`: from `back_up`. `options`:
+---   keep          a rollback leaves the changes, because nodes run: the old version works with them
+---   may_restore   called before a rollback restores the database; raises if something works with it
+function M.apply(ctx, target, files, dump, options)
+  options = options or {}
+  local is_whole = false
+  for i, file in ipairs(files) do
+    ctx:step("run " .. file.name, {
+      run = function() run_file(ctx, target, file, dump) end,
+      verify = function() return sql_effects.are_there(file, target.db, target.name) end,
+      -- The undo of the first file comes last and restores everything.
+      undo = not options.keep and function()
+        if i > 1 then return end
+        if options.may_restore then options.may_restore() end
+        M.restore(target, dump, is_whole)
+      end or nil,
+      timeout = "1h",
+    })
+  end
+  is_whole = true
+end
+
+--- Waits until the other config databases have what was changed.
+function M.await_others(ctx, target)
+  if #target.db.names == 1 then return end
+  ctx:step("the config databases are level", {
+    done = function() return target.db:has_tables(target.db:fingerprint(target.name)) end,
+    run = function() end,
+    timeout = site.times.config_db_level,
+  })
+end
+
+return M

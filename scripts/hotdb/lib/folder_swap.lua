@@ -1,0 +1,296 @@
+-- Replaces the folder of a program by that of a new package. The old folder stays beside it, and a rollback puts it
+-- back.
+local carry_over = require "hotdb.lib.carry_over"
+local java = require "hotdb.lib.java"
+local licences = require "hotdb.lib.licence"
+local this_machine = require "local"
+local ops = require "ops"
+local package_file = require "hotdb.lib.package_file"
+local packages = require "hotdb.lib.package"
+local precondition = require "hotdb.lib.precondition"
+local program_steps = require "hotdb.lib.program_steps"
+local secrets = require "hotdb.lib.secrets"
+local site = require "hotdb.site"
+local text = require "ops.text"
+
+local M = {}
+
+local function has_space(machine, path, needed)
+  local free = machine:free_space(path)
+  return free >= needed, ("%s has %s free for %s; %s are needed"):format(machine.name, ops.size_text(free), path,
+    ops.size_text(needed))
+end
+
+-- Whether the login owns a folder, or can make it.
+local CAN_USE = [[
+if test -e "$1"; then exec test -O "$1"; fi
+while ! test -e "$1"; do set -- "$(dirname "$1")"; done
+test -w "$1"]]
+
+-- From one version on, programs run on a Java that the site has to install first.
+local function check_java(ctx, program, package, from)
+  if packages.has("java_8", from) or not packages.has("java_8", package.version) then return end
+  java.require_8(ctx, program.machine)
+end
+
+-- A new default for JAVA_BIN may not exist on this host.
+local function check_default_java(ctx, program, list)
+  for _, item in ipairs(list) do
+    if item.key == "JAVA_BIN" and item.decision == "new" and type(item.result) == "string"
+      and item.result ~= item.live then
+      local version, seen = java.version(program.machine, item.result)
+      precondition.check(ctx, program.name .. " has the Java of the new start script", version ~= nil, seen)
+    end
+  end
+end
+
+--- Checks before anything is changed: the work folder, room on the disk, no folder in the way, and Java. `from`: the
+--- version that runs.
+function M.check(ctx, program, package, from)
+  local machine, old = program.machine, program:old_folder(from)
+  ctx:require(("the login can write to the work folder on %s"):format(program.name), function()
+    local result = machine.ssh:read({ "sh", "-c", CAN_USE, "sh", site.work_folder }, { accept = { 0, 1 } })
+    return result.exit_code == 0, site.work_folder .. (result.exit_code == 0 and " is its own, or can be made"
+      or " belongs to another user; delete it, or log in as that user")
+  end)
+  ctx:require(("%s has room for the new %s"):format(program.name, program.title), function()
+    local holds, seen = has_space(machine, site.work_folder, package.size)
+    if not holds then return holds, seen end
+    return has_space(machine, site.root, package.unpacked_size)
+  end)
+  ctx:require(("no folder is in the way on %s"):format(program.name), function()
+    local is_there = machine:exists(old)
+    return not is_there, old .. (is_there and " exists, and the old version is to be moved there; rename or delete it"
+      or " is free")
+  end)
+  if program.kind == "node" or program.kind == "platform" then check_java(ctx, program, package, from) end
+end
+
+--- Compares the settings of a program with those of the new package, and asks a person about each conflict. `from`: the
+--- version that runs. `old_package`: the untouched package of that version; nil: the comparison has two sides only.
+--- Returns what `differences` and `replace` take; its `list` is that of `hotdb.lib.carry_over`.
+function M.compare(ctx, program, package, from, old_package)
+  local settings = { from = from, package = package, old_package = old_package, answers = {} }
+  function settings.texts()
+    return { old = old_package and package_file.texts(old_package), live = program:texts_before(from),
+      new = package_file.texts(package) }
+  end
+  settings.list = ctx:fact(("settings of the %s on %s"):format(program.title, program.name), function()
+    local list = carry_over.compare(program.kind, settings.texts(), { from = from, to = package.version })
+    check_default_java(ctx, program, list)
+    return list
+  end)
+  for _, item in ipairs(settings.list) do
+    if item.decision == "ask" then
+      settings.answers[carry_over.name(item)] = ctx:choose(("%s on %s"):format(carry_over.name(item), program.name), {
+        text = ("%s on %s: the site has %s, version %s has %s (%s). Keep the site's value (live), or take the new one "
+          .. "(new)?"):format(carry_over.name(item), program.name, M.shown(item.live), package.version,
+          M.shown(item.new_default), item.reason),
+        choices = { "live", "new" },
+        assume = "live",
+      })
+    end
+  end
+  return settings
+end
+
+--- A value of the comparison as text.
+function M.shown(value)
+  if value == nil then return "none" end
+  return type(value) == "table" and value.expression or ("%q"):format(value)
+end
+
+-- The files of the new version with the site's settings in them.
+local function results(program, settings, texts)
+  return carry_over.apply(program.kind, texts, settings.list, settings.answers)
+end
+
+--- The text that `replace` will write to a file; nil: the folder has been replaced. For plans, which still read the old
+--- file after that step.
+function M.pending_text(program, settings, file)
+  if program.machine:exists(program:old_folder(settings.from)) then return nil end
+  return results(program, settings, settings.texts())[file]
+end
+
+-- A text as people compare it: without passwords, and with the same ends of lines.
+local function readable(content) return secrets.hide((content:gsub("\r\n", "\n"))) end
+
+--- What changes in the settings, as one text for people: a difference for each file, without passwords, and what has to
+--- be compared by hand. Empty: nothing changes.
+function M.differences(program, settings)
+  local texts, parts = settings.texts(), {}
+  local written = results(program, settings, texts)
+  for _, about in ipairs(site.settings[program.kind]) do
+    local before, after = texts.live[about.file], written[about.file]
+    if before and after then
+      local difference = text.diff(readable(before), readable(after), {
+        before_name = program:path(about.file), context = 0,
+        after_name = about.file .. " of " .. settings.package.version,
+      })
+      if difference ~= "" then parts[#parts + 1] = (difference:gsub("\n$", "")) end
+    end
+  end
+  for _, item in ipairs(settings.list) do
+    if item.decision == "by hand" then
+      parts[#parts + 1] = ("by hand%s: %s: %s"):format(item.has_step and " (the run waits for it before the start)"
+        or "", carry_over.name(item), item.reason)
+    end
+  end
+  return table.concat(parts, "\n")
+end
+
+-- Steps --------------------------------------------------------------------------------------------------------------
+
+local function copy(ctx, program, package, undo)
+  local path = site.work_folder .. "/" .. package.name
+  ctx:step(("copy the package to %s"):format(program.name), {
+    run = function()
+      package_file.require_same(package)
+      program.machine:make_work_folder()
+      program.machine.ssh:put(package.path, path)
+    end,
+    undo = undo(function() program.machine:run({ "rm", "-f", path }, { repeatable = true }) end),
+    timeout = "1h",
+  })
+  return path
+end
+
+local function shell(program, line, ...)
+  program.machine:run({ "sh", "-euc", line, "sh", ... }, { repeatable = true, timeout = "10m" })
+end
+
+-- Each of the commands does nothing if it is done already. `mv -T` never moves a folder into another one.
+local MOVE_ASIDE = '[ -e "$2" ] || mv -T "$1" "$2"'
+local MOVE_BACK = '[ ! -e "$2" ] || mv -T "$2" "$1"'
+-- The folder appears with all that is in it. Arguments: the folder, the package, its top folder.
+local UNPACK = [[
+[ ! -e "$1" ] || exit 0
+rm -rf "$1.new"
+mkdir "$1.new"
+tar --no-same-owner -xf "$2" -C "$1.new"
+mv -T "$1.new/$3" "$1"
+rm -rf "$1.new" "$2"]]
+-- What a failed version has logged is kept.
+local PUT_AWAY = 'rm -rf "$1.new"; [ ! -e "$1" ] || { rm -rf "$1_failed"; mv -T "$1" "$1_failed"; }'
+-- Arguments: the old folder, the new one, then patterns of entries.
+local COPY_ENTRIES = [[
+old=$1 new=$2
+shift 2
+for pattern; do
+  for entry in "$old"/$pattern; do
+    [ ! -e "$entry" ] && [ ! -L "$entry" ] || cp -rpT "$entry" "$new/${entry##*/}"
+  done
+done]]
+-- A process that was killed while it wrote a file may have left another one with passwords beside it. A resume does not
+-- know of it, because the journal does not have the names of these files.
+local SET_OWNER = [[
+find "$1" -name '.*.opshost-*' -type f -delete
+chown -R "$2" "$1"
+if command -v selinuxenabled >/dev/null && selinuxenabled; then restorecon -R "$1"; fi]]
+
+-- A rollback has stopped the new version before it puts the folder away. One that runs was started by somebody else.
+local function put_away(ctx, program)
+  program_steps.require_way_back(program)
+  if #program:processes() > 0 then
+    ctx:refuse(("the %s on %s runs, so its folder stays where it is; stop it, then resume"):format(program.title,
+      program.name))
+  end
+  shell(program, PUT_AWAY, program.folder)
+end
+
+-- Entries of the old folder that belong to the site.
+local function kept_entries(program, settings)
+  local patterns, from = {}, settings.from
+  if program.kind == "node" and packages.has("ndb_sql", from) then patterns[#patterns + 1] = site.ndb_sql end
+  local has_keys = program.kind == "node"
+    or program.kind == "platform" and (settings.has_keys or packages.has("own_licence", from))
+  if has_keys and licences.is_kept(from, settings.package.version) then patterns[#patterns + 1] = "keys" end
+  return patterns
+end
+
+local function carry(ctx, program, settings, old, undo)
+  local kept = kept_entries(program, settings)
+  ctx:step(("carry the settings of the %s on %s over"):format(program.title, program.name), {
+    run = function()
+      local texts = results(program, settings, settings.texts())
+      for _, about in ipairs(site.settings[program.kind]) do
+        local content = texts[about.file]
+        if content then
+          -- With the site's permissions: it may hide passwords that way.
+          local mode = program.machine.ssh:stat(program:path_before(about.file, settings.from),
+            { as_user = program.machine.root }).mode
+          program.machine.ssh:write_file(program:path(about.file), content,
+            { as_user = program.machine.root, mode = mode })
+        end
+      end
+      if #kept > 0 then shell(program, COPY_ENTRIES, old, program.folder, unpack(kept)) end
+      for _, path in ipairs(settings.licence or {}) do
+        program.machine.ssh:write_file(program:path("keys/" .. path:match("[^/]*$")), this_machine.read_file(path),
+          { as_user = program.machine.root, parents = true })
+      end
+    end,
+    -- The folder itself is put away.
+    undo = undo(function() end),
+    repeatable = true,
+    -- The files have passwords in them.
+    sensitive = true,
+  })
+end
+
+-- Settings that cannot be written in place. Without this step the program would start with the vendor's values.
+local function carry_by_hand(ctx, program, settings, old)
+  local lines, items = {}, {}
+  for _, item in ipairs(settings.list) do
+    if item.has_step then
+      local value = type(item.live) == "table" and item.live.expression or item.live
+      items[#items + 1] = { file = item.file, key = item.key }
+      lines[#lines + 1] = ("  %s (%s)%s"):format(carry_over.name(item), item.reason,
+        value and ("\n" .. value):gsub("\n$", ""):gsub("\n", "\n    ") or "")
+    end
+  end
+  if #items == 0 then return end
+  ctx:manual(("edit the settings of the %s on %s"):format(program.title, program.name), {
+    text = ("On %s, copy these settings from the files in %s to those in %s. Do not start the %s.\n%s"):format(
+      program.name, old, program.folder, program.title, table.concat(lines, "\n")),
+    hook = "hotdb.settings.edit",
+    args = { host = program.name, program = program.kind, old_folder = old, folder = program.folder, settings = items },
+  })
+end
+
+--- Replaces the folder of a stopped program: the old one is moved aside, the package is unpacked, settings and entries
+--- of the site are carried over, and the owner is set. `settings`: from `compare`. `options`:
+---   keep        true: a rollback leaves the new folder where it is
+---   put_back    called in a rollback if the new version may have run, after its end: puts back what it has changed
+---               outside of its folder. Its changes have to be repeatable
+function M.replace(ctx, program, settings, options)
+  local function undo(fn) return not (options and options.keep) and fn or nil end
+  local package, old = settings.package, program:old_folder(settings.from)
+  local machine, where = program.machine, ("the %s on %s"):format(program.title, program.name)
+  local copied = copy(ctx, program, package, undo)
+  ctx:step(("move the old folder of %s aside"):format(where), {
+    done = function()
+      local is_there = machine:exists(old)
+      return is_there, is_there and old or "it is in its place"
+    end,
+    run = function() shell(program, MOVE_ASIDE, program.folder, old) end,
+    undo = undo(function() shell(program, MOVE_BACK, program.folder, old) end),
+  })
+  ctx:step(("unpack the new version of %s"):format(where), {
+    done = function()
+      local is_there = machine:exists(old) and machine:exists(program.folder)
+      return is_there, is_there and program.folder or "it is not unpacked"
+    end,
+    run = function() shell(program, UNPACK, program.folder, copied, package.folder) end,
+    undo = undo(function() put_away(ctx, program) end),
+    timeout = "10m",
+  })
+  carry(ctx, program, settings, old, undo)
+  carry_by_hand(ctx, program, settings, old)
+  ctx:step(("set the owner of the new folder of %s"):format(where), {
+    run = function() shell(program, SET_OWNER, program.folder, site.owner.user .. ":" .. site.owner.group) end,
+    undo = undo(options and options.put_back or function() end),
+    repeatable = true,
+  })
+end
+
+return M

@@ -1,0 +1,314 @@
+-- What every upgrade of compute nodes has in common, whatever their form: the checks before it, the page that a person
+-- signs, the config database, and the new folders.
+local build = require "hotdb.lib.build"
+local config_steps = require "hotdb.lib.config_steps"
+local config_users = require "hotdb.lib.config_users"
+local folder_swap = require "hotdb.lib.folder_swap"
+local installed = require "hotdb.lib.installed"
+local licences = require "hotdb.lib.licence"
+local package_file = require "hotdb.lib.package_file"
+local packages = require "hotdb.lib.package"
+local page = require "hotdb.lib.page"
+local precondition = require "hotdb.lib.precondition"
+local program = require "hotdb.lib.program"
+local program_steps = require "hotdb.lib.program_steps"
+local procedure = require "ops.procedure"
+local site = require "hotdb.site"
+local sql_files = require "hotdb.lib.sql_files"
+local version = require "ops.version"
+local param = procedure.param
+
+local M = {}
+
+--- The parameters of such a procedure, beside those that name the nodes.
+function M.params()
+  return {
+    package = param.string { doc = "the vendor's package of the new version, on this machine" },
+    old_package = param.string {
+      optional = true, doc = "the untouched package of the old version; default: looked for beside the new one",
+    },
+    licence = param.strings {
+      default = {}, doc = "files of the vendor's licence for the new version's folder keys",
+    },
+    from = param.string {
+      optional = true, doc = "the build that runs, such as 2.5.3-20190821; default: that of the package with its files",
+    },
+    sql = param.strings { default = {}, doc = "the vendor's SQL files for the config database, in their order" },
+  }
+end
+
+local function open_package(ctx, name, path, kind)
+  return ctx:fact(name, function()
+    local package, problem = package_file.open(path)
+    if not package then ctx:refuse("the package cannot be used", problem) end
+    if package.program ~= kind then
+      ctx:refuse(("%s is a package of the %s"):format(package.name, site.programs[package.program].title))
+    end
+    return package
+  end)
+end
+
+--- Opens the package `p.package` for a kind of program: a fact, as `package_file.open` returns it.
+function M.open_package(ctx, p, kind) return open_package(ctx, "package", p.package, kind) end
+
+--- Returns a function that opens the untouched package of a version: `p.old_package`, or the one beside the new one.
+--- It returns nil if there is none.
+function M.old_packages(ctx, p, package)
+  local known = {}
+  return function(from)
+    local name = "package of " .. from
+    if known[from] == nil and p.old_package then
+      known[from] = open_package(ctx, name, p.old_package, package.program)
+      if not program.is_same_version(known[from].version, from) then
+        ctx:refuse(("--old-package is version %s, and %s runs"):format(known[from].version, from))
+      end
+    elseif known[from] == nil then
+      known[from] = ctx:fact(name, function() return package_file.find_old(package, from) or false end)
+    end
+    return known[from] or nil
+  end
+end
+
+--- Refuses nodes that cannot be upgraded, before their states are recorded (`snapshot.take`). `states`: by the nodes'
+--- names. `form`: a name in `hotdb.package.forms`. `package`: from `open_package`. Returns whether any node may have
+--- another version than the package.
+function M.check(ctx, nodes, states, form, package, p)
+  local differs = false
+  for _, node in ipairs(nodes) do
+    local state = states[node.name]
+    precondition.check(ctx, ("the version of %s is known"):format(node.name), state.version ~= nil, state.problem
+      or "the node does not run; start it first, or use hotdb.pair.rebuild for one of a pair")
+    build.identify(node, state, package, p)
+    if not build.matches(state, package) then
+      differs = true
+      precondition.check(ctx, ("%s can be upgraded (%s)"):format(node.name, form),
+        packages.allows(form, build.of(state), package.version, true))
+      licences.check(ctx, state, package.version, p.licence)
+    end
+  end
+  return differs
+end
+
+--- Begins an upgrade of nodes, a list of `hotdb.program`, and checks their hosts. Changes nothing. `states`: recorded
+--- snapshots by the nodes' names, which have passed `check`. Returns an upgrade:
+---   nodes      the given nodes
+---   before     the states
+---   pending    the nodes that do not have the new version yet; empty: there is nothing to do
+---   from, to   the versions; `from` is the latest of the pending nodes, which the config database fits
+---   package    the new package
+function M.open(ctx, nodes, package, states)
+  local upgrade = { nodes = nodes, before = states, pending = {}, package = package, to = package.version }
+  for _, node in ipairs(nodes) do
+    local from = states[node.name].version
+    if not build.is_upgraded(ctx, states[node.name], package) then
+      upgrade.pending[#upgrade.pending + 1] = node
+      if not upgrade.from or version.compare(upgrade.from, from) < 0 then upgrade.from = from end
+    end
+  end
+  for _, node in ipairs(upgrade.pending) do folder_swap.check(ctx, node, package, states[node.name].version) end
+  return upgrade
+end
+
+--- Finds the config database, reads and judges the SQL files, and compares the settings. A person decides about
+--- conflicts. Adds to the upgrade: `config` (see `config_steps.find`), `files`, `verdicts` and `settings` by the node's
+--- name.
+function M.prepare(ctx, upgrade, p)
+  local first = upgrade.nodes[1]
+  upgrade.config = config_steps.find(ctx, first, { from = upgrade.before[first.name].version,
+    manager = function() return first:manager(upgrade.before[first.name].ports.manager) end })
+  upgrade.files = config_steps.read_files(ctx, p.sql)
+  config_steps.check_files(ctx, upgrade.config, upgrade.files, upgrade.from, upgrade.to)
+  config_steps.check_dump(ctx, upgrade.config, first)
+  upgrade.verdicts = ctx:fact("what the SQL does", function()
+    return sql_files.judge(upgrade.files, upgrade.config.db, upgrade.config.name)
+  end)
+  M.compare_settings(ctx, upgrade, p)
+end
+
+--- The part of `prepare` that is about the settings alone.
+function M.compare_settings(ctx, upgrade, p)
+  upgrade.settings = {}
+  local old_package = M.old_packages(ctx, p, upgrade.package)
+  for _, node in ipairs(upgrade.pending) do
+    local state = upgrade.before[node.name]
+    upgrade.settings[node.name] = folder_swap.compare(ctx, node, upgrade.package, state.version,
+      old_package(build.of(state)))
+    upgrade.settings[node.name].licence = p.licence
+  end
+end
+
+--- Checks that no other compute node works with the config database: the SQL would change its tables under it. `hosts`:
+--- the inventory's. `way_out`: what to do about a node that does. Adds `others` to the upgrade, from
+--- `config_users.find`.
+function M.require_alone(ctx, upgrade, hosts, way_out)
+  if #upgrade.files == 0 then return end
+  local db, shown = upgrade.config.db, upgrade.config.db:shown(upgrade.config.name)
+  local seen = ctx:fact("other compute nodes", function()
+    local others, unknown = config_users.find(db, hosts, upgrade.nodes)
+    local none_works, working = config_users.none_works(others)
+    precondition.check(ctx, "no other compute node works with " .. shown, none_works, working .. "; " .. way_out)
+    return { nodes = others, unknown = unknown }
+  end)
+  upgrade.hosts, upgrade.others = hosts, seen.nodes
+  config_users.ask_about(ctx, seen.unknown, shown)
+end
+
+-- What a rollback does, and until when. Without downtime `upgrade.rollback_in_turn` has the part about the nodes.
+local function rollback_text(upgrade)
+  local has_sql = upgrade.config ~= nil and #upgrade.files > 0
+  if upgrade.rollback_in_turn then
+    return upgrade.rollback_in_turn .. (has_sql and "\nThe changes of the SQL stay in the config database." or "")
+  end
+  if not has_sql then return "A rollback stops the nodes and restores their old folders." end
+  return "A rollback restores the old folders and the config database.\nPoint of no return: when the new version "
+    .. "serves clients. After that, a rollback needs stopped nodes, and loses later changes to the config database."
+end
+
+--- Has a person sign what will happen. A plan shows the same text. `effects`: what clients will notice. Without
+--- `upgrade.config` it is about the nodes alone. `more`: another section of the page (`hotdb.lib.page`), or nil.
+function M.confirm(ctx, upgrade, effects, more)
+  local versions, keys, sections = {}, {}, {}
+  for i, node in ipairs(upgrade.pending) do
+    local state = upgrade.before[node.name]
+    versions[i] = ("%s: from %s to %s"):format(node.name, build.of(state), upgrade.to)
+    keys[i] = licences.of_node(state, upgrade.to, upgrade.settings[node.name].licence)
+  end
+  local function add(title, text) sections[#sections + 1] = { title, text } end
+  add("Versions:", table.concat(versions, "\n"))
+  add("What clients will notice:", effects)
+  add("Licence:", table.concat(keys, "\n"))
+  add("Rollback:", rollback_text(upgrade))
+  sections[#sections + 1] = more
+  if upgrade.config then
+    add(("SQL for %s:"):format(upgrade.config.db:shown(upgrade.config.name)),
+      sql_files.page(upgrade.verdicts, upgrade.rollback_in_turn ~= nil))
+  end
+  if upgrade.others and #upgrade.others > 0 then
+    add("Other compute nodes with this config database:", config_users.text(upgrade.others))
+  end
+  for _, node in ipairs(upgrade.pending) do
+    add(("Settings of %s that change:"):format(node.name), folder_swap.differences(node, upgrade.settings[node.name]))
+  end
+  page.sign(ctx, ("Upgrade of compute nodes to %s (%s)"):format(upgrade.to, upgrade.package.name), sections)
+end
+
+-- Whether no other node than those of the upgrade works with the config database. Returns a boolean and what was seen.
+local function no_other_works(upgrade)
+  if not upgrade.others then return true, "no SQL changes it" end
+  return config_users.none_works((config_users.find(upgrade.config.db, upgrade.hosts, upgrade.nodes, upgrade.others)))
+end
+
+--- Whether these nodes of an upgrade are all stopped. Returns a boolean and what was seen.
+function M.are_stopped(upgrade, nodes)
+  for _, node in ipairs(nodes) do
+    local stopped, seen = program_steps.is_stopped(node, upgrade.before[node.name].ports)
+    if not stopped then return false, node.name .. ": " .. seen end
+  end
+  return true, "no process of them is left"
+end
+
+-- Whether no node works with the config database, neither one of the upgrade nor another one.
+local function nothing_runs(upgrade)
+  local stopped, seen = M.are_stopped(upgrade, upgrade.nodes)
+  if not stopped then return false, seen end
+  return no_other_works(upgrade)
+end
+
+--- Backs up the config database, runs the SQL files there, and waits until the other config databases have the same.
+--- `options.keep`: nodes run meanwhile, so a rollback does not restore it.
+function M.change_config_db(ctx, upgrade, options)
+  local function may_restore()
+    local stopped, seen = nothing_runs(upgrade)
+    if not stopped then ctx:refuse("a compute node works with the config database; stop it, then resume", seen) end
+  end
+  ctx:group("config database", function()
+    local dump = config_steps.back_up(ctx, upgrade.config, upgrade.nodes[1], upgrade.from)
+    upgrade.copy = ("%s on %s"):format(config_steps.copy_of(dump), upgrade.nodes[1].name)
+    config_steps.apply(ctx, upgrade.config, upgrade.files, dump,
+      { keep = options and options.keep, may_restore = may_restore })
+    config_steps.await_others(ctx, upgrade.config)
+  end)
+end
+
+--- Changes the config database, and replaces the folders of all nodes that do not have the new version, while none
+--- runs.
+function M.replace_together(ctx, upgrade)
+  ctx:guard("no node runs", function() return nothing_runs(upgrade) end, function()
+    M.change_config_db(ctx, upgrade)
+    ctx:each(upgrade.pending, {}, function(node) M.replace(ctx, upgrade, node) end)
+  end)
+end
+
+--- The nodes that serve clients with a version, as text: "hotdb1, hotdb2"; nil: none does. `states`: by their names.
+--- `package`: of that version; its files distinguish it from another build.
+function M.serving(nodes, states, version_served, package)
+  local names = {}
+  for _, node in ipairs(nodes) do
+    local ports = states[node.name].ports
+    -- The processes are asked for first: a host that does not answer is an error, and no closed port.
+    if #node:processes() > 0 and node.machine:port_answers(ports.service) then
+      local running = node:running_version(ports.manager)
+      local state = states[node.name]
+      local is_old_build = package and state.has_files == false and not build.matches(state, package)
+        and installed.is(node, package) == false
+      if not is_old_build and (not running or program.is_same_version(running, version_served)) then
+        names[#names + 1] = node.name
+      end
+    end
+  end
+  return names[1] and table.concat(names, ", ")
+end
+
+--- Ends the way back of an upgrade with SQL when clients are served: they define things in the config database, and its
+--- dump lacks them. Call it before the new version starts. `way_on`: what to do instead. While
+--- `upgrade.has_just_started` is true, a rollback may go on: nobody had the time.
+function M.end_way_back(ctx, upgrade, way_on)
+  if #upgrade.files == 0 then return end
+  local function check()
+    if upgrade.has_just_started then return end
+    local serving = M.serving(upgrade.nodes, upgrade.before, upgrade.to, upgrade.package)
+    if serving then
+      ctx:refuse(("clients are served with version %s, and the config database of before lacks what they have defined "
+        .. "since; so nothing is rolled back. Abandon this run%s. If the old version has to come back all the same, "
+        .. "stop the compute nodes first, then resume; the database as it is then is kept in %s"):format(upgrade.to,
+        way_on, upgrade.copy), serving)
+    end
+    local free, working = no_other_works(upgrade)
+    if free then return end
+    ctx:refuse("other compute nodes work with the config database by now, and would lose what they need there; so "
+      .. "nothing is rolled back. Abandon this run", working)
+  end
+  for _, node in ipairs(upgrade.nodes) do program_steps.protect(node, check) end
+end
+
+--- Replaces the folder of a stopped node. `options`: see `folder_swap.replace`.
+function M.replace(ctx, upgrade, node, options)
+  folder_swap.replace(ctx, node, upgrade.settings[node.name], options)
+end
+
+--- Checks that the licence of a node is enough after the upgrade.
+function M.require_licence(ctx, upgrade, node)
+  local state = upgrade.before[node.name]
+  ctx:require(("the licence of %s is enough"):format(node.name), function()
+    return licences.is_enough(node:manager(state.ports.manager):usbkey(), state)
+  end)
+end
+
+--- How a node serves before the upgrade, for `program_steps.stop`: a rollback brings it back to that. `roles`: the open
+--- and closed ports: `program_steps.SERVING` or `WAITING`.
+function M.goal_before(upgrade, node, roles)
+  local state = upgrade.before[node.name]
+  return { ports = state.ports, version = state.version, log_sizes = state.log_sizes, open = roles.open,
+    closed = roles.closed, user = state.user }
+end
+
+--- How a node has to serve after the upgrade, for `program_steps.start`. `meanwhile`: what a failed start means for
+--- the site; nil: the procedure rolls back by itself.
+function M.goal_after(upgrade, node, roles, meanwhile)
+  local state = upgrade.before[node.name]
+  return { ports = state.ports, version = upgrade.to, open = roles.open, closed = roles.closed, user = state.user,
+    advice = meanwhile and meanwhile .. ". Remove the cause and resume, or return to the old version with `opshost "
+      .. "resume RUN --rollback`" }
+end
+
+return M

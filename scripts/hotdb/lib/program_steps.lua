@@ -1,0 +1,173 @@
+-- Steps that start and stop a program. The vendor's scripts are never sent twice: process, ports and version tell
+-- whether they have worked. A rollback starts again what was stopped, and stops what was started.
+local ops = require "ops"
+local program = require "hotdb.lib.program"
+local secrets = require "hotdb.lib.secrets"
+local site = require "hotdb.site"
+
+local M = {}
+
+--- The ports of a compute node that serves clients, and of the backup of a pair: fields of a `goal`.
+M.SERVING = { open = { "service", "manager" }, closed = {} }
+M.WAITING = { open = { "manager" }, closed = { "service" } }
+--- The ports of a compute node whose service port opens only after further steps.
+M.STARTED = { open = { "manager" } }
+
+--- Calls the start script of a program with an action: "start" or "stop". Call it in a step. `options`:
+---   user         who runs it; default is the owner of the program's files
+---   repeatable   true if the caller sees from the processes whether it is still needed
+function M.control(one, action, arguments, options)
+  options = options or {}
+  local folder, script = one:path(one.about.control):match("^(.*)/([^/]+)$")
+  local command = { "sh", script, action }
+  for _, argument in ipairs(arguments or {}) do command[#command + 1] = argument end
+  one.machine.ssh:run(command, { as_user = options.user or site.owner.user, cwd = folder,
+    timeout = site.times[one.about[action]], repeatable = options.repeatable == true })
+end
+
+-- Only its own user may end a process.
+local function stop(one, options)
+  local process = one:processes()[1]
+  M.control(one, "stop", {}, { user = process and process.user, repeatable = options and options.repeatable })
+end
+
+-- Programs that a rollback must not touch as they are, by kind and host: functions that raise then.
+local protected = {}
+
+--- From now on a rollback calls `check()` before it touches a program, and ends there if that raises. A rollback
+--- replays the procedure as far as it had come, so it comes by here, too.
+function M.protect(one, check) protected[one.kind .. " on " .. one.name] = check end
+
+--- Raises if a rollback must not touch a program (`protect`). Call it first in an `undo`.
+function M.require_way_back(one)
+  local check = protected[one.kind .. " on " .. one.name]
+  if check then check() end
+end
+
+local function is_open(one, goal, name) return (one.machine:port_answers(goal.ports[name])) end
+
+--- Whether a program serves as `goal` says. Returns a boolean and what was seen. Fields of `goal`:
+---   ports      from `program:ports()`, or the snapshot: the file may be moved away meanwhile
+---   open       names of the ports that have to answer; default is none
+---   closed     names of the ports that must not answer; default is none
+---   version    of a compute node: the version that has to answer at the manager port; default is any
+---   check      of other programs: called last; returns a boolean and what was seen
+function M.serves(one, goal)
+  local processes = one:processes()
+  if #processes == 0 then return false, "no process of it runs" end
+  for _, name in ipairs(goal.open or {}) do
+    if not is_open(one, goal, name) then return false, ("port %d does not answer"):format(goal.ports[name]) end
+  end
+  for _, name in ipairs(goal.closed or {}) do
+    if is_open(one, goal, name) then return false, ("port %d answers"):format(goal.ports[name]) end
+  end
+  if goal.check then return goal.check() end
+  if not goal.version then return true, ("process %d"):format(processes[1].pid) end
+  local version, problem = one:running_version(goal.ports.manager)
+  if not version then return false, problem end
+  return program.is_same_version(version, goal.version), "version " .. version
+end
+
+--- Whether a program is stopped: no process is left, and none of `ports` answers. Returns a boolean and what was seen.
+function M.is_stopped(one, ports)
+  local processes = one:processes()
+  if #processes > 0 then return false, ("process %d runs"):format(processes[1].pid) end
+  for name, port in pairs(ports) do
+    if one.machine:port_answers(port) then
+      return false, ("no process of it is left, but its %s port %d answers: another program has it"):format(name, port)
+    end
+  end
+  return true, "it is stopped"
+end
+
+-- How often a start is looked at without a process until it counts as failed, once a second.
+local MOST_LOOKS = 5
+
+-- If the program has ended instead of starting: a message, and the reason from its logs.
+local function why_ended(one, goal, looks)
+  if #one:processes() > 0 then return nil end
+  local errors = one:log_errors(goal.log_sizes or {})
+  if not errors and looks < MOST_LOOKS then return nil end
+  return ("the %s on %s ended instead of starting; its logs are in %s"):format(one.title, one.name, one:path("logs")),
+    errors and secrets.hide(errors) or "they name no error"
+end
+
+local function stop_now(one, ports)
+  if #one:processes() > 0 then stop(one, { repeatable = true }) end
+  ops.wait_until(function() return M.is_stopped(one, ports) end,
+    { timeout = site.times[one.about.stop], what = ("the end of the %s on %s"):format(one.title, one.name) })
+end
+
+-- A stop that took too long may end the program only now.
+local function await_end_of_stop(one, goal)
+  ops.try(function()
+    ops.wait_until(function() return #one:processes() == 0 or M.serves(one, goal), "it is ending" end,
+      { timeout = site.times[one.about.stop] })
+  end, { "wait.timeout" })
+end
+
+local function start_now(ctx, one, goal)
+  await_end_of_stop(one, goal)
+  local since, looks = one:log_sizes(), 0
+  if #one:processes() == 0 then
+    M.control(one, "start", goal.arguments, { user = goal.user, repeatable = true })
+  end
+  ops.wait_until(function()
+    local serves, seen = M.serves(one, goal)
+    looks = looks + 1
+    if serves then return serves, seen end
+    local message, reason = why_ended(one, { log_sizes = since }, looks)
+    if message then ctx:fail(message, reason) end
+    return serves, seen
+  end, { timeout = site.times[one.about.start], what = ("the %s on %s"):format(one.title, one.name) })
+end
+
+--- Starts a program and waits until it serves as `goal` says (see `serves`). Further fields of `goal`:
+---   arguments   for the start script, behind "start"
+---   log_sizes   sizes of the logs before (`program:log_sizes`), if the folder is not new: older errors do not count
+---   step        the step's name; default is "start the compute node on HOST"
+---   user        who runs the start script; default is the owner of the program's files
+---   may_undo    called before a rollback stops it again; raises if that must not happen
+---   keep        true: a rollback does not touch it
+---   advice      added to the message of a failed start
+function M.start(ctx, one, goal)
+  local looks, is_undone = 0, false
+  return ctx:step(goal.step or ("start the %s on %s"):format(one.title, one.name), {
+    done = function()
+      local serves, seen = M.serves(one, goal)
+      -- The first look is before the start, also in a resume. A rollback waits until it does not serve.
+      if not serves and looks > 0 and not is_undone then
+        local message, reason = why_ended(one, goal, looks)
+        if message then ctx:fail(message .. (goal.advice and ". " .. goal.advice or ""), reason) end
+      end
+      looks = looks + 1
+      return serves, seen
+    end,
+    run = function() M.control(one, "start", goal.arguments, { user = goal.user }) end,
+    undo = not goal.keep and function()
+      M.require_way_back(one)
+      if goal.may_undo then goal.may_undo() end
+      is_undone = true
+      stop_now(one, goal.ports)
+    end or nil,
+    timeout = site.times[one.about.start],
+  })
+end
+
+--- Stops a program and waits until its process and ports are gone. `goal`: how it serves now (see `serves` and
+--- `start`); a rollback brings it back to that, if `goal.may_undo` does not raise. `goal.step`: the step's name;
+--- default is "stop the compute node on HOST".
+function M.stop(ctx, one, goal)
+  return ctx:step(goal.step or ("stop the %s on %s"):format(one.title, one.name), {
+    done = function() return M.is_stopped(one, goal.ports) end,
+    run = function() stop(one) end,
+    undo = not goal.keep and function()
+      M.require_way_back(one)
+      if goal.may_undo then goal.may_undo() end
+      start_now(ctx, one, goal)
+    end or nil,
+    timeout = site.times[one.about.stop],
+  })
+end
+
+return M

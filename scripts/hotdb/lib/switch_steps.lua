@@ -1,0 +1,141 @@
+-- Steps that switch the virtual address of a pair over to the other compute node, and back if that node does not serve.
+local machine = require "local"
+local manager = require "hotdb.lib.manager"
+local ops = require "ops"
+local pair_steps = require "hotdb.lib.pair_steps"
+local precondition = require "hotdb.lib.precondition"
+local program_steps = require "hotdb.lib.program_steps"
+local site = require "hotdb.site"
+
+local M = {}
+
+--- The sessions of the primary now, as `manager:sessions` returns them; those before the run if it does not answer.
+function M.sessions(world)
+  local name = world.primary.name
+  return ops.try(function() return world.primary:manager(world.ports[name].manager):sessions() end, manager.SILENT)
+    or world.before[name].sessions
+end
+
+--- What clients notice of a switch, as text.
+function M.effects(sessions)
+  return ("Every connection is lost once: there are %d now, %d of them with a statement or transaction under way. "
+    .. "Nobody can connect until the virtual address has moved (timeout %s) and the other node has opened its storage "
+    .. "(timeout %s)."):format(sessions.count, sessions.running, site.times.switch, site.times.storage)
+end
+
+--- Whether the backup could take over now: its checks pass, and all config databases are level. Otherwise the address
+--- would come late or never. Returns a boolean and what was seen.
+function M.can_take_over(pair, primary, ports)
+  local problems = pair:problems(primary, ports)
+  return #problems == 0, #problems == 0 and pair:partner(primary).name .. " can take over"
+    or table.concat(problems, "; ")
+end
+
+-- Waits until `to` has the address and serves. Gives up early if it only has the address: then the command that
+-- keepalived runs at its arrival has failed, or the node still waits for its storage.
+local function await_switch(ctx, pair, to, world)
+  local port, arrived = world.ports[to.name].service, nil
+  ctx:step(("clients reach %s at %s"):format(to.name, world.address), {
+    done = function()
+      local serves, seen = pair:serves(to, world.address, port)
+      if serves or not pair:has_address(to) then return serves, seen end
+      arrived = arrived or os.time()
+      if os.time() - arrived > ops.seconds(site.times.online) then
+        ctx:fail(to.name .. " has the address and does not serve", seen)
+      end
+      return serves, seen
+    end,
+    run = function() end,
+    timeout = site.times.switch,
+  })
+end
+
+-- Opens the service port where the address is and the command of keepalived has failed. Nobody is asked, because nobody
+-- is served meanwhile. On another host it would close the port that serves.
+local function first_aid(ctx, pair, to, world)
+  if not ctx:fact("the address has moved", function() return pair:has_address(to) end) then return false end
+  return ctx:try("first aid", function()
+    ctx:guard(to.name .. " has the address", function()
+      local has = pair:has_address(to)
+      return has, has and world.address or "it has moved again"
+    end, function()
+      ctx:step("open the service port of " .. to.name, {
+        done = function() return pair:serves(to, world.address, world.ports[to.name].service) end,
+        run = function() to:manager(world.ports[to.name].manager):online() end,
+        timeout = site.times.storage,
+      })
+    end)
+    return true
+  end, { "procedure.goal", "procedure.guard", "mysql.*" }) == true
+end
+
+-- What may go wrong with a host that is down. The other one has to serve all the same.
+local DOWN = { "ssh.*", "keepalived.*", "wait.timeout", "procedure.goal", "procedure.failed" }
+
+-- Lets `from` serve again. keepalived of `to` is stopped first, so that it cannot take the address meanwhile.
+local function go_back(ctx, pair, from, goal, world)
+  local to, keep = pair:partner(from), { keep = true }
+  local port = world.ports[to.name].service
+  -- Asked from here: the host may be down.
+  local function is_closed()
+    local answers = machine.port_answers(to.machine.address, port)
+    return not answers, ("port %d of %s is %s"):format(port, to.name, answers and "open" or "closed")
+  end
+  ctx:try("take the address away", function() pair_steps.stop_keepalived(ctx, pair, to, keep) end, DOWN)
+  ctx:try("close the port", function()
+    ctx:step(to.name .. " serves no clients", {
+      done = is_closed,
+      run = function() program_steps.control(to, "stop", {}, { repeatable = true }) end,
+      timeout = site.times.node_stop,
+    })
+  end, DOWN)
+  ctx:guard(to.name .. " serves no clients", is_closed, function()
+    ctx:step(("start the compute node on %s again"):format(from.name), {
+      done = function() return program_steps.serves(from, goal) end,
+      run = function() program_steps.control(from, "start", {}, { user = goal.user }) end,
+      timeout = site.times.node_start,
+    })
+  end)
+  pair_steps.await_service(ctx, pair, from, world.address, world.ports[from.name].service)
+  ctx:try("backup", function()
+    program_steps.start(ctx, to, { ports = world.ports[to.name], keep = true, user = goal.user,
+      open = program_steps.WAITING.open, closed = program_steps.WAITING.closed })
+    pair_steps.start_keepalived(ctx, pair, to, keep)
+  end, DOWN)
+end
+
+--- Refuses a pair that could not switch now. For `pair_steps.open`.
+function M.check(ctx, world)
+  precondition.check(ctx, "the pair can switch", M.can_take_over(world.pair, world.primary, world.ports))
+end
+
+--- Switches the virtual address from `from` to the other node, by stopping the node there. keepalived runs on. If the
+--- other node does not serve in time, `from` serves again and the run ends as failed with `way_on`, which says what to
+--- do then. After a switch a rollback is refused, because it would start a second primary. `goal`: how `from` serves
+--- now (see `program_steps.stop`). `ports`: those of each node by its name.
+function M.switch(ctx, pair, from, goal, ports, way_on)
+  local to = pair:partner(from)
+  local world = { ports = ports, address = ctx:fact("address", function() return pair:address() end) }
+  goal.may_undo = M.only_before_switch(ctx, pair, from)
+  ctx:guard(("%s can take over"):format(to.name), function() return M.can_take_over(pair, from, ports) end, function()
+    program_steps.stop(ctx, from, goal)
+  end)
+  local switched = ctx:try("switch", function()
+    await_switch(ctx, pair, to, world)
+    return true
+  end, { "procedure.goal", "procedure.failed" })
+  if switched or first_aid(ctx, pair, to, world) then return end
+  ctx:group("back", function() go_back(ctx, pair, from, goal, world) end)
+  ctx:fail(("%s did not take over, and %s serves again; %s"):format(to.name, from.name, way_on))
+end
+
+--- Returns a function for `may_undo` of a goal: it refuses unless the host of `primary` still has the virtual address.
+function M.only_before_switch(ctx, pair, primary)
+  return function()
+    if pair:has_address(primary) then return end
+    ctx:refuse(("%s does not have the virtual address any more, so there is no way back: it would be a second primary. "
+      .. "Abandon this run, and use hotdb.pair.rebuild"):format(primary.name))
+  end
+end
+
+return M

@@ -1,0 +1,167 @@
+-- The levels of a site, which stop one after the other and start in the reverse order: the application servers, the BM
+-- platform, and the servers of databases and big data. What runs on them, and whether that is as before. Changes
+-- nothing.
+local ops = require "ops"
+local site = require "tianqing.site"
+local site_access = require "tianqing.lib.site_access"
+local workloads = require "tianqing.lib.workloads"
+
+local M = {}
+
+--- The levels that are machines. `of`: their field in a world, and that of their units in what `M.read` returns.
+M.app = { name = "application servers", of = "app", roles = { "app" } }
+M.data = { name = "databases and big data", of = "data", roles = { "db", "bigdata" } }
+
+-- From here on the kernel gives ports to whoever asks for any. After a restart they are others.
+local FIRST_RANDOM_PORT = 32768
+
+--- Whether a machine is in both levels.
+function M.overlap(world)
+  for _, machine in ipairs(world.app) do
+    if ops.list.contains(world.data, machine) then return true end
+  end
+  return false
+end
+
+-- The units that a machine may have for its roles in a level, in the order of their stop.
+local function known_units(world, machine, level)
+  local units = {}
+  for _, role in ipairs(level.roles) do
+    for _, unit in ipairs(ops.list.contains(world[role], machine) and site.units[role] or {}) do
+      if not ops.list.contains(units, unit) then units[#units + 1] = unit end
+    end
+  end
+  return units
+end
+
+-- What a machine runs:
+--   name, listeners
+--   app, data         the units of each level that run, in the order of their stop
+--   idle              those that are there and do not run, as a list of texts
+--   unknown           levels of which no known unit runs, as a list of texts
+local function state_of(world, machine)
+  local state = { name = machine.name, listeners = machine:listeners(), idle = {}, unknown = {} }
+  for _, level in ipairs { M.app, M.data } do
+    local running, units = {}, known_units(world, machine, level)
+    for _, unit in ipairs(units) do
+      local now = machine:unit(unit)
+      if now == "running" then running[#running + 1] = unit end
+      if now and now ~= "running" then
+        table.insert(state.idle, ("%s on %s is %s"):format(unit, machine.name, now))
+      end
+    end
+    if #units > 0 and #running == 0 then
+      table.insert(state.unknown, ("%s runs none of %s"):format(machine.name, table.concat(units, ", ")))
+    end
+    state[level.of] = running
+  end
+  return state
+end
+
+--- The pods that have failed or were evicted, as a list of texts.
+function M.ended_pods(world)
+  local names = {}
+  for _, pod in ipairs(world.cluster:pods { all_namespaces = true }) do
+    if pod.phase == "Failed" then names[#names + 1] = ("%s in %s"):format(pod.name, pod.namespace) end
+  end
+  return names
+end
+
+--- The site as it runs, as plain data:
+---   machines    by name, what each runs
+---   nodes       names of the nodes that are ready
+---   workloads   from `workloads.read`
+---   ended       from `M.ended_pods`
+---   idle        what does not run now, as a list of texts
+---   unknown     machines of which no known unit runs, as a list of texts
+function M.read(world)
+  local state = { machines = {}, nodes = {}, workloads = workloads.read(world.cluster), ended = M.ended_pods(world),
+    idle = {}, unknown = {} }
+  for _, node in ipairs(world.cluster:nodes()) do
+    if node.ready then
+      state.nodes[#state.nodes + 1] = node.name
+    else
+      state.idle[#state.idle + 1] = ("the node %s is not ready"):format(node.name)
+    end
+  end
+  for _, one in ipairs(site_access.ask_all(world.all, function(machine) return state_of(world, machine) end)) do
+    state.machines[one.name] = one
+    for _, field in ipairs { "idle", "unknown" } do
+      for _, text in ipairs(one[field]) do table.insert(state[field], text) end
+    end
+  end
+  return state
+end
+
+--- The TCP ports of a machine that something listens on: port -> true.
+function M.open_ports(machine)
+  local ports = {}
+  for _, listener in ipairs(machine:listeners()) do ports[listener.port] = true end
+  return ports
+end
+
+local function text_of(machine, listener)
+  return ("%s on %s (%s)"):format(listener.port, machine.name, listener.program)
+end
+
+--- What listens on TCP ports of these machines, but for ssh, as a list of texts.
+function M.listeners(machines)
+  local texts = {}
+  for i, listeners in ipairs(site_access.ask_all(machines, function(machine) return machine:listeners() end)) do
+    for _, listener in ipairs(listeners) do
+      if listener.program ~= "sshd" then texts[#texts + 1] = text_of(machines[i], listener) end
+    end
+  end
+  return texts
+end
+
+--- What listened on these machines before and does not now, as a list of texts.
+function M.missing_listeners(machines, before)
+  local texts = {}
+  for i, now in ipairs(site_access.ask_all(machines, M.open_ports)) do
+    for _, listener in ipairs(before.machines[machines[i].name].listeners) do
+      if not now[listener.port] and listener.port < FIRST_RANDOM_PORT then
+        texts[#texts + 1] = text_of(machines[i], listener)
+      end
+    end
+  end
+  return texts
+end
+
+--- Refuses if the machines are not those of before: what is missing in the inventory would be left out in silence.
+function M.check_machines(ctx, world, before)
+  local texts, known = {}, {}
+  for _, machine in ipairs(world.all) do
+    known[machine.name] = true
+    if not before.machines[machine.name] then texts[#texts + 1] = machine.name .. " was not there" end
+  end
+  for name in pairs(before.machines) do
+    if not known[name] then texts[#texts + 1] = name .. " is missing" end
+  end
+  table.sort(texts)
+  if #texts > 0 then
+    ctx:refuse(("the inventory is not that of the stop: %s; give the same one, without --limit"):format(
+      table.concat(texts, ", ")))
+  end
+end
+
+--- Whether the cluster is as before. Returns a boolean and what was seen.
+function M.cluster_is_as_before(world, before)
+  local now, failure = ops.try(function()
+    return { nodes = world.cluster:nodes(), workloads = workloads.read(world.cluster) }
+  end, { "k8s.*" })
+  if failure then return false, failure.message end
+  local ready = {}
+  for _, node in ipairs(now.nodes) do ready[node.name] = node.ready end
+  for _, name in ipairs(before.nodes) do
+    if not ready[name] then return false, ("the node %s is not ready"):format(name) end
+  end
+  for _, row in ipairs(workloads.compare(before.workloads, now.workloads)) do
+    if row.change == "gone" or row.change == "broke" then
+      return false, ("%s: %s"):format(row.workload, row.change == "gone" and "it is gone" or row.after)
+    end
+  end
+  return true, ("%d nodes, %d workloads"):format(#before.nodes, #before.workloads)
+end
+
+return M

@@ -1,0 +1,140 @@
+-- Steps that bring the package of the new version to the first application server and unpack it there. A package has
+-- about 20 GB, so it is sent in parts: after an interruption only the last one is sent again.
+local machine = require "local"
+local ops = require "ops"
+local paths = require "tianqing.lib.paths"
+local site = require "tianqing.site"
+
+local M = {}
+
+local MIB = 1024 * 1024
+
+-- The one package of the version that is on the server already: {name, size}; or nil and why not.
+local function find_there(world, version)
+  local folder, found = paths.of(version).folder, {}
+  if not world.first:exists(folder) then return nil, folder .. " does not exist" end
+  for _, file in ipairs(world.first.ssh:list(folder, { match = "*" .. version .. "*", as_user = world.first.root })) do
+    if file.type == "file" and file.name:find("%.tar") and not file.name:find("%.new$") then
+      found[#found + 1] = { name = file.name, size = file.size }
+    end
+  end
+  if #found == 1 then return found[1] end
+  local names = {}
+  for i, file in ipairs(found) do names[i] = file.name end
+  return nil, #found == 0 and folder .. " has no package" or ("%s has several: %s"):format(folder,
+    table.concat(names, ", "))
+end
+
+--- Finds the package: `path` on this machine, or else on the first application server. Returns {name, path, size};
+--- without `path` it is there already.
+function M.find(ctx, world, version, path)
+  return ctx:fact("package", function()
+    if not path then
+      local found, problem = find_there(world, version)
+      return found or ctx:refuse("no package was given with --package, and " .. problem)
+    end
+    local name = path:match("[^/]*$")
+    if not name:find(version, 1, true) or not name:find("%.tar") then
+      ctx:refuse(("%s is no package of version %s: the vendor's file names tell the version"):format(name, version))
+    end
+    return { name = name, path = path, size = machine.stat(path).size }
+  end)
+end
+
+--- Reads the checksum of the package, which takes minutes, to `package.sha256`.
+function M.read_checksum(ctx, world, version, package)
+  package.sha256 = ctx:fact("checksum of the package", function()
+    if package.path then return machine.checksum(package.path, { timeout = site.times.upload }) end
+    return world.first.ssh:checksum(paths.of(version).folder .. "/" .. package.name,
+      { as_user = world.first.root, timeout = site.times.upload })
+  end)
+end
+
+-- Arguments: the folder with the parts, the whole file, MiB in a part, its SHA-256. Each part has its place by its
+-- number, so that this can be called again after any interruption.
+local JOIN = [[
+for part in "$1"/part-*; do
+  [ ! -e "$part" ] || {
+    dd if="$part" of="$2.new" bs=1M seek=$((${part##*-} * $3)) conv=notrunc status=none
+    rm "$part"
+  }
+done
+if [ -e "$2.new" ]; then
+  echo "$4  $2.new" | sha256sum --status -c - || {
+    rm "$2.new"
+    echo 'the package was changed while it was sent; abandon this run and begin anew' >&2
+    exit 1
+  }
+  mv "$2.new" "$2"
+fi
+rmdir "$1"]]
+
+local function upload_part(ctx, world, package, parts, number, count)
+  ctx:step(("upload part %d of %d"):format(number + 1, count), {
+    run = function()
+      local part, size = machine.temp() .. "/part", ops.bytes(site.part_size) / MIB
+      machine.run({ "dd", "if=" .. package.path, "of=" .. part, "bs=1M", ("skip=%d"):format(number * size),
+        ("count=%d"):format(size), "status=none" }, { repeatable = true, timeout = site.times.upload })
+      world.first.ssh:put(part, ("%s/part-%d"):format(parts, number),
+        { as_user = world.first.root, mode = "0600", timeout = site.times.upload })
+      machine.run({ "rm", "-f", part }, { repeatable = true })
+    end,
+    repeatable = true,
+    retry = { times = 5, wait = "10s" },
+    timeout = site.times.upload,
+  })
+end
+
+local function upload(ctx, world, package, folder)
+  -- With the checksum: parts of another package may be left.
+  local target, parts = folder .. "/" .. package.name, folder .. "/.opshost-upload-" .. package.sha256:sub(1, 12)
+  local is_there = ctx:fact("it is there", function()
+    return world.first:exists(target) and world.first.ssh:checksum(target,
+      { as_user = world.first.root, timeout = site.times.upload }) == package.sha256
+  end)
+  if is_there then return end
+  ctx:step("make the folder", {
+    done = function() return world.first:exists(parts), parts end,
+    run = function() world.first.ssh:mkdir(parts, { parents = true, as_user = world.first.root }) end,
+  })
+  local count = math.ceil(package.size / ops.bytes(site.part_size))
+  for number = 0, count - 1 do upload_part(ctx, world, package, parts, number, count) end
+  ctx:step("put the parts together", {
+    done = function() return world.first:exists(target) and not world.first:exists(parts), target end,
+    run = function()
+      world.first:run({ "sh", "-euc", JOIN, "sh", parts, target, ("%d"):format(ops.bytes(site.part_size) / MIB),
+        package.sha256 }, { repeatable = true, timeout = site.times.upload })
+    end,
+    timeout = site.times.upload,
+  })
+end
+
+-- Arguments: the package, its folder, a file that is there once all is unpacked, the installer, the SHA-256.
+local UNPACK = [[
+rm -f "$3"
+tar -xf "$1" -C "$2"
+[ -f "$4" ] || { echo "$1 has no $4 in it: it is no package for an upgrade" >&2; exit 1; }
+echo "$5" >"$3"]]
+
+--- Uploads the package, if it is not there, and unpacks it. `package`: from `find`, with its checksum. `installer`: a
+--- program that has to be in it; default is the script that upgrades a site.
+function M.install(ctx, world, version, package, installer)
+  local where = paths.of(version)
+  if package.path then
+    ctx:group("upload", function() upload(ctx, world, package, where.folder) end)
+  end
+  local mark = where.folder .. "/.opshost-unpacked"
+  ctx:step("unpack the package", {
+    done = function()
+      local is_unpacked = (world.first:text(mark) or ""):match("%x*") == package.sha256
+      return is_unpacked, is_unpacked and where.folder or "it is not unpacked"
+    end,
+    run = function()
+      world.first:run({ "sh", "-euc", UNPACK, "sh", where.folder .. "/" .. package.name, where.folder, mark,
+        installer or where.update, package.sha256 }, { repeatable = true, timeout = site.times.unpack })
+    end,
+    timeout = site.times.unpack,
+  })
+end
+
+return M
