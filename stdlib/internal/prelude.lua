@@ -17,6 +17,9 @@ local is_stop, PARK = native.is_stop, native.park
 
 -- For the prompt at a failed step. Scripts do not have these functions.
 native.get_info, native.get_local, native.get_upvalue = debug.getinfo, debug.getlocal, debug.getupvalue
+-- For `opshost test`.
+native.get_metatable, native.set_metatable = debug.getmetatable, debug.setmetatable
+native.open_jit_util = package.preload["jit.util"]
 
 local function remember_frames(failure)
   if is_stop(failure) then return failure end

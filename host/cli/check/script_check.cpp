@@ -40,7 +40,9 @@ std::string message_of(const std::vector<SourceFinding>& mistakes, const std::st
 std::vector<SourceFinding> findings_in(const lua::ScriptSource& script, const std::string& name, Runtime& runtime,
                                        const std::vector<ModuleInfo>& modules) {
   const auto folders = folders_for(name, runtime);
-  KnownNames known{.modules = modules, .module_values = {{"ops", {"args", "null"}}, {"ops.procedure", {"param"}}}};
+  KnownNames known{
+      .modules = modules,
+      .module_values = {{"ops", {"args", "null"}}, {"ops.procedure", {"param"}}, {"ops.test", {"any", "hang"}}}};
   known.is_module = [&folders](std::string_view module) {
     try {
       return lua::find_script(std::string(module), folders).has_value();

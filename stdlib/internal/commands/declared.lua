@@ -26,4 +26,19 @@ return {
     name = "new", after = "preflight", summary = "write a procedure to begin with, which runs as it is",
     arguments = "NAME", required_arguments = 1,
   },
+  {
+    name = "test", after = "check", summary = "test procedures without servers, also with a crash at every point",
+    arguments = "[FILE...]",
+    options = {
+      { name = "--filter", value = "TEXT", doc = "only the tests with TEXT in their file or name" },
+      { name = "--point", value = "NUMBER", doc = "only this point of the crash tests" },
+      { name = "--scripts", shared = true },
+      { name = "--verbose", doc = "show the output of runs, every failed point and inferred answers" },
+      { name = "--tap", doc = "write the results as TAP" },
+      { name = "--junit", value = "FILE", doc = "also write them to FILE as JUnit XML" },
+      { name = "--coverage", value = "FILE", doc = "write the line coverage to FILE as LCOV" },
+      { name = "--timeout", value = "DURATION", doc = "real time for one test or crash point (5m)" },
+      { name = "--real", doc = "let the test files themselves call bindings; site:run stays mocked" },
+    },
+  },
 }

@@ -1,4 +1,4 @@
--- opshost new NAME: writes a procedure to begin with.
+-- opshost new NAME: writes a procedure to begin with, and its test.
 local native = ...
 
 -- It runs as it is, can be planned, resumed and rolled back, and changes one file in the current folder.
@@ -22,6 +22,26 @@ return procedure.define {
 }
 ]]
 
+local TEST = [[
+-- `opshost test` runs these tests. They change no file and reach no server; `opshost help testing` explains them.
+local t = require "ops.test"
+
+t.test("the notice is written once", function(site)
+  local here = site:host "local"
+  site:run { "NAME.lua", notice = "back at five" }
+  t.equal(here.files["NAME.txt"], "back at five\n")
+  t.equal(site:run { "NAME.lua", notice = "back at five" }.changes, {})
+end)
+
+t.crash_test("a rollback restores the file, wherever the run has crashed", function(site)
+  local here = site:host "local"
+  here.files["NAME.txt"] = "open\n"
+  site:run "NAME.lua"
+  site:rollback()
+  t.equal(here.files["NAME.txt"], "open\n")
+end)
+]]
+
 --- Other scripts call a procedure by its name, so `require` must accept the name.
 ---@param name string
 local function check_name(name)
@@ -37,7 +57,10 @@ return function(arguments)
   local name = stem:match("[^/]*$")
   check_name(name)
   native.create_file(stem .. ".lua", (PROCEDURE:gsub("NAME", name)))
+  local has_test = require("local").exists(stem .. "_test.lua")
+  if not has_test then native.create_file(stem .. "_test.lua", (TEST:gsub("NAME", name))) end
   local shown = native.printable(stem)
   native.write(("wrote %s.lua; see what it would change with: opshost plan %s.lua\n"):format(shown, shown)
+    .. ("%s %s_test.lua; run it with: opshost test %s_test.lua\n"):format(has_test and "kept" or "wrote", shown, shown)
     .. "`opshost help procedures` explains its parts.\n")
 end

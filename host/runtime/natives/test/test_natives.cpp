@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cerrno>
+#include <filesystem>
 
 #include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/os/write_all.hpp"
@@ -63,6 +64,14 @@ void write_private_file(const std::string& path, const std::string& text) {
     throw Error("script.not_writable", "cannot write " + path + ": " + errno_text(failure));
 }
 
+void check_writable(const std::string& path) {
+  std::error_code ignored;
+  const bool is_folder = std::filesystem::is_directory(path, ignored);
+  const auto folder = std::filesystem::absolute(path, ignored).parent_path();
+  if (!is_folder && ::access(folder.c_str(), W_OK) == 0) return;
+  throw Error("script.not_writable", "cannot write " + path + ": " + errno_text(is_folder ? EISDIR : errno));
+}
+
 /// Chunk name -> how often each line has run.
 using LineCounts = std::map<std::string, std::vector<std::int64_t>>;
 LineCounts& line_counts() {
@@ -92,6 +101,7 @@ int add_test_natives(lua_State* state) {
     natives.observe("ask_test", ask_test, {{"socket"}, {"line"}}, "Send a line to the test, and return its reply");
     natives.observe("journal_length", journal_length, {}, "The number of the run's last record");
     natives.observe("write_private_file", write_private_file, {{"path"}, {"text"}}, "Replace a file, with mode 0600");
+    natives.observe("check_writable", check_writable, {{"path"}}, "Raise if that function could not create the file");
     natives.observe("count_lines", count_lines, {{"any"}}, "Begin to count how often each line of a script runs");
     natives.observe("take_line_counts", take_line_counts, {}, "The counts by chunk name; they begin again at 0");
     declare_child_natives(natives);

@@ -70,6 +70,7 @@ function link.decoder(module, timeout, inherited)
   local function other(form)
     if form["$stream"] then return stream(form, module, timeout, other) end
     if form["$partial"] then return partial(form, other) end
+    if form["$unknown"] then return native.unknown("result of a planned call") end
     if form["$handle"] then return link.handle(module, setmetatable(form, { __index = inherited })) end
     return native.hidden_text(tostring(form["$secret"]), "a test")
   end

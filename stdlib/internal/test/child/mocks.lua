@@ -100,7 +100,7 @@ return function(socket)
   if link.setup.decides_doubts then context.on_load("procedure/doubt", ask_test_in_doubt) end
   if link.setup.coverage then native.count_lines(true) end
   -- No fiber runs at the end, so nothing can be loaded then.
-  local to_json = native.globals.require("data").to_json
+  local to_json = require("data").to_json
   native.end_seam = function()
     native.ask_test(socket,
       to_json({ kind = "bye", now = native.now() - link.began, lines = native.take_line_counts() }, { bytes = "raw" }))

@@ -7,19 +7,19 @@ local DEEPEST = 200
 
 ---@param form any
 ---@return string line texts keep their bytes
-function codec.write(form) return native.globals.require("data").to_json(form, { bytes = "raw" }) end
+function codec.write(form) return require("data").to_json(form, { bytes = "raw" }) end
 
 ---@param line string
 ---@return any
-function codec.read(line) return native.globals.require("data").from_json(line) end
+function codec.read(line) return require("data").from_json(line) end
 
-local LIST = debug.getmetatable(native.parse_json("[]"))
+local LIST = native.get_metatable(native.parse_json("[]"))
 
 --- Marks a list, so that it is one also if it is empty.
 ---@param items table
 ---@return table
 function codec.list(items)
-  debug.setmetatable(items, LIST)
+  native.set_metatable(items, LIST)
   return items
 end
 
@@ -64,7 +64,7 @@ function codec.encode(value, other, depth)
     table.sort(form, function(one, two) return tostring(one[1]) < tostring(two[1]) end)
     return { ["$pairs"] = form }
   end
-  local about = shape == "list" and (debug.getmetatable(value) or {}).__index
+  local about = shape == "list" and (native.get_metatable(value) or {}).__index
   if type(about) ~= "table" or not about.columns then return form end
   return { ["$rows"] = form, about = codec.encode(about, other, depth) }
 end
@@ -75,8 +75,8 @@ end
 ---@return table[]
 local function as_rows(rows, about)
   local of_row = { __index = { columns = about.columns, column_info = about.column_info } }
-  for _, row in ipairs(rows) do debug.setmetatable(row, of_row) end
-  debug.setmetatable(rows, { is_list = true, __index = about })
+  for _, row in ipairs(rows) do native.set_metatable(row, of_row) end
+  native.set_metatable(rows, { is_list = true, __index = about })
   return rows
 end
 

@@ -5,6 +5,7 @@ local native = ...
 ---@field part string? the path of the step, fact or precondition; else that of the group
 ---@field in_group boolean? `part` is a group, whose code runs again in a resume
 ---@field own boolean? opshost reads its own files or credentials
+---@field sensitive boolean? in an `edit` with that option
 ---@field branch string "/3:1/7:2": for each enclosing fan-out its number, and that of the fiber in it
 ---@field host string? the inventory's name of the host that is being connected
 ---@field outer table? the outermost call of a binding's Lua function
@@ -71,6 +72,12 @@ context.on_load("procedure/frame", function(frames) as_part(frames, "within") en
 context.on_load("procedure/recorded", function(recorded)
   as_part(recorded, "fact")
   as_part(recorded, "require")
+end)
+context.on_load("edit", function(edit)
+  local apply = edit.apply
+  edit.apply = function(at, path, change, options)
+    return context.with({ sensitive = options.sensitive or nil }, apply, at, path, change, options)
+  end
 end)
 context.on_load("with_local_reads", function(read)
   return function(...) return context.with({ own = true }, read, ...) end

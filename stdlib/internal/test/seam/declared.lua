@@ -8,7 +8,7 @@ local known = {}
 ---@return table module
 return function(name)
   if not known[name] then
-    native.globals.require(name)
+    require(name)
     local module, found = native.declarations(name), {}
     local lists = { module.functions, module.native_functions }
     for _, handle in ipairs(module.handles) do lists[#lists + 1] = handle.methods end

@@ -1,0 +1,164 @@
+-- The model of a host: its files, systemd services, and what else ready steps change. It runs no programs.
+local native = ...
+
+local declared_in = native.internal("test/seam/declared")
+local disk = native.internal("test/disk")
+local file_calls = native.internal("test/model/file_calls")
+local path_scripts = native.internal("test/model/path_scripts")
+local stubs = native.internal("test/site/stubs")
+local system_scripts = native.internal("test/model/system_scripts")
+local Tree = native.internal("test/model/tree")
+local values = native.internal("test/values")
+
+---@class test.Host
+---@field site test.Site
+---@field state table what site:host returns
+---@field tree test.Tree
+---@field backups table<string, table> of ready steps; they are not among the files
+---@field ids table<string, integer>
+---@field last_id integer
+---@field temps integer
+---@field local_file fun(path: string): table
+
+local model = {}
+
+--- The tables of a host, with the type of their values.
+local TABLES = { files = "string", links = "string", directories = "boolean", attributes = "table", services = "string",
+  enabled = "boolean", restarts = "number", users = "table", groups = "table", packages = "boolean", sysctl = "string" }
+local OTHERS = { reboots = "number", on_service = "function", on_package = "function", on_reboot = "function" }
+local UNITS = { running = "active\nSubState=running", stopped = "inactive\nSubState=dead",
+  failed = "failed\nSubState=failed", changing = "activating\nSubState=start" }
+local VERBS = { start = "running", stop = "stopped", restart = "running", reload = "running" }
+
+---@param site test.Site
+---@param state table
+---@return test.Host
+function model.new(site, state)
+  for name in pairs(TABLES) do state[name] = {} end
+  state.reboots = 0
+  return { site = site, state = state, backups = {}, ids = {}, last_id = 60000, temps = 0,
+    tree = Tree.new(state, state.name == "local" and site.test.folder or "/home/login"),
+    local_file = function(path)
+      path = disk.resolve(site.test.folder, path)
+      return site.hosts["local"] and site.hosts["local"].tree:node(path)
+        or { content = disk.read(path), mode = disk.real["local.stat"](path).mode }
+    end }
+end
+
+--- Refuses what the test has misspelt.
+---@param host test.Host
+function model.check(host)
+  local refuse = function(text) error(("the model of %s: %s"):format(host.state.name, text), 0) end
+  for name, value in pairs(host.state) do
+    local wanted = TABLES[name] and "table" or OTHERS[name]
+      or refuse(("it has no field %q%s"):format(name, native.nearest(tostring(name), values.sorted_keys(TABLES))))
+    if type(value) ~= wanted then refuse(("`%s` must be a %s"):format(name, wanted)) end
+    for key, item in pairs(TABLES[name] and value or {}) do
+      if type(key) ~= "string" or type(item) ~= TABLES[name] or name == "services" and not UNITS[item] then
+        refuse(("%s[%s] is %s; expected a name with %s"):format(name, values.literal(key), native.describe(item),
+          name == "services" and '"running", "stopped", "failed" or "changing"' or "a " .. TABLES[name]))
+      end
+    end
+  end
+  host.state.users.root, host.state.groups.root = host.state.users.root or { uid = 0 }, { gid = 0 }
+  host.tree:refresh()
+end
+
+---@param host test.Host
+---@return table
+function model.snapshot(host)
+  model.check(host)
+  local copy = { paths = {} }
+  for _, path in ipairs(host.tree:below("")) do copy.paths[host.tree:key(path)] = host.tree:node(path) end
+  for _, name in ipairs { "services", "enabled", "users", "groups", "packages", "sysctl" } do
+    copy[name] = values.copy(host.state[name])
+  end
+  for name, user in pairs(copy.users) do
+    user.comment, user.home, user.shell = user.comment or "", user.home or "/home/" .. name, user.shell or "/bin/sh"
+  end
+  return copy
+end
+
+--- The commands of ops.service.
+---@param script test.Script
+---@param verb string
+---@param ... string
+---@return string?
+local function systemctl(script, verb, ...)
+  local state, name = script.host.state, select(-1, ...)
+  name = state.services[name] and name or name:gsub("%.service$", "")
+  local current = state.services[name]
+  if verb == "show" then
+    return ("LoadState=%s\nActiveState=%s\n"):format(current and "loaded" or "not-found", UNITS[current or "stopped"])
+  end
+  if not current then error({ exit_code = 5, stderr = "Unit " .. name .. ".service not found." }, 0) end
+  if verb == "reload" and current ~= "running" then error({ exit_code = 1, stderr = name .. ".service is not active" }, 0) end
+  if (verb == "start" or verb == "stop") and current == VERBS[verb] then return nil end
+  state.services[name] = VERBS[verb]
+  if verb == "restart" then state.restarts[name] = (state.restarts[name] or 0) + 1 end
+  if state.on_service then state.on_service(name, verb) end
+  if state.services[name] == "failed" then error({ exit_code = 1, stderr = "Job for " .. name .. ".service failed" }, 0) end
+  return nil
+end
+
+--- The function for a command, and the position of its first argument.
+---@param verb string
+---@param argv any
+---@return function?
+---@return integer?
+local function script_for(verb, argv)
+  if not path_scripts[verb] or type(argv) ~= "table" then return nil end
+  if argv[1] == "ops.ensure" then
+    local action = argv[2] == "backup" and not argv[4] and "pending" or argv[2]
+    return path_scripts[verb][action] or system_scripts[verb][action], 3
+  end
+  if argv[1] == "systemctl" and argv[#argv - 1] == "--" and (VERBS[argv[2]] or argv[4] == "LoadState,ActiveState,SubState") then
+    return systemctl, 2
+  end
+  local asks_manager = tostring(argv[3]):find("if [ -d /run/systemd/system ]; then echo systemd;", 1, true) == 1
+  return asks_manager and function() return "systemd\n" end or nil, 4
+end
+
+---@param call test.Call
+---@return boolean
+function model.knows(call)
+  local owner, method = call.call:match("^(%a+)[.:]([%w_]+)$")
+  if owner ~= "local" and owner ~= "Host" and owner ~= "Container" or call.call == "Container:delete" then return false end
+  return (file_calls[method] or script_for(method, call.args[1])) ~= nil
+end
+
+--- The status of a file has fewer fields in a container.
+---@param result any
+---@param declared table
+---@return any
+local function declared_fields(result, declared)
+  if type(result) ~= "table" then return result end
+  if declared.kind == "optional" then return declared_fields(result, declared.element) end
+  local kept = {}
+  for i, item in ipairs(result) do kept[i] = declared_fields(item, declared.element) end
+  for _, field in ipairs(declared.fields) do kept[field.name] = result[field.name] end
+  return kept
+end
+
+--- Answers a call that `knows` accepts, as a stub would.
+---@param host test.Host
+---@param call test.Call
+---@param run function see test.Script
+---@return any
+function model.answer(host, call, run)
+  host.tree:refresh()
+  local method, arguments = stubs.method(call), stubs.arguments(call)
+  local script, first = script_for(method, arguments[1])
+  local ok, result = native.pcall(function()
+    if script then
+      return { stdout = script({ host = host, options = arguments[2] or {}, run = run }, unpack(arguments[1], first)) }
+    end
+    return declared_fields(file_calls[method](host, unpack(arguments, 1, arguments.n)),
+      declared_in(call.module)[call.call].result)
+  end)
+  if ok or type(result) == "table" and rawget(result, "exit_code") then return result end
+  if type(result) ~= "table" or not rawget(result, "refusal") then error(result, 0) end
+  return stubs.marker { kind = "error", code = call.module .. "." .. result.refusal, message = result.message }
+end
+
+return model

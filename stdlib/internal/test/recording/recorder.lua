@@ -1,0 +1,276 @@
+-- `run --record` and `plan --record`. The calls stay in memory until the process ends, because a secret may become
+-- known after the read that returned it. A failure of the recorder never fails the run.
+local native = ...
+
+local codec = native.internal("test/seam/codec")
+local context = native.internal("test/seam/context")
+local describe = native.internal("test/seam/describe")
+local file = native.internal("test/recording/file")
+local functions = native.internal("test/seam/functions")
+local keys = native.internal("test/recording/keys")
+local Scrubber = native.internal("test/recording/scrub")
+
+local HAS_ID = { Container = true, Image = true, Network = true }
+--- The runtime has refused these calls, and will do so in a replay.
+local NEVER_SENT = { gate = true, procedure = true, journal = true }
+
+local calls, size, began, failure = {}, 0, native.now(), nil
+local header = { epoch = os.time(), mode = "run", secrets = {}, contexts = {}, answers = {} }
+---@type test.Scrubber
+local scrubber
+
+---@return number
+local function elapsed() return math.floor((native.now() - began) * 1000) / 1000 end
+
+---@param work function
+---@param ... any
+---@return any
+local function safely(work, ...)
+  if failure then return nil end
+  local ok, result = native.pcall(work, ...)
+  if ok then return result end
+  calls, failure = {}, native.to_error(result).message
+  return nil
+end
+
+---@param form table
+local function count_size(form)
+  size = size + #codec.write(form)
+  -- Tables take several times the memory of their JSON, and the run must not run out of it.
+  local limit = math.min(file.LARGEST, tonumber(native.surroundings(true).memory) / 16)
+  if size > limit then error("the calls are larger than the limit of " .. native.size_text(math.floor(limit)), 0) end
+end
+
+--- The form of a result that is no data.
+---@param call test.Call
+---@param streams table<function, table>
+---@return function
+local function result_encoder(call, streams)
+  return function(value)
+    if type(value) == "table" then return nil end
+    if streams[value] then return streams[value] end
+    local form = describe.other(value)
+    if form["$secret"] then return { ["$secret"] = scrubber:add(form["$secret"]) } end
+    if HAS_ID[form["$handle"]] then form.own_id, form.own_name = value:id(), value:name() end
+    -- Handles of hidden classes print alike, so they are named after the call that has made them.
+    if form.name and form.name == form["$handle"] then
+      form.name = ("%s of %s %s"):format(form.name, call.on, native.sha256(codec.write(call.args)):sub(1, 8))
+      describe.handles[value] = { name = form.name }
+    end
+    return form
+  end
+end
+
+--- The values of Kubernetes Secrets become "hidden" in base64.
+---@param form any
+---@param is_secret boolean? the items of a list have no `kind`
+local function hide_secret_objects(form, is_secret)
+  if type(form) ~= "table" then return end
+  is_secret = is_secret or form.kind == "Secret" or form.kind == "SecretList"
+  for name, item in next, form do
+    if is_secret and type(item) == "table" and (name == "data" or name == "stringData" or name == "annotations") then
+      for key in next, item do item[key] = "aGlkZGVu" end
+    else
+      hide_secret_objects(item, is_secret)
+    end
+  end
+end
+
+--- Of a sensitive step's results only handles, numbers and the like are kept. nil: nothing is left.
+---@param form any
+---@return any
+local function without_texts(form)
+  if type(form) == "string" or type(form) == "table" and (form[1] ~= nil or form["$rows"] or form["$stream"]) then return nil end
+  if type(form) ~= "table" or form["$handle"] or form["$unknown"] or next(form) == nil then return form end
+  local kept, missing = {}, {}
+  for name, item in next, form do
+    local is_plain = type(item) == "number" or type(item) == "boolean" or item == "" or name == "type" or name == "mode"
+    if is_plain then kept[name] = item else missing[name] = true end
+  end
+  return { ["$partial"] = kept, missing = missing, of = "the recording of a sensitive step; add a stub" }
+end
+
+---@param next_item function
+---@param form table
+---@param other function
+---@return function
+local function recorded_stream(next_item, form, other)
+  return function()
+    local asked = elapsed()
+    local ok, item = native.pcall(next_item)
+    safely(function()
+      form.ends = ok and type(item) == "nil" or nil
+      if form.ends or native.is_stop(item) then return end
+      local entry = ok and { result = codec.encode(item, other) } or { error = codec.encode_error(item, other) }
+      entry.took = elapsed() - asked
+      count_size(entry)
+      table.insert(form["$stream"], entry)
+    end)
+    if not ok then error(item, 0) end
+    return item
+  end
+end
+
+--- Adds the call with its outcome. Returns the stream to use in place of the result, if that is one.
+---@param call test.Call
+---@param self any
+---@param ok boolean
+---@param result any
+---@return function?
+local function add(call, self, ok, result)
+  local streams, stream = {}, nil
+  local other = result_encoder(call, streams)
+  call.took = math.floor((elapsed() - call.t) * 1000 + 0.5) / 1000
+  if not ok and not (call.change and native.is_plan() and native.is_stop(result)) then
+    call.error = codec.encode_error(result, other)
+    if NEVER_SENT[call.error.code:match("^%l+")] then return nil end
+    call.hangs = native.is_stop(result) and call.error.code ~= "plan.unknown" or nil
+  elseif type(result) == "function" then
+    streams[result] = { ["$stream"] = codec.list {} }
+    stream = recorded_stream(result, streams[result], other)
+  end
+  if ok and native.is_unknown(result) and not call.change then
+    -- A plan hides the error of a read after a planned change. It will do the same with this one.
+    call.error = { code = "plan.unknown", message = "the recorded plan does not know the answer of this call" }
+  elseif ok then
+    call.result = codec.encode(result, other)
+  end
+  if call.change and HAS_ID[getmetatable(self)] and (call.call:find(":re") or describe.name_of(self) ~= call.on) then
+    call.self = other(self)
+  end
+  if call.sensitive then
+    local kept = without_texts(call.result)
+    call.withheld, call.result, call.callbacks = kept == nil and call.result ~= nil or nil, kept, nil
+    call.error = call.error and { code = call.error.code, message = "***", maybe_applied = call.error.maybe_applied,
+      retryable = call.error.retryable, detail = without_texts(call.error.detail) }
+  end
+  count_size(call)
+  calls[#calls + 1] = call
+  return stream
+end
+
+--- Describes a call that begins, and makes `on_line` in `given` record its lines.
+---@param info table
+---@param given table all arguments, with self
+---@return test.Call
+local function begin(info, given)
+  local self, arguments = describe.split(info, unpack(given, 1, given.n))
+  local call, options = describe.call(info, self, arguments), functions.options(info, arguments)
+  call.t, call.args = elapsed(), keys.arguments(call)
+  if type(rawget(options, "on_line")) ~= "function" then return call end
+  local copy = {}
+  for name, value in next, options do copy[name] = value end
+  call.callbacks = codec.list {}
+  copy.on_line = function(line, stream)
+    safely(function()
+      count_size { line }
+      table.insert(call.callbacks, { "on_line", line, stream })
+    end)
+    return options.on_line(line, stream)
+  end
+  for i = 1, given.n do
+    if rawequal(given[i], options) then given[i] = copy end
+  end
+  return call
+end
+
+---@param call test.Call?
+---@param self any
+---@param ok boolean
+---@param ... any
+---@return any ...
+local function finish(call, self, ok, ...)
+  local stream = call and safely(add, call, self, ok, (...))
+  if not ok then error((...), 0) end
+  if stream then return stream end
+  return ...
+end
+
+---@param real function
+---@param info table
+---@return function
+local function recorded(real, info)
+  if info.qualified == "k8s.manifest" then return describe.manifests(real) end
+  if info.module == "ops.secret" then
+    return function(source, ...)
+      local secret = real(source, ...)
+      header.secrets[info.name .. " " .. tostring(source)] = native.reveal(secret) and scrubber:add(native.reveal(secret))
+      return secret
+    end
+  end
+  if not functions.is_recorded(info) then return real end
+  return function(...)
+    if failure or context.current().own then return real(...) end
+    local given = { n = select("#", ...), ... }
+    local call = safely(begin, info, given)
+    return finish(call, info.owner and given[1], native.pcall(real, unpack(given, 1, given.n)))
+  end
+end
+
+--- Notes what a replay needs besides the calls.
+local function watch_run()
+  local about_run, record, hidden_text = native.about_run, native.record_value, native.hidden_text
+  native.hidden_text = function(text, origin)
+    if origin == "a hidden text" then scrubber:add(text) end
+    return hidden_text(text, origin)
+  end
+  native.about_run = function(about)
+    header.procedure, header.params = about.procedure:match("[^/]*$"), codec.encode(about.parameters, describe.other)
+    return about_run(about)
+  end
+  native.record_value = function(kind, fields, value, ...)
+    if kind == "answer" and fields.by == "terminal" then header.answers[fields.path] = value end
+    return record(kind, fields, value, ...)
+  end
+  context.on_load("k8s/connection/kubeconfig", function(kubeconfig)
+    local choose = kubeconfig.choose
+    kubeconfig.choose = function(config, wanted)
+      local found = choose(config, wanted)
+      header.contexts[wanted or ""] = { name = found.name, namespace = found.namespace, server = found.cluster.value.server }
+      return found
+    end
+  end)
+end
+
+---@param path string
+local function write(path)
+  local options = native.internal("procedure/run").options or {}
+  header.mode, header.yes = native.is_plan() and "plan" or "run", options.yes
+  for question, answer in pairs(type(options.answers) == "table" and options.answers or {}) do
+    header.answers[question] = answer
+  end
+  local forms = { header.answers, header.params or {}, header.contexts }
+  for _, call in ipairs(calls) do
+    if call.module == "k8s" then hide_secret_objects(call, call.on:find(" > secret ") ~= nil) end
+    forms[#forms + 1] = call
+  end
+  scrubber:run(forms)
+  local text = file.text(header, calls)
+  native.write_private_file(path, text)
+  local lines = Scrubber.suspicious_lines(text)
+  native.warn(("recorded %d calls in %s. A password without a label is not recognised: review the file before you share it%s")
+    :format(#calls, path, lines[1] and ("; long random words are in its lines %s%s"):format(
+      table.concat(lines, ", ", 1, math.min(#lines, 20)), lines[21] and " and " .. #lines - 20 .. " more" or "") or ""))
+end
+
+---@param path string
+---@param patterns string[]
+---@param version string
+return function(path, patterns, version)
+  for _, pattern in ipairs(patterns) do
+    local problem = native.internal("test/recording/pattern_problem")(pattern)
+    if problem then error(native.new_error("usage.option", "--record-hide: " .. problem), 0) end
+  end
+  native.check_writable(path)
+  header.opshost, header.began, scrubber = version, os.date("!%Y-%m-%dT%H:%M:%SZ", header.epoch), Scrubber.new(patterns)
+  -- No fiber runs at the end, so nothing can be loaded then.
+  codec.write(true)
+  watch_run()
+  native.seam = recorded
+  native.end_seam = function()
+    -- A mistake on the command line must not replace an earlier recording.
+    failure = failure or #calls == 0 and "there was no call" or nil
+    safely(write, path)
+    if failure then native.warn(("the recording %s was not written: %s"):format(path, failure)) end
+  end
+end

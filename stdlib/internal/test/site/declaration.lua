@@ -1,0 +1,123 @@
+-- Declares Site and Target of ops.test.
+local native = ...
+
+---@param module table
+---@return fun(site: test.Site, name: string): table
+local function declare_target(module)
+  native.declare_handle("ops.test", "Target", "A module or a handle, whose calls a test answers")
+  local checks = {}
+  for _, stub in ipairs {
+    { "on", "Answer the calls of a function; the test fails if there is none. The latest matching stub answers" },
+    { "once", "Answer one call of a function" },
+    { "allow", "Answer the calls of a function, if there are any" },
+  } do
+    checks[stub[1]] = native.declare_function("ops.test", { stub[1], owner = "Target", doc = stub[2], variadic = true,
+      params = { { "method", "string", "its name" }, { "values", "any", "the first arguments of the call, and then the"
+        .. " answer: a value, a function of the arguments, t.after, t.hang or t.error" } } })
+  end
+  native.declare_function("ops.test", { "snapshot", owner = "Target", returns = "any",
+    doc = "Copy the state of a host's model, to compare it after a rollback" })
+  module.record("Change", "A change that a run has sent, or that a plan has listed", {
+    { "step", "string", "the path of its step", required = true },
+    { "on", "string", "the name of the handle or module", required = true },
+    { "method", "string", "the function", required = true },
+    { "arguments", "any[]", "as a stub sees them", required = true },
+    { "at", "string", "file and line", required = true },
+    { "text", "string", 'in one line: host web1: run {"webctl", "stop"}', required = true },
+  })
+  return function(site, name)
+    local methods = { name = name }
+    for how, check in pairs(checks) do
+      methods[how] = function(self, ...)
+        if self ~= site.targets[name] then error(native.new_error("usage.argument", "call it with a colon: Target:" .. how), 0) end
+        site:add_stub(name, how, check(...))
+      end
+    end
+    methods.snapshot = function()
+      return native.internal("test/model/host").snapshot(assert(site.hosts[name], "only site:host has a snapshot"))
+    end
+    site.targets[name] = site.targets[name] or setmetatable({},
+      { __index = methods, __metatable = "Target", __tostring = function() return ("site:at(%q)"):format(name) end })
+    return site.targets[name]
+  end
+end
+
+---@param module table
+---@param class table
+local function declare_commands(module, class)
+  local shared = {
+    { "fails", "string", "the code of the error, or of one of its causes, with which it must fail" },
+    { "yes", "boolean", "--yes" },
+    { "answers", "table<string, any>", "answers to questions, by their path" },
+    { "in_doubt", '"retry"|"skip"|"stop"|"correct"', "--in-doubt; correct: skip if the change was applied, else retry" },
+    { "on_failure", '"stop"|"rollback"', "--on-failure" },
+    { "env", "table<string, string>", "environment variables; the run gets no others" },
+  }
+  module.record("RunOptions", "How to run or plan a procedure. Paths start at the test's folder", {
+    { "inventory", "string", "--inventory" }, { "limit", "string", "--limit" }, { "scripts", "string", "--scripts" },
+    unpack(shared) })
+  module.record("ResumeOptions", "How to continue the last run. Its `yes`, `answers` and `env` still apply", {
+    { "reopened", '"retry"|"skip"|"stop"', "--reopened" }, { "in_try", '"retry"|"skip"|"stop"', "--in-try" },
+    unpack(shared) })
+  module.record("Result", "How a command has ended", {
+    { "exit_code", "integer", "its exit code; 137 after a crash", required = true },
+    { "value", "any", "what the procedure has returned" },
+    { "error", "any", "its error: code, message, at, detail, cause" },
+    { "changes", "Change[]", "in their order", required = true },
+    { "output", "string", "stdout, and then stderr", required = true },
+  })
+  for _, command in ipairs { { "run", "Run a procedure or a script" }, { "plan", "Plan a procedure or a script" } } do
+    class.method { command[1], doc = command[2], returns = "Result", waits = true,
+      params = { { "procedure", "any", 'its file or name, with its parameters: { "deploy.lua", hosts = { "web1" } }' },
+        { "options", "RunOptions?", "the expected failure, and flags" } },
+      run = function(site, procedure, options) return site:execute(command[1], procedure or {}, options) end }
+  end
+  for _, command in ipairs { { "resume", "Resume the last run" }, { "rollback", "Roll back the last run" } } do
+    class.method { command[1], doc = command[2], returns = "Result", waits = true,
+      params = { { "options", "ResumeOptions?", "the expected failure, and flags" } },
+      run = function(site, options) return site:execute(command[1], nil, options) end }
+  end
+end
+
+---@param class table
+local function declare_replay(class)
+  local replay_of = function(site)
+    return site.replay or error(native.new_error("usage.argument", "call site:replay(FILE) first"), 0)
+  end
+  class.method { "replay", params = { { "path", "string", "the file of `run --record` or `plan --record`" } },
+    doc = "Answer from a recording the calls that have no stub and no model", waits = true,
+    run = function(site, path) site.replay = native.internal("test/recording/replay").new(site.test, path) end }
+  class.method { "differences", returns = "string[]", returns_doc = 'lines that begin with "added", "dropped" or "moved"',
+    doc = "Compare the changes of the last run or plan with those of the recording",
+    run = function(site) return native.internal("test/recording/differences")(replay_of(site)) end }
+  class.method { "unchanged", variadic = true,
+    params = { { "name", "any", "of the handle or module, or t.any" }, { "method", "string", "the function" },
+      { "values", "any", "the first arguments of the call" } },
+    doc = "Give a read its last recorded answer, where the recording has none for the current state",
+    run = function(site, name, method, ...)
+      table.insert(replay_of(site).unchanged, { name = name, method = method, arguments = { n = select("#", ...), ... } })
+    end }
+end
+
+---@param module table
+---@return fun(site: test.Site): userdata
+return function(module)
+  local target_of = declare_target(module)
+  local class = module.handle("Site", "The servers of one test")
+  class.method { "at", returns = "Target", run = target_of, doc = "Get a module or a handle, to add stubs",
+    params = { { "name", "string", '"http", "host web1", "mysql db1", "container web", or the printed name of a handle' } } }
+  class.method { "host", returns = "Target",
+    params = { { "name", "string", '"web1", "local", or the name of a container as for `at`' } },
+    doc = "Get a host with a model of its files, services, accounts and packages",
+    run = function(site, name)
+      name = (name == "local" or name:find(" ")) and name or "host " .. name
+      local target = target_of(site, name)
+      site.hosts[name] = site.hosts[name] or native.internal("test/model/host").new(site, target)
+      return target
+    end }
+  class.method { "now", returns = "number", returns_doc = "seconds since the test began",
+    doc = "Read the virtual clock", run = function(site) return site.now end }
+  declare_commands(module, class)
+  declare_replay(class)
+  return function(site) return class.new(site, "<site>") end
+end
