@@ -74,6 +74,10 @@ local function serve(site, child, outcome)
     if not line then return end
     local message = codec.read(line)
     site.now = message.now or site.now
+    -- A resume loads the procedure by its absolute path. Built-in scripts have none.
+    if message.at and message.at ~= "" and not message.at:find("^scripts/") then
+      message.at = disk.resolve(site.test.folder, message.at)
+    end
     if message.kind == "call" or message.kind == "planned" then
       outcome.calls[#outcome.calls + 1], last = message, message
     end

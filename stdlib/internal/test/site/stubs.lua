@@ -132,6 +132,10 @@ end
 ---@return string
 function stubs.text_of(call)
   local words = { (call.alias or call.on:match("^.* > (.*)$") or call.on) .. ":", stubs.method(call) }
+  local argv = call.args[1]
+  if type(argv) == "table" and argv[1] == "ops.ensure" then
+    return ("%s ensure %s"):format(words[1], table.concat(argv, " ", 2, math.min(#argv, argv[2] == "packages" and #argv or 3)))
+  end
   for _, form in ipairs(call.args) do
     if type(form) == "table" and form[1] == nil and not as_short_text(form) then break end
     words[#words + 1] = values.literal(form, as_short_text)

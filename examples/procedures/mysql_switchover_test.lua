@@ -1,0 +1,64 @@
+local t = require "ops.test"
+
+local SWITCH, SITE = { "mysql_switchover.lua", old = "db1", new = "db2", zk = "zk1" }, { inventory = "test_hosts.ini" }
+local DB1, DB2 = "192.0.2.21", "192.0.2.22"
+
+local function add_server(site, name, own, other)
+  local db = site:at("mysql " .. name)
+  db:allow("variables", "read_only", function() return { read_only = own.writable and "OFF" or "ON" } end)
+  db:allow("replica_status", function() return own.source and { io = "running", applier = "running" } end)
+  db:allow("replicate_from", function(primary) own.source = primary.host end)
+  db:allow("reset_replica", function() own.source = nil end)
+  db:allow("wait_caught_up", function()
+    if own.source then own.rows = math.max(own.rows, other.rows) end
+    return t.after("2s", {})
+  end)
+  db:allow("set_read_only", function(read_only)
+    if not read_only and not own.writable then
+      t.truthy(not other.writable, "the other server's read_only")
+      t.truthy(own.rows >= other.rows, "having every acknowledged row")
+      own.rows = own.rows + 1  -- an application writes at once
+    end
+    own.writable = not read_only
+  end)
+end
+
+-- db1 is the primary, and its replica db2 is one row behind.
+local function pair(site)
+  local state = { db1 = { writable = true, rows = 10 }, db2 = { writable = false, rows = 9, source = DB1 }, holder = "db1" }
+  add_server(site, "db1", state.db1, state.db2)
+  add_server(site, "db2", state.db2, state.db1)
+  site:at("mysql"):allow("topology", { problems = {}, writable = { "db1" } })
+  local address = site:at "keepalived of db1, db2"
+  address:allow("find_holder", function() return state.holder end)
+  address:allow("switch", function(name) state.holder = name end)
+  site:at("keepalived of host " .. DB1 .. " (db1)"):allow("start", {})
+  return state
+end
+
+t.test("nothing begins while replication is broken", function(site)
+  pair(site)
+  site:at("mysql"):on("topology", { problems = { "db2 does not replicate" }, writable = { "db1" } })
+  t.equal(site:run(SWITCH, { inventory = SITE.inventory, fails = "procedure.require" }).changes, {})
+end)
+
+t.test("the switch stops if somebody makes the old primary writable", function(site)
+  local state = pair(site)
+  site:at("mysql db2"):on("wait_caught_up", function() state.db1.writable = true end)
+  site:run(SWITCH, { inventory = SITE.inventory, fails = "procedure.guard" })
+  t.equal({ state.holder, state.db2.source }, { "db1", DB1 })
+end)
+
+t.crash_test("a resume finishes the switch", function(site)
+  local state = pair(site)
+  site:run(SWITCH, SITE)
+  site:resume()
+  t.equal({ state.holder, state.db2.writable, state.db1.source, state.db2.source }, { "db2", true, DB2, nil })
+end)
+
+t.crash_test("a rollback switches back", function(site)
+  local state = pair(site)
+  site:run(SWITCH, SITE)
+  site:rollback()
+  t.equal({ state.holder, state.db1.writable, state.db2.source, state.db1.source }, { "db1", true, DB1, nil })
+end)
