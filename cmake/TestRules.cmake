@@ -230,15 +230,20 @@ function(opshost_cpp_tests suite)
   endforeach()
 endfunction()
 
-# tests/**/*_test.lua, each run by the built opshost through tests/runner.lua.
+# tests/**/*_test.lua, each run by `opshost test --real`.
 function(opshost_lua_tests)
   file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/*_test.lua")
-  set(runner "${CMAKE_SOURCE_DIR}/tests/runner.lua")
-  if(NOT OPSHOST_TESTED OR NOT EXISTS "${runner}")
+  if(NOT OPSHOST_TESTED)
     return()
   endif()
   foreach(file IN LISTS tests)
-    opshost_add_test(names "${file}" "${OPSHOST_TESTED}" run "${runner}" "${file}")
+    # For what hangs, below ctest's own limits.
+    set(timeout 5m)
+    if(file MATCHES "_long_test\\.lua$")
+      set(timeout 15m)
+    endif()
+    opshost_add_test(names "${file}" "${OPSHOST_TESTED}" test --real --timeout ${timeout}
+      --scripts "${CMAKE_SOURCE_DIR}/tests" "${file}")
     # Some tests measure memory, and by default AddressSanitizer keeps 256 MiB of freed memory.
     set(environment ASAN_OPTIONS=quarantine_size_mb=16)
     # Tests that start opshost thousands of times do fewer rounds in slow builds.
@@ -273,12 +278,19 @@ function(opshost_shell_tests)
   endforeach()
 endfunction()
 
-# examples/*.lua: each example must run without changes.
+# examples/*.lua: each example must run without changes, and the tests of all examples must pass.
 function(opshost_example_tests)
   file(GLOB examples CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/examples/*.lua")
   if(NOT OPSHOST_TESTED)
     return()
   endif()
+  file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/examples/*_test.lua")
+  foreach(file IN LISTS tests)
+    get_filename_component(stem "${file}" NAME_WE)
+    add_test(NAME examples.${stem} COMMAND "${OPSHOST_IN_TEMP_DIR}" "${OPSHOST_TESTED}" test "${file}")
+    opshost_label_tests(examples.${stem} examples "${file}")
+  endforeach()
+  list(REMOVE_ITEM examples ${tests})
   foreach(file IN LISTS examples)
     get_filename_component(stem "${file}" NAME_WE)
     add_test(NAME examples.${stem} COMMAND "${OPSHOST_IN_TEMP_DIR}" "${OPSHOST_TESTED}" run "${file}")
