@@ -25,7 +25,8 @@ end
 
 -- db1 is the primary, and its replica db2 is one row behind.
 local function pair(site)
-  local state = { db1 = { writable = true, rows = 10 }, db2 = { writable = false, rows = 9, source = DB1 }, holder = "db1" }
+  local state = { db1 = { writable = true, rows = 10 }, db2 = { writable = false, rows = 9, source = DB1 },
+    holder = "db1" }
   add_server(site, "db1", state.db1, state.db2)
   add_server(site, "db2", state.db2, state.db1)
   site:at("mysql"):allow("topology", { problems = {}, writable = { "db1" } })

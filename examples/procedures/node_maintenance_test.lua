@@ -7,7 +7,9 @@ local function worker(site, cordoned)
   local host, node = site:host "n1", site:at "node n1"
   local state = { cordoned = cordoned, pods = 3, back_at = 0 }
   site:at("cluster prod"):on("node", "n1", node)
-  host:on("read", { "cat", "/proc/sys/kernel/random/boot_id" }, function() return { stdout = "boot" .. host.reboots } end)
+  host:on("read", { "cat", "/proc/sys/kernel/random/boot_id" }, function()
+    return { stdout = "boot" .. host.reboots }
+  end)
   host.on_reboot = function()
     t.equal({ state.cordoned, state.pods }, { true, 0 })
     state.back_at = site:now() + 90

@@ -20,11 +20,13 @@ local function without_servers(real, info)
   disk.real[info.qualified] = real
   if functions.is_pure(info) then return real end
   if functions.FILE_READS[info.qualified] then
-    return function(path, ...) return real(type(path) == "string" and disk.resolve(runner.folder, path) or path, ...) end
+    return function(path, ...)
+      return real(type(path) == "string" and disk.resolve(runner.folder, path) or path, ...)
+    end
   end
   return function()
-    error(("%s: a test file may only read local files, and calls %s; run that code with site:run, or use --real"):format(
-      native.position(), info.qualified), 0)
+    error(("%s: a test file may only read local files, and calls %s; run that code with site:run, or use --real")
+      :format(native.position(), info.qualified), 0)
   end
 end
 
@@ -55,7 +57,8 @@ local function find_files(paths)
     end
   end
   if #files == 0 then
-    refuse("usage.argument", "there is no file *_test.lua in " .. (paths[1] and table.concat(paths, ", ") or "this folder")
+    refuse("usage.argument",
+      "there is no file *_test.lua in " .. (paths[1] and table.concat(paths, ", ") or "this folder")
       .. "; `opshost new NAME` writes a procedure with its test")
   end
   return files

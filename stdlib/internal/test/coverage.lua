@@ -67,7 +67,8 @@ function coverage.report()
       local lines, missed = counted_lines(source), {}
       lcov[#lcov + 1] = "SF:" .. disk.relative(path) .. "\n"
       for _, line in ipairs(lines) do
-        local count = counts[path][line] or 0
+        -- LuaJIT reports a line again after each call in it, so its counts only tell whether it has run.
+        local count = math.min(counts[path][line] or 0, 1)
         lcov[#lcov + 1] = ("DA:%d,%d\n"):format(line, count)
         if count == 0 then missed[#missed + 1] = line end
       end

@@ -34,9 +34,12 @@ local KILLED = 137
 local function perform_undisturbed(site, words, decides_doubts)
   local last = site.history[#site.history]
   local has_nothing_to_resume = words[1] == "resume" and words[2] ~= "--rollback" and last and last.exit_code == 0
-  if has_nothing_to_resume then return { exit_code = 0, value = last.value, output = "", calls = {}, resumes = true } end
+  if has_nothing_to_resume then
+    return { exit_code = 0, value = last.value, output = "", calls = {}, resumes = true }
+  end
   local outcome = process.run(site, words, decides_doubts)
-  outcome.files, outcome.resumes = words[1] == "run" and disk.read_tree(site.scratch .. "/state/runs"), words[1] == "resume"
+  outcome.files, outcome.resumes = words[1] == "run" and disk.read_tree(site.scratch .. "/state/runs"),
+    words[1] == "resume"
   return outcome
 end
 
@@ -141,7 +144,8 @@ return function(test, attempt)
     local crashed = Site.new(test)
     crashed.perform = perform_until(assert(baseline), point)
     local text = attempt(crashed, function() count_unrepeatable(crashed, allowed) end)
-    failures[point.number] = text and ("--point %d, %s:\n  %s"):format(point.number, point.text, text:gsub("\n", "\n  "))
+    failures[point.number] = text
+      and ("--point %d, %s:\n  %s"):format(point.number, point.text, text:gsub("\n", "\n  "))
   end)
   local numbers, texts = values.sorted_keys(failures), {}
   table.insert(test.notes, 1, only and ("point %d of %d"):format(only, #points)

@@ -25,7 +25,8 @@ end
 ---@return string
 local function body(test, prefix)
   local details = table.concat(test.details)
-  return (test.failure and report.lines(test.failure, prefix) or "") .. (details ~= "" and report.lines(details, prefix) or "")
+  return (test.failure and report.lines(test.failure, prefix) or "")
+    .. (details ~= "" and report.lines(details, prefix) or "")
 end
 
 ---@param test test.Case
@@ -60,7 +61,8 @@ function report.junit(tests, failed)
       and ('<failure message="%s">%s</failure>'):format(xml(test.failure:match("[^\n]*")), xml(test.failure)) or "")
   end
   return ('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n  <testsuite name="opshost" tests="%d" failures="%d" '
-    .. 'errors="0" time="%.3f">\n%s  </testsuite>\n</testsuites>\n'):format(#tests, failed, seconds, table.concat(parts))
+    .. 'errors="0" time="%.3f">\n%s  </testsuite>\n</testsuites>\n'):format(#tests, failed, seconds,
+    table.concat(parts))
 end
 
 return report

@@ -92,7 +92,9 @@ function runner.run(test)
   test.failure, test.seconds = failure and disk.relative(failure) or nil, native.now() - began
   local inferred = values.sorted_keys(test.inferred)
   if test.recorded then table.insert(test.notes, "recorded " .. test.recorded) end
-  if inferred[1] then table.insert(test.notes, #inferred .. (inferred[2] and " answers" or " answer") .. " inferred") end
+  if inferred[1] then
+    table.insert(test.notes, #inferred .. (inferred[2] and " answers" or " answer") .. " inferred")
+  end
   for _, text in ipairs(test.options.verbose and inferred or {}) do
     table.insert(test.details, "inferred: " .. text .. "\n")
   end

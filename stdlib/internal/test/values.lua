@@ -1,6 +1,4 @@
 -- Compares values, and writes them as Lua.
-local native = ...
-
 local values = {}
 
 local ESCAPES = { ["\n"] = "\\n", ["\r"] = "\\r", ["\t"] = "\\t", ['"'] = '\\"', ["\\"] = "\\\\" }

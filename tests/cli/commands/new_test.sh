@@ -8,6 +8,7 @@ export OPSHOST_STATE=$PWD/state
 run new restart_web
 exits 0 "a new procedure"
 prints 'wrote restart_web.lua; see what it would change with: opshost plan restart_web.lua
+wrote restart_web_test.lua; run it with: opshost test restart_web_test.lua
 `opshost help procedures` explains its parts.'
 same "its lines" 17 "$(wc -l <restart_web.lua)"
 run check restart_web.lua

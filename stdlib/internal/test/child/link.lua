@@ -55,7 +55,8 @@ end
 local function partial(form, other)
   return setmetatable(codec.decode(form["$partial"], other), { __index = function(_, name)
     if not form.missing[name] then return nil end
-    link.ask("fail", { text = ("%s reads the field `%s`, which is not in %s"):format(native.position(), name, form.of) })
+    link.ask("fail", { text = ("%s reads the field `%s`, which is not in %s"):format(native.position(), name,
+      form.of) })
   end })
 end
 

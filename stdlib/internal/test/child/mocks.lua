@@ -89,8 +89,10 @@ end
 
 ---@param socket integer
 return function(socket)
+  -- The process lives for milliseconds. Near its memory limit the runtime still collects.
+  collectgarbage("setpause", 800)
   link.socket = socket
-  link.setup = native.parse_json(native.ask_test(socket, '{"kind":"hello"}'))
+  link.setup = codec.read(native.ask_test(socket, '{"kind":"hello"}'))
   use_virtual_time(link.setup)
   native.seam = replace
   local hold = native.hold
@@ -99,10 +101,5 @@ return function(socket)
   context.on_load("procedure/main", report_ending)
   if link.setup.decides_doubts then context.on_load("procedure/doubt", ask_test_in_doubt) end
   if link.setup.coverage then native.count_lines(true) end
-  -- No fiber runs at the end, so nothing can be loaded then.
-  local to_json = require("data").to_json
-  native.end_seam = function()
-    native.ask_test(socket,
-      to_json({ kind = "bye", now = native.now() - link.began, lines = native.take_line_counts() }, { bytes = "raw" }))
-  end
+  native.end_seam = function() link.ask("bye", { lines = native.take_line_counts() }) end
 end

@@ -28,6 +28,7 @@ function archives.pack(files)
   return table.concat(parts) .. ("\0"):rep(1024)
 end
 
+local UNPACK = 'umask 022; mkdir new && tar -xpof archive -C new --strip-components "$0"'
 local unpacked = {}
 
 --- The members of an archive that the step has checked, by their path.
@@ -39,8 +40,7 @@ function archives.unpack(content, strip)
   if not unpacked[key] then
     local folder, members = disk.scratch(), {}
     native.create_file(folder .. "/archive", content)
-    disk.real["local.read"]({ "sh", "-c", 'umask 022; mkdir new && tar -xpof archive -C new --strip-components "$0"', strip },
-      { cwd = folder })
+    disk.real["local.read"]({ "sh", "-c", UNPACK, strip }, { cwd = folder })
     for _, entry in ipairs(disk.real["local.list"](folder .. "/new", { recursive = true })) do
       members[entry.name] = { type = entry.type, mode = entry.mode, target = entry.target,
         content = entry.type == "file" and disk.read(folder .. "/new/" .. entry.name) or nil }

@@ -47,19 +47,28 @@ local function create(host, path, new, options)
   if not options.parents then existing(host, Tree.parent(resolved) .. "/", "directory") end
   for field, kind in pairs { owner = "users", group = "groups" } do
     local name = options[field]
-    local id = name and (accounts.id(host, kind, name) or refuse("user_unknown", ("there is no %s %s"):format(field, name)))
+    local id = name and (accounts.id(host, kind, name)
+      or refuse("user_unknown", ("there is no %s %s"):format(field, name)))
     new[field] = id and accounts.name(host, kind, id) or old[field]
   end
   new.mode = options.mode or old.mode
   host.tree:set(resolved, new)
 end
 
-calls.read_file = function(host, path) return existing(host, path, "file").content end
+calls.read_file = function(host, path, options)
+  local content, limit = existing(host, path, "file").content, (options or {}).max_size
+  if limit and #content > native.normalize("size", limit, "max_size") then
+    refuse("too_large", path .. " is too large")
+  end
+  return content
+end
 calls.write_file = function(host, path, content, options)
   create(host, path, { type = "file", content = content }, options or {})
 end
 calls.mkdir = function(host, path, options) create(host, path, { type = "directory" }, options or {}) end
-calls.stat = function(host, path, options) return info_of(host, existing(host, path, nil, (options or {}).follow), path) end
+calls.stat = function(host, path, options)
+  return info_of(host, existing(host, path, nil, (options or {}).follow), path)
+end
 calls.exists = function(host, path)
   local node = host.tree:node(host.tree:resolve(path, true))
   return node and info_of(host, node, path)
@@ -95,7 +104,9 @@ end
 
 calls.delete = function(host, path, options)
   local resolved = host.tree:resolve(path)
-  if host.tree:below(resolved)[1] and not (options or {}).recursive then refuse("not_empty", path .. " is not empty") end
+  if host.tree:below(resolved)[1] and not (options or {}).recursive then
+    refuse("not_empty", path .. " is not empty")
+  end
   host.tree:remove(resolved)
 end
 calls.delete_path = calls.delete

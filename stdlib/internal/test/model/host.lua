@@ -92,12 +92,16 @@ local function systemctl(script, verb, ...)
     return ("LoadState=%s\nActiveState=%s\n"):format(current and "loaded" or "not-found", UNITS[current or "stopped"])
   end
   if not current then error({ exit_code = 5, stderr = "Unit " .. name .. ".service not found." }, 0) end
-  if verb == "reload" and current ~= "running" then error({ exit_code = 1, stderr = name .. ".service is not active" }, 0) end
+  if verb == "reload" and current ~= "running" then
+    error({ exit_code = 1, stderr = name .. ".service is not active" }, 0)
+  end
   if (verb == "start" or verb == "stop") and current == VERBS[verb] then return nil end
   state.services[name] = VERBS[verb]
   if verb == "restart" then state.restarts[name] = (state.restarts[name] or 0) + 1 end
   if state.on_service then state.on_service(name, verb) end
-  if state.services[name] == "failed" then error({ exit_code = 1, stderr = "Job for " .. name .. ".service failed" }, 0) end
+  if state.services[name] == "failed" then
+    error({ exit_code = 1, stderr = "Job for " .. name .. ".service failed" }, 0)
+  end
   return nil
 end
 
@@ -112,7 +116,8 @@ local function script_for(verb, argv)
     local action = argv[2] == "backup" and not argv[4] and "pending" or argv[2]
     return path_scripts[verb][action] or system_scripts[verb][action], 3
   end
-  if argv[1] == "systemctl" and argv[#argv - 1] == "--" and (VERBS[argv[2]] or argv[4] == "LoadState,ActiveState,SubState") then
+  if argv[1] == "systemctl" and argv[#argv - 1] == "--"
+    and (VERBS[argv[2]] or argv[4] == "LoadState,ActiveState,SubState") then
     return systemctl, 2
   end
   local asks_manager = tostring(argv[3]):find("if [ -d /run/systemd/system ]; then echo systemd;", 1, true) == 1
@@ -123,7 +128,9 @@ end
 ---@return boolean
 function model.knows(call)
   local owner, method = call.call:match("^(%a+)[.:]([%w_]+)$")
-  if owner ~= "local" and owner ~= "Host" and owner ~= "Container" or call.call == "Container:delete" then return false end
+  if owner ~= "local" and owner ~= "Host" and owner ~= "Container" or call.call == "Container:delete" then
+    return false
+  end
   return (file_calls[method] or script_for(method, call.args[1])) ~= nil
 end
 

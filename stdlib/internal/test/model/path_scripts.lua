@@ -40,7 +40,9 @@ scripts.read.probe = function(script, given, follow, limit, owner, group)
   if not node then return head .. "absent " .. own_gid .. "\n" end
   local uid, gid = accounts.of(host, node)
   local info = (" %d %s %s %s:%s 0\n"):format(tonumber(node.mode), uid, gid, node.owner, node.group)
-  if node.content and #node.content > tonumber(limit) then return head .. "large" .. info .. native.sha256(node.content) end
+  if node.content and #node.content > tonumber(limit) then
+    return head .. "large" .. info .. native.sha256(node.content)
+  end
   return head .. node.type .. info .. (node.content or node.target and node.target .. "\n"
     or (tree:node(path .. MARKER) or {}).content or tree:below(path)[1] and "" or "empty\n")
 end
@@ -105,7 +107,8 @@ scripts.run.file = function(script, _, ...)
   until not word or word == "validate"
   local result = words[1] and script.run(words, content) or { exit_code = 0 }
   if result.exit_code ~= 0 then
-    fail(72, ("%s rejects the new content with exit code %s: %s"):format(words[1], result.exit_code, result.stderr or ""))
+    fail(72, ("%s rejects the new content with exit code %s: %s"):format(words[1], result.exit_code,
+      result.stderr or ""))
   end
   commit(script.host, change, { type = "file", content = content })
 end

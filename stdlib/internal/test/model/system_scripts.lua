@@ -49,7 +49,9 @@ scripts.run.user = function(script, name, create, ...)
     if key == "gid" then key, value = "group", accounts.name(host, "groups", value) end
     local joined = key:match("^member of (.*)")
     local group = joined or key == "group" and value
-    if group and not state.groups[group] then error({ exit_code = 6, stderr = "group '" .. group .. "' does not exist" }, 0) end
+    if group and not state.groups[group] then
+      error({ exit_code = 6, stderr = "group '" .. group .. "' does not exist" }, 0)
+    end
     if joined then groups[joined] = value == "yes" or nil else user[key] = key == "uid" and tonumber(value) or value end
   end
   user.groups = next(groups) and values.sorted_keys(groups) or nil

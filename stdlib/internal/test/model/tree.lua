@@ -60,7 +60,9 @@ end
 ---@return string
 function Tree:key(path)
   local state, prefix = self.state, self.cwd .. "/"
-  if state.files[path] or state.links[path] or state.directories[path] or path:sub(1, #prefix) ~= prefix then return path end
+  if state.files[path] or state.links[path] or state.directories[path] or path:sub(1, #prefix) ~= prefix then
+    return path
+  end
   return path:sub(#prefix + 1)
 end
 

@@ -3,6 +3,8 @@ local native = ...
 
 local codec = native.internal("test/seam/codec")
 
+local data = require "data"
+
 local file = {}
 
 local FORMAT, VERSION = "opshost recording", 1
@@ -16,8 +18,21 @@ local FIELDS = { t = "number", took = "number", part = "string", on = "string", 
 ---@param text string
 ---@return any
 local function as_json_text(text)
-  if not text:find("[\128-\255]") or pcall(require("data").to_json, text) then return text end
+  if not text:find("[\128-\255]") or pcall(data.to_json, text) then return text end
   return { ["$hex"] = text:gsub(".", function(char) return ("%02x"):format(char:byte()) end) }
+end
+
+--- Cuts a long text after lines that their own length chooses, so that similar texts have most pieces in common.
+---@param text string
+---@return any
+local function in_pieces(text)
+  local pieces, from = codec.list {}, 1
+  for first, stop in (#text > 10 * SHARED and text or ""):gmatch("()[^\n]*\n?()") do
+    if stop > from and (stop > #text or stop - from > SHARED and (stop - first) % 4 == 0) then
+      pieces[#pieces + 1], from = text:sub(from, stop - 1), stop
+    end
+  end
+  return pieces[2] and { ["$join"] = pieces } or text
 end
 
 ---@param header table
@@ -29,6 +44,7 @@ function file.text(header, calls)
   ---@param is_line boolean?
   ---@return any
   local function stored(form, is_line)
+    if type(form) == "string" then form = in_pieces(form) end
     if type(form) == "table" then
       local copy = native.is_list(form) and codec.list {} or {}
       for key, item in next, form do copy[key] = stored(item) end
@@ -61,11 +77,13 @@ local function restored(form, shared)
   if form["$id"] then return shared[form["$id"]] or error("it refers to a value that is missing", 0) end
   if form["$hex"] then
     local digits = form["$hex"]
-    if type(digits) ~= "string" or #digits % 2 == 1 or digits:find("%X") then error("its $hex is not hexadecimal", 0) end
+    if type(digits) ~= "string" or #digits % 2 == 1 or digits:find("%X") then
+      error("its $hex is not hexadecimal", 0)
+    end
     return (digits:gsub("..", function(pair) return string.char(tonumber(pair, 16)) end))
   end
   for key, item in next, form do form[key] = restored(item, shared) end
-  return form
+  return form["$join"] and table.concat(form["$join"]) or form
 end
 
 ---@param line string
@@ -96,15 +114,14 @@ function file.parse(path, text)
   local refuse = function(problem) error(("the recording %s %s"):format(path, problem), 0) end
   local damaged = function(problem) refuse("is damaged: " .. problem .. "; restore it, or record it again") end
   if #text > file.LARGEST then refuse("is larger than 64MiB, the limit") end
-  require("data")
   text = native.hidden("data").decoded(text, path):gsub("^\239\187\191", ""):gsub("\r\n?", "\n")
   local is_json, header = pcall(codec.read, text:match("%S[^\n]*") or "")
   if not is_json or type(header) ~= "table" or header.format ~= FORMAT then
     refuse("does not begin with the header that `opshost run --record` writes")
   end
   if header.version ~= VERSION then
-    refuse(("has the format version %s, from opshost %s, and this opshost reads version %d; use a newer opshost"):format(
-      tostring(header.version), tostring(header.opshost), VERSION))
+    refuse(("has the format version %s, from opshost %s, and this opshost reads version %d; use a newer opshost")
+      :format(tostring(header.version), tostring(header.opshost), VERSION))
   end
   if type(header.epoch) ~= "number" or type(header.calls) ~= "number" then damaged("its header is incomplete") end
   local calls, shared, number, has_header = {}, {}, 0, false

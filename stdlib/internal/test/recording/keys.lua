@@ -43,7 +43,9 @@ function keys.arguments(call)
       if next(form) == nil then arguments[i] = { ["$nil"] = true } end
     end
     local is_private = call.sensitive and param.name ~= "path" and not call.call:find("%.connect$")
-    if is_private or call.call == "zk.lock_enter" and param.name == "owner" then arguments[i] = { ["$secret"] = true } end
+    if is_private or call.call == "zk.lock_enter" and param.name == "owner" then
+      arguments[i] = { ["$secret"] = true }
+    end
   end
   while type(arguments[#arguments]) == "table" and arguments[#arguments]["$nil"] do arguments[#arguments] = nil end
   return arguments

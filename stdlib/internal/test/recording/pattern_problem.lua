@@ -4,6 +4,8 @@
 ---@return string? problem
 return function(pattern)
   local bare = pattern:gsub("%%b..", "b"):gsub("%%.", "x"):gsub("%[%^?.[^%]]*%]", "x")
-  if bare:find("[%[%%]") or bare:gsub("%b()", ""):find("[()]") then return ("%q is not a Lua pattern"):format(pattern) end
+  if bare:find("[%[%%]") or bare:gsub("%b()", ""):find("[()]") then
+    return ("%q is not a Lua pattern"):format(pattern)
+  end
   return (""):find(pattern) and ("%q matches the empty text"):format(pattern) or nil
 end

@@ -9,6 +9,7 @@ local file = native.internal("test/recording/file")
 local functions = native.internal("test/seam/functions")
 local keys = native.internal("test/recording/keys")
 local Scrubber = native.internal("test/recording/scrub")
+local withhold = native.internal("test/recording/withhold")
 
 local HAS_ID = { Container = true, Image = true, Network = true }
 --- The runtime has refused these calls, and will do so in a replay.
@@ -16,6 +17,7 @@ local NEVER_SENT = { gate = true, procedure = true, journal = true }
 
 local calls, size, began, failure = {}, 0, native.now(), nil
 local header = { epoch = os.time(), mode = "run", secrets = {}, contexts = {}, answers = {} }
+local built_in_sources = {}
 ---@type test.Scrubber
 local scrubber
 
@@ -59,35 +61,6 @@ local function result_encoder(call, streams)
     end
     return form
   end
-end
-
---- The values of Kubernetes Secrets become "hidden" in base64.
----@param form any
----@param is_secret boolean? the items of a list have no `kind`
-local function hide_secret_objects(form, is_secret)
-  if type(form) ~= "table" then return end
-  is_secret = is_secret or form.kind == "Secret" or form.kind == "SecretList"
-  for name, item in next, form do
-    if is_secret and type(item) == "table" and (name == "data" or name == "stringData" or name == "annotations") then
-      for key in next, item do item[key] = "aGlkZGVu" end
-    else
-      hide_secret_objects(item, is_secret)
-    end
-  end
-end
-
---- Of a sensitive step's results only handles, numbers and the like are kept. nil: nothing is left.
----@param form any
----@return any
-local function without_texts(form)
-  if type(form) == "string" or type(form) == "table" and (form[1] ~= nil or form["$rows"] or form["$stream"]) then return nil end
-  if type(form) ~= "table" or form["$handle"] or form["$unknown"] or next(form) == nil then return form end
-  local kept, missing = {}, {}
-  for name, item in next, form do
-    local is_plain = type(item) == "number" or type(item) == "boolean" or item == "" or name == "type" or name == "mode"
-    if is_plain then kept[name] = item else missing[name] = true end
-  end
-  return { ["$partial"] = kept, missing = missing, of = "the recording of a sensitive step; add a stub" }
 end
 
 ---@param next_item function
@@ -138,14 +111,12 @@ local function add(call, self, ok, result)
   if call.change and HAS_ID[getmetatable(self)] and (call.call:find(":re") or describe.name_of(self) ~= call.on) then
     call.self = other(self)
   end
-  if call.sensitive then
-    local kept = without_texts(call.result)
-    call.withheld, call.result, call.callbacks = kept == nil and call.result ~= nil or nil, kept, nil
-    call.error = call.error and { code = call.error.code, message = "***", maybe_applied = call.error.maybe_applied,
-      retryable = call.error.retryable, detail = without_texts(call.error.detail) }
-  end
+  call.overlaps, call.calls_before = #calls > call.calls_before and #calls - call.calls_before or nil, nil
   count_size(call)
   calls[#calls + 1] = call
+  -- A change is sent only after the reads of its guards.
+  local guarded = context.current().in_guard and context.current().change
+  if guarded then guarded.t, guarded.calls_before = elapsed(), #calls end
   return stream
 end
 
@@ -156,7 +127,7 @@ end
 local function begin(info, given)
   local self, arguments = describe.split(info, unpack(given, 1, given.n))
   local call, options = describe.call(info, self, arguments), functions.options(info, arguments)
-  call.t, call.args = elapsed(), keys.arguments(call)
+  call.t, call.args, call.calls_before = elapsed(), keys.arguments(call), #calls
   if type(rawget(options, "on_line")) ~= "function" then return call end
   local copy = {}
   for name, value in next, options do copy[name] = value end
@@ -194,7 +165,8 @@ local function recorded(real, info)
   if info.module == "ops.secret" then
     return function(source, ...)
       local secret = real(source, ...)
-      header.secrets[info.name .. " " .. tostring(source)] = native.reveal(secret) and scrubber:add(native.reveal(secret))
+      header.secrets[info.name .. " " .. tostring(source)] = native.reveal(secret)
+        and scrubber:add(native.reveal(secret))
       return secret
     end
   end
@@ -203,13 +175,19 @@ local function recorded(real, info)
     if failure or context.current().own then return real(...) end
     local given = { n = select("#", ...), ... }
     local call = safely(begin, info, given)
-    return finish(call, info.owner and given[1], native.pcall(real, unpack(given, 1, given.n)))
+    return finish(call, info.owner and given[1],
+      native.pcall(context.with, { change = call and call.change and call }, real, unpack(given, 1, given.n)))
   end
 end
 
 --- Notes what a replay needs besides the calls.
 local function watch_run()
   local about_run, record, hidden_text = native.about_run, native.record_value, native.hidden_text
+  local load = native.load
+  native.load = function(text, chunk_name)
+    if chunk_name:find("^@scripts/") then table.insert(built_in_sources, text) end
+    return load(text, chunk_name)
+  end
   native.hidden_text = function(text, origin)
     if origin == "a hidden text" then scrubber:add(text) end
     return hidden_text(text, origin)
@@ -226,7 +204,8 @@ local function watch_run()
     local choose = kubeconfig.choose
     kubeconfig.choose = function(config, wanted)
       local found = choose(config, wanted)
-      header.contexts[wanted or ""] = { name = found.name, namespace = found.namespace, server = found.cluster.value.server }
+      header.contexts[wanted or ""] = { name = found.name, namespace = found.namespace,
+        server = found.cluster.value.server }
       return found
     end
   end)
@@ -239,18 +218,15 @@ local function write(path)
   for question, answer in pairs(type(options.answers) == "table" and options.answers or {}) do
     header.answers[question] = answer
   end
-  local forms = { header.answers, header.params or {}, header.contexts }
-  for _, call in ipairs(calls) do
-    if call.module == "k8s" then hide_secret_objects(call, call.on:find(" > secret ") ~= nil) end
-    forms[#forms + 1] = call
-  end
-  scrubber:run(forms)
+  withhold(calls)
+  scrubber:run({ header.answers, header.params or {}, header.contexts, calls }, table.concat(built_in_sources))
   local text = file.text(header, calls)
   native.write_private_file(path, text)
   local lines = Scrubber.suspicious_lines(text)
-  native.warn(("recorded %d calls in %s. A password without a label is not recognised: review the file before you share it%s")
-    :format(#calls, path, lines[1] and ("; long random words are in its lines %s%s"):format(
-      table.concat(lines, ", ", 1, math.min(#lines, 20)), lines[21] and " and " .. #lines - 20 .. " more" or "") or ""))
+  local listed = table.concat(lines, ", ", 1, math.min(#lines, 20)) .. (lines[21] and " and more" or "")
+  native.warn(("recorded %d calls in %s. "):format(#calls, path)
+    .. "A password without a label is not recognised: review the file before you share it"
+    .. (lines[1] and "; long random words are in its lines " .. listed or ""))
 end
 
 ---@param path string
@@ -263,10 +239,9 @@ return function(path, patterns, version)
   end
   native.check_writable(path)
   header.opshost, header.began, scrubber = version, os.date("!%Y-%m-%dT%H:%M:%SZ", header.epoch), Scrubber.new(patterns)
-  -- No fiber runs at the end, so nothing can be loaded then.
-  codec.write(true)
   watch_run()
   native.seam = recorded
+  -- No fiber runs at the end, so this must neither wait nor call `require`.
   native.end_seam = function()
     -- A mistake on the command line must not replace an earlier recording.
     failure = failure or #calls == 0 and "there was no call" or nil

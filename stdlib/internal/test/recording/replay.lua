@@ -36,16 +36,24 @@ local loaded = {}
 local function load(path)
   local header, calls = file.parse(path, disk.read(path))
   local recording, in_part = { header = header, changes = {}, by_key = {}, masked = {} }, {}
-  for _, entry in ipairs(calls) do
+  for i, entry in ipairs(calls) do
     local key = keys.of(entry, entry.args, header.epoch)
-    if not recording.by_key[key] and key:find("hidden%-%d+%-value") then
-      table.insert(recording.masked, { key = key, pattern = "^" .. values.as_pattern(key):gsub("hidden%%%-%d+%%%-value", ".-") .. "$" })
+    if not recording.by_key[key] and key:find("hidden%d%d") then
+      table.insert(recording.masked,
+        { key = key, pattern = "^" .. values.as_pattern(key):gsub("hidden%d%d+", ".-") .. "$" })
     end
     recording.by_key[key] = recording.by_key[key] or {}
     table.insert(recording.by_key[key], entry)
     -- A plan changes nothing, so all its reads see one state.
     local is_run = header.mode ~= "plan"
     entry.state, entry.in_part = is_run and #recording.changes or 0, is_run and in_part[entry.part] or 0
+    -- A read that ran beside a change of its part is an answer both before and after that change.
+    entry.least, entry.most = entry.in_part, entry.in_part
+    for j = math.max(i - (is_run and tonumber(entry.overlaps) or 0), 1), i - 1 do
+      local other = calls[j]
+      if other.part == entry.part and other.change then entry.least = entry.least - 1 end
+      if other.part == entry.part and entry.change then other.most = other.most + 1 end
+    end
     if entry.change then
       table.insert(recording.changes, entry)
       entry.number, in_part[entry.part] = #recording.changes, entry.in_part + 1
@@ -93,13 +101,14 @@ function Replay:part(call)
   return self.parts[call.part]
 end
 
---- The recorded change for a call: the next one of its step; one of its step that is sent again; or one of a renamed step.
+--- The recorded change for a call: the next one of its step; one of its step that is sent again; or one of a renamed
+--- step.
 ---@param call test.Call
 ---@return table?
 function Replay:find_change(call)
   local again, elsewhere
   for _, entry in ipairs(self:entries(call)) do
-    local is_own = entry.part == call.part or entry.part:find("hidden%-%d") ~= nil
+    local is_own = entry.part == call.part or entry.part:find("hidden%d%d") ~= nil
     if is_own and not self.applied[entry] then return entry end
     again, elsewhere = is_own and entry or again, elsewhere or not self.applied[entry] and entry
   end
@@ -113,7 +122,9 @@ function Replay:apply(call, now)
   local entry, part = self:find_change(call), self:part(call)
   local is_new = entry and not self.applied[entry]
   -- A resume may repeat a change. In a run, the edit has added it.
-  if is_new or not entry or self.command ~= "resume" then table.insert(self.sent, { call = call, entry = is_new and entry or nil }) end
+  if is_new or not entry or self.command ~= "resume" then
+    table.insert(self.sent, { call = call, entry = is_new and entry or nil })
+  end
   self.has_strayed = self.has_strayed or not entry and self.command ~= "plan"
   if not entry or not is_new then return end
   self.applied[entry] = true
@@ -187,7 +198,8 @@ function Replay:find_read(call, now)
   -- The code of a group runs again in a resume, where its earlier answers may be out of date.
   local is_repeated = call.in_group and self.command ~= "run" and self.command ~= "plan"
   local own = those(entries, function(entry)
-    return entry.part == call.part and entry.in_part == part.changes and not (is_repeated and self.served[entry])
+    return entry.part == call.part and entry.least <= part.changes and part.changes <= entry.most
+      and not (is_repeated and self.served[entry])
   end)
   local found = (is_repeated or self.starts_later or not own[1]) and self:find_by_state(entries, now)
     or own[1] and not self.starts_later and self:next_in_part(own, part, now)
@@ -202,7 +214,8 @@ end
 ---@param now number
 ---@return test.Reply?
 function Replay:answer(call, now)
-  local info, entry = native.internal("test/seam/declared")(call.module)[call.call], nil
+  local info = native.internal("test/seam/declared")(call.module)[call.call]
+  local entry
   if call.change then
     entry = self.header.mode ~= "plan" and self:find_change(call)
   elseif info.reach == "nothing" then

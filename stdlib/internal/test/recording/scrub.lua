@@ -2,6 +2,7 @@
 -- reads in one call and sends in another still matches in a replay.
 local native = ...
 
+local codec = native.internal("test/seam/codec")
 local values = native.internal("test/values")
 
 ---@class test.Scrubber
@@ -14,10 +15,13 @@ Scrubber.__index = Scrubber
 
 --- Shorter values are ordinary words elsewhere, so they are replaced only where they were found.
 local SHORTEST = 6
+--- Words of the format itself.
+local FIELDS = "hidden module result change branch message detail stdout stderr $secret $handle $stream docker"
 local NAMES = { "pass", "password", "passwd", "passphrase", "pwd", "secret", "token", "credential", "credentials",
-  "cookie", "community", "psk", "authorization", "masterauth", "authenticationstring", "apikey", "accesskey", "secretkey",
-  "privatekey", "authkey", "keydata", "bindpw", "rootpw", "identifiedby" }
-local HARMLESS = { bypass = true, proxypass = true, fastcgipass = true, uwsgipass = true, grpcpass = true, nopasswd = true }
+  "cookie", "community", "psk", "authorization", "masterauth", "authenticationstring", "apikey", "accesskey",
+  "secretkey", "privatekey", "authkey", "keydata", "bindpw", "rootpw", "identifiedby" }
+local HARMLESS = { bypass = true, proxypass = true, fastcgipass = true, uwsgipass = true, grpcpass = true,
+  nopasswd = true }
 local NO_SECRETS = { yes = true, no = true, ["true"] = true, ["false"] = true, null = true, none = true, on = true,
   off = true, input = true }
 --- What may stand between a name and its value. The two captures are the value's place.
@@ -28,7 +32,8 @@ local AFTER_NAME = {
   "^[\"']%s+value=[\"']()[^\"'\n]+()", "^</name>%s*<value>()[^<]+()", "^[ \t]*[:=][ \t]*()[^%s%z\"'][^%s%z\"]*()",
 }
 local ALONE_ON_LINE = "^[ \t]+\"?()[^%s\"=:][^%s\";]*()[\";]*[ \t\r]*%f[\n%z]"
-local ANYWHERE = { "%-%-%-%-%-BEGIN [%u ]*PRIVATE KEY%-%-%-%-%-%s*().-()%s*%-%-%-%-%-END", "()%$[1256y]%l?%$[%w./$=]+()" }
+local ANYWHERE = { "%-%-%-%-%-BEGIN [%u ]*PRIVATE KEY%-%-%-%-%-%s*().-()%s*%-%-%-%-%-END",
+  "()%$[1256y]%l?%$[%w./$=]+()" }
 
 ---@param name string
 ---@return boolean
@@ -47,7 +52,7 @@ end
 local function may_be_secret(value)
   return value:find("%w") ~= nil and not NO_SECRETS[value:lower():match("^(%a*)%p?$") or ""]
     and not value:find("^%$[{(]") and not value:find("^%$[%u%d_]+;?$") and not value:find("^%$[%l_]+;?$")
-    and not value:find("^%p?hidden%-%d+%-value%p*$")
+    and not value:find("^%p?hidden%d%d+%p*$")
     and not value:find("^%%s") and not value:find("^env:") and not value:find("^file:")
 end
 
@@ -60,7 +65,8 @@ function Scrubber.new(patterns) return setmetatable({ placeholders = {}, count =
 function Scrubber:add(secret)
   if not self.placeholders[secret] then
     self.count = self.count + 1
-    self.placeholders[secret] = ("hidden-%d-value"):format(self.count)
+    -- No longer than a password of keepalived may be.
+    self.placeholders[secret] = ("hidden%02d"):format(self.count)
   end
   return self.placeholders[secret]
 end
@@ -85,12 +91,15 @@ end
 --- Adds the places that a journal would blank: registered secrets in their encodings, SQL, URLs, options of programs.
 ---@param text string
 ---@param places integer[][]
-local function add_redacted(text, places)
-  local redacted, position, hidden_from = native.redact_as_stored(text), 1, nil
+---@param redacted string? what a journal has for it
+local function add_redacted(text, places, redacted)
+  redacted = redacted or native.redact(text)
+  local position, hidden_from = 1, nil
   if redacted == text then return end
   for kept, stop in (redacted .. "***"):gmatch("(.-)%*%*%*()") do
     -- The last piece is the end of the text. If another one is not found, all the rest counts as secret.
-    local first = stop > #redacted + 3 and #text - #kept + 1 or text:find(kept, position + (hidden_from and 1 or 0), true)
+    local first = stop > #redacted + 3 and #text - #kept + 1
+      or text:find(kept, position + (hidden_from and 1 or 0), true)
       or #text + 1
     local value = hidden_from and text:sub(hidden_from, first - 1)
     if value and may_be_secret(value) then
@@ -133,17 +142,15 @@ function Scrubber:find(text)
   return self:replace(text, places)
 end
 
---- Changes every text of a form, in place. `name` is that of its field, or the word before it in a command.
+--- Changes every text of a form, in place. `name` is that of its field.
 ---@param form any
 ---@param change fun(text: string, name: string?): string
 local function each_text(form, change)
   local renamed = {}
   for key, item in next, form do
-    local before = type(key) == "number" and form[key - 1]
     -- Variables of a pod and of MySQL have their name in another field.
     local label = (key == "value" or key == "Value") and (form.name or form.Variable_name)
-    local name = type(label) == "string" and label or type(key) == "string" and key
-      or type(before) == "string" and before:match("^%-%-([%w-]+)$") or nil
+    local name = type(label) == "string" and label or type(key) == "string" and key or nil
     if type(item) == "table" then each_text(item, change) end
     if type(item) == "string" then form[key] = change(item, name) end
     if type(key) == "string" and change(key) ~= key then renamed[key] = change(key) end
@@ -161,16 +168,37 @@ local function cached(change)
   end
 end
 
+--- A password in a command is recognised by the words before it: { "mysql", "-pSECRET" }.
+---@param form table
+function Scrubber:find_in_commands(form)
+  if type(form[1]) == "string" and type(form[2]) == "string" then
+    local is_json, redacted = pcall(codec.read, native.redact(codec.write(form)))
+    for i, word in ipairs(is_json and form or {}) do
+      local places = {}
+      if type(word) == "string" and type(redacted[i]) == "string" and native.redact(word) == word then
+        add_redacted(word, places, redacted[i])
+        form[i] = self:replace(word, places)
+      end
+    end
+  end
+  for _, item in next, form do
+    if type(item) == "table" then self:find_in_commands(item) end
+  end
+end
+
 --- Scrubs the forms in place.
 ---@param forms table
-function Scrubber:run(forms)
+---@param public string the built-in scripts. A password that is one of their words, such as a product's default, is
+--- replaced only behind its label: elsewhere it is the name of an account or a database
+function Scrubber:run(forms, public)
+  self:find_in_commands(forms)
   local find = cached(function(text) return self:find(text) end)
   each_text(forms, function(text, name)
     return name and names_secret(name) and may_be_secret(text) and self:add(text) or find(text)
   end)
   local long, registered = {}, {}
   for _, secret in ipairs(values.sorted_keys(self.placeholders)) do
-    if #secret >= SHORTEST and not ("hidden--value"):find(secret, 1, true) then
+    if #secret >= SHORTEST and not (FIELDS .. public):find(secret, 1, true) then
       long[#long + 1] = secret
       -- The runtime then also knows it in base64, and escaped for URLs, JSON and XML.
       registered[#long] = select(2, pcall(native.new_secret, secret, "a recording"))

@@ -1,17 +1,19 @@
 -- Values of calls as JSON. What JSON has no form for is a map with a key that begins with "$" (docs/recordings.md).
 local native = ...
 
+local data = require "data"
+
 local codec = {}
 
 local DEEPEST = 200
 
 ---@param form any
 ---@return string line texts keep their bytes
-function codec.write(form) return require("data").to_json(form, { bytes = "raw" }) end
+function codec.write(form) return data.to_json(form, { bytes = "raw" }) end
 
 ---@param line string
 ---@return any
-function codec.read(line) return require("data").from_json(line) end
+function codec.read(line) return data.from_json(line) end
 
 local LIST = native.get_metatable(native.parse_json("[]"))
 

@@ -4,10 +4,12 @@ local native = ...
 ---@class test.Context
 ---@field part string? the path of the step, fact or precondition; else that of the group
 ---@field in_group boolean? `part` is a group, whose code runs again in a resume
+---@field in_guard boolean?
 ---@field own boolean? opshost reads its own files or credentials
 ---@field sensitive boolean? in an `edit` with that option
 ---@field branch string "/3:1/7:2": for each enclosing fan-out its number, and that of the fiber in it
 ---@field host string? the inventory's name of the host that is being connected
+---@field change table? the change that the recorder is sending
 ---@field outer table? the outermost call of a binding's Lua function
 
 local context = {}
@@ -68,7 +70,14 @@ local function as_part(module, field)
 end
 
 context.on_load("procedure/step", function(steps) as_part(steps, "step") end)
-context.on_load("procedure/frame", function(frames) as_part(frames, "within") end)
+context.on_load("procedure/frame", function(frames)
+  as_part(frames, "within")
+  local scoped = frames.scoped
+  frames.scoped = function(change, ...)
+    if change.unguarded then return context.with({ in_guard = true }, scoped, change, ...) end
+    return scoped(change, ...)
+  end
+end)
 context.on_load("procedure/recorded", function(recorded)
   as_part(recorded, "fact")
   as_part(recorded, "require")

@@ -72,7 +72,8 @@ function describe.call(info, self, arguments)
   local here, step = context.current(), native.step_path()
   local call = { module = info.module, call = info.qualified, args = codec.list {}, part = step or here.part,
     on = info.owner and describe.name_of(self) or info.module, in_group = not step and here.in_group or nil,
-    change = info.effect ~= "observe" or nil, sensitive = here.sensitive or native.in_sensitive_step() or nil }
+    change = info.effect ~= "observe" or nil,
+    sensitive = not here.in_guard and (here.sensitive or native.in_sensitive_step()) or nil }
   call.alias, call.branch = describe.aliases[call.on], call.change and here.branch
   local count = arguments.n
   while count > 0 and type(arguments[count]) == "nil" do count = count - 1 end

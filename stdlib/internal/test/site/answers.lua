@@ -121,7 +121,9 @@ to_form = function(value, declared, origin, path)
   if kind == "handle" then return { ["$handle"] = declared.name, name = value.name } end
   if kind == "secret" then return { ["$secret"] = value } end
   if kind == "record" then return record_form(value, declared, origin, path) end
-  if kind == "stream" or kind == "function" then return stream_form(value, declared.element or { kind = "any" }, origin) end
+  if kind == "stream" or kind == "function" then
+    return stream_form(value, declared.element or { kind = "any" }, origin)
+  end
   if type(value) ~= "table" then return value end
   local form = kind == "list" and codec.list {} or {}
   for key, item in pairs(value) do
@@ -211,7 +213,8 @@ function answers.error(call, failure, origin)
   if info.is_lua or info.hidden then
     native.check_error_codes { failure.code }
   elseif not is_accepted(codes, failure.code, false) then
-    error(("%s: %s does not raise %s%s"):format(origin, call.call, failure.code, native.nearest(failure.code, codes)), 0)
+    error(("%s: %s does not raise %s%s"):format(origin, call.call, failure.code, native.nearest(failure.code, codes)),
+      0)
   end
   local form = { code = failure.code, message = failure.message or meaning or "an error of the test",
     detail = codec.encode(failure.detail, refuse_objects), retryable = failure.retryable,

@@ -29,7 +29,9 @@ local function declare_target(module)
     local methods = { name = name }
     for how, check in pairs(checks) do
       methods[how] = function(self, ...)
-        if self ~= site.targets[name] then error(native.new_error("usage.argument", "call it with a colon: Target:" .. how), 0) end
+        if self ~= site.targets[name] then
+          error(native.new_error("usage.argument", "call it with a colon: Target:" .. how), 0)
+        end
         site:add_stub(name, how, check(...))
       end
     end
@@ -49,7 +51,8 @@ local function declare_commands(module, class)
     { "fails", "string", "the code of the error, or of one of its causes, with which it must fail" },
     { "yes", "boolean", "--yes" },
     { "answers", "table<string, any>", "answers to questions, by their path" },
-    { "in_doubt", '"retry"|"skip"|"stop"|"correct"', "--in-doubt; correct: skip if the change was applied, else retry" },
+    { "in_doubt", '"retry"|"skip"|"stop"|"correct"',
+      "--in-doubt; correct: skip if the change was applied, else retry" },
     { "on_failure", '"stop"|"rollback"', "--on-failure" },
     { "env", "table<string, string>", "environment variables; the run gets no others" },
   }
@@ -67,13 +70,13 @@ local function declare_commands(module, class)
     { "output", "string", "stdout, and then stderr", required = true },
   })
   for _, command in ipairs { { "run", "Run a procedure or a script" }, { "plan", "Plan a procedure or a script" } } do
-    class.method { command[1], doc = command[2], returns = "Result", waits = true,
+    class.method { command[1], doc = command[2], returns = "Result", waits = true, timeout = "5m",
       params = { { "procedure", "any", 'its file or name, with its parameters: { "deploy.lua", hosts = { "web1" } }' },
         { "options", "RunOptions?", "the expected failure, and flags" } },
       run = function(site, procedure, options) return site:execute(command[1], procedure or {}, options) end }
   end
   for _, command in ipairs { { "resume", "Resume the last run" }, { "rollback", "Roll back the last run" } } do
-    class.method { command[1], doc = command[2], returns = "Result", waits = true,
+    class.method { command[1], doc = command[2], returns = "Result", waits = true, timeout = "5m",
       params = { { "options", "ResumeOptions?", "the expected failure, and flags" } },
       run = function(site, options) return site:execute(command[1], nil, options) end }
   end
@@ -85,9 +88,10 @@ local function declare_replay(class)
     return site.replay or error(native.new_error("usage.argument", "call site:replay(FILE) first"), 0)
   end
   class.method { "replay", params = { { "path", "string", "the file of `run --record` or `plan --record`" } },
-    doc = "Answer from a recording the calls that have no stub and no model", waits = true,
+    doc = "Answer from a recording the calls that have no stub and no model", waits = true, timeout = "5m",
     run = function(site, path) site.replay = native.internal("test/recording/replay").new(site.test, path) end }
-  class.method { "differences", returns = "string[]", returns_doc = 'lines that begin with "added", "dropped" or "moved"',
+  class.method { "differences", returns = "string[]",
+    returns_doc = 'lines that begin with "added", "dropped" or "moved"',
     doc = "Compare the changes of the last run or plan with those of the recording",
     run = function(site) return native.internal("test/recording/differences")(replay_of(site)) end }
   class.method { "unchanged", variadic = true,
@@ -95,7 +99,8 @@ local function declare_replay(class)
       { "values", "any", "the first arguments of the call" } },
     doc = "Give a read its last recorded answer, where the recording has none for the current state",
     run = function(site, name, method, ...)
-      table.insert(replay_of(site).unchanged, { name = name, method = method, arguments = { n = select("#", ...), ... } })
+      table.insert(replay_of(site).unchanged,
+        { name = name, method = method, arguments = { n = select("#", ...), ... } })
     end }
 end
 
@@ -105,7 +110,8 @@ return function(module)
   local target_of = declare_target(module)
   local class = module.handle("Site", "The servers of one test")
   class.method { "at", returns = "Target", run = target_of, doc = "Get a module or a handle, to add stubs",
-    params = { { "name", "string", '"http", "host web1", "mysql db1", "container web", or the printed name of a handle' } } }
+    params = { { "name", "string",
+      '"http", "host web1", "mysql db1", "container web", or the printed name of a handle' } } }
   class.method { "host", returns = "Target",
     params = { { "name", "string", '"web1", "local", or the name of a container as for `at`' } },
     doc = "Get a host with a model of its files, services, accounts and packages",

@@ -15,7 +15,9 @@ local function handle(class, name) return { ["$handle"] = class, name = name } e
 ---@param site test.Site
 ---@param options table
 ---@return string
-local function via(site, options) return options.via and " via " .. (site.logins[options.via.name] or options.via.name) or "" end
+local function via(site, options)
+  return options.via and " via " .. (site.logins[options.via.name] or options.via.name) or ""
+end
 
 defaults["ssh.connect"] = function(call, site)
   local options = call.args[1]

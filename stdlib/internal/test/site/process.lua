@@ -91,7 +91,8 @@ end
 ---@param site test.Site
 ---@return string[]
 local function environment(site)
-  local variables = { TZ = "UTC", ASAN_OPTIONS = os.getenv("ASAN_OPTIONS"), LD_LIBRARY_PATH = os.getenv("LD_LIBRARY_PATH") }
+  local variables = { TZ = "UTC", ASAN_OPTIONS = os.getenv("ASAN_OPTIONS"),
+    LD_LIBRARY_PATH = os.getenv("LD_LIBRARY_PATH") }
   for name, value in pairs(site.env) do variables[name] = value end
   variables.HOME, variables.OPSHOST_STATE = site.scratch, site.scratch .. "/state"
   local list = {}

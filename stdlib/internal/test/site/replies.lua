@@ -55,7 +55,8 @@ local function read_own_file(site, call)
   end
   if lists_archive then argv[7] = path else arguments[1] = path end
   local ok, result = pcall(disk.real[call.call], unpack(arguments, 1, arguments.n))
-  return ok and { result = codec.encode(result, describe.other) } or { error = codec.encode_error(result, describe.other) }
+  return ok and { result = codec.encode(result, describe.other) }
+    or { error = codec.encode_error(result, describe.other) }
 end
 
 --- Tells a resume what has become of a tracked command.
@@ -115,8 +116,10 @@ find = function(site, call, before)
     if stubs.names(name, call) and model.knows(call) then
       -- The model runs no programs, so the command of a `validate` goes to the stubs.
       local run = function(argv, content)
-        local inner = { call = call.call:gsub("run$", "read"), args = { argv, { accept = "any", stdin = content } }, change = false }
-        return find(site, setmetatable(inner, { __index = call })).result or { exit_code = 1 }
+        local inner = { call = call.call:gsub("run$", "read"), args = { argv, { accept = "any", stdin = content } },
+          change = false }
+        local result = find(site, setmetatable(inner, { __index = call })).result or { exit_code = 1 }
+        return result["$partial"] or result
       end
       return evaluate(site, call, model.answer(host, call, run), "the host model")
     end

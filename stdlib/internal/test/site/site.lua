@@ -55,7 +55,8 @@ end
 local function procedure_words(procedure)
   if type(procedure) == "string" then return { procedure } end
   if type(procedure) ~= "table" or type(procedure[1]) ~= "string" then
-    error(native.new_error("usage.argument", 'expected a procedure with its parameters: { "deploy.lua", release = "1.1" }'), 0)
+    error(native.new_error("usage.argument",
+      'expected a procedure with its parameters: { "deploy.lua", release = "1.1" }'), 0)
   end
   local words, flags = { unpack(procedure) }, {}
   for name, value in pairs(procedure) do
@@ -107,7 +108,8 @@ local function check_ending(command, outcome, wanted)
   local seen = not failure and "succeeded" or ("%s: %s%s [%s]"):format(
     failure.code == "answer.needed" and "asks an operator" or "failed", failure.at and failure.at .. ": " or "",
     failure.message, failure.code)
-  error(("%s: the %s %s%s"):format(native.position(), command, wanted and "should fail with " .. wanted .. ", but it " or "",
+  error(("%s: the %s %s%s"):format(native.position(), command,
+    wanted and "should fail with " .. wanted .. ", but it " or "",
     seen), 0)
 end
 

@@ -134,7 +134,8 @@ function stubs.text_of(call)
   local words = { (call.alias or call.on:match("^.* > (.*)$") or call.on) .. ":", stubs.method(call) }
   local argv = call.args[1]
   if type(argv) == "table" and argv[1] == "ops.ensure" then
-    return ("%s ensure %s"):format(words[1], table.concat(argv, " ", 2, math.min(#argv, argv[2] == "packages" and #argv or 3)))
+    return ("%s ensure %s"):format(words[1],
+      table.concat(argv, " ", 2, math.min(#argv, argv[2] == "packages" and #argv or 3)))
   end
   for _, form in ipairs(call.args) do
     if type(form) == "table" and form[1] == nil and not as_short_text(form) then break end
@@ -148,7 +149,9 @@ end
 function stubs.describe(stub)
   local words = { values.literal(stub.method) }
   for i = 1, stub.arguments.n do
-    words[i + 1] = values.literal(stub.arguments[i], function(value) return getmetatable(value) and tostring(value) end)
+    words[i + 1] = values.literal(stub.arguments[i], function(value)
+      return type(value) == "table" and getmetatable(value) and tostring(value)
+    end)
   end
   return ("site:at(%s):on(%s, ...)"):format(values.literal(stub.name), table.concat(words, ", "))
 end
