@@ -35,6 +35,7 @@ struct InventoryHost {
   std::optional<std::map<std::string, std::string>> places{};
   std::optional<RefusedVariables> refused{};
   std::optional<std::vector<std::string>> encrypted{};
+  std::optional<std::vector<std::string>> whole_floats{};
 };
 OPSHOST_RECORD(
     InventoryHost, "One host of an inventory; every `connect` accepts it", (name, "its name in the inventory"),
@@ -48,7 +49,8 @@ OPSHOST_RECORD(
     (places, "places of the variables that refer to secrets, for errors: \"hosts.yml:7:5\" -> variable name"),
     (refused,
      "variables without a value here (a plain-text password, a value that only Ansible can read), and the reason"),
-    (encrypted, "variable files for this host that only Ansible can read"))
+    (encrypted, "variable files for this host that only Ansible can read"),
+    (whole_floats, "paths in `vars` of numbers such as 8.0, which a template prints with their decimal point"))
 
 struct InventoryGroup {
   std::string name{};

@@ -1,6 +1,7 @@
 #include "bindings/data/inventory/resolver.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 
 #include "bindings/data/inventory/ssh_arguments.hpp"
@@ -16,6 +17,19 @@ namespace {
 constexpr std::size_t kMostHops = 16;
 
 bool is_null(const Variable* variable) { return variable == nullptr || variable->value.is_null(); }
+
+/// Lua has one type of number, so 8.0 and 8 are the same there.
+void find_whole_floats(const Value& value, const std::string& path, InventoryHost& host) {
+  if (const auto* number = value.get_if<double>(); number != nullptr && std::trunc(*number) == *number) {
+    if (!host.whole_floats) host.whole_floats.emplace();
+    host.whole_floats->push_back(path);
+  } else if (const auto* list = value.get_if<ValueList>()) {
+    for (std::size_t i = 0; i < list->size(); ++i) find_whole_floats((*list)[i], path + "." + std::to_string(i), host);
+  } else if (const auto* map = value.get_if<ValueMap>()) {
+    const auto prefix = path + ".";
+    for (const auto& [name, member] : *map) find_whole_floats(member, prefix + name, host);
+  }
+}
 
 }  // namespace
 
@@ -138,6 +152,7 @@ InventoryHost Resolver::resolve(std::size_t number, Way& way, std::size_t& hops)
   for (const auto& [name, ranked] : variables) take_variable(resolved, *ranked.variable);
   check_connection(resolved, variables);
   take_ssh_arguments(resolved, variables);
+  for (const auto& [name, value] : resolved.vars) find_whole_floats(value, name, resolved);
   return resolved;
 }
 
@@ -180,6 +195,7 @@ const Resolver::Hop& Resolver::hop(std::size_t number, Way& way) {
   InventoryHost resolved = resolve(number, way, hops);
   std::erase_if(resolved.vars, [](const auto& variable) { return !variable.first.starts_with("ssh_"); });
   resolved.groups.clear();
+  resolved.whole_floats.reset();
   return hops_.emplace(number, Hop{.host = value_of(resolved), .hops = hops}).first->second;
 }
 

@@ -38,10 +38,15 @@ local function add_host(variables, host, selected)
     inventory_hostname = host.name,
     inventory_hostname_short = host.name:match("^[%d.]+$") or host.name:match("^[^.]*") }, "")
   variables:put_all(dict, host.vars, "")
+  for _, path in ipairs(host.whole_floats or {}) do variables.floats[path] = true end
   for _, name in pairs(host.places or {}) do
     local reference = rawget(host.vars, name)
     if reference then
-      variables:put(dict, name, name, function() return inventory_host.secret(host, name, reference) end)
+      variables:put(dict, name, name, function()
+        local secrets, key = variables.rendering.secrets, host.name .. " " .. name
+        secrets[key] = secrets[key] or inventory_host.secret(host, name, reference)
+        return secrets[key]
+      end)
     end
   end
   for name in pairs(host.refused or {}) do

@@ -10,6 +10,21 @@ local values = native.internal("template/values")
 ---@field host string?
 ---@field expand boolean
 
+--- A resume has copies of the inventory's tables.
+---@param one any
+---@param other any
+---@return boolean
+local function is_same(one, other)
+  if rawequal(one, other) or type(one) ~= "table" or type(other) ~= "table" then return rawequal(one, other) end
+  for key in next, other do
+    if type(rawget(one, key)) == "nil" then return false end
+  end
+  for key, value in next, one do
+    if not is_same(value, rawget(other, key)) then return false end
+  end
+  return true
+end
+
 ---@param text string
 ---@param vars table
 ---@param options template.Options
@@ -23,11 +38,37 @@ local function render(text, vars, options, rendering)
   local host = options.host and native.internal("template/hosts").add(variables, options.host)
   for name, value in native.globals.pairs(vars) do
     -- A script may pass the host's own variables. Their references to secrets must stay resolved.
-    if not (host and rawequal(rawget(host.vars, name), value)) then own[name] = value end
+    if not (host and is_same(rawget(host.vars, name), value)) then own[name] = value end
+  end
+  for path in pairs(variables.floats) do
+    if type(own[path:match("^[^.]*")]) ~= "nil" then variables.floats[path] = nil end
   end
   variables:put_all(variables.dict, own, "")
   variables.source = vars
   return run(variables:scope())
+end
+
+--- the checksums of templates
+---@type table<string, true>
+local warned = {}
+
+--- Warns once if the text depends on the order of a dict, which a Lua table has lost. Rendering it again with reversed
+--- dicts shows that, whatever filters the entries pass.
+---@param text string
+---@param vars table
+---@param options template.Options
+---@param result string
+---@param secrets table<string, any>
+local function check_order(text, vars, options, result, secrets)
+  local key = native.sha256(text)
+  if warned[key] then return end
+  local ok, other = native.pcall(render, text, vars, options,
+    { line = 1, expands_all = options.expand, secrets = secrets, reverses_dicts = true })
+  if not ok and native.is_stop(other) then error(other, 0) end
+  if other == result then return end
+  warned[key] = true
+  native.warn((options.file or "a template") .. ": the text depends on the order of a dict. opshost sorts by key, while"
+    .. " Ansible keeps the written order. Use dictsort or sort_keys=true, or a list if the order matters")
 end
 
 ---@param text string
@@ -38,8 +79,9 @@ return function(text, vars, options)
   if type(vars) ~= "table" and vars ~= nil then
     error(native.new_error("usage.argument", 'argument 2 "vars": expected a table, got ' .. type(vars)), 0)
   end
-  local rendering = { line = 1, expands_all = options.expand }
+  local rendering = { line = 1, expands_all = options.expand, secrets = {} }
   local ok, result = pcall(render, text, vars or {}, options, rendering)
+  if ok and rendering.has_dicts then check_order(text, vars or {}, options, result, rendering.secrets) end
   if ok then return rendering.is_secret and native.hidden_text(result, "a rendered template") or result end
   local problem = result --[[@as any]]
   if type(problem) == "string" and problem:find("stack overflow", 1, true) then

@@ -10,17 +10,23 @@ local values = native.internal("template/values")
 ---@class template.Rendering: template.Position
 ---@field is_secret boolean?
 ---@field expands_all boolean  templates are filled in all variables, not only in those of an inventory
+---@field has_dicts boolean?  it has used a dict of the script with several entries
+---@field secrets table<string, any>  of the inventory; reading one may run a command
+---@field reverses_dicts boolean?
 
 ---@class template.Variables
 ---@field rendering template.Rendering
 ---@field dict template.Dict
 ---@field source table?  the script's table
+---@field floats table<string, true>  the paths of whole numbers that the inventory has as floats
 local Variables = {}
 Variables.__index = Variables
 
 ---@param rendering template.Rendering
 ---@return template.Variables
-function Variables.new(rendering) return setmetatable({ rendering = rendering, dict = values.dict() }, Variables) end
+function Variables.new(rendering)
+  return setmetatable({ rendering = rendering, dict = values.dict(), floats = {} }, Variables)
+end
 
 --- Ansible's function `lookup`. It is not in library/, because it can make the result a secret.
 ---@return table
@@ -94,6 +100,7 @@ function Variables:put_all(dict, source, prefix)
     end
   end
   table.sort(keys, function(one, other)
+    if self.rendering.reverses_dicts then one, other = other, one end
     if type(one) == type(other) then return one < other end
     return type(one) == "number"
   end)
@@ -107,7 +114,14 @@ function Variables:collection(source, path)
   local count = #keys_of(source)
   local is_list = count > 0 or getmetatable(source) == "list"
   for i = 1, count do is_list = is_list and rawget(source, i) ~= nil end
-  if is_list then return values.map(source, function(item) return self:converted(item, path) end) end
+  if is_list then
+    local index = -1
+    return values.map(source, function(item)
+      index = index + 1
+      return self:converted(item, path .. "." .. index)
+    end)
+  end
+  if count > 1 then self.rendering.has_dicts = true end
   local dict = values.dict()
   self:put_all(dict, source, path .. ".")
   return dict
@@ -121,7 +135,8 @@ function Variables:converted(value, path)
   if kind == "boolean" then return value end
   if kind == "table" then return self:collection(value, path) end
   if kind == "number" then
-    return value % 1 == 0 and math.abs(value) < 2 ^ 53 and values.integer(value) or values.float(value)
+    local is_integer = value % 1 == 0 and math.abs(value) < 2 ^ 53 and not self.floats[path]
+    return is_integer and values.integer(value) or values.float(value)
   elseif kind == "string" then
     local is_template = value:find("{[{%%]") and ansible_templates.is_template(value, self.rendering.expands_all)
     if is_template then return self:expanded(value, path) end

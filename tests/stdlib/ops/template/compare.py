@@ -84,7 +84,9 @@ def main():
     with open("cases.json", "w") as file:
         json.dump(cases, file)
     script = os.path.join(os.path.dirname(__file__), "render.lua")
-    subprocess.check_call([os.environ["OPSHOST"], "run", script, "cases.json"])
+    ran = subprocess.run([os.environ["OPSHOST"], "run", script, "cases.json"], stderr=subprocess.PIPE, text=True)
+    if ran.returncode != 0:
+        sys.exit(ran.stderr)
     with open("results.json", encoding="utf-8") as file:
         results = json.load(file)
     for case, result in sorted(zip(cases, results, strict=True), key=lambda pair: len(pair[0]["text"])):

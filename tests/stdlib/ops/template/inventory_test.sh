@@ -10,6 +10,8 @@ web:
     web1.example: { ansible_host: 192.0.2.1, listen: 81 }
   vars:
     url: "{{ ansible_host }}:{{ listen }}"
+    php: 8.0
+    limits: { soft: [1, 2.0], hard: 3 }
     literal: !unsafe "{{ kept }}"
     docker_format: "{{.Name}}"
     mysql_password: env:SHOP_PASSWORD
@@ -37,6 +39,15 @@ renders '{{ groups.all | length }} {{ literal }} {{ docker_format }}' '2 {{ kept
 renders '{{ mysql_password }}' hunter2-example userdata
 renders '{{ lookup("env", "SHOP_SITE") }}{{ lookup("env", "SHOP_UNSET") }}' east string
 renders '{{ lookup("env", "SHOP_PASSWORD") }}' hunter2-example userdata
+renders '{{ php }} {{ limits | dictsort }} {{ hostvars["web2.example"].php }}' "8.0 [('hard', 3), ('soft', [1, 2.0])] 8.0" string
+says_nothing
+renders '{{ limits | join(" ") }}' 'hard soft' string
+says <<'END'
+HH:MM:SS warning: a template: the text depends on the order of a dict. opshost sorts by key, while Ansible keeps the written order. Use dictsort or sort_keys=true, or a list if the order matters
+END
+
+run eval --inventory hosts.yml 'return require("ops.template").render("php{{ php }}", { php = 7 }, { host = "web1.example" })'
+prints php7
 
 run eval 'return require("ops.template").render("{{ groups is defined }}", nil, { host = "web1" })'
 prints False
