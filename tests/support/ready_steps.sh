@@ -102,3 +102,30 @@ survives_kills() {
   done
   holds "the run was killed at $kills points" test "$kills" -ge 2
 }
+
+# killed_at_new_point ARGUMENT...: at its first point that is not in the file `points`; false if there is none.
+killed_at_new_point() {
+  { OPSHOST_KILL_NEW=$PWD/points long "$@"; } 2>/dev/null
+  [[ $status == 137 ]]
+}
+# resumed_until STATE OPTION...
+resumed_until() {
+  while killed_at_new_point resume "${@:2}" last; do :; done
+  holds "$1 after $(wc -l <points) kills" has_state "$1"
+  holds "at points of changes, too" grep -q '^change.answered' points
+}
+# runs_with_every_kill: one run, which is killed at each of its points and resumed to the next.
+runs_with_every_kill() {
+  afresh
+  : >points
+  while ! has_begun && killed_at_new_point run p.lua; do :; done
+  resumed_until "done"
+}
+# survives_every_kill: after keeps_promises; the same for its rollback. Much quicker than `survives_kills 1`.
+survives_every_kill() {
+  runs_with_every_kill
+  same "the state" "$after" "$(picture)"
+  : >points
+  resumed_until rolled_back --rollback
+  same "the state" "$before" "$(picture)"
+}

@@ -28,7 +28,7 @@ elif has dnf || has yum; then
   list() { rpm -qa --qf '%{NAME}:%{ARCH} %{NAME}-%{VERSION}-%{RELEASE}.%{ARCH} installed\n' | grep -v '^gpg-pubkey:'; }
   files() { rpm -ql $(echo "$@" | tr : .); }
   refresh() { "$tool" -q clean expire-cache; }
-  add() { "$tool" -q -y install "$@"; }
+  add() { "$tool" -q -y install $(echo "$@" | tr : .); }
   drop() { rpm -e $(echo "$@" | tr : .); }
 else fail 74 "the machine has none of apt-get, dnf and yum"; fi
 named() { awk -v names=" $* " '{ split($1, part, ":") } index(names, " " part[1] " ") || index(names, " " $1 " ")'; }

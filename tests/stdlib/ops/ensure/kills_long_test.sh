@@ -7,5 +7,6 @@ source "$OPSHOST_SOURCE/tests/stdlib/ops/ensure/files.sh"
 
 all_file_steps
 keeps_promises files_are_right
+survives_every_kill
 survives_kills 1
 finish

@@ -47,6 +47,7 @@ steps "on:group('staffers', { gid = 4242 })
   on:service('idle', { state = 'running', enabled = true })"
 keeps_promises system_is_right
 holds "the home directory stays" there 'test -d /home/clerk'
+survives_every_kill
 survives_kills "${STRIDE:-19}"
 
 runs_once() { same "the service's processes" 1 "$(there 'pgrep -cfx "sleep 7777"')"; }
