@@ -241,7 +241,7 @@ module.record("HandlerOptions", "The step of a handler", {
   { "stop", "function", "stops the service; required with `running`" },
   { "timeout", "duration", "how long to wait for `verify`", default = "60s" },
   { "every", "duration", "pause between two checks", default = "1s" },
-  { "repeatable", "boolean", "false: a resume asks before it repeats an interrupted `run`", default = true },
+  { "repeatable", "boolean", "false: a resume never repeats a command of `run` without asking", default = true },
 })
 module.record("StepResult", "The result of a step", {
   { "changed", "boolean", "true: a change was sent, or may have been, also before a resume", required = true },

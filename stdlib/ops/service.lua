@@ -114,9 +114,12 @@ local function act(verb)
     local function current()
       return systemd and systemd_status(place, name, options) or script_status(place, manager, name, options)
     end
-    local skipped = native.internal("procedure/handled_services").before_change(place, name, options, current)
+    local handled = native.internal("procedure/handled_services")
+    local skipped = handled.before_change(place, name, options, current)
     if skipped then return skipped end
     local command = systemd and { "systemctl", verb, "--", name } or { manager, name, verb }
+    local restarted = verb == "restart" and handled.has_restarted(place, command) and current()
+    if restarted and restarted.state ~= "stopped" and restarted.state ~= "failed" then return restarted end
     call(place, "run", command, options, { repeatable = verb ~= "restart" })
     if native.is_plan() then return native.unknown("the status of " .. name) end
     return status(place, name, options)

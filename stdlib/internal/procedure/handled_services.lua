@@ -118,6 +118,30 @@ function services.before_change(place, name, options, read_status)
   end
 end
 
+--- step, attempt, target and command -> how often the attempt has asked for that command
+---@type table<string, integer?>
+local requests = {}
+
+--- True if an interrupted attempt of the current handler has completed this restart, after the body's last change.
+---@param place any
+---@param command string[]
+---@return boolean
+function services.has_restarted(place, command)
+  local path = native.step_path()
+  local record = watched[path] and not native.is_plan() and native.step_state(path)
+  if not record then return false end
+  local line, completed = table.concat(command, " "), 0
+  for _, change in ipairs(native.completed_changes(path)) do
+    local target, argv = change.called == "local.run" and "local" or "<" .. change.subject .. ">", change.arguments[1]
+    local is_same = target == name_of(place) and type(argv) == "table" and #argv == #command
+    for i, word in ipairs(command) do is_same = is_same and argv[i] == word end
+    if is_same and change.record > (watched[path].last_change or 0) then completed = completed + 1 end
+  end
+  local key = table.concat({ path, record.attempts, name_of(place), line }, "\n")
+  requests[key] = (requests[key] or 0) + 1
+  return requests[key] <= completed
+end
+
 --- The handler's `run` has the handle as an upvalue, so the replay has opened it, and it is not collected.
 ---@param handler procedure.Handler
 ---@param name string

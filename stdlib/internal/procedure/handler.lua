@@ -17,6 +17,7 @@ local steps = native.internal("procedure/step")
 ---@field depth integer  1: the outermost
 ---@field enclosure table?
 ---@field was_running boolean?  the result of `running`
+---@field last_change integer?  the journal record of the body's last change
 
 local handlers = {}
 
@@ -40,6 +41,7 @@ end
 ---@return table  StepOptions
 local function step_options(handler, fields)
   for _, name in ipairs { "timeout", "every", "repeatable" } do fields[name] = handler.options[name] end
+  fields.is_handler = true
   return fields
 end
 
@@ -53,7 +55,7 @@ local function run_round(handler, name, unless_so)
   table.insert(handler.rounds, path)
   services.watch(path, handler)
   return steps.step(name, step_options(handler, { run = handler.options.run, verify = handler.options.verify,
-    undo = function() end, unless_so = unless_so, is_handler = true }))
+    undo = function() end, unless_so = unless_so }))
 end
 
 ---@param handler procedure.Handler
@@ -72,12 +74,15 @@ end
 local function follow_changes(handler, name)
   local _, last = change_range(handler.steps)
   if not last then return nil end
+  handler.last_change = last
   local result, round = run_round(handler, name), 1
   while true do
     local record = native.step_state(handler.rounds[round])
     round = round + 1
     local next_name = ("%s (%d)"):format(name, round)
-    if not record or record.ended > last and not native.step_state(frames.path(next_name)) then return result end
+    -- An interrupted round may end after the body's last change, although it made its own change before that.
+    local ran = record and (record.changed and record.last_change or record.ended)
+    if not ran or ran > last and not native.step_state(frames.path(next_name)) then return result end
     result = run_round(handler, next_name)
   end
 end

@@ -95,9 +95,11 @@ local function undo_one(undo, record)
   end
   local acted = record and record.verdict == "verify"
   if acted and has_worked(undo) then return finish(undo, "done") end
+  -- A handler waits too: its service may still be starting.
+  local waits = acted and cut_off and not run.options.in_doubt and (not record.may_repeat or undo.options.is_handler)
+  if waits and is_awaited(undo) then return finish(undo, "done") end
   if record and not record.may_repeat then
     -- That the goal does not hold tells nothing here: an undo that was cut off may have taken back only a part.
-    if acted and cut_off and not run.options.in_doubt and is_awaited(undo) then return finish(undo, "done") end
     local answer = doubt.decide(undo)
     if answer == "skip" then return finish(undo, "skipped") end
     if answer == "stop" then doubt.refuse(undo) end

@@ -72,6 +72,22 @@ std::vector<Fields> tracked_changes(const std::string& path, const Context* cont
   return changes;
 }
 
+std::vector<Fields> completed_changes(const std::string& path, const Context* context) {
+  std::vector<Fields> changes;
+  auto& history = history_of(context);
+  const auto* step = history.step(path);
+  if (step == nullptr) return changes;
+  for (const auto id : step->changes) {
+    const auto* change = history.change(id);
+    if (!change->answered || change->error || change->record < step->ended) continue;
+    changes.push_back({{"record", change->record},
+                       {"called", change->function},
+                       {"subject", change->subject},
+                       {"arguments", whole(change->arguments, context)}});
+  }
+  return changes;
+}
+
 std::vector<Fields> unanswered_changes(const Context* context) {
   std::vector<Fields> changes;
   for (const auto& [id, change] : history_of(context).changes()) {
@@ -164,6 +180,8 @@ void declare_history_natives(Module& natives) {
   natives.observe("also_in_doubt", also_in_doubt, {{"path"}}, "Other steps for which the answer about this one holds");
   natives.observe("tracked_changes", tracked_changes, {{"path"}},
                   "The same changes, each with what is needed to query it after a crash");
+  natives.observe("completed_changes", completed_changes, {{"path"}},
+                  "The successful changes of all attempts of a step since it last ended or failed");
   natives.observe("unanswered_changes", unanswered_changes, {},
                   "Changes in flight when a process of the run was killed, of steps that have not finished since");
   natives.observe("recorded", recorded, {{"kind"}, {"path"}}, "The record of a fact, try or require");

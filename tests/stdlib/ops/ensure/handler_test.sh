@@ -91,6 +91,63 @@ exits 137 "killed while the service starts"
 run resume last
 exits 0 "the resume waits for it"
 logged "restart:new"
+{ CRASH=1 run resume --rollback last; } 2>/dev/null
+exits 137 "killed while the old service starts"
+rolls_back "the rollback waits for it"
+logged "restart:new restart:old"
+
+afresh
+handled "ctx:handler('restart', { run = note 'restart', verify = function()
+    if os.getenv('DOWN') then machine.read { 'sh', '-c', 'kill -KILL \$PPID' } end
+    return true
+  end }, function()
+  ctx:rolling({ 'a', 'b' }, { max_fail = 1 }, function(name)
+    if name == os.getenv('DOWN') then ctx:fail('down') end
+    conf(name)()
+  end) end)"
+{ DOWN=b run run p.lua; } 2>/dev/null
+run resume last
+exits 0 "a resume changes more after a crash in the health check"
+logged "restart:a restart:b"
+
+# Stand-ins for both service managers.
+mkdir bin
+cat >bin/service <<'END'
+#!/bin/sh
+case $* in
+  show*) echo ActiveState=active ;;
+  "restart -- "*) echo "$3" >>log ;;
+  *" restart") echo "$1" >>log ;;
+esac
+END
+chmod +x bin/service
+cp bin/service bin/systemctl
+PATH=$PWD/bin:$PATH
+afresh
+handled "ctx:handler('restart', { run = function()
+    for i, name in ipairs { 'web', 'cache', 'web' } do
+      require('ops.service').restart(machine, name)
+      if os.getenv('CRASH') == tostring(i) then machine.read { 'sh', '-c', 'kill -KILL \$PPID' } end
+    end
+  end }, conf 'new')"
+{ CRASH=1 run run p.lua && CRASH=2 run resume last; } 2>/dev/null
+exits 137 "killed after the first and the second restart"
+run resume last
+exits 0 "no restart is repeated"
+logged "web cache web"
+{ CRASH=2 run resume --rollback last; } 2>/dev/null
+rolls_back "nor in the rollback"
+logged "web cache web web cache web"
+
+afresh
+handled "ctx:handler('migrate', { repeatable = false, run = function()
+    note 'migrate'()
+    if os.getenv('CRASH') then machine.read { 'sh', '-c', 'kill -KILL \$PPID' } end
+  end }, conf 'new')"
+{ CRASH=1 run run p.lua; } 2>/dev/null
+run resume last
+exits 0 "a command that is not repeatable"
+logged "migrate:new"
 
 steps "print(ctx.planning)"
 run plan p.lua
