@@ -34,6 +34,6 @@ return procedure.define {
     first = param.string { optional = true, doc = "the version that was installed first; default: it is asked" },
     backup = param.string { default = site.data, doc = "the folder for the installer's backup; none: without one" },
   },
-  uses = { ssh = "observe", k8s = "observe", http = "observe", ["local"] = "observe" },
+  uses = { ssh = "observe", k8s = "observe", ["local"] = "observe" },
   run = run,
 }

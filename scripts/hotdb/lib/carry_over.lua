@@ -66,13 +66,14 @@ local function two_way(live, new, owner)
 end
 
 -- From 2.5.6 on, the site sets the path of Java 8 itself: the default is still that of an older one.
--- Other upgrades keep the Java that the site runs, because the package's default may not exist there.
+-- Other upgrades keep a Java that the site may have chosen.
 local function java(key, values, versions)
   local has_java_8 = packages.has("java_8", versions.from)
   if packages.has("java_8", versions.to) and not has_java_8 then
     return "set", "the new version needs Java 8", site.java_8[key]
   end
   if values.live == nil then return "new", "added by the new version" end
+  if not has_java_8 and values.has_old and same(values.live, values.old) then return "new", "new default" end
   return "live", has_java_8 and "Java 8, as the site has it" or "Java, as the site has it"
 end
 

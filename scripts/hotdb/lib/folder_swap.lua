@@ -11,6 +11,7 @@ local precondition = require "hotdb.lib.precondition"
 local program_steps = require "hotdb.lib.program_steps"
 local secrets = require "hotdb.lib.secrets"
 local site = require "hotdb.site"
+local site_hooks = require "shared.site_hooks"
 local text = require "ops.text"
 
 local M = {}
@@ -66,6 +67,22 @@ function M.check(ctx, program, package, from)
   if program.kind == "node" or program.kind == "platform" then check_java(ctx, program, package, from) end
 end
 
+-- Asks before the first change, because an unattended run would end at the manual step while the program is down.
+local function drops_manual_settings(ctx, program, list)
+  local names = {}
+  for _, item in ipairs(list) do
+    if item.has_step then names[#names + 1] = carry_over.name(item) end
+  end
+  if #names == 0 or site_hooks.find("hotdb.settings.edit") then return false end
+  return ctx:choose("settings by hand on " .. program.name, {
+    text = ("These settings of the %s on %s cannot be carried over automatically: %s. Should the run wait before the "
+      .. "start until you have copied them (wait), or use the package's values (new)?"):format(program.title,
+      program.name, table.concat(names, ", ")),
+    choices = { "wait", "new" },
+    assume = "wait",
+  }) == "new"
+end
+
 --- Compares the settings of a program with those of the new package, and asks a person about each conflict. `from`: the
 --- version that runs. `old_package`: the untouched package of that version; nil: the comparison has two sides only.
 --- Returns what `differences` and `replace` take; its `list` is that of `hotdb.lib.carry_over`.
@@ -91,6 +108,7 @@ function M.compare(ctx, program, package, from, old_package)
       })
     end
   end
+  settings.drops_manual = drops_manual_settings(ctx, program, settings.list)
   return settings
 end
 
@@ -132,8 +150,8 @@ function M.differences(program, settings)
   end
   for _, item in ipairs(settings.list) do
     if item.decision == "by hand" then
-      parts[#parts + 1] = ("by hand%s: %s: %s"):format(item.has_step and " (the run waits for it before the start)"
-        or "", carry_over.name(item), item.reason)
+      parts[#parts + 1] = ("by hand%s: %s: %s"):format(settings.drops_manual and " (NOT carried over)"
+        or item.has_step and " (the run waits for it before the start)" or "", carry_over.name(item), item.reason)
     end
   end
   return table.concat(parts, "\n")
@@ -202,8 +220,8 @@ end
 local function kept_entries(program, settings)
   local patterns, from = {}, settings.from
   if program.kind == "node" and packages.has("ndb_sql", from) then patterns[#patterns + 1] = site.ndb_sql end
-  local has_keys = program.kind == "node"
-    or program.kind == "platform" and (settings.has_keys or packages.has("own_licence", from))
+  local has_keys = program.kind == "node" or program.kind == "platform"
+    and (settings.has_keys or settings.has_keys == nil and packages.has("own_licence", from))
   if has_keys and licences.is_kept(from, settings.package.version) then patterns[#patterns + 1] = "keys" end
   return patterns
 end
@@ -248,7 +266,7 @@ local function carry_by_hand(ctx, program, settings, old)
         value and ("\n" .. value):gsub("\n$", ""):gsub("\n", "\n    ") or "")
     end
   end
-  if #items == 0 then return end
+  if #items == 0 or settings.drops_manual then return end
   ctx:manual(("edit the settings of the %s on %s"):format(program.title, program.name), {
     text = ("On %s, copy these settings from the files in %s to those in %s. Do not start the %s.\n%s"):format(
       program.name, old, program.folder, program.title, table.concat(lines, "\n")),

@@ -41,13 +41,16 @@ function M.open(ctx, names, check)
 end
 
 -- The handbook requires the platform's configuration check before a switch. No command for it is documented.
+local CHECK_HOOK = "hotdb.config.check"
+local CHECK = "In the management platform, Configuration > Configuration check (配置 > 配置校验) must pass for this pair."
+
+--- What the operator confirms with "begin" before a switch; nil: a hook checks it.
+function M.configuration_check() return not site_hooks.find(CHECK_HOOK) and CHECK or nil end
+
 local function check_in_platform(ctx, world)
   -- Journals of earlier releases lack this mark, and their runs may be past the switch.
-  if not world.checks_config then return end
-  local name, hook = "configuration check", "hotdb.config.check"
-  local text = "In the management platform, run Configuration > Configuration check (配置 > 配置校验) for this pair."
-  if not site_hooks.find(hook) then return ctx:confirm(name, { text = text .. " Did it pass?" }) end
-  ctx:manual(name, { text = text, hook = hook, args = { host = world.primary.name } })
+  if not world.checks_config or M.configuration_check() then return end
+  ctx:manual("configuration check", { text = CHECK, hook = CHECK_HOOK, args = { host = world.primary.name } })
 end
 
 --- Checks that the primary's configuration is right, and has it loaded again. Refused by the node if it is wrong.

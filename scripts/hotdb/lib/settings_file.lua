@@ -50,13 +50,6 @@ local function extended(path, step)
   return longer
 end
 
-local function sorted_names(map)
-  local names = {}
-  for name in pairs(map) do names[#names + 1] = name end
-  table.sort(names)
-  return names
-end
-
 -- "Logger[name=org.example]", and the name of the attribute in it.
 local function step_of(element)
   for _, name in ipairs(IDENTIFYING) do
@@ -77,7 +70,7 @@ local function outline(editor, path)
   while #elements > 0 do
     for _, element in ipairs(elements) do
       local words = { element.name }
-      for _, name in ipairs(sorted_names(element.attributes)) do
+      for _, name in ipairs(ops.table.keys(element.attributes)) do
         words[#words + 1] = ("%s=%q"):format(name, element.attributes[name])
       end
       if not is_blank(element.text) then words[#words + 1] = element.text end
@@ -108,7 +101,7 @@ local function read_elements(editor, parent, about, add)
     local path = extended(parent, step)
     local key = key_of(path, element, about)
     if counts[step] == 1 then
-      local names = sorted_names(element.attributes)
+      local names = ops.table.keys(element.attributes)
       add(key, {
         path = path, value = is_blank(element.text) and "" or element.text,
         has_more = element.text == nil or #names > (identifying and 1 or 0),

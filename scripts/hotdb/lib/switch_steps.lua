@@ -39,8 +39,8 @@ local function await_switch(ctx, pair, to, world)
     done = function()
       local serves, seen = pair:serves(to, world.address, port)
       if serves or not pair:has_address(to) then return serves, seen end
-      arrived = arrived or os.time()
-      if os.time() - arrived > ops.seconds(site.times.online) then
+      arrived = arrived or ops.now()
+      if ops.now() - arrived > ops.seconds(site.times.online) then
         ctx:fail(to.name .. " has the address and does not serve", seen)
       end
       return serves, seen

@@ -18,8 +18,9 @@ local function run(ctx, p)
   local primary, backup = world.primary, world.backup
   local before = world.before[primary.name]
   pair_steps.reload_config(ctx, world)
+  local check = pair_steps.configuration_check()
   ctx:confirm("begin", { text = ("%s, and %s takes over. %s Begin?"):format("The compute node on " .. primary.name
-    .. " stops", backup.name, switch_steps.effects(before.sessions)) })
+    .. " stops", backup.name, switch_steps.effects(before.sessions) .. (check and " " .. check or "")) })
   switch_steps.switch(ctx, world.pair, primary, {
     ports = before.ports, version = before.version, log_sizes = before.log_sizes, user = before.user,
     open = program_steps.SERVING.open, closed = program_steps.SERVING.closed,
@@ -36,7 +37,6 @@ return procedure.define {
   source = "HotDB Server upgrade handbook, switch of the primary",
   api = 1,
   params = { nodes = param.hosts { doc = "both compute nodes of the pair" } },
-  -- http is for the site's own functions.
-  uses = { ssh = "change", mysql = "change", ["local"] = "observe", http = "change" },
+  uses = { ssh = "change", mysql = "change", ["local"] = "observe" },
   run = run,
 }

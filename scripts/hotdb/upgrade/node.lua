@@ -22,8 +22,12 @@ local function is_single(node, state)
     return false, "server.xml makes it one of a pair (haState, VIP); use hotdb.upgrade.pair"
   end
   if state.room == "recovery" then return false, "it is in the recovery room; use hotdb.upgrade.rooms" end
-  local keepalived = ops.try(function() return service.status(node.machine.ssh, site.keepalived) end,
-    { "service.not_found" })
+  local keepalived = ops.try(function()
+    return service.status(node.machine.ssh, site.keepalived, { as_user = node.machine.root })
+  end, { "service.not_found" })
+  if keepalived and (keepalived.state == "unknown" or keepalived.state == "changing") then
+    return false, ("keepalived may run there (%s); stop it, or use hotdb.upgrade.pair"):format(keepalived.seen)
+  end
   if keepalived and keepalived.state == "running" then
     return false, "keepalived runs there, so it is one of a pair; use hotdb.upgrade.pair"
   end

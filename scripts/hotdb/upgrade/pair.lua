@@ -115,8 +115,10 @@ local function without_downtime(ctx, world, upgrade, allowed)
   local switches = is_pending(upgrade, world.primary)
   upgrade.rollback_in_turn = ("A rollback restores the old version on %s."):format(world.backup.name)
     .. (switches and "\nPoint of no return: the switch. After it, a rollback is refused." or "")
+  local check = switches and pair_steps.configuration_check() or nil
   node_upgrade.confirm(ctx, upgrade, switches and switch_steps.effects(world.before[world.primary.name].sessions)
-    .. " The roles are swapped after it." or "Nothing: only the backup is upgraded.")
+    .. " The roles are swapped after it." or "Nothing: only the backup is upgraded.",
+    check and { "Check first:", check })
   pair_steps.reload_config(ctx, world)
   node_upgrade.change_config_db(ctx, upgrade, { keep = true })
   if is_pending(upgrade, world.backup) then
@@ -156,8 +158,7 @@ return procedure.define {
   source = "HotDB Server upgrade handbook, primary and backup",
   api = 1,
   params = params,
-  -- http is for the site's own functions.
-  uses = { ssh = "change", mysql = "change", ["local"] = "observe", http = "change" },
+  uses = { ssh = "change", mysql = "change", ["local"] = "observe" },
   on_failure = "ask",
   run = run,
 }

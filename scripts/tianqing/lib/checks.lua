@@ -22,7 +22,8 @@ local M = {}
 ---   leaves_check_out    true if the new installer's own check would fail for what the site does not need
 ---   old_sabre           what is there of the old sabre: a list of kinds
 function M.run(ctx, world, about)
-  assumptions:require(ctx, world, { "root", "tools", "console" })
+  -- tianqing.check has no http in its `uses`: procedures that call it would have to declare that, too.
+  assumptions:require(ctx, world, { "root", "tools", world.is_upgrading and "console" or nil })
   machine_checks.run(ctx, world, about.backup, about.package_size)
   cluster_checks.run(ctx, world)
   local before = about.before or cluster_checks.read_workloads(ctx, world)

@@ -162,6 +162,8 @@ test("the site's Java stays, except on the way to Java 8", function()
   }
   t.equal(decisions("platform", "bin/hotdb_management", texts),
     { JAVA_BIN = { "live", "/opt/java/bin/java", "Java, as the site has it" } })
+  t.equal(decisions("platform", "bin/hotdb_management", { old = texts.old, live = texts.old, new = texts.live }),
+    { JAVA_BIN = { "new", "/opt/java/bin/java", "new default" } })
 
   local found, list, sides = decisions("platform", "bin/hotdb_management", texts, { from = "2.5.3", to = "2.5.6" })
   local java_8 = require("hotdb.site").java_8

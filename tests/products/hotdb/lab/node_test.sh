@@ -70,8 +70,16 @@ tar -xf "$(package 2.5.6)"
 echo '2.5.6 20201201' >hotdb-server/release
 tar -czf hotdb-server-2.5.6-20201201.tar.gz hotdb-server
 on hotdb1 "sed -i '2i umask 027' /usr/local/hotdb/hotdb-server/bin/hotdb_server"
-long run --inventory "$LAB_HOTDB_INVENTORY" --yes --on-failure stop hotdb.upgrade.node --target hotdb1 \
-  --package hotdb-server-2.5.6-20201201.tar.gz --old-package "$(package 2.5.6)"
+new_build=(--target hotdb1 --package hotdb-server-2.5.6-20201201.tar.gz --old-package "$(package 2.5.6)")
+procedure run upgrade.node "${new_build[@]}"
+holds "an unattended run is asked about the manual edit" grep -qF '"settings by hand on hotdb1" needs an answer' "$TMPDIR/stderr"
+same "its changes" 0 "$(changes_of last)"
+echo '{ "settings by hand on hotdb1": "new" }' >answers.json
+long plan --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json hotdb.upgrade.node "${new_build[@]}"
+holds "the edit can be declined" grep -qF 'by hand (NOT carried over)' "$TMPDIR/stdout"
+same "manual steps" 0 "$(grep -c 'edit the settings' "$TMPDIR/stdout")"
+echo '{ "settings by hand on hotdb1": "wait" }' >answers.json
+long run --inventory "$LAB_HOTDB_INVENTORY" --yes --answers answers.json --on-failure stop hotdb.upgrade.node "${new_build[@]}"
 exits 3 "the run waits for the manual edit"
 holds "it shows the line" grep -qF '+umask 027' "$TMPDIR/stderr"
 echo '{ "hotdb1/edit the settings of the compute node on hotdb1": "done" }' >answers.json

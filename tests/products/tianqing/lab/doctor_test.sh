@@ -3,8 +3,8 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/tianqing/lab/site.sh"
+source "$OPSHOST_SOURCE/tests/products/tianqing/lab/upgrade.sh"
 
-jq -n '{"tianqing.route/clients": "none", "tianqing.route/Xinghai": "yes", "tianqing.route/route": "direct"}' >answers.json
 doctor() { long run --inventory "$LAB_TIANQING_INVENTORY" tianqing.doctor --target tianqing; }
 check() { procedure run check --first 10.5.0.1000 --current 10.6.0.2600 "$@"; }
 
@@ -23,7 +23,7 @@ same "its changes" 0 "$(changes_of last)"
 on app2 rm /usr/local/bin/ss
 
 sed -i 's/:8080/:8079/' own/tianqing/site.lua
-check
+procedure run upgrade "${upgrade[@]}"
 exits 5 "the console is tried before the upgrade"
 holds "it names the setting" grep -qE 'console on app1 differs: .*\(change web in tianqing.site\)' "$TMPDIR/stderr"
 sed -i 's/:8079/:8080/' own/tianqing/site.lua

@@ -1,7 +1,10 @@
 -- Wraps the `run` of a procedure: the process is killed in the step with the number $CUT, after its changes were sent.
+-- Procedures that call each other share the count.
+local count = 0
+
 return function(run)
   return function(ctx, p)
-    local count, wrapped = 0, {}
+    local wrapped = {}
     function wrapped.step(_, name, options)
       local change = options.run
       function options.run(...)

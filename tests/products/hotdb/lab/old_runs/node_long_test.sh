@@ -14,9 +14,5 @@ resumes "MASTER ON 2.5.4 2.5.4"
 reset
 rolls_back
 reset
-
-long plan --scripts old --inventory "$LAB_HOTDB_INVENTORY" --save plan.json "${upgrade[@]}"
-exits 10 "a plan of the old scripts"
-long run --inventory "$LAB_HOTDB_INVENTORY" --yes --as-planned plan.json "${upgrade[@]}"
-exits 0 "the present scripts follow it"
+follows_old_plan "MASTER ON 2.5.4 2.5.4"
 finish

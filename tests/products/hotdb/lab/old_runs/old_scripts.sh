@@ -7,11 +7,8 @@ if ! git -c safe.directory='*' -C "$OPSHOST_SOURCE" archive 8b391838:scripts hot
   echo "skipped: this clone lacks the commit 8b391838"
   exit 77
 fi
-for file in old/hotdb/upgrade/*.lua; do
-  { echo 'local cut = (function()' && cat "${BASH_SOURCE[0]%/*}/cut.lua" && echo 'end)()'; } >wrapped
-  sed 's/^  run = run,/  run = cut(run),/' "$file" >>wrapped
-  mv wrapped "$file"
-done
+cp "${BASH_SOURCE[0]%/*}/cut.lua" old
+sed -i 's/^  run = run,/  run = require("cut")(run),/' old/hotdb/{upgrade,pair}/*.lua
 echo '{ "backup tasks": "none" }' >answers.json
 # The old scripts work only with these behaviours.
 switch_on quick-start ignores-address starts-in-folder
@@ -57,6 +54,16 @@ rolls_back() {
     after_rollback
     same "the site" "$before" "$(state)"
   done
+}
+
+# follows_old_plan STATE
+follows_old_plan() {
+  rm -rf state plan.json
+  long plan --scripts old --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json --save plan.json "${upgrade[@]}"
+  exits 10 "a plan of the old scripts"
+  long run --inventory "$LAB_HOTDB_INVENTORY" --yes --answers answers.json --as-planned plan.json "${upgrade[@]}"
+  exits 0 "the present scripts follow it"
+  same "the site" "$1" "$(state)"
 }
 
 # For compute nodes.

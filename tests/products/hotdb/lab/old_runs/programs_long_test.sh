@@ -16,6 +16,8 @@ reset() {
 check() {
   folder=$1
   upgrade=("hotdb.upgrade.$3" "$4" hotdb4 --package "$(package "$2" "$1")")
+  follows_old_plan "$2"
+  "$LAB_HOTDB_FORM" pair >form.log
   resumes "$2"
   reset
   rolls_back

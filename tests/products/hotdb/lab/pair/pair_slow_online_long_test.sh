@@ -6,16 +6,14 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
 switch_on quick-start slow-online reports-build
-echo '{ "configuration check": "no" }' >answers.json
-procedure run pair.switch --nodes hotdb1,hotdb2
-exits 5 "the operator says that the check failed"
-same "its changes" 0 "$(changes_of last)"
+procedure plan pair.switch --nodes hotdb1,hotdb2
+holds "the confirmation names the check" grep -q '^begin: question.*Configuration check' "$TMPDIR/stdout"
 
 mkdir own
 echo 'return { hooks = { ["hotdb.config.check"] = function(args) return args.host == os.getenv("PASSES") end } }' >own/site.lua
 export OPSHOST_SCRIPTS=$PWD/own
 procedure run pair.switch --nodes hotdb1,hotdb2
-exits 2 "the hook says so"
+exits 2 "the hook says that the check failed"
 same "its changes" 0 "$(changes_of last)"
 
 PASSES=hotdb1 procedure run pair.switch --nodes hotdb1,hotdb2

@@ -9,8 +9,9 @@ upgrade=(--nodes "hotdb1,hotdb2" --package "$(package 2.5.4)" --sql "$(sql_file 
 wait_until can_switch
 long plan --inventory "$LAB_HOTDB_INVENTORY" --save plan.json hotdb.upgrade.pair "${upgrade[@]}"
 exits 10 "a saved plan"
+echo '{ "begin": "yes", "primary/switch": "yes" }' >answers.json
 begin_writer
-long run --inventory "$LAB_HOTDB_INVENTORY" --yes --as-planned plan.json hotdb.upgrade.pair "${upgrade[@]}"
+long run --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json --as-planned plan.json hotdb.upgrade.pair "${upgrade[@]}"
 exits 0 "the upgrade, held to its plan"
 end_writer
 same "the pair" "hotdb2 BACKUP OFF 2.5.4 MASTER ON 2.5.4" "$(holder) $(node hotdb1) $(node hotdb2)"
