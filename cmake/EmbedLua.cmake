@@ -2,21 +2,24 @@
 #   bindings/zk/lua/init.lua     -> stdlib/zk.lua
 #   bindings/zk/lua/locking.lua  -> internal/zk/locking.lua
 #   stdlib/internal/diff.lua     -> internal/diff.lua
+#   docs/help/plan.md            -> internal/docs/help/plan.md
 function(opshost_embedded_name out file)
   string(REGEX REPLACE "^bindings/([^/]+)/lua/init\\.lua$" "stdlib/\\1.lua" file "${file}")
   string(REGEX REPLACE "^bindings/([^/]+)/lua/(.*)" "internal/\\1/\\2" file "${file}")
   string(REGEX REPLACE "^stdlib/internal/(.*)" "internal/\\1" file "${file}")
+  string(REGEX REPLACE "^((docs|tools)/.*)" "internal/\\1" file "${file}")
   set(${out} "${file}" PARENT_SCOPE)
 endfunction()
 
-# opshost_embed_lua(<target>): creates a library with all *.lua files below stdlib/, scripts/ and bindings/;
+# opshost_embed_lua(<target>): creates a library with the built-in Lua, its data files and the help topics;
 # host/runtime/lua/source/embedded.hpp reads them. It uses .incbin, so a changed Lua file needs only the assembler and a
 # link.
 function(opshost_embed_lua target)
   set(inputs "")
   set(names "")
-  foreach(folder IN ITEMS stdlib scripts bindings)
-    file(GLOB_RECURSE found RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${folder}/*.lua")
+  foreach(pattern IN ITEMS stdlib/*.lua stdlib/*.css stdlib/*.txt scripts/*.lua bindings/*.lua docs/help/*.md
+                           tools/declarations/*.lua)
+    file(GLOB_RECURSE found RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${pattern}")
     foreach(file IN LISTS found)
       opshost_embedded_name(name "${file}")
       if(name IN_LIST names)

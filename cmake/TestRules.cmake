@@ -245,7 +245,7 @@ function(opshost_lua_tests)
     opshost_add_test(names "${file}" "${OPSHOST_TESTED}" test --real --timeout ${timeout}
       --scripts "${CMAKE_SOURCE_DIR}/tests" "${file}")
     # Some tests measure memory, and by default AddressSanitizer keeps 256 MiB of freed memory.
-    set(environment ASAN_OPTIONS=quarantine_size_mb=16)
+    set(environment ASAN_OPTIONS=quarantine_size_mb=16 "OPSHOST_SOURCE=${CMAKE_SOURCE_DIR}")
     # Tests that start opshost thousands of times do fewer rounds in slow builds.
     opshost_is_sanitized(sanitized "${file}")
     if(OPSHOST_SANITIZE OR sanitized)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/scripts/new_file.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/protect.hpp"
@@ -21,26 +22,15 @@ struct LuaCommandLine {
 };
 
 void create_file(const std::string& path, const std::string& text) { write_new_file(path, text); }
-std::string printable_text(const std::string& text) { return printable(text); }
 std::string own_program() { return std::filesystem::read_symlink("/proc/self/exe").string(); }
 void set_script_folder(lua::RawString folder) { lua::Vm::of(folder.state).set_script_folder(std::string(folder.text)); }
-std::vector<std::string> own_modules(const lua::Context* context) {
-  auto names = context->modules->names();
-  for (auto& name : lua::stdlib_modules()) names.push_back(std::move(name));
-  std::ranges::sort(names);
-  names.erase(std::unique(names.begin(), names.end()), names.end());
-  return names;
-}
-
 /// Natives that only commands have, so that a run does not pay for them.
 const lua::Module& command_natives() {
   static const lua::Module module = [] {
     lua::Module natives("", "");
     natives.observe("say", say, {{"text"}}, "Write to stderr, without secrets and control characters");
-    natives.observe("printable", printable_text, {{"text"}}, "The text with its control characters escaped");
     natives.observe("create_file", create_file, {{"path"}, {"text"}}, "Write a file that does not exist yet");
     natives.observe("own_program", own_program, {}, "The path of this opshost");
-    natives.observe("own_modules", own_modules, {}, "The sorted names of the bindings and of stdlib's modules");
     natives.observe("set_script_folder", set_script_folder, {{"folder"}}, "Make `require` search this folder first");
     return natives;
   }();
@@ -53,7 +43,8 @@ int run_lua_command(const std::string& name, const LuaCommandLine& line, const s
   runtime->vm().set_arguments(arguments);
   const Value request =
       ValueMap{{"name", name}, {"arguments", ValueList(arguments.begin(), arguments.end())}, {"options", line.options}};
-  const auto prepare = [&request](lua_State* state) {
+  const auto prepare = [&](lua_State* state) {
+    add_front_natives(state, *runtime);
     lua::push_natives(state);
     for (const auto& function : command_natives().functions()) {
       lua::push_callable(state, *function);

@@ -22,11 +22,9 @@ int main(int argc, char** argv) {
   for (const auto& binding : bindings) modules.insert(modules.end(), binding.modules.begin(), binding.modules.end());
   std::vector<cli::Command> commands = {
       cli::run_command(modules),       cli::plan_command(modules),    cli::resume_command(modules),
-      cli::cleanup_command(modules),   cli::abandon_command(modules), cli::runs_command(modules),
-      cli::show_command(modules),      cli::report_command(modules),  cli::describe_command(modules),
+      cli::cleanup_command(modules),   cli::abandon_command(modules), cli::describe_command(modules),
       cli::preflight_command(modules), cli::eval_command(modules),    cli::repl_command(modules),
-      cli::check_command(modules),     cli::help_command(modules),    cli::types_command(modules),
-      cli::scripts_command(modules),   cli::bundle_command(modules),
+      cli::check_command(modules),     cli::scripts_command(modules),
   };
   for (const auto& binding : bindings) {
     for (const auto& command : binding.commands) commands.push_back(command(modules));

@@ -53,6 +53,7 @@ Value error_document(const Outcome& outcome, const std::string& advice) {
 std::string causes_text(const Error& error) {
   std::string text;
   for (const auto* cause = error.cause().get(); cause != nullptr; cause = cause->cause().get()) {
+    if (is_terminal(STDERR_FILENO) && error.message().find(cause->message()) != std::string::npos) continue;
     text += "  because: " + lua::one_line(*cause, {}) + "\n";
   }
   return text;

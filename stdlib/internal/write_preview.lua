@@ -93,7 +93,6 @@ local function description(path, old, new)
   if old.text == new.text then return is_new and "empty\n" or ("the same as " .. current .. "\n") end
   local lines = not is_private(old) and not is_private(new) and public_diff(path, old.text, new.text)
   if not lines then return "no diff, because the file is private or may contain credentials\n" end
-  -- The page of a plan shows changed lines without this heading, and skips indented ones.
   if old.stale then lines = lines:gsub("[^\n]+", "  %0") end
   return (is_new and not old.stale and "a new file" or ("compared with " .. current)) .. "\n" .. lines
 end
@@ -115,11 +114,12 @@ local function planned(write, at, path, options, source)
   if options.mode and not is_private(new) then new.mode = tostring(options.mode) end
   local old = read(at, path, options.as_user
     and { as_user = options.as_user, as_user_password = options.as_user_password })
-  -- A short text is in the call already. Its diff is useful only if it replaces several lines.
-  if is_shown and (old.failure or old.stale or old.text and not old.text:find("\n.")) then return write() end
+  -- The list of calls has a short text already, and gets its diff only if it replaces several lines.
+  local is_redundant = is_shown and (old.failure or old.stale or old.text and not old.text:find("\n."))
   local result = write()
-  -- host/cli/plan/tree.cpp knows a preview by this prefix.
-  native.plan_diff("content: " .. description(path, old, new))
+  -- plan/model.lua knows a preview by this prefix.
+  local lines = "content: " .. description(path, old, new)
+  if is_redundant then native.internal("plan/notes").describe_change { diff = lines } else native.plan_diff(lines) end
   return result
 end
 

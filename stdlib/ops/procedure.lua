@@ -226,6 +226,9 @@ module.record("StepOptions", "A step", {
   { "repeatable", "boolean", "true: each of its changes can be sent twice and ends in the same"
     .. " state", default = false },
   { "assume", "any", "its value in a plan" },
+  { "title", "string", "its line on the plan page, in place of its name and its calls" },
+  { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
+  { "irreversible", "string", "what no rollback can restore, for the plan page" },
   { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."
     .. " An error in its `run`, `done`, `verify` or facts names only the program of a command,"
     .. " but quotes what a program or server answered. The state that `done` and `verify` return is recorded and shown",
@@ -239,6 +242,8 @@ module.record("HandlerOptions", "The step of a handler", {
   { "running", "function", "called before the body: does the service run? If not, a rollback calls `stop` first and"
     .. " does not call `run`. Not needed if `run` uses ops.service" },
   { "stop", "function", "stops the service; required with `running`" },
+  { "title", "string", "its line on the plan page, in place of its name and its calls" },
+  { "impact", "string", "what clients notice, for the plan page" },
   { "timeout", "duration", "how long to wait for `verify`", default = "60s" },
   { "every", "duration", "pause between two checks", default = "1s" },
   { "repeatable", "boolean", "false: a resume never repeats a command of `run` without asking", default = true },

@@ -1,6 +1,7 @@
 #include "host/cli/check/version_check.hpp"
 
-#include <regex>
+#include <cctype>
+#include <charconv>
 
 #include "host/cli/check/script_check.hpp"
 #include "host/cli/check/script_parts.hpp"
@@ -24,13 +25,23 @@ void require_syntax(const lua::ScriptSource& source, Runtime& runtime) {
 
 /// The `api` of a procedure that is written for a later opshost, as a line; empty: there is none.
 std::string later_api(const ScriptPart& part) {
-  static const std::regex pattern(R"(\bapi\s*=\s*(\d{1,6}))");
-  std::smatch found;
-  if (part.source.text.find(".define") == std::string::npos || !std::regex_search(part.source.text, found, pattern))
-    return {};
-  if (std::stoi(found[1]) <= lua::kProcedureApi) return {};
-  return "  " + part.name + ": api = " + found[1].str() + "; this opshost has api " +
-         std::to_string(lua::kProcedureApi) + "\n";
+  const auto& text = part.source.text;
+  if (text.find(".define") == std::string::npos) return {};
+  const auto skip_blanks = [&text](std::size_t at) {
+    return std::min(text.find_first_not_of(" \t\r\n", at), text.size());
+  };
+  for (auto at = text.find("api"); at != std::string::npos; at = text.find("api", at + 1)) {
+    const bool is_in_name =
+        at > 0 && (text[at - 1] == '_' || std::isalnum(static_cast<unsigned char>(text[at - 1])) != 0);
+    const auto equals = skip_blanks(at + 3);
+    if (is_in_name || text[equals] != '=') continue;
+    int api = 0;
+    if (std::from_chars(&text[skip_blanks(equals + 1)], &text[text.size()], api).ec != std::errc()) continue;
+    if (api <= lua::kProcedureApi) return {};
+    return "  " + part.name + ": api = " + std::to_string(api) + "; this opshost has api " +
+           std::to_string(lua::kProcedureApi) + "\n";
+  }
+  return {};
 }
 
 /// What is missing, a name a line.

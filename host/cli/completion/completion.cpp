@@ -5,10 +5,10 @@
 
 #include "host/cli/commands.hpp"
 #include "host/cli/completion/offers.hpp"
-#include "host/cli/completion/shells.hpp"
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/base/text/names.hpp"
+#include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
@@ -47,24 +47,23 @@ int answer_shell(const std::vector<Command>& commands, const Modules& modules, c
 }  // namespace
 
 Command completion_command(const Modules& modules, const std::vector<Command>& commands) {
-  return {
-      .name = "completion",
-      .summary = "completion for your shell: source <(opshost completion bash)",
-      .arguments = "bash | zsh | fish",
-      .required_arguments = 1,
-      .arguments_are_the_scripts = true,
-      .run = [modules, &commands](std::vector<std::string> arguments) {
-        const auto shell = arguments.front();
-        arguments.erase(arguments.begin());
-        if (shell == "words") return answer_shell(commands, modules, arguments);
-        const std::vector<std::string> shells{"bash", "zsh", "fish"};
-        if (shell != shells[0] && shell != shells[1] && shell != shells[2]) {
-          throw Error("usage.argument", "there is completion for bash, zsh and fish, got \"" + shell + "\"" +
-                                            did_you_mean(shell, shells));
-        }
-        standard_output().write(shell == "bash" ? kBashCompletion : shell == "zsh" ? kZshCompletion : kFishCompletion);
-        return 0;
-      }};
+  return {.name = "completion",
+          .summary = "completion for your shell: source <(opshost completion bash)",
+          .arguments = "bash | zsh | fish",
+          .required_arguments = 1,
+          .arguments_are_the_scripts = true,
+          .run = [modules, &commands](std::vector<std::string> arguments) {
+            const auto shell = arguments.front();
+            arguments.erase(arguments.begin());
+            if (shell == "words") return answer_shell(commands, modules, arguments);
+            const std::vector<std::string> shells{"bash", "zsh", "fish"};
+            if (shell != shells[0] && shell != shells[1] && shell != shells[2]) {
+              throw Error("usage.argument", "there is completion for bash, zsh and fish, got \"" + shell + "\"" +
+                                                did_you_mean(shell, shells));
+            }
+            standard_output().write(lua::embedded_text("internal/completion/" + shell + ".txt"));
+            return 0;
+          }};
 }
 
 }  // namespace opshost::cli

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "host/cli/check/script_kind.hpp"
-#include "host/cli/help/help.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
@@ -103,12 +103,8 @@ void offer_scripts(bool only_procedures, Offers& offers) {
 
 void offer_help(const Modules& modules, Offers& offers) {
   Runtime runtime({}, modules);
-  const auto declared = runtime.declared_modules();
-  const docs::Catalog catalog(declared, {}, docs::builtin_topics());
-  auto names = catalog.names();
-  std::sort(names.begin(), names.end());
-  names.erase(std::unique(names.begin(), names.end()), names.end());
-  for (const auto& name : names) offers.add(name, "");
+  const auto names = call_front_end(runtime, "help/names", {});
+  for (const auto& name : std::get<ValueList>(names.data())) offers.add(std::get<std::string>(name.data()), "");
 }
 
 std::optional<ValueList> parameters_of(const std::string& script, const Modules& modules) {

@@ -12,28 +12,9 @@
 
 namespace opshost::cli {
 
-std::int64_t millis_of(const std::string& time) { return std::llround(parse_timestamp(time).value_or(0) * 1000); }
-
 std::string took(const std::string& from, const std::string& until) {
-  if (from.empty() || until.empty()) return {};
-  return humanize_duration(std::chrono::milliseconds(std::max<std::int64_t>(0, millis_of(until) - millis_of(from))));
-}
-
-std::string took(const journal::Step& step) {
-  return took(step.began_at, step.ended_at) + (step.spans_resume ? " including the wait for a resume" : "");
-}
-
-std::string kept_text(const journal::RunFolder& folder, const Value& field) {
-  try {
-    return describe(journal::whole_value(folder.path, field));
-  } catch (const Error& error) {
-    return "(" + error.message() + ")";
-  }
-}
-
-std::string error_text(const Value& error) {
-  const auto plain = journal::from_journal_form(error);
-  return text_field(plain, "message") + " [" + text_field(plain, "code") + "]";
+  const auto seconds = std::max(0.0, parse_timestamp(until).value_or(0) - parse_timestamp(from).value_or(0));
+  return humanize_duration(std::chrono::milliseconds(std::llround(seconds * 1000)));
 }
 
 bool is_script(const journal::History& history) {
@@ -60,6 +41,17 @@ std::string next_command(const journal::RunFolder& folder, const journal::Histor
   const auto state = history.state();
   const bool only_owes = state == "done" || state == "rolled_back";
   return program_for_runs() + (only_owes ? " cleanup " : " resume ") + folder.id;
+}
+
+std::string rollback_command(const journal::RunFolder& folder, const journal::History& history) {
+  const auto next = next_command(folder, history);
+  if (next.empty() || history.state() == "done" || history.rolled_back() || history.rolling_back()) return {};
+  for (const auto& record : journal::read_records(folder)) {
+    if (record.kind != "step" || !record.flag("undo")) continue;
+    const auto step = history.steps().find(record.text("path"));
+    if (step != history.steps().end() && history.changed(step->second)) return next + " --rollback";
+  }
+  return {};
 }
 
 }  // namespace opshost::cli

@@ -7,21 +7,8 @@
 
 namespace opshost::cli {
 
-/// Milliseconds since 1970 of a record's time; 0: none.
-std::int64_t millis_of(const std::string& time);
-
-/// The time between two records, for people; empty if one is missing.
+/// The time between two records, for people.
 std::string took(const std::string& from, const std::string& until);
-
-/// The time from a step's first begin to its end; empty if it has none. It says when that includes the wait for a
-/// resume. The wait cannot be subtracted: no record tells when a process was killed.
-std::string took(const journal::Step& step);
-
-/// The text of a stored value; for a damaged file its error, so that the rest is still shown.
-std::string kept_text(const journal::RunFolder& folder, const Value& field);
-
-/// "MESSAGE [CODE]" of an error in a record. It may have several lines.
-std::string error_text(const Value& error);
 
 /// Plain scripts cannot be resumed.
 bool is_script(const journal::History& history);
@@ -35,5 +22,8 @@ const std::string& program_for_runs();
 
 /// The command that an unfinished run needs: "opshost resume RUN", or `cleanup` if it only owes clean-ups. Empty: none.
 std::string next_command(const journal::RunFolder& folder, const journal::History& history);
+
+/// The alternative to a resume. Empty: no step with an `undo` has sent a change, or the rollback has begun.
+std::string rollback_command(const journal::RunFolder& folder, const journal::History& history);
 
 }  // namespace opshost::cli

@@ -4,7 +4,7 @@
 #include "host/cli/check/script_check.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/fleet_options.hpp"
-#include "host/cli/plan/page.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/plan/saved_plan.hpp"
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/procedure_run.hpp"
@@ -24,23 +24,29 @@ namespace {
 struct PlanOptions {
   std::optional<bool> page;         ///< --page or --details; nullopt: the page on a terminal
   std::optional<std::string> file;  ///< --save FILE
+  bool markdown = false;            ///< --markdown
   bool rollback = false;            ///< --rollback
 };
 
 /// `options` must outlive them.
 std::vector<Option> plan_options(PlanOptions& options) {
-  return standing(Behind::unless_flag, {{.name = "--details",
-                                         .value_name = "",
-                                         .doc = "show every call with its arguments and place, as off a terminal",
-                                         .set = [&options](const std::string&) { options.page = false; }},
-                                        {.name = "--page",
-                                         .value_name = "",
-                                         .doc = "show the page to sign, as on a terminal",
-                                         .set = [&options](const std::string&) { options.page = true; }},
-                                        {.name = "--save",
-                                         .value_name = "FILE",
-                                         .doc = "keep the plan for `run --as-planned FILE`",
-                                         .set = [&options](const std::string& file) { options.file = file; }}});
+  return standing(Behind::unless_flag,
+                  {{.name = "--details",
+                    .value_name = "",
+                    .doc = "show every call with its arguments and place, as off a terminal",
+                    .set = [&options](const std::string&) { options.page = false; }},
+                   {.name = "--page",
+                    .value_name = "",
+                    .doc = "show the page to sign, as on a terminal",
+                    .set = [&options](const std::string&) { options.page = true; }},
+                   {.name = "--markdown",
+                    .value_name = "",
+                    .doc = "write the page as Markdown, for a change ticket",
+                    .set = [&options](const std::string&) { options.page = options.markdown = true; }},
+                   {.name = "--save",
+                    .value_name = "FILE",
+                    .doc = "keep the plan for `run --as-planned FILE`",
+                    .set = [&options](const std::string& file) { options.file = file; }}});
 }
 
 /// Shows one plan.
@@ -76,12 +82,16 @@ class PlanView {
  private:
   [[nodiscard]] std::string text(bool failed) const {
     if (!options_.page.value_or(is_terminal(STDOUT_FILENO))) return plan_.text();
-    return page({.width = terminal_width(STDOUT_FILENO),
-                 .color = wants_color(STDOUT_FILENO),
-                 .failed = failed,
-                 .is_of_rollback = options_.rollback});
+    try {
+      return front_end_text(
+          runtime_, "plan/show",
+          {ValueMap{{"markdown", options_.markdown}, {"failed", failed}, {"is_rollback", options_.rollback}}});
+    } catch (const Error& error) {
+      // No Lua runs after an interruption or without memory. The list of calls needs none.
+      if (!failed || (error.code() != "interrupted" && error.code() != "script.memory")) throw;
+      return plan_.text();
+    }
   }
-  [[nodiscard]] std::string page(const gate::PageOptions& options) const { return gate::page_of(plan_, options); }
 
   const SessionOptions& session_;
   const PlanOptions& options_;

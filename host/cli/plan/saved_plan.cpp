@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "host/cli/plan/page.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/command.hpp"
 #include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/declare/procedure.hpp"
@@ -85,8 +85,8 @@ gate::About about_script(const std::string& name, const std::vector<std::string>
 
 void save_plan_to(const std::string& path, Runtime& runtime) {
   const auto& plan = runtime.gate().plan;
-  const auto saved = gate::save_plan(plan, gate::page_of(plan, {.is_kept = true}),
-                                     lua::unknown_labels(runtime.vm().state()), loaded_files(runtime.vm()));
+  const auto page = front_end_text(runtime, "plan/show", {ValueMap{{"is_kept", true}}});
+  const auto saved = gate::save_plan(plan, page, lua::unknown_labels(runtime.vm().state()), loaded_files(runtime.vm()));
   if (const int failed = replace_file(path, saved.text); failed != 0)
     throw Error("usage.option", "--save: cannot write " + path + ": " + errno_text(failed));
   std::string text = "The plan is saved. `opshost run --as-planned " + shell_word(path) +

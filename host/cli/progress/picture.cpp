@@ -149,8 +149,10 @@ const char* word_for(State state) {
       return "running";
     case State::done:
       return "done";
+    case State::undone:
+      return "undone";
     case State::already:
-      return "already so";
+      return "unchanged";
     case State::skipped:
       return "skipped";
     case State::stopped:
@@ -174,6 +176,7 @@ Style style_for(const Part& part) {
       return Style::plain;
     case State::waiting:
     case State::already:
+    case State::undone:
       return Style::faint;
   }
   return Style::plain;
@@ -271,8 +274,8 @@ std::string short_time(Duration duration) {
 }
 
 std::string counts(const std::vector<const Part*>& parts) {
-  static constexpr std::array kOrder{State::failed,  State::stopped, State::done,   State::already,
-                                     State::skipped, State::running, State::waiting};
+  static constexpr std::array kOrder{State::failed,  State::stopped, State::done,    State::undone,
+                                     State::already, State::skipped, State::running, State::waiting};
   std::string text;
   for (const auto state : kOrder) {
     const auto count = std::count_if(parts.begin(), parts.end(),
@@ -294,7 +297,7 @@ std::string status(const Part& part) {
   if (part.state == State::running) return running_text(part);
   std::string text = word_for(part.state);
   if (part.state == State::skipped && !part.by.empty()) text += " by " + part.by;
-  if (part.before) text += " before";
+  if (part.before && part.state != State::undone) text += " before";
   return part.error.empty() ? text : text + ": " + part.error;
 }
 

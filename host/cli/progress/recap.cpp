@@ -12,7 +12,7 @@ namespace {
 /// What was done on one host, or on several.
 struct Tally {
   std::string name;
-  std::array<std::size_t, 7> steps{};  ///< number by state
+  std::array<std::size_t, 8> steps{};  ///< number by state
   bool not_begun = false;              ///< an item that never began
   std::optional<TimePoint> began{};
   TimePoint ended{};
@@ -94,9 +94,9 @@ struct Column {
 
 std::string table_of(const std::vector<Tally>& tallies, const char* title, bool color) {
   static constexpr std::array kColumns{
-      Column{"done", State::done, Style::good}, Column{"already so", State::already, Style::plain},
-      Column{"skipped", State::skipped, Style::warning}, Column{"stopped", State::stopped, Style::warning},
-      Column{"failed", State::failed, Style::bad}};
+      Column{"done", State::done, Style::good},          Column{"unchanged", State::already, Style::plain},
+      Column{"undone", State::undone, Style::plain},     Column{"skipped", State::skipped, Style::warning},
+      Column{"stopped", State::stopped, Style::warning}, Column{"failed", State::failed, Style::bad}};
   std::vector<Column> columns;
   for (const auto& column : kColumns) {
     const bool is_usual =

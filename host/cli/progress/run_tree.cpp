@@ -177,6 +177,16 @@ void RunTree::end_step(const journal::Record& record, TimePoint now) {
   leave(*step, state_named(record.text("state")), now);
   step->error = error_of(record);
   step->by = record.text("by");
+  if (!step->path.starts_with(journal::kUndoStep) || (step->state != State::done && step->state != State::already))
+    return;
+  // A group is undone with the last of its steps that were done.
+  const auto remains = [](const auto& inner) { return inner->state == State::done && !inner->extra; };
+  auto* part = step_at(step->path.substr(journal::kUndoStep.size()));
+  while (part != nullptr && part->parent != nullptr && part->state == State::done &&
+         std::ranges::none_of(part->parts, remains)) {
+    part->state = State::undone;
+    part = part->parent;
+  }
 }
 
 /// Why the current attempt failed, until the step ends.

@@ -21,6 +21,7 @@ enum class State : std::uint8_t {
   skipped,  ///< a person said so
   stopped,  ///< cancelled, because something else failed or the run was interrupted
   failed,
+  undone,  ///< by a rollback
 };
 
 /// How much of a transfer is done. `total` 0: unknown.

@@ -7,8 +7,7 @@
 
 #include "host/cli/check/complete/complete_name.hpp"
 #include "host/cli/check/complete/expression_meaning.hpp"
-#include "host/cli/help/help.hpp"
-#include "host/cli/help/words.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/runtime/lua/value.hpp"
 #include "host/runtime/natives/natives.hpp"
 #include "host/runtime/terminal/prompt.hpp"
@@ -43,8 +42,20 @@ const Type* record_in(const Type* type) {
   return nullptr;
 }
 
-std::string about(const FunctionInfo& function) {
-  return docs::signature(function) + "\n" + docs::sentence(function.doc);
+std::string about(Runtime& runtime, const FunctionInfo& function) {
+  return front_end_text(runtime, "help/hint", {function.module, function.qualified()});
+}
+
+/// The description of an option, with its choices and its default.
+std::string option_hint(const Field& field) {
+  const auto& type = field.type->kind == Kind::optional ? *field.type->element : *field.type;
+  std::string rules;
+  if (!type.name.starts_with('"')) {
+    for (const auto& choice : type.choices) rules += (rules.empty() ? "; one of \"" : ", \"") + choice + '"';
+  }
+  if (field.required) rules += "; required";
+  if (!field.default_text.empty()) rules += "; default " + field.default_text;
+  return rules.empty() ? field.doc : field.doc + " (" + rules.substr(2) + ")";
 }
 
 /// Names with notes, sorted.
@@ -168,8 +179,10 @@ Completion ReplCompletion::complete(std::string_view text) {
 
 /// What has a page of its own; else names that were given here.
 Completion ReplCompletion::complete_help(std::string_view text) {
-  const auto declared = runtime_.declared_modules();
-  auto found = only(text, docs::Catalog(declared, {}, docs::builtin_topics()).names());
+  const auto pages = call_front_end(runtime_, "help/names", {});
+  std::vector<std::string> names;
+  for (const auto& name : std::get<ValueList>(pages.data())) names.push_back(std::get<std::string>(name.data()));
+  auto found = only(text, names);
   return found.names.empty() ? lua::complete_name(runtime_.vm(), text) : found;
 }
 
@@ -181,14 +194,14 @@ Completion ReplCompletion::complete_lua(std::string_view text) {
   if (place.joint != '\0') return complete_member(place, known);
   if (const Type* record = place.expects_field ? known.table(place) : nullptr) {
     Offer offer(place.name);
-    for (const auto& field : docs::current_fields(*record)) {
-      offer.add(field.name, docs::with_rules(field.doc, docs::field_rules(field, true)));
+    for (const auto& field : record->fields) {
+      if (field.replaced_by.empty()) offer.add(field.name, option_hint(field));
     }
     auto found = offer.completion();
     if (!found.names.empty()) return found;
   }
   const auto* function = place.name.empty() ? known.callee(place) : nullptr;
-  if (function != nullptr) return {.about = about(*function)};
+  if (function != nullptr) return {.about = about(runtime_, *function)};
   return lua::complete_name(runtime_.vm(), text);
 }
 
@@ -215,7 +228,9 @@ Completion ReplCompletion::complete_member(const CallPlace& place, const Known& 
     }
   }
   if (place.joint == '.' && owner.value != nullptr && owner.value->kind == Kind::record) {
-    for (const auto& field : docs::current_fields(*owner.value)) offer.add(field.name, field.doc);
+    for (const auto& field : owner.value->fields) {
+      if (field.replaced_by.empty()) offer.add(field.name, field.doc);
+    }
   }
   // What is in the value itself, such as fields of plain tables.
   if (is_path(place.owner)) {
@@ -225,7 +240,7 @@ Completion ReplCompletion::complete_member(const CallPlace& place, const Known& 
     }
   }
   auto found = offer.completion();
-  if (found.names.size() == 1 && named != nullptr) found.about = about(*named);
+  if (found.names.size() == 1 && named != nullptr) found.about = about(runtime_, *named);
   return found;
 }
 

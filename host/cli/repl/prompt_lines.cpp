@@ -10,8 +10,7 @@
 
 #include "host/cli/ask.hpp"
 #include "host/cli/check/complete/complete_name.hpp"
-#include "host/cli/help/help.hpp"
-#include "host/cli/help/prompt_help.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/repl/lua.hpp"
 #include "host/cli/repl/prompt.hpp"
 #include "host/cli/repl/prompt_source.hpp"
@@ -213,17 +212,12 @@ bool ReplPrompt::show_help(const std::string& about) {
   try {
     auto words = words_of(about);
     const auto declared = runtime_.declared_modules();
-    const docs::Catalog catalog(declared, {}, docs::builtin_topics());
-    const docs::TextStyle style{.width = terminal_width(STDOUT_FILENO)};
-    if (words.empty()) {
-      standard_output().write_verbatim(docs::prompt_help(catalog, style));
-      return true;
+    if (!words.empty()) {
+      const std::string asked = words.front();
+      if (words.size() == 1) words.front() = documented(runtime_, declared, asked);
+      if (words.front() == asked && variables().contains(asked)) return show_variable(asked);
     }
-    const std::string asked = words.front();
-    if (words.size() == 1) words.front() = documented(runtime_, declared, asked);
-    if (words.front() == asked && variables().contains(asked)) return show_variable(asked);
-    const auto help = docs::help(catalog, words, style);
-    standard_output().write_verbatim(docs::as_prompt_lines(help.text));
+    standard_output().write_verbatim(front_end_text(runtime_, "help/prompt", {Value(text_list(words))}));
     return true;
   } catch (const Error& error) {
     if (error.code() != "interrupted") throw;

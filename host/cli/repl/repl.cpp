@@ -9,7 +9,7 @@
 
 #include "host/cli/ask.hpp"
 #include "host/cli/commands.hpp"
-#include "host/cli/help/help.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/repl/lua.hpp"
 #include "host/cli/repl/prompt.hpp"
 #include "host/cli/run/eval.hpp"
@@ -64,8 +64,7 @@ class PipedRepl {
       auto words = words_of(rest);
       const auto declared = runtime_->declared_modules();
       if (words.size() == 1) words.front() = documented(*runtime_, declared, words.front());
-      const docs::Catalog catalog(declared, {}, docs::builtin_topics());
-      standard_output().write(docs::help(catalog, words, {.width = terminal_width(STDOUT_FILENO)}).text);
+      standard_output().write(front_end_text(*runtime_, "help/lookup", {Value(text_list(words))}));
     } catch (const Error& error) {
       if (error.code() != "interrupted") throw;
       end_ = 128 + runtime_->watchdog().interrupted_by();

@@ -4,6 +4,7 @@
 
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/run/advice.hpp"
+#include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -94,7 +95,8 @@ std::string indented(const std::string& text) {
   return lines;
 }
 
-std::string step_text(const History& history, const Step& step) {
+/// `shown`: the message above it on a terminal, whose output is not repeated.
+std::string step_text(const History& history, const Step& step, const std::string& shown) {
   std::string text = "Step: " + step.path + (step.at.empty() ? "" : "  (" + step.at + ")") + "\n";
   const Change* last = nullptr;
   for (std::size_t i = 0; i < step.changes.size(); ++i) {
@@ -104,7 +106,9 @@ std::string step_text(const History& history, const Step& step) {
   }
   if (last == nullptr) text += "  it sent no change\n";
   const auto output = last == nullptr ? std::string() : output_of(*last);
-  if (!output.empty()) text += "  last output:\n" + indented(output);
+  const bool is_shown =
+      !shown.empty() && shown.find(output.substr(0, output.find_last_not_of('\n') + 1)) != std::string::npos;
+  if (!output.empty() && !is_shown) text += "  last output:\n" + indented(output);
   return text;
 }
 
@@ -232,6 +236,10 @@ std::string run_text(RunJournal& run, const Error& error) {
   if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
     return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
   text += named + " is not finished. Go on with: " + next + "\n";
+  // A journal that could not be written may not be readable either.
+  const bool offers_rollback = is_terminal(STDERR_FILENO) && !error.code().starts_with("journal.");
+  const auto back = offers_rollback ? rollback_command(run.folder(), history) : "";
+  if (!back.empty()) text += "Or roll back with: " + back + "\n";
   if (const auto* plan = history.plan())
     text += "It stays held to the plan " + text_field(*plan, "name") + "; --as-planned gives it a new one.\n";
   const auto unknown = unknown_target(history, error);
@@ -333,16 +341,31 @@ std::string doubts_text(const History& history, const Step* at_fault) {
          "\n";
 }
 
+/// False for a failure of the site, also if the script reports it with error().
+bool is_bug_in_script(const Outcome& outcome) {
+  const auto& error =
+      outcome.error.code() == "group.failed" && outcome.error.cause() ? *outcome.error.cause() : outcome.error;
+  const auto has = [&error](const char* text) { return error.message().find(text) != std::string::npos; };
+  if (error.code() == "script.error") return has("attempt to ") || has("bad argument") || has("assertion failed");
+  return outcome.exit_code == static_cast<int>(ExitCode::script_error);
+}
+
 }  // namespace
 
 void report_failure(const Outcome& outcome, RunJournal& run, const SessionOptions& session, Runtime& runtime) {
   const auto advice = advice_for(outcome.error, runtime);
   if (session.json) standard_output().write(json_text(document(outcome, run, advice)) + "\n");
-  report_text(outcome, session, runtime);
+  // A log gets every detail; a person at a terminal gets the error once.
+  const bool is_brief = is_terminal(STDERR_FILENO) && !session.verbose;
+  const auto shown = is_brief ? outcome.error.message() : std::string();
+  auto reported = outcome;
+  if (is_brief && !is_bug_in_script(outcome)) reported.traceback.clear();
+  report_text(reported, session, runtime);
   std::string text;
-  if (const auto* first = step_before_rollback(run.history(), outcome.error)) text += step_text(run.history(), *first);
+  if (const auto* first = step_before_rollback(run.history(), outcome.error))
+    text += step_text(run.history(), *first, shown);
   const auto* step = step_at_fault(run.history(), outcome.error);
-  if (step != nullptr) text += step_text(run.history(), *step);
+  if (step != nullptr) text += step_text(run.history(), *step, shown);
   text += doubts_text(run.history(), step);
   say(text + run_text(run, outcome.error));
 }

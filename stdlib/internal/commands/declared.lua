@@ -23,6 +23,51 @@
 ---@type CommandDeclaration[]
 return {
   {
+    name = "runs", after = "abandon", summary = "list the runs, latest first; --prune: delete old ones",
+    options = {
+      { name = "--procedure", value = "NAME", doc = "of this procedure: ark.maintenance.stop, 'ark.*', restart.lua" },
+      { name = "--host", value = "NAME", doc = "that changed this host, or was to: web1, 'web*', 10.0.0.7" },
+      { name = "--state", value = "STATE", doc = "in this state: done, failed, unfinished" },
+      { name = "--since", value = "TIME", doc = "begun since then: 2h, 7d, 2026-03-01, '2026-03-01 05:00' (UTC)" },
+      { name = "--before", value = "TIME", doc = "begun before then" },
+      { name = "--json", doc = "as JSON" },
+      { name = "--prune", value = "TIME", doc = "delete finished runs that ended before then: 90d, 2026-03-01" },
+      { name = "--plan", doc = "with --prune: show what it would delete, and delete nothing" },
+      { name = "--yes", doc = "with --prune: do not ask" },
+    },
+  },
+  {
+    name = "show", after = "runs", summary = "show a run: steps, changes, answers, owed clean-ups",
+    arguments = "RUN", required_arguments = 1, options = { { name = "--json", doc = "every record, as JSON" } },
+  },
+  {
+    name = "report", after = "show", summary = "write what a run did as one HTML file; - for stdout",
+    arguments = "RUN [FILE]", required_arguments = 1,
+  },
+  {
+    name = "help", after = "check", summary = "how to write a script; modules, functions, errors, topics",
+    arguments = "[NAME...]",
+  },
+  {
+    name = "types", after = "help", summary = "write editor stubs and a luacheck standard into a script project",
+    arguments = "[FOLDER]",
+    options = {
+      { name = "--reference", doc = "write the Markdown reference instead" },
+      { name = "--lint", doc = "write nothing; check the names of every declaration" },
+    },
+  },
+  {
+    name = "bundle", after = "types", summary = "pack a site's scripts and opshost for a machine that has nothing",
+    arguments = "FOLDER [FILE]", required_arguments = 1,
+    options = {
+      { name = "--inventory", value = "FILE", repeated = true, doc = "take this inventory, without its secrets" },
+      { name = "--variables", value = "NAMES", repeated = true, doc = "variables of it that are no secrets: a,b,c" },
+      { name = "--with", value = "FILE", repeated = true, doc = "take this file of the site as it is" },
+      { name = "--scripts", value = "FOLDER", repeated = true, doc = "take these script libraries, too" },
+      { name = "--program", value = "FILE", doc = "the opshost to pack, if not this one" },
+    },
+  },
+  {
     name = "new", after = "preflight", summary = "write a procedure to begin with, which runs as it is",
     arguments = "NAME", required_arguments = 1,
   },

@@ -5,7 +5,7 @@ local connections = native.internal("connections")
 
 local backups = {}
 
---- host/cli/history/backups.cpp finds the facts with the first name.
+--- internal/history/prune.lua finds the facts with the first name.
 local ELSEWHERE, WITH_JOURNAL = "ops.ensure backup", "backup"
 
 --- Reads $backup from stdin, creates it and locks it: the script of a killed run may still be at work.

@@ -93,10 +93,11 @@ local function supply(target, wanted, backup, timeout)
   if target.kind == "local" then return source.path, "" end
   if target.kind ~= "Host" then return "", native.internal("ensure/source").content(source) end
   target:change { script = scripts.PREPARE_UPLOAD, args = { "prepare" }, stdin = backup .. "\n",
-    what = "create a directory for the upload", touches = "/var/lib/opshost-backups" }
+    what = "create a directory for the upload", touches = "/var/lib/opshost-backups", note = { is_transfer = true } }
   local upload = (native.is_plan() and "/" or "") .. backup .. "/upload"
   target.place:put(source.path, upload, { as_user = target.options.as_user, timeout = timeout })
   model.count_change()
+  native.internal("plan/notes").describe_change { is_transfer = true }
   return upload, ""
 end
 
@@ -151,7 +152,7 @@ return function(target, path, options, spec)
       and " (now " .. old.detail .. ")"
     target:change { script = spec.script, args = arguments(path, found, wanted, options), stdin = header .. content,
       what = spec.what .. (was or "") .. states.attribute_changes(old, wanted), touches = path,
-      timeout = options.timeout,
+      timeout = options.timeout, note = native.is_plan() and states.note(path, old, wanted) or nil,
       diff = diff, kept_diff = kept_diff }
     if native.is_plan() then probe.plan(target, path, found, wanted) elseif diff then native.log("info", diff) end
     found, wanted = nil, nil

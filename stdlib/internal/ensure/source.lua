@@ -8,6 +8,7 @@ local machine = native.globals.require("local")
 
 ---@class ensure.Source
 ---@field path string  absolute
+---@field size integer
 ---@field sha256 string
 ---@field content string?  nil: the file is large
 
@@ -33,11 +34,11 @@ function source.open(path)
   local info = with_local_reads(machine.stat, path)
   if info.size <= states.SMALL then
     local content = with_local_reads(machine.read_file, path)
-    return { path = path, content = content, sha256 = native.sha256(content) }
+    return { path = path, size = info.size, content = content, sha256 = native.sha256(content) }
   end
   local key = ("%s %d %.6f"):format(path, info.size, info.modified)
   checksums[key] = checksums[key] or with_local_reads(machine.checksum, path, { timeout = "10m" })
-  return { path = path, sha256 = checksums[key] }
+  return { path = path, size = info.size, sha256 = checksums[key] }
 end
 
 ---@param file ensure.Source

@@ -61,6 +61,29 @@ function states.attribute_changes(old, new)
   return #parts > 0 and " (" .. table.concat(parts, ", ") .. ")" or ""
 end
 
+--- The line of a path on the plan page.
+---@param path string
+---@param old ensure.State
+---@param new ensure.Wanted
+---@return plan.ChangeNote
+function states.note(path, old, new)
+  local source = new.source
+  local action
+  if new.type == "absent" then
+    action = old.type == "directory" and old.holds ~= "empty" and "with everything in it"
+  elseif new.type == "link" then
+    action = (old.type == "link" and old.detail or "link") .. " -> " .. new.detail
+  elseif source then
+    local unit = source.size < 10 * 1024 and 1 or source.size < 10 * 2 ^ 20 and 1024 or 2 ^ 20
+    action = ("%s %s (%s)"):format(new.type == "file" and "copy" or "unpack", source.path:match("[^/]*$"),
+      native.size_text(math.floor(source.size / unit + 0.5) * unit))
+  else
+    action = new.type == "directory" and "directory"
+  end
+  return { mark = new.type == "absent" and "-" or old.type == "absent" and "+" or "~", label = path,
+    detail = native.internal("front/text").join(", ", action, states.attribute_changes(old, new):sub(3, -2)) }
+end
+
 --- The script has never seen the old text, so its passwords are not known as secrets.
 ---@param line string
 ---@return string?  nil: the line has none

@@ -26,6 +26,8 @@ Target.__index = Target
 ---@field tracked boolean?  true: it continues without the connection
 ---@field diff string?  for the plan
 ---@field kept_diff string?  for the journal
+---@field is_unmodelled boolean?  the model of a plan lacks its effect below `touches`
+---@field note plan.ChangeNote?  its line on the plan page; default: `what`
 
 local PROLOGUE = [[
 set -eu; shift 2; export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"; unset CDPATH
@@ -104,7 +106,12 @@ function Target:change(command)
   local result = self:send("run", command,
     { caller = words, caller_says_all = not command.diff, diff = command.kept_diff })
   if native.is_plan() then
-    if command.touches then model.count_change() end
+    local note = command.note or {}
+    note.is_ready, note.diff = command.touches and not command.is_unmodelled, command.diff or ""
+    note.label = note.label and note.label .. (inside or "")
+    if note.is_ready then model.count_change() end
+    if native.in_sensitive_step() then note.label, note.detail, note.diff = nil, nil, "" end
+    native.internal("plan/notes").describe_change(note)
     -- The list of calls has no words, so it gets the attributes as a line above the diff.
     local diff = (command.what:find(" -> ", 1, true) and words .. "\n" or "") .. (command.diff or "")
     if diff ~= "" then native.plan_diff(diff) end

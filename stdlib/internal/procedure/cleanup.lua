@@ -39,7 +39,7 @@ end
 
 local function run_one(frame, entry)
   local step = "clean-up: " .. entry.path
-  native.append("step", { path = step })
+  native.append("step", { path = step, parts = frames.parts(frame, entry.path) })
   native.append("attempt", { path = step })
   native.push_scope { step = { path = step, only_repeatable = true }, unguarded = true }
   local ok, failure = after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn))

@@ -66,6 +66,20 @@ function frames.path(name)
   return prefix == "" and name or prefix .. "/" .. name
 end
 
+--- The names of the groups and of the step in a path, for display. nil: no name has a "/", so the path says the same.
+---@param frame table  around the step
+---@param path string
+---@return string[]?
+function frames.parts(frame, path)
+  local parts, has_slash = {}, false
+  while path ~= "" do
+    table.insert(parts, 1, frame.path == "" and path or path:sub(#frame.path + 2))
+    has_slash = has_slash or parts[1]:find("/", 1, true) ~= nil
+    path, frame = frame.path, frame.parent
+  end
+  return has_slash and parts or nil
+end
+
 --- Raises if the path is already used for this kind in this run.
 function frames.claim(kind, path)
   local key = kind .. ":" .. path

@@ -40,8 +40,10 @@ end
 ---@param fields table
 ---@return table  StepOptions
 local function step_options(handler, fields)
-  for _, name in ipairs { "timeout", "every", "repeatable" } do fields[name] = handler.options[name] end
   fields.is_handler = true
+  for _, name in ipairs { "timeout", "every", "repeatable", "title", "impact" } do
+    fields[name] = handler.options[name]
+  end
   return fields
 end
 

@@ -294,7 +294,8 @@ end
 -- Runs the step or continues it. The failure is recorded before this returns.
 local function try_to_run(step, record)
   repair.begin_attempt(step)
-  native.append("step", { path = step.path, at = native.position() })
+  native.append("step", { path = step.path, at = native.position(), parts = frames.parts(frames.current(), step.path),
+    title = step.options.title, undo = step.options.undo and true })
   local ok, result
   if record then
     ok, result = raw_pcall(take_on, step, record)

@@ -111,6 +111,9 @@ end
 
 return function(path, options, name)
   planned.describe_step(path, name, frames.current(), options.undo ~= nil)
+  native.internal("plan/notes").steps[path] = { title = options.title, impact = options.impact,
+    irreversible = options.irreversible, is_ready = options.is_ready_step, is_handler = options.is_handler,
+    verifies = options.is_handler and options.verify ~= nil }
   local result, behind, stale = plan_step(path, options)
   if behind then return uncertain(result, behind) end
   return stale and uncertain(result, stale, true) or result

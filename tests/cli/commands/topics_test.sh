@@ -8,9 +8,8 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 code() { sed -n "s/^$(printf '%*s' "$2" '')\( *[^ ].*\)/\1/p" "$1"; }
 
 for topic in inventory secrets documents; do
-  variable=k${topic^}
-  sed -n "/ char\* $variable =/,/^)\";/p" "$OPSHOST_SOURCE/host/cli/help/topics.cpp" >source.txt
-  code source.txt 4 | grep -v '^R"(' >source.code || true
+  cp "$OPSHOST_SOURCE/docs/help/$topic.md" source.txt
+  code source.txt 4 >source.code
   run help "$topic"
   exits 0 "help $topic"
   # Code alone has two blanks in front and an empty line or code before it; of a list's lines the text is wrapped.
@@ -23,9 +22,9 @@ for topic in inventory secrets documents; do
 done
 
 # The programs of a topic, which may go on with one another's variables; `check` finds misspelt functions and options.
-sed -n '/R"(/,/^)";/p' "$OPSHOST_SOURCE/host/cli/help/topics.cpp" |
+cat "$OPSHOST_SOURCE"/docs/help/{commands,deadlines,documents,fan-out,inventory,procedures,secrets}.md |
   awk '
-    /R"\(/ { file = "example." ++count ".lua"; printf "" >file }
+    /^# / { file = "example." ++count ".lua"; printf "" >file }
     /^    local / { inside = 1 }
     /^[^ ]/ { inside = 0 }
     inside && /^    / { print substr($0, 5) >file }'

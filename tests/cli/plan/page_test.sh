@@ -58,45 +58,59 @@ touch web1/running web2/running web3/running
 page='Release a new version of the shop
 release.lua --no-force --grace 1m30s --hosts web1,web2,web3 --version 2.5
 Source: Shop manual, chapter 4
-The run may differ where a question mark stands: it looks again there, and may
-leave a change out or make it with other values.
-All of this runs on this machine.
 
-Questions
-  window: Is the maintenance window open? The shop will be slow.
-      yes  (assumed; the run asks)
-  way: How is the load balancer told?
-      ? only the run will know the answer
-
-database:
-   1  dump the database: run mysqldump shop
-   2? raise the limit: write db.cnf
+this machine
+  > dump the database   run mysqldump shop
+? ~ raise the limit     write db.cnf
       - max = 100
       + max = 500
- >  by hand: Take the shop out of the load balancer.
-web1, web2, web3 (3), one after the other:
-   3? stop: delete {name}/running (cannot be undone)
-  install:
-     4  create the directory {name}/2.5
-     5  run tar -xf /srv/shop-2.5.tar.gz -C {name}
-   6? start: run touch {name}/running
-   7  clean-up: unlock: delete {name}/lock (cannot be undone)
-  ? folder, other folder: already done; checked again
-18  start the worker: run worker --daemon
-19  note: run touch '\''pid-<stdout of change 18>'\''
-  ? watch: unknown from here, because stdout of change 18 is not known before
-    the run
 
-Cannot be undone: changes 3, 7
-No plan can tell whether commands, SQL and requests can be undone.
-A rollback does not take back changes 1, 3, 6, 18, 19
-19 changes; the plan is not exact: 1 unknown, 10 reads a change may alter'
+  ! by hand: load balancer
+        Take the shop out of the load balancer.
+this machine, for each {name} of web1, web2, web3 (one at a time)
+? - stop               delete {name}/running
+  + install            create the directory {name}/2.5
+  > install            run tar -xf /srv/shop-2.5.tar.gz -C {name}
+? > start              run touch {name}/running
+  - clean-up: unlock   delete {name}/lock
+this machine
+  > start the worker   run worker --daemon (change 18)
+  > note               run touch '\''pid-<stdout of change 18>'\''
+
+  ? watch: not planned from here, because stdout of change 18 is not known before the run
+
+Questions
+  * Is the maintenance window open?
+    The shop will be slow.
+    The run asks; this plan assumes: yes  [window]
+  * How is the load balancer told?
+    The run asks  [way]
+
+Cannot be undone
+  stop: delete web1/running
+  clean-up: unlock: delete web1/lock
+  stop: delete web2/running
+  clean-up: unlock: delete web2/lock
+  stop: delete web3/running
+  clean-up: unlock: delete web3/lock
+
+A rollback does not undo
+  dump the database
+  by hand: load balancer
+  start
+  start the worker
+  note
+
+? depends on earlier changes: the run checks again, and may skip it or use other values.
+This plan is incomplete: the run may make further changes.
+19 changes. A rollback undoes 7 of them.'
 run plan --page release.lua --version 2.5
 exits 10 "the page in a pipe"
 prints "$page"
 on_terminal plan release.lua --version 2.5
 exits 10 "the page on a terminal"
-prints "$page"
+same "its text" "$(tr -s '\n ' ' ' <<<"$page")" "$(tr -s '\n ' ' ' <"$TMPDIR/stdout")"
+same "lines that are wider than the terminal" "" "$(grep '.\{81\}' "$TMPDIR/stdout")"
 run plan release.lua --version 2.5
 cp "$TMPDIR/stdout" calls.txt
 on_terminal plan release.lua --version 2.5 --details
@@ -105,7 +119,7 @@ prints "$(cat calls.txt)"
 
 printf '{"way": "api"}' >answers.json
 run plan --page release.lua --version 2.5 --answers answers.json
-holds "an answer that is given" grep -qx '      api  (from --answers)' "$TMPDIR/stdout"
+holds "an answer that is given" grep -qxF '    Answered by --answers: api  [way]' "$TMPDIR/stdout"
 
 run plan --json release.lua --version 2.5
 holds "the whole as JSON" python3 - "$TMPDIR/stdout" <<'END'
@@ -122,13 +136,12 @@ END
 printf '%s\n' 'require("local").run { "sh", "-c", "for i in 1 2; do\n  echo $i\ndone" }' >script.lua
 run plan --page script.lua word
 prints 'script.lua word
-All of this runs on this machine.
 
- 1  run sh -c '\''for i in 1 2; do … (3 lines)
+this machine
+  > run sh -c '\''for i in 1 2; do … (3 lines)
 
-No plan can tell whether commands, SQL and requests can be undone.
-Not shown in full here, but by --details: change 1
-1 change; the plan is exact'
+--details shows every call with all its arguments.
+1 change.'
 cat >long.lua <<'END'
 local machine = require "local"
 machine.mkdir("/srv/" .. ("a-long-name/"):rep(8) .. "end")
@@ -138,35 +151,91 @@ machine.run({ "logger", ("数据库"):rep(15) })
 END
 run plan --page long.lua
 exits 10 "long words, and reads in a row"
-prints "long.lua
-The run may differ where a question mark stands: it looks again there, and may
-leave a change out or make it with other values.
-All of this runs on this machine.
+prints 'long.lua
 
- 1  create the directory /srv/a-long-name/a-long-name/a-long-name/a-long-name/
-    a-long-name/a-long-name/a-long-name/a-long-name/end
-  ? what follows goes by what is true now
- 2  run logger
-    '数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数
-    据库数据库数据库'
+this machine
+  + create the directory
+      /srv/a-long-name/a-long-name/a-long-name/a-long-name/a-long-name/a-long-name/a-long-name/
+      a-long-name/end
+? > run logger
+      '\''数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库'\''
 
-No plan can tell whether commands, SQL and requests can be undone.
-2 changes; the plan is not exact: 0 unknowns, 2 reads a change may alter"
+? depends on earlier changes: the run checks again, and may skip it or use other values.
+2 changes.'
 echo 'require("local").exists("/")' >reads.lua
 run plan --page reads.lua
 exits 0 "nothing to do"
 prints 'reads.lua
 
-no changes; the plan is exact'
+No changes.'
 echo 'local machine = require "local" machine.mkdir("a") machine.read_file("missing")' >fails.lua
 run plan --page fails.lua
 exits 2 "a plan that ends with an error"
 prints 'fails.lua
+
+this machine
+  + create the directory a
+
+  ? not planned from here, because an error ended the plan
+
 An error ended this plan: what would follow is missing.
-All of this runs on this machine.
+1 change.'
 
- 1  create the directory a
-  ? unknown from here, because an error ended the plan
+# A step's own words, and text of a host that must stay text.
+cat >words.lua <<'END'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define { summary = "Move <b>it</b>", api = 1, uses = { ["local"] = "change" }, run = function(ctx)
+  ctx:step("s", { title = "switch to the replica", impact = "connections are lost", irreversible = "the cache is lost",
+    repeatable = true, undo = function() end, run = function()
+      machine.edit("foreign", function() return "new\n" end)
+      machine.run { "switch" }
+    end })
+end }
+END
+printf '```\n<script>\033[2J\n-- comment\n' >foreign
+run plan --markdown words.lua
+exits 10 "Markdown"
+prints '# ` Move <b>it</b> `
 
-1 change; the plan is not exact: 1 unknown, 0 reads a change may alter'
+```text
+words.lua
+```
+
+## this machine
+
+````diff
+  > switch to the replica
+-       ```
+-       <script>\x1b[2J
+-       -- comment
++       new
+````
+
+## Clients may notice
+
+```text
+  connections are lost
+```
+
+## Cannot be undone
+
+```text
+  the cache is lost
+```
+
+## Summary
+
+- --details shows every call with all its arguments.
+- 2 changes. A rollback undoes none of them.'
+run plan --page words.lua
+holds "no control character reaches the terminal" grep -qxF '      - <script>\x1b[2J' "$TMPDIR/stdout"
+
+cat >kept.lua <<'END'
+local machine = require "local"
+machine.edit("db.cnf", function() return "hunter2\n" end)
+machine.run { "redis-cli", "config", "set", "requirepass", "hunter2" }
+END
+run plan --save kept.json kept.lua
+holds "a saved page counts the lines of files" grep -qF '(3 changed lines)' kept.json
+same "lines of files and passwords in it" 0 "$(grep -c hunter2 kept.json)"
 finish

@@ -40,7 +40,7 @@ two = plan["changes"][1]
 assert (two["says"], two["comes_after"], two["step"]) == ("write two", [1], "two"), two
 assert two["arguments"][0] == "two" and two["arguments"][1]["bytes"] == 1, two
 assert two["path"].endswith("/two") and two["path"].startswith("/"), two
-assert plan["page"][0] == "x" and plan["page"][-1] == "2 changes; the plan is exact", plan["page"]
+assert plan["page"][0] == "x" and plan["page"][-1].startswith("2 changes. A rollback"), plan["page"]
 END
 mkfifo pipe
 cat pipe >read.json &

@@ -32,7 +32,7 @@ same "  the diff" '   content: compared with the current file
 1 change; the plan is exact' "$(tail -n +2 "$TMPDIR/stdout")"
 plans 'machine.write_file("app.conf", TEXT, { mode = "0666" })' --page
 shows '+ port = 81'
-shows 'Not shown in full here'
+shows '--details shows every call'
 same "a plan writes nothing" "$(old_text 'port = 80')" "$(cat app.conf)"
 
 plans 'machine.write_file("app.conf", "")'
@@ -47,7 +47,10 @@ plans 'machine.run { "true" } machine.write_file("app.conf", TEXT)'
 shows 'content: compared with the file before change 1'
 shows 'the plan is exact'
 plans 'machine.run { "true" } machine.write_file("app.conf", TEXT)' --page
-hides 'port = 80'
+shows '? ~ write app.conf'
+shows '      - port = 80'
+plans 'machine.write_file("new.conf", "short\n")' --page
+shows '      + short'
 
 printf 'a\0b' >binary
 mkfifo pipe

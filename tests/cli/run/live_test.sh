@@ -30,7 +30,7 @@ shows "a step that waits for its goal" <<'END'
 $ opshost run p.lua
 
 p.lua  RUN TIME
-  look       already so
+  look       unchanged
   databases  1 done, 1 running TIME
     ark/RO   done TIME
     ark/RW   waits; last seen: 等待 go TIME
@@ -41,7 +41,7 @@ $ opshost run p.lua
 what the script says
 
 p.lua  RUN TIME
-  look       already so
+  look       unchanged
   databases  2 done TIME
   long       local.run({"sh", "-c", "until test -… TIME
 END
@@ -50,7 +50,7 @@ shows "a small window" <<'END'
 what the script says
 
 p.lua TIME
-  look       already so
+  look       unchanged
   databases  2 done TIME
   long       local.… TIME
 END
@@ -62,7 +62,7 @@ shows "after Ctrl-Z and fg it is drawn anew, below what the shell wrote" <<'END'
 opshost run p.lua
 
 p.lua  RUN TIME
-  look       already so
+  look       unchanged
   databases  2 done TIME
   long       local.run({"sh", "-c", "until test -… TIME
 END
@@ -70,7 +70,7 @@ touch end
 shows "the last picture stays" <<'END'
 opshost run p.lua
 p.lua  RUN TIME
-  look       already so
+  look       unchanged
   databases  2 done TIME
   long       done TIME
 $
@@ -121,7 +121,7 @@ END
 touch end
 wait_until is_back
 holds "the recap counts them" has '29 without a failure'
-holds "failures have a line of their own" has 'web3                     0           0       1'
+holds "failures have a line of their own" has 'web3                     0          0       1'
 
 procedure 'ctx:each({ "web1", "数据库", "web3" }, { parallel = 1 }, function(host)
   ctx:step("stop", { done = function() return host ~= "web1" or machine.exists("stopped") ~= nil end,

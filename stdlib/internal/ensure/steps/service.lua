@@ -61,7 +61,7 @@ return function(target, name, options)
     if wanted.boot and (to.boot ~= current.boot or lists_all) then
       local verb = to.boot:sub(1, -2)
       target:change { script = ENABLE, args = { "service", name, verb }, what = verb .. " the service " .. name,
-        tracked = true, timeout = options.timeout }
+        touches = "/etc", is_unmodelled = true, tracked = true, timeout = options.timeout }
     end
     if not wanted.state or not to.state or to.state == current.state and not lists_all then return end
     handled.may_be_missing(native.step_path())

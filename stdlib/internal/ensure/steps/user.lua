@@ -69,6 +69,8 @@ end
 return function(target, name, options)
   local wanted = wanted_of(target, name, options)
   local has_home = options.create_home or options.create_home == nil and not options.system
+  -- The command may create the home directory, or change the owner of its files.
+  local changes_files = has_home or wanted.uid ~= nil or options.group ~= nil
   local function set(to, current)
     local words, shown, is_new = {}, {}, current.exists == "no"
     for key in pairs(wanted) do
@@ -81,8 +83,8 @@ return function(target, name, options)
         unpack(words) },
       what = (is_new and "create" or "change") .. " the user " .. name
       .. (changes ~= "" and " (" .. changes .. ")" or ""),
-      -- Otherwise the command may create the home directory, or change the owner of its files.
-      touches = not (has_home or wanted.uid or options.group) and "/etc/group" or nil }
+      note = { label = "user " .. name, detail = changes },
+      touches = changes_files and "/" or "/etc/group", is_unmodelled = changes_files }
     local planned = model.of(target).resources
     if is_new and not options.group then planned["group " .. name] = planned["group " .. name] or { exists = "yes" } end
   end

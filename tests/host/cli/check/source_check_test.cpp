@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "host/cli/check/source/check.hpp"
-#include "tests/host/cli/help/sample_module.hpp"
+#include "tests/host/cli/check/sample_module.hpp"
 
 namespace {
 

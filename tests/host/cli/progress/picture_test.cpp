@@ -83,7 +83,7 @@ TEST_CASE("steps: over, running, waiting for their goal") {
   run.now += 9s;
   CHECK(run.picture() ==
         "stop.lua  ark1                                                           1m21s\n"
-        "  look       already so\n"
+        "  look       unchanged\n"
         "  databases  1 done, 1 running                                           1m21s\n"
         "    ark/RO   done                                                        1m12s\n"
         "    ark/RW   Container:stop() on container ark-RW of engine tcp://ark…      9s\n");
@@ -158,11 +158,11 @@ TEST_CASE("the recap has a line for each host, with failures last") {
   run.tree.end(run.now);
   const auto text = opshost::progress::recap(run.tree, run.now, {});
   CHECK(text.substr(text.find("\n\n") + 2) ==
-        "host         done  already so  failed  time\n"
-        "other steps     1           0       0  0.0s\n"
-        "web2            1           0       0   12s\n"
-        "web3            1           0       0   12s\n"
-        "web1            0           0       1   12s\n");
+        "host         done  unchanged  failed  time\n"
+        "other steps     1          0       0  0.0s\n"
+        "web2            1          0       0   12s\n"
+        "web3            1          0       0   12s\n"
+        "web1            0          0       1   12s\n");
 }
 
 TEST_CASE("many hosts without a failure share a line of the recap") {
@@ -173,9 +173,9 @@ TEST_CASE("many hosts without a failure share a line of the recap") {
   run.tree.end(run.now);
   const auto text = opshost::progress::recap(run.tree, run.now, {.height = 10});
   CHECK(text.substr(text.find("\n\n") + 2) ==
-        "host                  done  already so  failed  time\n"
-        "39 without a failure    39           0       0  2.0s\n"
-        "web9                     0           0       1  2.0s\n");
+        "host                  done  unchanged  failed  time\n"
+        "39 without a failure    39          0       0  2.0s\n"
+        "web9                     0          0       1  2.0s\n");
 }
 
 TEST_CASE("events name the run, the host and the time") {

@@ -1,7 +1,6 @@
 // Saved plans: which calls of a run fit, in which order, and how often.
 #include <doctest/doctest.h>
 
-#include "host/cli/plan/page.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -121,7 +120,7 @@ TEST_CASE("a short text that differs in each run does so in its own change only"
   plan.note_differing("42");
   plan.add_change(kBenchRun, call_of(kBenchRun, {Value(ValueList{"kill", "42"})}));
   plan.add_change(kBenchRun, call_of(kBenchRun, {Value(ValueList{"sleep", "42"})}));
-  SignedPlan run(*parse_json(save_plan(plan, page_of(plan, {.is_kept = true}), {}, {}).text), "p.json");
+  SignedPlan run(*parse_json(save_plan(plan, "", {}, {}).text), "p.json");
   const auto send = [&run](const char* program, const char* argument) {
     return run.admit(call_of(kBenchRun, {Value(ValueList{program, argument})}), nullptr);
   };
@@ -166,8 +165,7 @@ TEST_CASE("a saved plan has no secret, wherever the plan has one") {
   plan.add_remark("step", "value assumed: password hunter2");
   plan.add_question({.path = "q", .kind = "input", .text = "Which?", .answer = "password: hunter2"}, "");
   plan.add_unknown("step", "answer of run(\"mysql -phunter2\") is not known before the run", "p.lua:1");
-  CHECK(save_plan(plan, page_of(plan, {.is_kept = true}), {"stdout of change 1"}, {}).text.find("hunter2") ==
-        std::string::npos);
+  CHECK(save_plan(plan, "", {"stdout of change 1"}, {}).text.find("hunter2") == std::string::npos);
 }
 
 TEST_CASE("a document of many tags is saved at once") {
@@ -251,7 +249,7 @@ TEST_CASE("a file and the way to a machine belong to what was signed") {
     auto change = call_of(kBenchRun, {"x"});
     change.compared = planned_with;
     plan.add_change(kBenchRun, change);
-    SignedPlan run(*parse_json(save_plan(plan, page_of(plan, {.is_kept = true}), {}, {}).text), "p.json");
+    SignedPlan run(*parse_json(save_plan(plan, "", {}, {}).text), "p.json");
     change.compared = sent_with;
     try {
       (void)run.admit(change, nullptr);
@@ -297,7 +295,7 @@ TEST_CASE("many changes behind many others at the same time take no longer than 
     }
     plan.order().join(fork);
   }
-  const auto text = save_plan(plan, page_of(plan, {.is_kept = true}), {}, {}).text;
+  const auto text = save_plan(plan, "", {}, {}).text;
   CHECK(text.size() < 20'000'000);
   SignedPlan run(*parse_json(text), "p.json");
   for (int i = 0; i < kFanOuts; ++i) {

@@ -36,7 +36,7 @@ stop='--inventory $LAB_ARK_INVENTORY ark.maintenance.stop --target ark1'
 
 open_shell 80 200
 enters "opshost plan $stop"
-comes ' changes; the plan is '
+comes ' A rollback undoes '
 ends
 shows_kept ark_plan.80
 

@@ -49,7 +49,8 @@ all_file_steps() {
 }
 
 files_are_right() {
-  holds "the plan's conclusion" grep -q "^11 changes.*the plan is ${exactness:-exact}" page
+  holds "the plan's conclusion" grep -qx "11 changes. A rollback undoes all of them." page
+  holds "its exactness" grep -q "\"exact\": ${is_exact:-true}" plan.json
   holds "it shows attributes" grep -q '0644 -> 0640' <(tr -s '\n ' ' ' <page)
   same "file" "second 640 $owner" "$(cat "$dir/motd") $(stat -c '%a %u' "$dir/motd")"
   same "directory" "755 750 $group 700" "$(stat -c %a "$dir/etc") $(stat -c '%a %g' "$dir/etc/shop") $(stat -c %a "$dir/shared")"

@@ -22,7 +22,7 @@ END
 kube wait --for condition=Ready --timeout 3m pod/box
 place="require('k8s').connect { context = 'admin', namespace = 'default' }:pod('box')"
 # Each command reads the pod's object first, which any planned change in the pod may alter.
-exactness="not exact: 0 unknowns"
+is_exact=false
 all_file_steps
 keeps_promises files_are_right
 copies_large_files

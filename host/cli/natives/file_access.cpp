@@ -1,0 +1,82 @@
+// Files that commands write for the user: reports, stubs, bundles. Each write returns nil or the system's error.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "host/cli/natives/front_end.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/natives/declared.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+using Failure = std::optional<std::string>;
+
+Failure failure_of(std::error_code code) { return code ? Failure(code.message()) : std::nullopt; }
+
+Failure put_file(const std::string& path, const std::string& text, std::size_t mode, bool replaces) {
+  const int flags = O_WRONLY | O_CLOEXEC | O_CREAT | (replaces ? O_TRUNC : O_EXCL);
+  const Descriptor file(::open(path.c_str(), flags, static_cast<mode_t>(mode)));
+  return failure_of({file ? opshost::write_all(file.get(), text) : errno, std::generic_category()});
+}
+
+Failure copy_whole_file(const std::string& from, const std::string& to) {
+  std::error_code code;
+  std::filesystem::copy_file(from, to, code);
+  return failure_of(code);
+}
+
+Failure move_path(const std::string& from, const std::string& to) {
+  std::error_code code;
+  std::filesystem::rename(from, to, code);
+  return failure_of(code);
+}
+
+Failure make_folders(const std::string& path) {
+  std::error_code code;
+  std::filesystem::create_directories(path, code);
+  return failure_of(code);
+}
+
+Failure remove_tree(const std::string& path) {
+  std::error_code code;
+  std::filesystem::remove_all(path, code);
+  return failure_of(code);
+}
+
+std::optional<std::string> real_path(const std::string& path) {
+  std::error_code code;
+  const auto real = std::filesystem::canonical(path, code);
+  return code ? std::nullopt : std::optional(real.string());
+}
+
+std::optional<std::string> file_bytes(const std::string& path, std::int64_t offset, std::size_t size) {
+  // Reading a terminal or a pipe would wait.
+  if (std::error_code code; !std::filesystem::is_regular_file(path, code)) return std::nullopt;
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  std::string bytes(size, '\0');
+  const auto count = file ? ::pread(file.get(), bytes.data(), size, offset) : -1;
+  return count < 0 ? std::nullopt : std::optional(bytes.substr(0, static_cast<std::size_t>(count)));
+}
+
+std::string script_file_text(const std::string& path) { return lua::read_script_file(path).text; }
+
+}  // namespace
+
+void declare_file_access(lua::Module& natives) {
+  natives.observe("put_file", put_file, {{"path"}, {"text"}, {"mode"}, {"replaces"}}, "Write a file");
+  natives.observe("copy_file", copy_whole_file, {{"from"}, {"to"}}, "Copy to a new file");
+  natives.observe("move_path", move_path, {{"from"}, {"to"}}, "Rename a file or folder");
+  natives.observe("make_folders", make_folders, {{"path"}}, "Create a folder and its parents");
+  natives.observe("remove_tree", remove_tree, {{"path"}}, "Delete a folder with its content");
+  natives.observe("file_bytes", file_bytes, {{"path"}, {"offset"}, {"size"}}, "A part of a regular file, or nil");
+  natives.observe("real_path", real_path, {{"path"}}, "The absolute path without links; nil: it does not exist");
+  natives.observe("script_file_text", script_file_text, {{"path"}}, "Read a script; raises if `run` would refuse it");
+  natives.observe("default_script_folders", lua::default_script_folders, {}, "The existing folders of libraries");
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,144 @@
+#include "host/cli/natives/front_end.hpp"
+
+#include "host/cli/check/script_kind.hpp"
+#include "host/cli/check/source/calls.hpp"
+#include "host/cli/run/advice.hpp"
+#include "host/runtime/base/build_info.hpp"
+#include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/sandbox/globals.hpp"
+#include "host/runtime/lua/sandbox/sandbox.hpp"
+#include "host/runtime/lua/source/embedded.hpp"
+#include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/lua/value.hpp"
+#include "host/runtime/natives/declared.hpp"
+#include "host/runtime/natives/natives.hpp"
+#include "host/runtime/runtime.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+Any program_facts() {
+  const auto exit_code = [](const ExitCodeInfo& info) {
+    return present_fields({{"code", static_cast<int>(info.code)},
+                           {"meaning", std::string(info.meaning)},
+                           {"advice", std::string(info.advice)}});
+  };
+  const auto global = [](const GlobalInfo& info) {
+    return ValueMap{{"name", std::string(info.name)}, {"fields", text_list(info.fields)}};
+  };
+  const auto removed = [](const RemovedName& info) {
+    return ValueMap{{"name", std::string(info.name)}, {"instead", std::string(info.instead)}};
+  };
+  return ValueMap{{"version", std::string(build_info().version)},
+                  {"exit_codes", list_of(kExitCodes, exit_code)},
+                  {"globals", list_of(global_names(), global)},
+                  {"removed", list_of(removed_names(), removed)}};
+}
+
+Any embedded_below(const std::string& prefix) {
+  ValueList files;
+  for (const auto& [path, text] : embedded_files()) {
+    if (!path.starts_with(prefix)) continue;
+    files.emplace_back(ValueMap{{"path", std::string(path.substr(prefix.size()))}, {"text", std::string(text)}});
+  }
+  return files;
+}
+
+std::vector<std::string> own_modules(const lua::Context* context) {
+  auto names = context->modules->names();
+  for (auto& name : lua::stdlib_modules()) names.push_back(std::move(name));
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
+}
+
+Any loaded_modules(const lua::Context* context) {
+  return {list_of(context->modules->declared(), [](const ModuleInfo* module) { return module->name; })};
+}
+
+std::optional<std::string> procedure_summary(const std::string& name) {
+  const auto script = lua::find_script(name, lua::default_script_folders());
+  if (!script || kind_of(script->text) != ScriptKind::procedure) return std::nullopt;
+  return summary_of(script->text);
+}
+
+Any calls_in_source(const std::string& text) {
+  return {list_of(lua::named_calls(text), [](const lua::NamedCall& call) {
+    return present_fields({{"method", call.method},
+                           {"name", call.name},
+                           {"pattern", call.pattern},
+                           {"line", static_cast<std::int64_t>(call.line)}});
+  })};
+}
+
+// advice_for(code, message) -> the advice for an error of a loaded module
+int advice_native(lua_State* state) {
+  const auto code = lua::view_at(state, 1);
+  const auto message = lua::view_at(state, 2);
+  auto& runtime = *static_cast<Runtime*>(lua_touserdata(state, lua_upvalueindex(1)));
+  return lua::native_body(state, [&] {
+    lua::push_value(state, advice_for(Error(std::string(code), std::string(message)), runtime));
+    return 1;
+  });
+}
+
+}  // namespace
+
+Value present_fields(ValueMap fields) {
+  std::erase_if(fields, [](const auto& field) { return field.second.is_null() || field.second == Value(""); });
+  return fields;
+}
+
+void add_front_natives(lua_State* state, Runtime& runtime) {
+  static const lua::Module module = [] {
+    lua::Module natives("", "");
+    natives.observe("program_facts", program_facts, {}, "{version, exit_codes, globals, removed}");
+    natives.observe("embedded_below", embedded_below, {{"prefix"}}, "Embedded files as {path after the prefix, text}");
+    natives.observe("own_modules", own_modules, {}, "The sorted names of the bindings and of stdlib's modules");
+    natives.observe("loaded_modules", loaded_modules, {}, "The names of the declared modules, in order");
+    natives.observe("procedure_summary", procedure_summary, {{"name"}}, "Of a library's procedure; nil: it is none");
+    natives.observe("named_calls", calls_in_source, {{"text"}}, "The steps and questions in Lua source");
+    for (const auto declare : {declare_file_access, declare_formatting, declare_plan_table, declare_run_tables})
+      declare(natives);
+    return natives;
+  }();
+  lua::push_natives(state);
+  for (const auto& function : module.functions()) {
+    lua::push_callable(state, *function);
+    lua_setfield(state, -2, function->name.c_str());
+  }
+  lua_pushlightuserdata(state, &runtime);
+  lua_pushcclosure(state, advice_native, 1);
+  lua_setfield(state, -2, "advice_for");
+  lua_pop(state, 1);
+}
+
+Value call_front_end(Runtime& runtime, const char* file, const ValueList& arguments) {
+  lua_State* state = runtime.vm().state();
+  const auto push_call = [&](lua_State* inner) {
+    add_front_natives(inner, runtime);
+    lua::push_internal(inner, file);
+    for (const auto& argument : arguments) lua::push_value(inner, argument);
+    return 1 + static_cast<int>(arguments.size());
+  };
+  if (int count = 0; !lua::protect(state, push_call, count)) {
+    const auto error = lua::to_error(state, -1);
+    lua_pop(state, 1);
+    throw Error(error);
+  }
+  Value result;
+  const auto outcome = runtime.run_prepared(static_cast<int>(arguments.size()), [&](lua_State* thread, int results) {
+    if (results > 0) result = lua::value_from_lua(thread, 1);
+  });
+  if (!outcome.returned) throw Error(outcome.error);
+  return result;
+}
+
+std::string front_end_text(Runtime& runtime, const char* file, const ValueList& arguments) {
+  return std::get<std::string>(call_front_end(runtime, file, arguments).data());
+}
+
+}  // namespace opshost::cli

@@ -1,0 +1,200 @@
+// Journals as Lua tables; stdlib/internal/history/run.lua describes the fields. A folder is {id, path}.
+#include <fnmatch.h>
+
+#include "host/cli/history/run_words.hpp"
+#include "host/cli/natives/front_end.hpp"
+#include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/journal/change_text.hpp"
+#include "host/runtime/journal/copy/receiver.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/identity.hpp"
+#include "host/runtime/journal/store/last_run.hpp"
+#include "host/runtime/journal/store/remove_runs.hpp"
+#include "host/runtime/journal/store/run_summary.hpp"
+#include "host/runtime/journal/subject_host.hpp"
+#include "host/runtime/natives/declared.hpp"
+
+namespace opshost::cli {
+
+namespace {
+
+using journal::Record;
+using journal::RunFolder;
+
+RunFolder folder_of(const Any& table) { return {text_field(table, "id"), text_field(table, "path")}; }
+Value folder_table(const RunFolder& folder) { return ValueMap{{"id", folder.id}, {"path", folder.path}}; }
+Value decoded(const std::optional<Value>& value) { return value ? journal::from_journal_form(*value) : Value(); }
+
+/// Fields that may be stored in a file keep their journal form; stored_value reads them.
+Value record_table(const Record& record) {
+  ValueMap fields{{"n", record.number}, {"t", record.time}, {"k", record.kind}};
+  for (const auto& [name, value] : record.fields) {
+    const bool is_stored = name == "value" || name == "params" || name == "hosts" || name == "fleet";
+    if (name != "files" && name != "plan")
+      fields.emplace_back(name, is_stored ? value : journal::from_journal_form(value));
+    if (name == "who") fields.emplace_back("who_text", journal::identity_text(value));
+  }
+  return fields;
+}
+
+Value optional_record(const Record* record) { return record == nullptr ? Value() : record_table(*record); }
+
+Value change_table(const journal::Change& change, const std::string& answered_at) {
+  const auto host = journal::host_in(change.subject);
+  return present_fields({{"id", change.id},
+                         {"time", change.time},
+                         {"answered_at", answered_at},
+                         {"step", change.step},
+                         {"subject", change.subject},
+                         {"address", host.address},
+                         {"host", host.name},
+                         {"call", call_text(change)},
+                         {"text", change_text(change)},
+                         {"state", change.state()},
+                         {"diff", change.diff},
+                         {"error", decoded(change.error)},
+                         {"result", decoded(change.result)}});
+}
+
+Value step_table(const journal::History& history, const journal::Step& step) {
+  return present_fields({{"path", step.path},
+                         {"state", step.state},
+                         {"begun", step.begun},
+                         {"ended", step.ended},
+                         {"began_at", step.began_at},
+                         {"ended_at", step.ended_at},
+                         {"spans_resume", step.spans_resume},
+                         {"at", step.at},
+                         {"attempts", step.attempts},
+                         {"changes", ValueList(step.changes.begin(), step.changes.end())},
+                         {"acted", step.acted},
+                         {"finished", step.finished()},
+                         {"reopened", step.reopened},
+                         {"by", step.by},
+                         {"seen", step.seen ? Value(ValueList{decoded(step.seen)}) : Value()},
+                         {"error", decoded(step.error)},
+                         {"is_coordinator", journal::is_fleet(history) && journal::is_coordinator_step(step.path)}});
+}
+
+Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) {
+  const auto folder = folder_of(table);
+  journal::History history;
+  ValueList records;
+  std::map<journal::ChangeId, std::string> answered_at;
+  for (const auto& record : journal::records_with_shards(folder)) {
+    if (record.kind == "start" || record.kind == "session") journal::refuse_newer(folder, record);
+    history.apply(record);
+    if (record.kind == "outcome") answered_at[record.count("id")] = record.time;
+    const bool is_of_change = record.kind == "intent" || record.kind == "note" || record.kind == "outcome";
+    if (!is_of_change || (is_typed(record) && !is_script(history))) records.push_back(record_table(record));
+  }
+  ValueList changes;
+  auto remaining = history.changes().size();
+  for (const auto& [id, change] : history.changes()) {
+    if (!last_of_script || !is_script(history) || remaining-- <= *last_of_script)
+      changes.push_back(change_table(change, answered_at[id]));
+  }
+  const auto cleanup = [](const auto* one) {
+    return present_fields({{"path", one->path}, {"error", decoded(one->error)}});
+  };
+  auto run = present_fields({{"id", folder.id},
+                             {"path", folder.path},
+                             {"start", optional_record(history.start())},
+                             {"result", optional_record(history.result())},
+                             {"abandoned", optional_record(history.abandoned())},
+                             {"state", history.state()},
+                             {"state_text", journal::state_text(folder, history)},
+                             {"unfinished", history.unfinished()},
+                             {"rolled_back", history.rolled_back()},
+                             {"last_time", history.last_time()},
+                             {"is_copy", journal::is_copy(folder, history)},
+                             {"machine", history.machine()},
+                             {"journal_copy", history.journal_copy()},
+                             {"next_command", next_command(folder, history)},
+                             {"rollback_command", rollback_command(folder, history)},
+                             {"files", decoded(history.files())},
+                             {"owed", list_of(history.owed(), cleanup)},
+                             {"change_count", history.changes().size()}});
+  auto& fields = *run.get_if<ValueMap>();
+  fields.emplace_back("steps",
+                      list_of(history.steps(), [&](const auto& step) { return step_table(history, step.second); }));
+  fields.emplace_back("changes", std::move(changes));
+  fields.emplace_back("records", std::move(records));
+  return run;
+}
+
+std::string run_json(const Any& table) {
+  const auto folder = folder_of(table);
+  auto read = journal::read_run(folder);
+  if (journal::is_fleet(read.history)) read.history = journal::history_with_shards(folder);
+  const auto document = [](const Record& record) {
+    ValueMap members{{"n", record.number}, {"t", record.time}, {"k", record.kind}};
+    members.insert(members.end(), record.fields.begin(), record.fields.end());
+    return members;
+  };
+  return json_text(ValueMap{{"run", folder.id},
+                            {"state", journal::state_text(folder, read.history)},
+                            {"unfinished", read.history.unfinished()},
+                            {"torn", read.torn},
+                            {"records", list_of(journal::records_with_shards(folder), document)}});
+}
+
+Any summary_table(const Any& folder) {
+  const auto run = journal::read_summary(folder_of(folder));
+  if (!run) return {};
+  return ValueMap{{"start", record_table(run->start)},
+                  {"state", run->state},
+                  {"unfinished", run->unfinished},
+                  {"owed", text_list(run->owed)},
+                  {"last_time", run->last_time}};
+}
+
+Any latest_runs(const std::vector<Any>& folders) {
+  journal::LastRuns last_runs;
+  return {list_of(folders, [&last_runs](const Any& table) -> Value {
+    try {
+      const auto start = journal::read_first(folder_of(table));
+      return !start || last_runs.has(folder_of(table), *start);
+    } catch (const Error& error) {
+      return error.message();
+    }
+  })};
+}
+
+std::vector<std::string> delete_runs(const std::vector<Any>& tables) {
+  std::vector<journal::OldRun> runs;
+  runs.reserve(tables.size());
+  for (const auto& table : tables) runs.push_back({folder_of(table), text_field(table, "last_time")});
+  return journal::remove_runs(runs);
+}
+
+Any all_folders() { return list_of(journal::list_runs(), folder_table); }
+Any found_folder(const std::string& name) { return folder_table(journal::find_run(name)); }
+Any hosts_of_run(const Any& folder) { return text_list(journal::read_run(folder_of(folder)).history.hosts()); }
+Any stored_value(const std::string& folder, const Any& field) { return journal::whole_value(folder, field); }
+bool is_busy(const Any& folder) { return !journal::lock_run(folder_of(folder)); }
+bool was_given_up(const Any& folder) { return journal::is_given_up(folder_of(folder)); }
+std::string seen_text(const Any& value, std::size_t most) { return describe_seen(value, most); }
+bool matches_glob(const std::string& glob, const std::string& name) {
+  return ::fnmatch(glob.c_str(), name.c_str(), 0) == 0;
+}
+
+}  // namespace
+
+void declare_run_tables(lua::Module& natives) {
+  natives.observe("list_runs", all_folders, {}, "The folders of all runs, latest first");
+  natives.observe("find_run", found_folder, {{"name"}}, "The folder for an id, a part of one, or \"last\"");
+  natives.observe("run_summary", summary_table, {{"folder"}}, "{start, state, unfinished, owed, last_time}, or nil");
+  natives.observe("read_run", read_run_table, {{"folder"}, {"last_of_script"}}, "The history of a run and its shards");
+  natives.observe("run_json", run_json, {{"folder"}}, "All records as they are stored");
+  natives.observe("run_hosts", hosts_of_run, {{"folder"}}, "The hosts that the run locked or changed");
+  natives.observe("stored_value", stored_value, {{"path"}, {"field"}}, "A record's field, also if it is in a file");
+  natives.observe("is_run_busy", is_busy, {{"folder"}}, "True if a process works on the run");
+  natives.observe("is_given_up", was_given_up, {{"folder"}}, "True for a damaged run that was abandoned");
+  natives.observe("latest_runs", latest_runs, {{"folders"}}, "For each: can ctx:last return it? A text: it is damaged");
+  natives.observe("remove_runs", delete_runs, {{"runs"}}, "Delete each {id, path, last_time}; returns ids that stay");
+  natives.observe("seen_text", seen_text, {{"value"}, {"most"}}, "An observed state, with `most` bytes of its texts");
+  natives.observe("matches_glob", matches_glob, {{"glob"}, {"name"}}, "fnmatch(3)");
+}
+
+}  // namespace opshost::cli

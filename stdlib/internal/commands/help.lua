@@ -1,0 +1,17 @@
+-- opshost help [NAME...]
+local native = ...
+
+---@param words string[]
+---@return integer
+return function(words)
+  local summary = #words == 1 and words[1]:find("%.") and native.procedure_summary(words[1])
+  if summary then
+    native.write(("%s is a procedure: %s\n`opshost describe %s` shows its parameters, steps and questions.\n")
+      :format(words[1], summary, words[1]))
+    return 0
+  end
+  local page, found = native.internal("help/lookup")(words)
+  -- Without redaction: "password = ..." is an example here.
+  if found then native.write_verbatim(page) else native.say(page) end
+  return found and 0 or 1
+end

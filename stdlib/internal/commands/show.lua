@@ -1,0 +1,116 @@
+-- opshost show RUN: shows a run step by step.
+local native = ...
+
+local Run = native.internal("history/run")
+local text = native.internal("front/text")
+
+local LAST_CHANGES = 10
+
+---@param run history.Run
+---@return string[]
+local function head(run)
+  local start, result, lines = run.start, run.result or {}, {}
+  local function add(name, value)
+    if value and value ~= "" then lines[#lines + 1] = ("%-11s"):format(name) .. value end
+  end
+  add("run", run.id)
+  add("procedure", start.procedure)
+  add("source", start.source)
+  add("parameters", start.params and run:value_text(start.params))
+  add("by", start.who_text)
+  add("journal", run.is_copy and "a copy of that on " .. (run.machine or "")
+    or run.journal_copy and "copied to " .. run.journal_copy)
+  add("fleet", start.fleet and run:value_text(start.fleet))
+  add("began", start.t)
+  add("state", run.state_text .. ", " .. Run.took(start.t, run.last_time))
+  add("result", result.value ~= nil and run:value_text(result.value))
+  add("error", result.error and Run.error_text(result.error))
+  add("abandoned", run.abandoned and run.abandoned.reason)
+  return lines
+end
+
+---@param step table
+---@return string
+local function state_of(step)
+  local state = step.reopened and "reopened by a clean-up (was " .. step.state .. ")" or step.state
+  if step.undone then state = step.state == "done" and "undone" or step.state .. ", then undone" end
+  return text.join(", ", state, Run.step_time(step), step.attempts > 1 and step.attempts .. " attempts",
+    step.seen and "seen " .. native.seen_text(step.seen[1], 600), step.acted and not step.finished and "run returned",
+    step.by and "decided by " .. step.by)
+end
+
+--- Steps below their groups, in the order they began.
+---@param run history.Run
+---@return string[]
+local function steps(run)
+  local lines, previous = {}, ""
+  local shown = run.result and run.result.error and Run.error_text(run.result.error)
+  table.sort(run.steps, function(one, other) return one.begun < other.begun end)
+  for _, step in ipairs(run.steps) do
+    local group = table.concat(step.parts, "/", 1, #step.parts - 1)
+    local indent = group == "" and "" or "  "
+    if group ~= previous and group ~= "" then lines[#lines + 1] = group end
+    previous = group
+    lines[#lines + 1] = indent .. step.parts[#step.parts] .. ": " .. state_of(step)
+    -- The manifests of a fleet's Jobs would bury the changes of its hosts. --json has them.
+    for _, id in ipairs(step.is_coordinator and {} or step.changes) do
+      lines[#lines + 1] = indent .. "  " .. run.change[id].text
+    end
+    local failure = step.error and Run.error_text(step.error)
+    if failure and not (failure == shown and native.screen()) then lines[#lines + 1] = indent .. "  " .. failure end
+  end
+  return lines
+end
+
+---@param run history.Run
+---@return string[]
+local function answers(run)
+  local latest = {}
+  for _, record in ipairs(run:records_of("answer")) do latest[record.path] = record end
+  return text.map(text.keys(latest), function(path)
+    local answer = latest[path]
+    return ("%s: %s (%s, by %s)"):format(path, run:value_text(answer.value), answer.kind, answer.by)
+  end)
+end
+
+---@param run history.Run
+---@return string[]
+local function lines_of(run)
+  local lines = head(run)
+  local function section(title, body)
+    if #body > 0 then lines[#lines + 1] = title end
+    for _, line in ipairs(body) do lines[#lines + 1] = "  " .. line end
+  end
+  section("steps", steps(run))
+  if run.is_script then
+    section("changes    " .. run.change_count .. (run.change_count > LAST_CHANGES and ", of which the last "
+      .. LAST_CHANGES or ""), text.map(run.changes, function(change) return change.text end))
+  else
+    section("changed at the prompt", text.map(run:records_of("shell", "intent"), function(record)
+      return record.k == "shell" and "!" .. record.line or run.change[record.id].text
+    end))
+  end
+  section("answers", answers(run))
+  section("owed clean-ups", text.map(run.owed, function(cleanup)
+    return text.join(": ", cleanup.path, cleanup.error and Run.error_text(cleanup.error))
+  end))
+  if run.next_command and not run.is_running then
+    local only_cleanups = run.state == "done" or run.state == "rolled_back"
+    lines[#lines + 1] = (only_cleanups and "run the owed clean-ups: " or "go on with: ") .. run.next_command
+    lines[#lines + 1] = run.rollback_command and "or roll back with: " .. run.rollback_command
+  end
+  return lines
+end
+
+---@param arguments string[]
+---@param options { json: boolean? }
+return function(arguments, options)
+  local folder = native.find_run(arguments[1])
+  if options.json then
+    native.write(native.run_json(folder) .. "\n")
+    return
+  end
+  local run = Run.read(folder, LAST_CHANGES)
+  local lines = run.start and lines_of(run) or { "The run " .. run.id .. " was cut off before it began." }
+  native.write(table.concat(text.map(lines, function(line) return native.printable(line) end), "\n") .. "\n")
+end

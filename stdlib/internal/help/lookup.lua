@@ -1,0 +1,100 @@
+-- Chooses the help page for the words after `help`.
+local native = ...
+
+local Page = native.internal("help/layout")
+local pages = native.internal("help/pages")
+local search = native.internal("help/search")
+local text = native.internal("front/text")
+
+local MOST_RECIPES, MOST_MENTIONS, MOST_BESIDE_RECIPES = 3, 20, 6
+
+--- Functions of this name, also called through a variable of the script: "ctx:step", "machine.read".
+---@param catalog help.Catalog
+---@param asked string
+---@return table[]
+local function functions_called(catalog, asked)
+  local variable, mark, name = asked:match("^(.*)([:.])(.*)$")
+  local global = variable and text.find(native.program_facts().globals, variable, "name")
+  if variable and catalog:module(variable) or global and #global.fields > 0 then return {} end
+  return text.map(catalog.callables, function(fn)
+    return (fn.name == asked or fn.name == name and (mark == ":") == (fn.owner ~= nil)) and fn
+  end)
+end
+
+--- Leaves the page empty if nothing has this name.
+---@param page help.Page
+---@param catalog help.Catalog
+---@param name string
+local function add_named(page, catalog, name)
+  if catalog:module(name) then return pages.module(page, catalog:module(name)) end
+  if catalog:callable(name) then return pages.callable(page, catalog:callable(name), catalog) end
+  for _, type in ipairs(catalog:types(name)) do pages.type(page, type, catalog) end
+  if #page > 0 then return end
+  local topic = text.find(native.internal("help/topics"), name:lower():gsub("[ _]", "-"), "name")
+  if topic then return pages.topic(page, topic) end
+  if catalog.error[name] then return pages.error(page, catalog.error[name], catalog) end
+  local functions = functions_called(catalog, name)
+  if #functions == 1 then return pages.callable(page, functions[1], catalog) end
+  local rows = functions[1] and pages.function_rows(functions) or search.fields(catalog, name)
+  if #rows == 0 then return end
+  page:paragraph(functions[1] and "Several functions are called " .. functions[1].name .. ":" or "Fields of that name:")
+  page:blank()
+  page:rows(rows)
+end
+
+---@param page help.Page
+---@param catalog help.Catalog
+---@param code string?  also the first part of codes; nil: all
+local function add_errors(page, catalog, code)
+  if catalog.error[code] then return pages.error(page, catalog.error[code], catalog) end
+  local prefix = code and code .. "." or ""
+  if #pages.error_rows(catalog.errors, prefix) == 0 then return end
+  page:paragraph("opshost help error CODE explains one of them.")
+  for _, module in ipairs(catalog.modules) do page:section(module.name, pages.error_rows(module.errors, prefix)) end
+end
+
+---@param page help.Page
+---@param recipes table[]
+---@param mentions help.Row[]
+---@param name string
+local function add_mentions(page, recipes, mentions, name)
+  for _, recipe in ipairs(text.append({}, recipes, MOST_RECIPES)) do
+    page:paragraph(recipe.task .. (recipe.task:find("%.$") and "" or ":"))
+    page:code(recipe.code)
+    page:blank()
+  end
+  if #mentions == 0 then return end
+  page:paragraph(recipes[1] and "These pages mention it, too:"
+    or ('Nothing is called "%s"; these pages mention it:'):format(native.printable(name)))
+  page:blank()
+  local shown = text.append({}, mentions, recipes[1] and MOST_BESIDE_RECIPES or MOST_MENTIONS)
+  page:rows(shown)
+  if text.find(shown, "procedure", "type") then
+    page:paragraph("`opshost describe NAME` tells about a procedure, `opshost plan NAME` plans it")
+  end
+  if #shown < #mentions then page:paragraph("and " .. #mentions - #shown .. " more; add words to narrow the search") end
+end
+
+---@param asked string[]
+---@return string text
+---@return boolean found  false: the text suggests similar names
+return function(asked)
+  local catalog, page = native.internal("help/catalog").load(), Page.new()
+  local words = text.words(table.concat(asked, " "))
+  local name, codes = table.concat(words, " "), text.map(catalog.errors, function(one) return one.code end)
+  if words[1] == "error" and #words <= 2 then
+    add_errors(page, catalog, words[2])
+    if #page > 0 then return page:text(), true end
+    return ('opshost help: no error "%s"%s\nopshost help error lists them all\n'):format(words[2],
+      native.nearest(words[2], codes)), false
+  end
+  if #words == 0 then pages.start(page, catalog) else add_named(page, catalog, name) end
+  if #page > 0 then return page:text(), true end
+  local recipes, nearest = search.recipes(words), native.nearest(name, text.append(catalog:names(), codes))
+  -- Several words that name a task are not a misspelt name.
+  if nearest == "" or #words > 1 and #recipes > 0 then
+    add_mentions(page, recipes, search.pages(catalog, words), name)
+  end
+  if #page > 0 then return page:text(), true end
+  return ('opshost help: no help on "%s"%s\nopshost help lists modules and topics\n'):format(name, nearest), false
+end

@@ -1,0 +1,155 @@
+-- The help pages of modules, functions, types and errors, and the first page.
+local native = ...
+
+local text = native.internal("front/text")
+local types = native.internal("help/types")
+
+local pages = {}
+
+local FIRST_SCRIPT = [[
+local machine = require "local"
+
+local result = machine.read({"uname", "-r"})
+print("kernel: " .. result.stdout)
+]]
+
+---@param catalog help.Catalog
+---@param record table?
+---@param is_nested boolean?
+---@return help.Row[]
+local function field_rows(catalog, record, is_nested)
+  local is_argument = catalog.is_argument[record]
+  return text.map(types.current(record and record.fields or {}), function(field)
+    return { field.name, types.with_rules(field.doc, types.choices(field.type),
+      is_argument and field.required and "required",
+      is_argument and field.default_text and "default " .. field.default_text), type = field.type.name,
+        is_field = is_nested }
+  end)
+end
+
+---@param functions table[]
+---@return help.Row[]
+function pages.function_rows(functions)
+  return text.map(functions, function(fn) return { fn.qualified, fn.doc, type = fn.effect } end)
+end
+
+---@param errors table[]
+---@param prefix string
+---@return help.Row[]
+function pages.error_rows(errors, prefix)
+  return text.map(errors, function(one) return text.starts(one.code, prefix) and { one.code, one.meaning } end)
+end
+
+---@param page help.Page
+---@param code string?
+local function example(page, code)
+  if not code then return end
+  page:heading("Example")
+  page:code(code)
+end
+
+---@param page help.Page
+---@param catalog help.Catalog
+function pages.start(page, catalog)
+  local function summary(one) return { one.name, one.summary } end
+  page:paragraph("opshost runs Lua scripts that operate machines and clusters.")
+  page:section("Run a command on this machine and look at its output", "Save this as kernel.lua:")
+  page:blank()
+  page:code(FIRST_SCRIPT, 6)
+  page:heading("  Then:")
+  page:blank()
+  page:rows { { "opshost check kernel.lua", "look for mistakes without running it" },
+    { "opshost plan kernel.lua", "show its changes without making them" }, { "opshost run kernel.lua", "run it" } }
+  page:blank()
+  page:paragraph("`read` is for programs that change nothing. `run` is for programs that change something: a plan lists"
+    .. " them without running them. A failed program raises an error with its output.", 2)
+  page:section("Modules", text.map(catalog.modules, summary))
+  page:section("Topics", text.map(native.internal("help/topics"), summary))
+  page:section("More", {
+    { "opshost help local", "a module, and what it can do" },
+    { "opshost help local.read", "one function: parameters, result, errors" },
+    { "opshost help error CODE", "what an error means, and what to do" },
+    { "opshost new NAME", "write a procedure to begin with" },
+    { "opshost --help", "the commands and their options" },
+  })
+end
+
+---@param page help.Page
+---@param module table
+function pages.module(page, module)
+  page:paragraph(module.name .. ": " .. module.summary)
+  page:heading(('  require "%s"'):format(module.name))
+  page:markdown(module.doc and "\n" .. module.doc or "")
+  page:section("Functions", pages.function_rows(types.current(module.functions)))
+  for _, handle in ipairs(module.handles) do
+    page:section(text.join(": ", handle.type.name, handle.type.doc), pages.function_rows(types.current(handle.methods)))
+  end
+  page:section("Records and choices", text.map(module.named_types, function(type)
+    return type.kind ~= "handle" and { type.name, type.doc, type = type.kind == "record" and "record" or "choice" }
+  end))
+  page:section("Errors", pages.error_rows(module.errors, ""))
+  example(page, module.example)
+end
+
+---@param page help.Page
+---@param fn table
+---@param catalog help.Catalog
+function pages.callable(page, fn, catalog)
+  page:heading(types.signature(fn))
+  page:blank()
+  page:paragraph(types.sentence(fn.doc))
+  if fn.replaced_by then page:paragraph("An old name: new scripts use " .. fn.replaced_by .. ".") end
+  local rows, result, waiting = {}, types.result(fn), types.waiting(fn)
+  for _, param in ipairs(fn.params) do
+    rows[#rows + 1] = { param.name, types.with_rules(types.doc(param.doc, param.type), types.choices(param.type)),
+      type = param.type.name }
+    text.append(rows, field_rows(catalog, types.record_inside(param.type), true))
+  end
+  page:section("Parameters", rows)
+  if result then
+    local name = result.kind == "stream" and result.element and "an iterator of " .. result.element.name or result.name
+    page:section("Returns", text.join(": ", name, types.doc(fn.result_doc, result)))
+    page:rows(field_rows(catalog, types.record_inside(result)))
+  end
+  page:section("What it does", { { "effect", types.effect(fn) }, waiting and { "time", waiting } })
+  page:section("Raises", text.map(fn.raises, function(code) return { code, (catalog.error[code] or {}).meaning } end))
+  example(page, fn.example)
+end
+
+---@param page help.Page
+---@param type table
+---@param catalog help.Catalog
+function pages.type(page, type, catalog)
+  page:blank()
+  page:paragraph(text.join(": ", catalog:class(type), type.doc))
+  if type.kind == "enumeration" then
+    page:blank()
+    page:paragraph(types.choices(type), 2)
+  end
+  page:section("Fields", field_rows(catalog, type))
+  local handle = text.map(catalog.modules, function(module) return text.find(module.handles, type, "type") end)[1]
+  page:section("Methods", pages.function_rows(types.current(handle and handle.methods or {})))
+  page:section("Used by", table.concat(catalog:users(type), ", "))
+end
+
+---@param page help.Page
+---@param failure table
+---@param catalog help.Catalog
+function pages.error(page, failure, catalog)
+  page:paragraph("Error " .. failure.code)
+  page:section("What it means", types.sentence(failure.meaning))
+  page:section("What to do", types.sentence(failure.advice))
+  page:section("In err.detail", field_rows(catalog, failure.detail))
+  page:section("Raised by", table.concat(text.map(catalog.callables, function(fn)
+    return text.find(fn.raises, failure.code) and fn.qualified
+  end), ", "))
+end
+
+---@param page help.Page
+---@param topic table
+function pages.topic(page, topic)
+  page:paragraph(topic.name .. ": " .. topic.summary)
+  page:markdown("\n" .. topic.text)
+end
+
+return pages

@@ -1,0 +1,78 @@
+-- The list of runs: reading it, and showing it as a table or as JSON.
+local native = ...
+
+local text = native.internal("front/text")
+
+---@class history.Summary
+---@field folder { id: string, path: string }
+---@field start table  the first record
+---@field state string
+---@field unfinished boolean
+---@field owed string[]  paths of clean-ups
+---@field last_time string
+
+local list = {}
+
+--- Calls `visit` for each run, and warns of each one that cannot be read.
+---@param folders table[]
+---@param visit fun(run: history.Summary, index: integer)
+---@return integer  the number of damaged runs that were abandoned; they get no warning
+function list.each(folders, visit)
+  local abandoned = 0
+  for i, folder in ipairs(folders) do
+    local ok, failure = native.pcall(function()
+      local run = native.run_summary(folder)
+      -- A run may be killed before its first record.
+      if not run then return end
+      run.folder = folder
+      visit(run, i)
+    end)
+    if not ok then
+      if not native.is_error(failure) or native.is_stop(failure) then error(failure, 0) end
+      if native.is_given_up(folder) then abandoned = abandoned + 1 else native.warn(failure.message) end
+    end
+  end
+  return abandoned
+end
+
+local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_list", "began", "last", "who", "owed" }
+
+---@param run history.Summary
+---@return table
+local function fields_of(run)
+  local start = run.start
+  local targets = start.targets and start.targets[1] and start.targets or native.parse_json("[]")
+  return { run = run.folder.id, procedure = start.procedure, state = run.state, unfinished = run.unfinished,
+    targets = table.concat(targets, " "), target_list = targets, began = start.t, last = run.last_time,
+    who = start.who_text or "", by = start.who_text or "", owed = run.owed, owes = table.concat(run.owed, ", ") }
+end
+
+---@param runs history.Summary[]
+---@return string
+function list.json(runs)
+  local objects = text.map(runs, function(run) return text.json_object(fields_of(run), MEMBERS) end)
+  return "[" .. table.concat(objects, ",") .. "]\n"
+end
+
+--- A terminal gets the important columns first, and no empty ones.
+---@param runs history.Summary[]
+---@return string
+function list.table(runs)
+  local screen, rows = native.screen(), text.map(runs, fields_of)
+  local titles = screen and { "run", "state", "procedure", "owes", "targets", "by" }
+    or { "run", "procedure", "targets", "state", "owes", "by" }
+  local columns = text.map(titles, function(title, i)
+    if not screen or i <= 2 then return { title = title } end
+    return text.map(rows, function(row) return row[title] ~= "" end)[1]
+      and { title = title, left = true, shrinks = true }
+  end)
+  local shown = native.fitted_table(columns, text.map(rows, function(row)
+    if row.unfinished then row.state = { warning = row.state } end
+    return text.map(columns, function(column) return row[column.title] end)
+  end), screen and screen.width)
+  if #shown.left_out == 0 then return shown.text end
+  local note = "(no room for: " .. table.concat(shown.left_out, ", ") .. "; --json has all)"
+  return shown.text .. (screen.color and native.styled(note, "faint") or note) .. "\n"
+end
+
+return list

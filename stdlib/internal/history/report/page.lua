@@ -1,0 +1,140 @@
+-- The HTML report of a run: its summary, what failed, and the other sections in their order.
+local native = ...
+
+local Html = native.internal("history/report/html")
+local Run = native.internal("history/run")
+local text = native.internal("front/text")
+
+local MOST_HOSTS, MOST_STEPS = 4, 10
+
+---@param run history.Run
+---@return string  "ark.maintenance.stop on ark1"
+local function title_of(run)
+  local targets = run.start.targets or {}
+  return text.join(" ", run.start.procedure:gsub("^/.*/", ""),
+    #targets > 0 and "on " .. table.concat(targets, ", ", 1, math.min(#targets, MOST_HOSTS)),
+    #targets > MOST_HOSTS and "and " .. text.counted(#targets - MOST_HOSTS, "more host"))
+end
+
+--- The exit code of a run that reached its end although calls had failed on some hosts.
+---@param run history.Run
+---@return integer?
+local function overlooked_code(run)
+  return run.state == "done" and #run.owed == 0 and run.result.exit_code ~= 0 and run.result.exit_code or nil
+end
+
+---@param page report.Html
+local function add_head(page)
+  local run, start, code = page.run, page.run.start, overlooked_code(page.run)
+  local style = "\n" .. native.embedded_below("internal/history/report/style.css")[1].text
+  local state = run.state_text:gsub("_", " ") .. (code and " with exit code " .. code or "")
+  -- The policy applies only to what follows it. It allows this style and nothing else.
+  page:add('<html lang="en"><head><meta charset="utf-8">\n<meta http-equiv="Content-Security-Policy" content="%s">\n',
+    ("default-src 'none'; style-src 'sha256-%s'; base-uri 'none'; form-action 'none'"):format(
+      native.sha256_base64(style)))
+  page:add('<meta name="viewport" content="width=device-width, initial-scale=1">\n')
+  page:add('<meta name="referrer" content="no-referrer">\n<title>%s, %s</title>\n', title_of(run), state)
+  page:add("<style>" .. style .. "</style></head>\n<body>\n")
+  local class = run.state == "done" and not (code or run.unfinished) and "good"
+    or (run.is_running or run.rolled_back) and "wait" or "bad"
+  page:add('<header><h1>%s</h1>\n<p class="badge %s">%s</p>\n', title_of(run), class, state)
+  page:add("<p>%s</p>\n", start.summary ~= "" and start.summary)
+  page:add("<p>%s %s UTC, took %s</p>\n", start.t:sub(1, 10), run:clock(start.t),
+    Run.took(start.t, run.sessions[#run.sessions].ended))
+  page:add("<p>By %s</p>\n", start.who_text)
+  page:add("<p>Source: %s</p>\n", start.source ~= "" and start.source)
+  page:add("</header>\n")
+end
+
+---@param page report.Html
+---@param failure table
+---@param open table[]  the steps that are not done, latest first
+local function add_advice(page, failure, open)
+  for _, step in ipairs(open) do
+    if failure.code == "group.failed" then failure = step.error or failure end
+  end
+  for _, name in ipairs { "ops.procedure", failure.code:match("^[^.]*") } do
+    if text.find(native.own_modules(), name) then native.globals.require(name) end
+  end
+  local advice = native.advice_for(failure.code, failure.message)
+  if advice == "" then return end
+  page:add("<p>What to do: ")
+  for i, part in ipairs(text.words(advice .. "`", "([^`]*)`")) do
+    page:add(i % 2 == 0 and "<code>%s</code>" or "%s", part)
+  end
+  page:add(".</p>\n")
+end
+
+---@param page report.Html
+---@param open table[]
+local function add_pending(page, open)
+  local run = page.run
+  if #open > 0 and not run.rolled_back then
+    page:add("<p>Not done:</p>\n<ul>\n")
+    for _, step in ipairs(text.append({}, open, MOST_STEPS)) do
+      page:add('<li><a href="#s%d">%s</a>', step.begun, step.path)
+      page:add(", last seen <code>%s</code>", page:seen(step))
+      page:add("</li>\n")
+    end
+    page:add("<li>and %d more</li>\n", #open > MOST_STEPS and #open - MOST_STEPS)
+    page:add("</ul>\n")
+  end
+  if #run.owed > 0 then
+    page:add("<p>Owed clean-ups:</p>\n<ul>\n")
+    for _, cleanup in ipairs(run.owed) do
+      page:add("<li>%s\n", cleanup.path)
+      page:error(cleanup.error)
+      page:add("</li>\n")
+    end
+    page:add("</ul>\n")
+  end
+  if run.is_running then return end
+  page:add('<p>Go on with:</p>\n<code class="command">%s</code>\n', run.next_command)
+  page:add('<p>Or roll back with:</p>\n<code class="command">%s</code>\n', run.rollback_command)
+end
+
+--- For a run that did not simply succeed: why, where, what was seen, and what to do.
+---@param page report.Html
+local function add_trouble(page)
+  local run = page.run
+  local last, is_done = run.sessions[#run.sessions], run.state == "done" and not overlooked_code(run)
+  if is_done and #run.owed == 0 then return end
+  local open = text.map(run.steps, function(step) return (step.reopened or not step.finished) and step end)
+  table.sort(open, function(one, other) return math.max(one.ended, one.begun) > math.max(other.ended, other.begun) end)
+  page:add('<section class="box%s">', (run.is_running or is_done) and " wait" or "")
+  if run.is_running then
+    page:add("<h2>It is still running</h2>\n")
+  elseif not last.result then
+    page:add("<h2>Its process was killed</h2>\n<p>The last record is of %s UTC.</p>\n", run:clock(last.ended))
+  elseif overlooked_code(run) then
+    page:add("<h2>It went on although calls had failed</h2>\n")
+  end
+  local failure = table.remove(text.map(run.sessions, function(one) return one.result and one.result.error end))
+  if failure then
+    page:add("<h2>%s</h2>\n", last.result and last.result.error and "What failed" or "What had failed before")
+    page:error(failure)
+    page.shown_error = Run.error_text(failure)
+    -- Most advice ends in a resume, which these runs refuse.
+    if not (run.rolled_back or run.abandoned) then add_advice(page, failure, open) end
+  end
+  page:add("<p>The rollback has undone %s.</p>\n",
+    run.rolled_back and text.counted(#text.map(run.steps, function(step) return step.undone end), "step"))
+  page:add("<p>Abandoned: %s</p>\n", run.abandoned and run.abandoned.reason)
+  add_pending(page, open)
+  page:add("</section>\n")
+end
+
+---@param run history.Run
+---@return string
+return function(run)
+  local page = Html.new(run)
+  add_head(page)
+  add_trouble(page)
+  native.internal("history/report/time_line")(page)
+  native.internal("history/report/steps")(page)
+  native.internal("history/report/changes").add_outside_steps(page)
+  native.internal("history/report/appendix")(page)
+  page:add('<footer class="note">Run %s, report by opshost %s</footer>\n</body></html>\n', run.id,
+    native.program_facts().version)
+  return table.concat(page)
+end

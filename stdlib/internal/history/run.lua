@@ -1,0 +1,136 @@
+-- The history of one run, for `show` and the report. host/runtime/journal/records.hpp describes the records.
+local native = ...
+
+local text = native.internal("front/text")
+
+---@class history.Run
+---@field id string
+---@field path string  its folder
+---@field start table  the first record; nil if the run was killed before it
+---@field result table?  the last `result` record, unless the run was resumed since
+---@field abandoned table?
+---@field records table[]  with n, t, k and who_text; of changes only those typed at a repair prompt
+---@field steps table[]  the fields of journal::Step, and `parts`, `title`, `undone`; `seen` is {value}
+---@field changes table[]  id, time, answered_at, step, subject, address, host, call, text, state, diff, error, result
+---@field change_count integer
+---@field step table<string, table>  by path
+---@field change table<integer, table>  by id
+---@field sessions history.Session[]
+---@field owed table[]  clean-ups: path, error
+---@field files table[]
+---@field state string
+---@field state_text string  also "killed while running"
+---@field unfinished boolean
+---@field rolled_back boolean
+---@field is_running boolean
+---@field is_script boolean  a plain script, which has no steps
+---@field is_copy boolean
+---@field machine string?
+---@field journal_copy string?
+---@field last_time string
+---@field next_command string?
+---@field rollback_command string?
+local Run = {}
+Run.__index = Run
+
+---@class history.Session  one process that worked on the run
+---@field first table  its `start` or `session` record
+---@field ended string  the time of its last record
+---@field result table?  nil: it was killed, or still runs
+
+--- For steps without recorded parts. In older journals the slashes of "web1/file /etc/motd" separate no groups.
+---@param path string
+---@return string[]
+local function split_path(path)
+  local file = (" " .. path):find("[ /]/") or #path + 1
+  local parts = text.words(path:sub(1, file - 1), "[^/]+")
+  local last = (#parts == 0 or path:sub(file - 1, file - 1) == "/") and #parts + 1 or #parts
+  parts[last] = (parts[last] or "") .. path:sub(file)
+  return parts
+end
+
+---@param run history.Run
+---@param described table<string, table>  path -> its `step` record
+local function describe_steps(run, described)
+  for _, step in ipairs(run.steps) do
+    local prefix = step.path:match("^undo: ") or step.path:match("^clean%-up: ") or ""
+    local path = step.path:sub(#prefix + 1)
+    local record, undo = described[prefix == "undo: " and path or step.path] or {}, run.step["undo: " .. step.path]
+    step.own_parts, step.title = record.parts or split_path(path), prefix == "" and record.title or nil
+    step.parts = text.append({}, step.own_parts)
+    step.parts[1] = prefix .. step.parts[1]
+    step.undone = undo ~= nil and (undo.state == "done" or undo.state == "already")
+  end
+end
+
+---@param folder { id: string, path: string }
+---@param last_of_script integer?  of a plain script, read only this many changes
+---@return history.Run
+function Run.read(folder, last_of_script)
+  local run = setmetatable(native.read_run(folder, last_of_script), Run)
+  run.step, run.change, run.sessions = {}, {}, {}
+  for _, step in ipairs(run.steps) do run.step[step.path] = step end
+  for _, change in ipairs(run.changes) do run.change[change.id] = change end
+  local described, session = {}, nil
+  for _, record in ipairs(run.records) do
+    if record.k == "start" or record.k == "session" then
+      session = { first = record, ended = record.t }
+      table.insert(run.sessions, session)
+    end
+    -- The process that abandons a run has not worked on it.
+    if session and record.k ~= "abandon" then record.session, session.ended = session, record.t end
+    if session and record.k == "result" then session.result = record end
+    if record.k == "step" then described[record.path] = record end
+  end
+  describe_steps(run, described)
+  run.is_script = run.start ~= nil and run.start.script == true
+  run.is_running = not (run.result or run.abandoned or run.rolled_back or run.state_text:find("^killed"))
+  return run
+end
+
+---@param ... string  kinds
+---@return table[]
+function Run:records_of(...)
+  local kinds = { ... }
+  return text.map(self.records, function(record) return text.find(kinds, record.k) and record end)
+end
+
+--- A record's `value`, `params` or `fleet` in Lua syntax. A damaged file gives its error, so that the rest is shown.
+---@param field any
+---@return string
+function Run:value_text(field)
+  local ok, value = native.pcall(native.stored_value, self.path, field)
+  if not ok and native.is_stop(value) then error(value, 0) end
+  return ok and native.short_value(value) or "(" .. native.to_error(value).message .. ")"
+end
+
+---@param time string
+---@return string  "05:02:11", with the date if the run began on another day
+function Run:clock(time)
+  return (time:sub(1, 10) == self.start.t:sub(1, 10) and "" or time:sub(1, 10) .. " ") .. time:sub(12, 19)
+end
+
+---@param time string
+---@return integer
+function Run.millis(time) return math.floor((native.parse_timestamp(time) or 0) * 1000 + 0.5) end
+
+---@param from string?
+---@param to string?
+---@return string?
+function Run.took(from, to)
+  return from and to and native.human_duration(("%dms"):format(math.max(0, Run.millis(to) - Run.millis(from))))
+end
+
+--- The wait for a resume cannot be subtracted: no record says when a process was killed.
+---@param step table
+---@return string?
+function Run.step_time(step)
+  local time = Run.took(step.began_at, step.ended_at)
+  return time and time .. (step.spans_resume and " including the wait for a resume" or "")
+end
+
+---@param failure table
+---@return string  may have several lines
+function Run.error_text(failure) return ("%s [%s]"):format(failure.message or "", failure.code or "") end
+
+return Run

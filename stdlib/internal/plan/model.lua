@@ -1,0 +1,197 @@
+-- Turns the entries of a plan (host/cli/natives/plan_table.cpp) into the lines of its page.
+local native = ...
+
+local text = native.internal("front/text")
+
+---@class plan.Line
+---@field mark string  + creates, ~ modifies, - removes, > acts, ! needs a person, * is a note, ? is not known
+---@field label string
+---@field detail string?
+---@field below string[]  a diff or a task; each begins with "+", "-" or " "
+---@field target string?  nil: the line is not a change
+---@field machine string?
+---@field path string  of its step
+---@field groups string[]  the paths of the groups around it
+---@field count integer  the number of changes that it stands for
+---@field call string  all that the line may leave out; only compared
+---@field after integer?  equal for changes that may run at the same time
+---@field is_uncertain boolean?
+---@field is_partial boolean?  --details has more arguments
+---@field step table?  name, has_undo, is_cleanup, and its entry in notes.lua
+---@field destroys boolean?
+---@field disrupts boolean?
+
+local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "drain" }
+
+--- The changed lines of a unified diff, and the sentences around it.
+---@param diff string
+---@param keeps_context boolean
+---@return string[]
+local function diff_lines(diff, keeps_context)
+  -- write_preview.lua indents the comparison with a file that an earlier change may alter.
+  if text.starts(diff, "content: compared with the file before") then diff = diff:gsub("\n  ", "\n") end
+  local all, lines = text.lines(diff), {}
+  local function is_header(i)
+    return all[i] and all[i + 2] and text.starts(all[i], "--- ") and text.starts(all[i + 1], "+++ ")
+      and text.starts(all[i + 2], "@@") and not (all[i - 1] or ""):find("^[-+ @]")
+  end
+  for i, line in ipairs(all) do
+    local is_caption = text.starts(line, "content: compared") or line == "content: a new file" or line == ""
+    if text.starts(line, "@@") then
+      if keeps_context and not is_header(i - 2) then lines[#lines + 1] = " ..." end
+    elseif not (is_caption or is_header(i) or is_header(i - 1) or text.starts(line, " ") and not keeps_context) then
+      lines[#lines + 1] = line:find("^[-+ ]") and line or " " .. line
+    end
+  end
+  return lines
+end
+
+--- True if the description has every word of the name: "stop web" in "stop the container web".
+---@param name string
+---@param description string
+---@return boolean
+local function mentions(description, name)
+  local words = text.words(description:lower(), "[%w\128-\255]+")
+  for word in name:lower():gmatch("[%w\128-\255]+") do
+    if not text.find(words, word) then return false end
+  end
+  return true
+end
+
+---@param change table
+---@param diff string
+---@return string
+local function mark_of(change, diff)
+  local verb = change.text:match("^%l*")
+  if verb == "delete" or verb == "remove" then return "-" end
+  if verb == "create" or verb == "install" or text.starts(diff, "content: a new file") then return "+" end
+  return (verb == "write" or verb == "change" or verb == "set" or diff:find("\n@@")) and "~" or ">"
+end
+
+---@class plan.Builder
+---@field plan table
+---@field notes table
+---@field target_of function
+---@field lines plan.Line[]
+---@field unchanged plan.Line[]  ready steps that act only if a change on another machine alters their state
+---@field assumed string[]  steps and facts whose values the plan assumes
+---@field stale table<string, true>  steps that have read what an earlier change may alter
+---@field cited table<integer, true>  changes whose numbers appear in other lines
+---@field groups table<string, string[]>  the path of a group -> itself and the groups around it
+---@field disturbed table<string, true>  machines with a change of unknown effect
+---@field follows_stale_read boolean?
+local Builder = {}
+Builder.__index = Builder
+
+---@param path string
+---@return string[] groups
+---@return string name
+function Builder:locate(path)
+  local step, group = self.plan.steps[path], path
+  if step then return step.groups, step.title or step.name end
+  while group and not self.groups[group] do group = group:match("^(.*)/") end
+  return self.groups[group] or {}, group and group ~= path and path:sub(#group + 2) or path
+end
+
+---@param change table
+---@param note plan.ChangeNote
+---@return plan.Line
+function Builder:line_of(change, note)
+  local path, diff = change.path or "", note.diff or change.diff or ""
+  local step = self.plan.steps[path] or { name = "", groups = {} }
+  local line = { mark = note.mark or mark_of(change, diff), path = path, groups = step.groups, step = step, count = 1,
+    below = diff_lines(diff, text.starts(change.subject or "", "cluster ")), after = change.after, call = change.call,
+    destroys = change.destroys, disrupts = text.find(DISRUPTIVE, change.text:match("^%l*")),
+    is_uncertain = change.unless_so or self.stale[path] or self.follows_stale_read
+      or text.starts(diff, "content: compared with the file before") }
+  line.target, line.machine = self.target_of(change)
+  if step.title then
+    line.label, line.is_partial = step.title, true
+  elseif note.label then
+    line.label, line.detail = note.label, note.detail
+    -- The diff says more than the checksums in the call, which differ if a file has the name of its host.
+    if diff:find("\n@@") then line.call = "" end
+  else
+    local is_named = step.is_ready or mentions(change.text, step.name)
+    line.label, line.detail = is_named and change.text or step.name, not is_named and change.text or nil
+    line.is_partial = change.text:find("…", 1, true) ~= nil
+      or not change.is_complete and (diff == "" or text.starts(diff, "content: ") and change.call:find('}%]$') ~= nil)
+  end
+  if self.cited[change.number] then line.detail = text.join(" ", line.detail, "(change " .. change.number .. ")") end
+  return line
+end
+
+---@param change table
+function Builder:add_change(change)
+  local note = self.notes.changes[change.number] or {}
+  if note.is_transfer then return end
+  local line, last = self:line_of(change, note), self.lines[#self.lines]
+  local step, machine = line.step or {}, line.machine or line.target or ""
+  local follows_body = step.is_handler and last and last.is_uncertain
+    and last.groups[#step.groups] == step.groups[#step.groups]
+  if change.unless_so and (step.is_ready or step.is_handler) and not (self.disturbed[machine] or follows_body) then
+    return table.insert(self.unchanged, line)
+  end
+  if not note.is_ready then self.disturbed[machine] = true end
+  if not (step.title and last and last.path == line.path and last.target == line.target) then
+    return table.insert(self.lines, line)
+  end
+  -- A title stands for all changes of its step on one target.
+  last.count, last.call, last.detail = last.count + 1, last.call .. line.call, text.join(" ", last.detail, line.detail)
+  last.destroys, last.disrupts = last.destroys or line.destroys, last.disrupts or line.disrupts
+  last.is_uncertain, last.mark = last.is_uncertain or line.is_uncertain, last.mark == line.mark and line.mark or ">"
+  text.append(last.below, line.below)
+end
+
+--- Of the entries beside the changes, the page has only those that a reader must weigh.
+---@param entry table
+function Builder:add_remark(entry)
+  local path, said = entry.path or "", entry.text or ""
+  local groups, name = self:locate(path)
+  local function add(mark, label, more)
+    table.insert(self.lines, { mark = mark, label = label, path = path, groups = groups, count = 0, call = "",
+      below = text.map(text.lines(more or ""), function(line) return " " .. line end) })
+  end
+  if entry.kind == "unknown" then
+    add("?", text.join(": ", name, "not planned from here, because " .. said:match("[^\n]*")), said:match("\n(.*)"))
+  elseif entry.kind == "manual" then
+    add("!", "by hand: " .. name, text.find(self.plan.questions, path, "path").text)
+  elseif entry.kind == "read" and path == "" or text.starts(said, "as read before")
+    or text.starts(said, "its result is") then
+    self.follows_stale_read = true
+  elseif said:find("^%l+ assumed: ") then
+    table.insert(self.assumed, name)
+  elseif entry.is_stale and text.starts(said, "does not hold") then
+    add("?", "required by then, and not true now: " .. name)
+  elseif entry.kind == "note" and not entry.is_stale then
+    add("*", name .. ": " .. said:match("[^\n]*"), said:match("\n(.*)"))
+  end
+end
+
+---@param plan table
+---@param notes table  see notes.lua
+---@param hosts table<string, table>
+---@return plan.Builder
+return function(plan, notes, hosts)
+  local self = setmetatable({ plan = plan, notes = notes, target_of = native.internal("plan/targets")(hosts),
+    lines = {},
+    unchanged = {}, assumed = {}, stale = {}, cited = {}, groups = {}, disturbed = {} }, Builder)
+  for path, step in pairs(plan.steps) do
+    for name, value in pairs(notes.steps[path] or {}) do step[name] = value end
+    for depth, group in ipairs(step.groups) do self.groups[group] = text.append({}, step.groups, depth) end
+  end
+  for _, entry in ipairs(plan.entries) do
+    if entry.path and (entry.is_stale or entry.kind == "read") then self.stale[entry.path] = true end
+    local is_shown = not entry.is_stale and not (entry.kind == "change" and (plan.steps[entry.path] or {}).title)
+    for number in (is_shown and entry.text or ""):gmatch(" change (%d+)") do self.cited[tonumber(number)] = true end
+  end
+  for _, entry in ipairs(plan.entries) do
+    if entry.kind == "change" then self:add_change(entry) else self:add_remark(entry) end
+  end
+  for i, line in ipairs(self.lines) do
+    if line.step and line.step.verifies and (self.lines[i + 1] or {}).path ~= line.path then
+      line.detail = text.join(", ", line.detail, "then wait for its health check")
+    end
+  end
+  return self
+end

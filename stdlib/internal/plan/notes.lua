@@ -1,0 +1,25 @@
+-- What steps and changes say about themselves for the plan page. None of it decides what a saved plan allows.
+local native = ...
+
+---@class plan.ChangeNote
+---@field mark string?  "+" creates, "~" modifies, "-" removes
+---@field label string?  what changes: a path, "user shop"
+---@field detail string?
+---@field diff string?  replaces the diff of the list of calls
+---@field is_ready boolean?  made by a ready step whose effect is known
+---@field is_transfer boolean?  only prepares the next change of its step
+
+local notes = {
+  ---@type table<string, table>  by path: title, impact, irreversible, verifies, is_handler, is_ready
+  steps = {},
+  ---@type table<integer, plan.ChangeNote>
+  changes = {},
+}
+
+--- Describes the change that was planned last.
+---@param note plan.ChangeNote
+function notes.describe_change(note)
+  if native.is_plan() then notes.changes[native.planned_changes()] = note end
+end
+
+return notes

@@ -1,0 +1,166 @@
+-- The content of the plan page: what changes and where, what clients notice, what cannot be undone, and the questions.
+local native = ...
+
+local sharing = native.internal("plan/sharing")
+local text = native.internal("front/text")
+
+---@class plan.Row
+---@field text string
+---@field prefix string?  indentation and mark
+---@field detail string?  a second column
+---@field style string?
+---@field sign string?  of a line of a diff, which is never wrapped
+
+---@alias plan.Section { title: string?, style: string?, is_target: boolean?, is_prose: boolean?, [integer]: plan.Row }
+
+local STYLES = { ["+"] = "good", ["-"] = "bad", ["!"] = "strong", ["?"] = "warning" }
+
+---@param plan table
+---@return plan.Section
+local function head(plan)
+  local name, folder = plan.procedure or "", (native.real_path(".") or "") .. "/"
+  local words = { text.starts(name, folder) and name:sub(#folder + 1) or name }
+  for _, pair in ipairs(plan.parameters) do
+    words[#words + 1] = text.join(" ", not plan.is_script and pair[1], pair[2] ~= "" and native.shell_word(pair[2]))
+  end
+  return { title = plan.summary, { text = table.concat(words, " ") },
+    plan.source and { text = "Source: " .. plan.source } }
+end
+
+---@param section plan.Section
+---@param line plan.Line
+---@param is_kept boolean?  a saved plan is passed on, so it has no lines of files
+local function add_line(section, line, is_kept)
+  local hides = is_kept and line.count > 0
+  local changed = hides and #text.map(line.below, function(below) return below:find("^[+-]") end) or 0
+  section[#section + 1] = { prefix = (line.is_uncertain and "? " or "  ") .. line.mark .. " ", text = line.label,
+    detail = text.join(" ", line.detail, changed > 0 and "(" .. text.counted(changed, "changed line") .. ")"),
+    style = STYLES[line.mark] }
+  for _, below in ipairs(hides and {} or line.below) do
+    local sign = below:match("^[+-]")
+    section[#section + 1] = { prefix = "      " .. (sign or " ") .. " ", text = below:sub(2), sign = sign,
+      style = STYLES[sign] }
+  end
+end
+
+---@param lines plan.Line[]
+---@param is_kept boolean?
+---@return plan.Section[]
+local function changes(lines, is_kept)
+  return text.map(sharing.runs(sharing.fold(lines, 1), function(line) return line.target end), function(run)
+    local section = { title = run.key ~= "" and run.key or nil, is_target = true }
+    for _, line in ipairs(run.lines) do add_line(section, line, is_kept) end
+    return section
+  end)
+end
+
+--- One row for each distinct text, with the machines that it applies to.
+---@param title string
+---@param lines plan.Line[]
+---@param describe fun(line: plan.Line): string|false|nil
+---@return plan.Section
+local function listing(title, lines, describe)
+  local order, targets = {}, {}
+  for _, line in ipairs(lines) do
+    local said, target = describe(line), line.machine or line.target
+    if said then
+      if not targets[said] then targets[said], order[#order + 1] = {}, said end
+      if target ~= "" and target ~= "this machine" then table.insert(targets[said], target) end
+    end
+  end
+  local section = text.map(order, function(said)
+    return { prefix = "  ", text = text.join(": ", sharing.names(text.unique(targets[said])), said) }
+  end)
+  section.title = title
+  return section
+end
+
+---@param plan table
+---@return plan.Section
+local function questions(plan)
+  local section = { title = "Questions" }
+  for _, question in ipairs(plan.questions) do
+    if question.kind ~= "manual" then
+      for i, line in ipairs(text.lines(question.text or "")) do
+        section[#section + 1] = { prefix = i == 1 and "  * " or "    ", text = line }
+      end
+      local answer = question.by and ("Answered by %s: %s"):format(question.by, question.answer or "")
+        or question.answer and "The run asks; this plan assumes: " .. question.answer or "The run asks"
+      section[#section + 1] = { prefix = "    ", text = ("%s  [%s]"):format(answer, question.path), style = "strong" }
+    end
+  end
+  return section
+end
+
+---@param line plan.Line
+---@return string|false|nil
+local function irreversible(line)
+  local step = line.step or {}
+  return step.irreversible or line.destroys
+    and (not step.title and line.detail and line.label .. ": " .. line.detail or line.label)
+end
+
+--- Clean-ups restore things themselves.
+---@param lines plan.Line[]
+---@return string? sentence
+---@return plan.Line[] remaining  changes without an undo, if others have one
+local function rollback_of(lines)
+  local undone, remaining, is_complete = 0, {}, true
+  for _, line in ipairs(lines) do
+    if line.mark == "!" or line.step and not line.step.is_cleanup then
+      local has_undo = line.step and line.step.has_undo and not irreversible(line)
+      if has_undo then undone = undone + line.count else is_complete = false end
+      if not has_undo and not irreversible(line) then remaining[#remaining + 1] = line end
+    end
+  end
+  if undone == 0 then return not is_complete and "A rollback undoes none of them." or nil, {} end
+  return ("A rollback undoes %s of them."):format(is_complete and "all" or undone), remaining
+end
+
+---@param model plan.Builder
+---@param rollback string?
+---@param failed boolean?
+---@return plan.Section
+local function conclusion(model, rollback, failed)
+  local section, count, lines = { is_prose = true }, 0, model.lines
+  local function add(sentence, style) section[#section + 1] = sentence and { text = sentence, style = style } or nil end
+  for _, line in ipairs(lines) do count = count + line.count end
+  local is_everywhere = text.map(lines, function(line) return line.count > 0 and not line.machine end)[1]
+  local targets = #text.unique(text.map(lines, function(line) return line.machine or line.target end))
+  add(text.find(lines, true, "is_uncertain")
+    and "? depends on earlier changes: the run checks again, and may skip it or use"
+    .. " other values." or not model.plan.is_exact and not text.find(lines, "?", "mark")
+    and "The run repeats some checks after its changes, and their results may differ.", "warning")
+  add(model.assumed[1] and "The plan assumes the result of: " .. table.concat(text.unique(model.assumed), "; ") .. ".",
+    "warning")
+  add(text.find(lines, true, "is_partial") and "--details shows every call with all its arguments.")
+  add(failed and "An error ended this plan: what would follow is missing."
+    or text.find(model.plan.entries, "unknown", "kind")
+    and "This plan is incomplete: the run may make further changes.", "bad")
+  add(count == 0 and "No changes." or text.join(" ", text.counted(count, "change")
+    .. (targets > 1 and " on " .. text.counted(targets, is_everywhere and "target" or "host") or "") .. ".", rollback),
+    "strong")
+  return section
+end
+
+---@param model plan.Builder
+---@param options plan.Options
+---@return plan.Section[]
+return function(model, options)
+  local lines, rollback, remaining = model.lines, nil, {}
+  if not (model.plan.is_script or options.is_rollback) then rollback, remaining = rollback_of(lines) end
+  local function label(line) return line.label end
+  local sections = text.append({ head(model.plan) }, changes(lines, options.is_kept))
+  text.append(sections, {
+    listing("Unchanged, unless an earlier change alters it", model.unchanged, label),
+    questions(model.plan),
+    listing("Clients may notice", lines, function(line)
+      local impact = line.step and line.step.impact
+      return impact ~= "none" and (impact or line.disrupts and line.label)
+    end),
+    listing("Cannot be undone", lines, irreversible),
+    listing("A rollback does not undo", remaining, label),
+    conclusion(model, rollback, options.failed),
+  })
+  return text.map(sections, function(section) return section[1] and section end)
+end

@@ -1,0 +1,39 @@
+-- Names the target of a planned change as the inventory does.
+local native = ...
+
+local text = native.internal("front/text")
+
+--- True if a variable of the host, such as mysql_port, has this port.
+---@param host table
+---@param port string
+---@return boolean
+local function has_port(host, port)
+  for name, value in next, host.vars or {} do
+    if name:find("port$") and tostring(value) == port then return true end
+  end
+  return false
+end
+
+---@param hosts table<string, table>  of the inventory, by name
+---@return fun(change: table): string, string?  the heading, and the machine if the target is on one
+return function(hosts)
+  local by_address = {}
+  for _, host in pairs(hosts) do
+    local address = host.address or host.name
+    by_address[address] = text.append(by_address[address] or {}, { host })
+  end
+  return function(change)
+    local place, address = change.place or "", change.address
+    if change.host then return change.host, change.host end
+    if not address or place == "" then return place, place == "this machine" and place or nil end
+    local port = place:gsub(" via .*", ""):match(":(%d+)$")
+    local candidates = by_address[address] or {}
+    if #candidates > 1 or address == "localhost" or text.starts(address, "127.") then
+      candidates = text.map(candidates, function(host) return port and has_port(host, port) and host end)
+    end
+    if #candidates ~= 1 then return place, address end
+    local name = candidates[1].name
+    if text.starts(place, "mysql ") then return ("%s (database, port %s)"):format(name, port), name end
+    return place == address and name or ("%s (%s)"):format(name, place), name
+  end
+end

@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# How `opshost help` finds a page, and the layout of one.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+
+while IFS='|' read -r asked code first; do
+  run help "$asked"
+  exits "$code" "help $asked"
+  holds "it begins with: $first" grep -qF -- "$first" <(cat "$TMPDIR/stdout" "$TMPDIR/stderr" | sed -n 1p)
+done <<'END'
+docker.Container.stop|0|Container:stop(
+ctx:step|0|Context:step(
+machine.chmod|0|local.chmod(
+stop|0|Several functions are called stop:
+local.FileInfo|0|FileInfo: A file
+Exit Codes|0|exit-codes: the meaning
+local.exit|0|Error local.exit
+error zk|0|opshost help error CODE explains
+gid|0|Fields of that name:
+local.raed|1|no help on "local.raed"; did you mean "local.read"?
+error local.exti|1|no error "local.exti"; did you mean "local.exit"?
+END
+
+run help local.stat
+same "the columns of a page" 'Parameters
+  path      string       the file, directory or link
+  options   StatOptions  options
+    follow  boolean      for a link, return the status of its target (default
+                         true)' "$(sed -n '/^Parameters/,/^$/p' "$TMPDIR/stdout")"
+run help sandbox
+holds "a topic gets its list from the program" grep -q '^- .io.popen.: use' "$TMPDIR/stdout"
+finish
