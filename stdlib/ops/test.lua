@@ -2,6 +2,7 @@
 local native = ...
 
 local runner = native.internal("test/runner")
+local script_line = native.internal("test/position")
 local stubs = native.internal("test/site/stubs")
 local values = native.internal("test/values")
 
@@ -39,7 +40,7 @@ local function assertion(spec)
 end
 
 ---@param text string
-local function fail(text) error(native.position() .. ": " .. text, 0) end
+local function fail(text) error(script_line() .. ": " .. text, 0) end
 
 assertion { "equal", params = { { "got", "any", "the value" }, { "expected", "any", "what it should be" } },
   doc = "Fail unless both values are equal, tables by their content",

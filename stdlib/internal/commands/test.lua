@@ -5,6 +5,7 @@ local disk = native.internal("test/disk")
 local functions = native.internal("test/seam/functions")
 local report = native.internal("test/report")
 local runner = native.internal("test/runner")
+local script_line = native.internal("test/position")
 
 local SOME_FAILED = 2
 
@@ -26,7 +27,7 @@ local function without_servers(real, info)
   end
   return function()
     error(("%s: a test file may only read local files, and calls %s; run that code with site:run, or use --real")
-      :format(native.position(), info.qualified), 0)
+      :format(script_line(), info.qualified), 0)
   end
 end
 

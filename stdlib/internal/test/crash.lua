@@ -114,7 +114,7 @@ local function count_unrepeatable(site, allowed)
     local call = change.call
     if change.applied and call.repeatable == false then
       -- Not by its arguments: an edit that appends writes another text the second time.
-      local key = call.part .. "\n" .. call.on .. "\n" .. call.call .. "\n" .. call.at
+      local key = call.part .. "\n" .. call.on .. "\n" .. call.call .. "\n" .. call.at:match("[^/]*$")
       counts[key] = (counts[key] or 0) + 1
       if allowed and counts[key] > (allowed[key] or 1) then
         error(("%s: this change is not repeatable, and was applied twice: %s"):format(replies.place_of(call),

@@ -50,13 +50,16 @@ end
 ---@param site test.Site
 ---@return string
 local function last_changes(site)
-  local lines = {}
+  local lines, line_of = {}, native.internal("test/site/replies").line_of
   for i = math.max(#site.changes - SHOWN_CHANGES + 1, 1), #site.changes do
-    local call = site.changes[i].call
-    lines[#lines + 1] = ("\n  %s: %s"):format(native.internal("test/site/replies").place_of(call),
-      native.internal("test/site/stubs").text_of(call))
+    lines[#lines + 1] = "\n  " .. line_of(site.changes[i].call)
   end
-  return lines[1] and "\nThe last changes:" .. table.concat(lines) or ""
+  if site.unstable_read then
+    return "\nThis read got another answer than in the run. If it decides which steps follow, put it in ctx:fact:\n  "
+      .. line_of(site.unstable_read)
+  end
+  return (lines[1] and "\nThe last changes:" .. table.concat(lines) or "")
+    .. (site.last_read and "\nThe last read:\n  " .. line_of(site.last_read) or "")
 end
 
 ---@param test test.Case

@@ -1,9 +1,10 @@
--- Typical mistakes, planted in the runbooks: their own tests must find each, and name a line of the runbook.
+-- Typical mistakes, planted in the runbooks: their own tests must find each, and name its line. For what is left
+-- out, that is the line of the change that it should have protected.
 local machine = require "local"
 local procedures = require "procedures"
 local t = require "testing"
 
-local function plant(name, runbook, right, wrong, sign)
+local function plant(name, runbook, right, wrong, line)
   t.test(name, function()
     local folder = machine.temp()
     machine.run { "cp", "-r", t.path "../examples/procedures/.", folder }
@@ -12,15 +13,15 @@ local function plant(name, runbook, right, wrong, sign)
       return text:sub(1, first - 1) .. wrong .. text:sub(last + 1)
     end)
     local result = procedures.opshost("test", folder .. "/" .. runbook .. "_test.lua")
-    t.truthy(result.exit_code == 2 and result.stdout:find(runbook .. ".lua:" .. sign .. "%D"), result.stdout)
+    assert(result.exit_code == 2 and result.stdout:find(runbook .. ".lua:" .. line .. "%D"), result.stdout)
   end)
 end
 
 plant("a missing ctx:fact", "rolling_restart",
   'ctx:fact("workers before", function() return host:read_file(conf):match("workers=(%d+)") end)',
   'host:read_file(conf):match("workers=(%d+)")', 27)
-plant("a wrong undo", "mysql_switchover", "undo = function() follow(new, p.old) end",
-  "undo = function() follow(new, p.new) end", 40)
+plant("a wrong undo", "mysql_switchover", "undo = function() old:set_read_only(false) end",
+  "undo = function() old:set_read_only(true) end", 53)
 plant("a restart outside its handler", "deploy_release", 'on:link("/opt/shop/current", directory)',
   'on:link("/opt/shop/current", directory) ctx:step("again", { run = function() service.restart(host, "shop") end })',
     23)
@@ -29,7 +30,7 @@ plant("an append that is not repeatable", "deploy_release",
   'ctx:step("add", { repeatable = true, run = function() host:edit("/etc/default/shop", '
   .. 'function(text) return text .. "RELEASE=" .. p.release .. "\\n" end) end })', 22)
 plant("a guard that is always true", "zookeeper_restart", "own.survives_loss == true", "own.survives_loss ~= nil", 41)
-plant("a health check that is always true", "deploy_release", '":8080/health") end', '":8080/health") or true end', 16)
+plant("a health check that is always true", "deploy_release", '":8080/health") end', '":8080/health") or true end', 17)
 plant("a missing undo", "node_maintenance", "undo = function() node:uncordon() end,", "", 30)
 plant("a missing wait", "mysql_switchover", "new:wait_caught_up(old)", "", 77)
 plant("a misspelt name in an undo", "mysql_switchover", "pair[p.old]:start()", "pair[p.old]:strat()", 71)

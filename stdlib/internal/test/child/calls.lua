@@ -6,6 +6,7 @@ local context = native.internal("test/seam/context")
 local describe = native.internal("test/seam/describe")
 local functions = native.internal("test/seam/functions")
 local link = native.internal("test/child/link")
+local script_line = native.internal("test/position")
 
 --- Without it a loop of calls would never reach its deadline.
 local SHORTEST_CALL = 0.001
@@ -106,7 +107,8 @@ return function(info)
     pass = pass or native.mock_function(info.module, info.qualified, is_free)
     local self, arguments = describe.split(info, ...)
     local call, here = describe.call(info, self, arguments), context.current()
-    call.at, call.own, call.outer = native.position(), here.own, here.outer and here.outer()
+    call.at, call.own, call.outer = script_line(), here.own, here.outer and here.outer()
+    call.guard = call.change and here.guard
     local state, count = prepare(info, self, arguments, call), select("#", ...)
     local given = { ... }
     given[count + 1] = state

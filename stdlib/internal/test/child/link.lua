@@ -3,6 +3,7 @@ local native = ...
 
 local codec = native.internal("test/seam/codec")
 local describe = native.internal("test/seam/describe")
+local script_line = native.internal("test/position")
 
 ---@class test.Link
 ---@field socket integer
@@ -55,7 +56,7 @@ end
 local function partial(form, other)
   return setmetatable(codec.decode(form["$partial"], other), { __index = function(_, name)
     if not form.missing[name] then return nil end
-    link.ask("fail", { text = ("%s reads the field `%s`, which is not in %s"):format(native.position(), name,
+    link.ask("fail", { text = ("%s reads the field `%s`, which is not in %s"):format(script_line(), name,
       form.of) })
   end })
 end

@@ -4,7 +4,8 @@ local native = ...
 ---@class test.Context
 ---@field part string? the path of the step, fact or precondition; else that of the group
 ---@field in_group boolean? `part` is a group, whose code runs again in a resume
----@field in_guard boolean?
+---@field guard string? the file and line of the innermost guard
+---@field in_guard boolean? its condition is being checked
 ---@field own boolean? opshost reads its own files or credentials
 ---@field sensitive boolean? in an `edit` with that option
 ---@field branch string "/3:1/7:2": for each enclosing fan-out its number, and that of the fiber in it
@@ -81,6 +82,8 @@ end)
 context.on_load("procedure/recorded", function(recorded)
   as_part(recorded, "fact")
   as_part(recorded, "require")
+  local guard = recorded.guard
+  recorded.guard = function(...) return context.with({ guard = native.internal("test/position")() }, guard, ...) end
 end)
 context.on_load("edit", function(edit)
   local apply = edit.apply

@@ -75,8 +75,11 @@ local function serve(site, child, outcome)
     local message = codec.read(line)
     site.now = message.now or site.now
     -- A resume loads the procedure by its absolute path. Built-in scripts have none.
-    if message.at and message.at ~= "" and not message.at:find("^scripts/") then
-      message.at = disk.resolve(site.test.folder, message.at)
+    for _, name in ipairs { "at", "guard" } do
+      local at = message[name] or ""
+      if at ~= "" and not at:find("^scripts/") and not at:find("^%.%.%.") then
+        message[name] = disk.resolve(site.test.folder, at)
+      end
     end
     if message.kind == "call" or message.kind == "planned" then
       outcome.calls[#outcome.calls + 1], last = message, message

@@ -20,6 +20,25 @@ function replies.place_of(call)
   return call.at .. (call.in_group and "" or (', step "%s"'):format(call.part))
 end
 
+--- The call in one line, with its place.
+---@param call test.Call
+---@return string
+function replies.line_of(call)
+  return ("%s: %s%s"):format(replies.place_of(call), stubs.text_of(call),
+    call.guard and ", allowed by the guard at " .. call.guard or "")
+end
+
+--- Runs code of the test, whose assertions name only their own line.
+---@param call test.Call
+---@param fn function
+---@param ... any
+---@return any
+local function while_answering(call, fn, ...)
+  local ok, result = pcall(fn, ...)
+  if not ok then error(("%s\nduring %s"):format(tostring(result), replies.line_of(call)), 0) end
+  return result
+end
+
 ---@param site test.Site
 ---@param call test.Call
 ---@return string
@@ -90,7 +109,7 @@ local find
 local function evaluate(site, call, answer, origin, position)
   if type(answer) == "function" then
     local arguments = stubs.arguments(call)
-    answer = answer(unpack(arguments, 1, arguments.n))
+    answer = while_answering(call, answer, unpack(arguments, 1, arguments.n))
   end
   local kind = stubs.kind_of(answer)
   if kind == "hang" then return { hangs = true } end
@@ -121,7 +140,7 @@ find = function(site, call, before)
         local result = find(site, setmetatable(inner, { __index = call })).result or { exit_code = 1 }
         return result["$partial"] or result
       end
-      return evaluate(site, call, model.answer(host, call, run), "the host model")
+      return evaluate(site, call, while_answering(call, model.answer, host, call, run), "the host model")
     end
   end
   reply = site.replay and site.replay:answer(call, site.now)
@@ -146,6 +165,21 @@ function replies.note_change(site, call, applied)
   if site.replay and applied then site.replay:apply(call, site.now) end
 end
 
+--- Notes what may explain a failure: the last read, and one outside of steps whose answer differs in a resume.
+---@param site test.Site
+---@param call test.Call
+---@param reply test.Reply
+local function note_read(site, call, reply)
+  if call.own or call.call:find("%.connect$") then return end
+  site.last_read = call
+  if not call.in_group then return end
+  local key = call.part .. call.at .. call.on .. codec.write(call.args)
+  site.first_replies[key] = site.first_replies[key] or reply
+  if site.resumes and values.difference(site.first_replies[key].result, reply.result) then
+    site.unstable_read = site.unstable_read or call
+  end
+end
+
 ---@param site test.Site
 ---@param call test.Call
 ---@return test.Reply
@@ -155,7 +189,10 @@ function replies.to(site, call)
     if site.plans and not site.replay then return { result = { ["$unknown"] = "result of a planned statement" } } end
   end
   local reply, lost = find(site, call)
-  if not call.change then return reply end
+  if not call.change then
+    note_read(site, call, reply)
+    return reply
+  end
   local applied = is_applied(lost or reply)
   if call.key and applied then site.tracked[call.key] = { reply = lost or reply, now = site.now } end
   replies.note_change(site, call, applied or reply.is_recorded == true)

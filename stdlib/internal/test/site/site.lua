@@ -5,6 +5,7 @@ local codec = native.internal("test/seam/codec")
 local disk = native.internal("test/disk")
 local model = native.internal("test/model/host")
 local process = native.internal("test/site/process")
+local script_line = native.internal("test/position")
 local stubs = native.internal("test/site/stubs")
 local values = native.internal("test/values")
 
@@ -25,6 +26,10 @@ local values = native.internal("test/values")
 ---@field scratch string
 ---@field replay test.Replay?
 ---@field plans boolean?
+---@field resumes boolean?
+---@field first_replies table<string, test.Reply> to the reads outside of steps
+---@field unstable_read test.Call?
+---@field last_read test.Call?
 ---@field failure any
 ---@field perform fun(site: test.Site, words: string[], decides_doubts: boolean): table a crash test has its own
 local Site = {}
@@ -44,7 +49,7 @@ end
 function Site:add_stub(name, how, method, ...)
   local count = math.max(select("#", ...) - 1, 0)
   local stub = { name = name, method = method, arguments = { n = count, ... }, answer = (select(count + 1, ...)),
-    at = native.position(), once = how == "once" }
+    at = script_line(), once = how == "once" }
   table.insert(self.stubs, stub)
   if how ~= "allow" then self.test.expected[stub.at] = stub end
 end
@@ -108,7 +113,7 @@ local function check_ending(command, outcome, wanted)
   local seen = not failure and "succeeded" or ("%s: %s%s [%s]"):format(
     failure.code == "answer.needed" and "asks an operator" or "failed", failure.at and failure.at .. ": " or "",
     failure.message, failure.code)
-  error(("%s: the %s %s%s"):format(native.position(), command,
+  error(("%s: the %s %s%s"):format(script_line(), command,
     wanted and "should fail with " .. wanted .. ", but it " or "",
     seen), 0)
 end
@@ -120,7 +125,8 @@ end
 function Site:execute(command, procedure, options)
   self.scratch, self.plans = self.scratch or disk.scratch(), command == "plan"
   local first = #self.changes + 1
-  if procedure then self.first_change = first end
+  self.resumes = not procedure
+  if procedure then self.first_change, self.first_replies = first, {} end
   for _, host in pairs(self.hosts) do model.check(host) end
   if self.replay then self.replay:begin(command) end
   local outcome = self:perform(self:command_line(command, procedure, options), options.in_doubt == "correct")
