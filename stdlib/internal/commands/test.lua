@@ -67,7 +67,7 @@ end
 
 ---@param options table
 local function prepare(options)
-  if options.point and not options.point:find("^[1-9]%d*$") then
+  if options.point and not tostring(options.point):find("^[1-9]%d*$") then
     refuse("usage.option", '--point takes the number of a crash point, got "' .. options.point .. '"')
   end
   options.point = tonumber(options.point)

@@ -54,12 +54,11 @@ local function last_changes(site)
   for i = math.max(#site.changes - SHOWN_CHANGES + 1, 1), #site.changes do
     lines[#lines + 1] = "\n  " .. line_of(site.changes[i].call)
   end
-  if site.unstable_read then
-    return "\nThis read got another answer than in the run. If it decides which steps follow, put it in ctx:fact:\n  "
-      .. line_of(site.unstable_read)
-  end
+  local read = site.unstable_read or site.last_read
+  local about_read = not site.unstable_read and "The last read"
+    or "This read got another answer than in the run. If it decides which steps follow, put it in ctx:fact"
   return (lines[1] and "\nThe last changes:" .. table.concat(lines) or "")
-    .. (site.last_read and "\nThe last read:\n  " .. line_of(site.last_read) or "")
+    .. (read and ("\n%s:\n  %s"):format(about_read, line_of(read)) or "")
 end
 
 ---@param test test.Case

@@ -23,7 +23,7 @@ for _, kind in ipairs { "env", "file", "input", "command" } do
   built_in["ops.secret." .. kind] = function(source)
     local origin = kind .. " " .. (type(source) == "table" and table.concat(source, " ") or tostring(source))
     local text = kind == "env" and os.getenv(source) or link.setup.secrets[origin]
-    return native.new_secret(text or "secret-" .. native.sha256(origin):sub(1, 8), origin)
+    return native.new_secret(text or ("secret-" .. native.sha256(origin):sub(1, 8)), origin)
   end
 end
 

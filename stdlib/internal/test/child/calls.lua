@@ -108,7 +108,7 @@ return function(info)
     local self, arguments = describe.split(info, ...)
     local call, here = describe.call(info, self, arguments), context.current()
     call.at, call.own, call.outer = script_line(), here.own, here.outer and here.outer()
-    call.guard = call.change and here.guard
+    call.guard, call.in_check = call.change and here.guard, native.is_read_only() or nil
     local state, count = prepare(info, self, arguments, call), select("#", ...)
     local given = { ... }
     given[count + 1] = state

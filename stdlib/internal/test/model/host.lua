@@ -74,7 +74,7 @@ function model.snapshot(host)
     copy[name] = values.copy(host.state[name])
   end
   for name, user in pairs(copy.users) do
-    user.comment, user.home, user.shell = user.comment or "", user.home or "/home/" .. name, user.shell or "/bin/sh"
+    user.comment, user.home, user.shell = user.comment or "", user.home or ("/home/" .. name), user.shell or "/bin/sh"
   end
   return copy
 end

@@ -33,7 +33,7 @@ scripts.read.user = function(script, name, ...)
   local ids = accounts.of_call(host, { as_user = name })
   local uid, gid = accounts.of(host, ids)
   text = text .. ("exists=yes\nuid=%s\ngid=%s\ngroup=%s\ncomment=%s\nhome=%s\nshell=%s\n"):format(uid, gid, ids.group,
-    user.comment or "", user.home or "/home/" .. name, user.shell or "/bin/sh")
+    user.comment or "", user.home or ("/home/" .. name), user.shell or "/bin/sh")
   for _, group in ipairs { ... } do
     text = text .. ("member of %s=%s\n"):format(group, memberships(user)[group] and "yes" or "no")
   end
@@ -57,7 +57,7 @@ scripts.run.user = function(script, name, create, ...)
   user.groups = next(groups) and values.sorted_keys(groups) or nil
   if not state.users[name] then
     if not user.group then state.groups[name] = state.groups[name] or {} end
-    local home = user.home or "/home/" .. name
+    local home = user.home or ("/home/" .. name)
     if create:find("=%-m") and not host.tree:node(home) then
       host.tree:set(home, { type = "directory", owner = name, group = user.group or name })
     end

@@ -131,7 +131,7 @@ function Scrubber:find(text)
   end
   for _, pattern in ipairs(self.patterns) do
     local first, last, capture = text:find(pattern)
-    while first do
+    while first and last do
       local inner = type(capture) == "string" and text:find(capture, first, true)
       places[#places + 1] = inner and { inner, inner + #capture } or { first, last + 1 }
       if pattern:find("^%^") or last >= #text then break end

@@ -90,7 +90,7 @@ local NUMBERS = { inf = math.huge, ["-inf"] = -math.huge }
 function codec.decode(form, other)
   if type(form) ~= "table" then return form end
   if form["$nil"] then return nil end
-  if form["$number"] then return NUMBERS[form["$number"]] or 0 / 0 end
+  if form["$number"] then return NUMBERS[form["$number"]] or (0 / 0) end
   if form["$rows"] then return as_rows(codec.decode(form["$rows"], other), codec.decode(form.about, other)) end
   if form["$handle"] or form["$secret"] or form["$function"] or form["$stream"] or form["$unknown"]
     or form["$partial"] then

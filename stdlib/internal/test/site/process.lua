@@ -127,7 +127,7 @@ function process.run(site, words, decides_doubts)
     outcome.error = nil
   elseif not outcome.error then
     outcome.error = { code = errors:match("%[([%l%d_]+%.[%l_]+)%]") or "exit", message = errors:match("^.*%S")
-      or "exit code " .. outcome.exit_code }
+      or ("exit code " .. outcome.exit_code) }
   end
   return outcome
 end

@@ -172,8 +172,8 @@ end
 local function note_read(site, call, reply)
   if call.own or call.call:find("%.connect$") then return end
   site.last_read = call
-  if not call.in_group then return end
-  local key = call.part .. call.at .. call.on .. codec.write(call.args)
+  if not call.in_group or call.in_check then return end
+  local key = call.part .. call.at .. call.on .. call.call .. codec.write(call.args)
   site.first_replies[key] = site.first_replies[key] or reply
   if site.resumes and values.difference(site.first_replies[key].result, reply.result) then
     site.unstable_read = site.unstable_read or call

@@ -15,7 +15,7 @@ local values = native.internal("test/values")
 
 local stubs = {}
 
-local Marker = { __tostring = function(marker) return marker.text or "t." .. marker.kind end }
+local Marker = { __tostring = function(marker) return marker.text or ("t." .. marker.kind) end }
 
 --- A wildcard or a special answer: t.any, t.like, t.after, t.hang, t.error.
 ---@param fields table with `kind`
