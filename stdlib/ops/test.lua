@@ -63,6 +63,7 @@ assertion { "raises", returns = "any", returns_doc = "the error",
     { "fn", "function", "called without arguments" } },
   doc = "Fail unless a function raises this error",
   run = function(code, message, fn)
+    if type(message) == "function" then message, fn = nil, message end
     local ok, failure = pcall(fn)
     if ok then fail("expected the error " .. code .. ", but nothing was raised") end
     if type(failure) ~= "table" or failure.code ~= code then
@@ -79,6 +80,7 @@ module.exports.any, module.exports.hang = stubs.marker { kind = "any" }, stubs.m
 module.fn { "like", params = { { "pattern", "string", "a Lua pattern" } }, returns = "any",
   doc = "Match a text in a stub by a pattern; the words of a command are joined by spaces",
   run = function(pattern)
+    if not values.is_pattern(pattern) then fail(("t.like: %q is not a Lua pattern"):format(pattern)) end
     return stubs.marker { kind = "like", pattern = pattern, text = "t.like " .. values.literal(pattern) }
   end }
 

@@ -14,6 +14,7 @@ local values = native.internal("test/values")
 ---@field expected table<string, test.Stub> by the place in the test
 ---@field used table<string, true>
 ---@field inferred table<string, true>
+---@field hidden table<string, true> calls whose arguments a replay cannot compare
 ---@field notes string[] shown after the name
 ---@field details string[] for --verbose
 ---@field has_baseline boolean?
@@ -91,14 +92,22 @@ function runner.run(test)
     failure = attempt(native.internal("test/site/site").new(test))
   end
   failure = failure or not test.options.point and unused_stubs(test)
-  test.failure, test.seconds = failure and disk.relative(failure) or nil, native.now() - began
+  test.failure, test.seconds = failure and failure:gsub("/[^\n:\"]*%.lua:%d", disk.relative) or nil,
+    native.now() - began
   local inferred = values.sorted_keys(test.inferred)
   if test.recorded then table.insert(test.notes, "recorded " .. test.recorded) end
   if inferred[1] then
     table.insert(test.notes, #inferred .. (inferred[2] and " answers" or " answer") .. " inferred")
   end
-  for _, text in ipairs(test.options.verbose and inferred or {}) do
-    table.insert(test.details, "inferred: " .. text .. "\n")
+  local hidden = values.sorted_keys(test.hidden)
+  if hidden[1] then
+    table.insert(test.notes,
+      "secret arguments of " .. #hidden .. (hidden[2] and " calls" or " call") .. " not compared")
+  end
+  for i, texts in ipairs(test.options.verbose and { inferred, hidden } or {}) do
+    for _, text in ipairs(texts) do
+      table.insert(test.details, (i == 1 and "inferred: " or "not compared: ") .. text .. "\n")
+    end
   end
 end
 
@@ -120,7 +129,7 @@ function runner.load(file, options)
   if failure then tests = { { name = "loading the file", failure = failure, seconds = 0 } } end
   for _, test in ipairs(tests) do
     test.file, test.folder, test.options = disk.relative(file), runner.folder, options
-    test.expected, test.used, test.inferred, test.notes, test.details = {}, {}, {}, {}, {}
+    test.expected, test.used, test.inferred, test.hidden, test.notes, test.details = {}, {}, {}, {}, {}, {}
   end
   return tests
 end

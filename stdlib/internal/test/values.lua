@@ -85,4 +85,12 @@ end
 ---@return string pattern that matches this text
 function values.as_pattern(text) return (text:gsub("%p", "%%%0"):gsub("%z", "%%z")) end
 
+--- Lua itself finds a mistake in a pattern only when a text matches up to it.
+---@param pattern string
+---@return boolean
+function values.is_pattern(pattern)
+  local bare = pattern:gsub("%%%%", "x"):gsub("%%b..", "b"):gsub("%%.", "x"):gsub("%[%^?.[^%]]*%]", "x")
+  return not bare:find("[%[%%]") and not bare:gsub("%b()", ""):find("[()]")
+end
+
 return values

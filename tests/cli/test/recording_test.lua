@@ -78,6 +78,13 @@ licence Secret13
 again Secret01, in base64 U2VjcmV0MDE= and unlabelled Secret14
 <name>fs.secret</name><value>Secret16</value>
 mysql -uroot -pSecret17 shop
+pass = correct Secret20 battery
+PASSWORD=Secret21; export PASSWORD; echo Secret21
+masterauth Secret22 # a comment
+machine db login app password Secret23
+secret: |
+  Secret24
+  Secret25
 PasswordAuthentication no
 workers = 4
 ]])
@@ -94,6 +101,19 @@ workers = 4
   t.equal({ machine.stat(file).mode, text:match("Secret%d+") or text:match("U2VjcmV0") }, { "0600" })
   site:replay(file)
   t.equal({ site:run(procedure).value, site:differences() }, { "PasswordAuthentication no\nworkers = 4\n", {} })
+end)
+
+t.test("a placeholder or a time does not hide an edit beside it", function(site)
+  local BODY = [[ctx:step("x", { run = function()
+    require("local").run { "true", "--password=Tiger99x", "2020-01-01T00:00:00Z", tostring(os.time() - 3600) } end })]]
+  local file, procedure = record("plan", BODY)
+  site:replay(file)
+  site:plan(procedure)
+  t.equal(site:differences(), {})
+  for old, new in pairs { ['99x"'] = '99x", "--drop-all"', ["2020"] = "2035", ["%- 3600"] = "+ 3600" } do
+    site:plan(write((BODY:gsub(old, new))))
+    t.equal(#site:differences(), 2)
+  end
 end)
 
 t.test("a damaged or newer recording is refused, and one from another editor is read", function(site)
@@ -118,7 +138,7 @@ end)
 t.test("wrong options are refused before the run, and a failure of the recorder does not fail it", function()
   local procedure = write(steps "never")
   for _, words in ipairs { { "--record", "no/such.rec" }, { "--record=x.rec", "--record-hide=a[" },
-    { "--record-hide", "a" } } do
+    { "--record-hide", "a" }, { "--record", procedure } } do
     t.equal({ procedures.opshost("run", words[1], words[2], procedure).exit_code, machine.exists "never" }, { 1 })
   end
   local result = procedures.opshost("run", "--memory=32MiB", "--record=big.rec",

@@ -30,6 +30,9 @@ t.test("mistakes in a test are named", function()
   end
   t.equal(failure("", 'site:at("http"):on("get", {}) site:run(P)'),
     'inner_test.lua:2: no call has used this stub; write `allow` if that is right:\n  site:at("http"):on("get", ...)')
+  t.equal(failure('print(ctx:fact("f", function() return require("http").get "http://web1/" end).body)',
+    'site:at("http"):on("get", { status = 200 }) site:run(P)'):match("reads the field `body`"),
+      "reads the field `body`")
   t.equal(failure("", 'site:run(P, { fails = "ssh.exit" })'),
     "inner_test.lua:2: the run should fail with ssh.exit, but it succeeded")
   t.equal(failure("", 'site:host("web1").file = {} site:run(P)'),
@@ -43,6 +46,8 @@ t.test("the gate and the checks of arguments are real", function(site)
   site:run(write 'local how = { timout = 1 } host:read({ "ls" }, how)', { fails = "usage.argument" })
   site:run(write 'host:close() host:read { "ls" }', { fails = "closed" })
   site:run(write 'require("z" .. "k").connect { hosts = "zk1" }', { fails = "gate.undeclared" })
+  site:run(write 'require("mysql").connect {}:query "/* ? */ delete from t"', { fails = "mysql.not_a_query" })
+  site:run(write [[require("mysql").connect {}:query("SELECT ?, '?'", { 1, 2 })]], { fails = "usage.argument" })
 end)
 
 t.test("time is virtual, also for dates, parallel calls and timeouts", function(site)
@@ -92,6 +97,29 @@ t.crash_test("a resume waits for a tracked command that still runs", function(si
   site:run(append)
   site:resume()
   t.equal(count, 1)
+end)
+
+local job = write [[
+  ctx:step("index", { run = function() host:start_job("index", { "reindex" }):wait_exited() end })
+  ctx:step("stop", { run = function() require("docker").connect("unix:///d"):container("web"):stop() end })]]
+t.crash_test("a resume finds its job again, and a stop needs only its own stub", function(site)
+  site:at("host web1"):once("start_job", site:at "job index")
+  site:at("job index"):on("wait_exited", {})
+  site:at("engine unix:///d"):on("container", site:at "container web")
+  site:at("container web"):on("stop", {})
+  site:run(job)
+  site:resume()
+end)
+
+t.test("a package and its service are installed, survive a reboot only if enabled, and are rolled back", function(site)
+  local host = site:host "web1"
+  host.services.old = "running"
+  host.on_package = function(name, installed) host.services[name] = installed and "stopped" or nil end
+  site:run(write [[local on = require("ops.ensure").on(ctx, host)
+    on:package "nginx" on:service("nginx.service", { enabled = true }) on:rebooted()]])
+  t.equal(host.services, { nginx = "running", old = "stopped" })
+  site:rollback()
+  t.equal({ host.packages, host.enabled }, { {}, {} })
 end)
 
 t.test("a crash point fails if it needs an operator or repeats a change, and can run alone", function()

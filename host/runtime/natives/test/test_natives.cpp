@@ -5,6 +5,7 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <fstream>
 
 #include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/os/write_all.hpp"
@@ -64,8 +65,13 @@ void write_private_file(const std::string& path, const std::string& text) {
     throw Error("script.not_writable", "cannot write " + path + ": " + errno_text(failure));
 }
 
-void check_writable(const std::string& path) {
+void check_recording_path(const std::string& path) {
   std::error_code ignored;
+  std::string header;
+  if (std::filesystem::is_regular_file(path, ignored) && std::getline(std::ifstream(path), header) &&
+      header.find(R"("format":"opshost recording")") == std::string::npos) {
+    throw Error("script.exists", path + " exists and is not a recording; give --record another file");
+  }
   const bool is_folder = std::filesystem::is_directory(path, ignored);
   const auto folder = std::filesystem::absolute(path, ignored).parent_path();
   if (!is_folder && ::access(folder.c_str(), W_OK) == 0) return;
@@ -101,7 +107,8 @@ int add_test_natives(lua_State* state) {
     natives.observe("ask_test", ask_test, {{"socket"}, {"line"}}, "Send a line to the test, and return its reply");
     natives.observe("journal_length", journal_length, {}, "The number of the run's last record");
     natives.observe("write_private_file", write_private_file, {{"path"}, {"text"}}, "Replace a file, with mode 0600");
-    natives.observe("check_writable", check_writable, {{"path"}}, "Raise if that function could not create the file");
+    natives.observe("check_recording_path", check_recording_path, {{"path"}},
+                    "Raise if no recording can be written there");
     natives.observe("count_lines", count_lines, {{"any"}}, "Begin to count how often each line of a script runs");
     natives.observe("take_line_counts", take_line_counts, {}, "The counts by chunk name; they begin again at 0");
     declare_child_natives(natives);

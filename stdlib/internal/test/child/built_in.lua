@@ -15,7 +15,7 @@ k8s.use_certificate k8s.known
 end
 built_in["ssh.missed_leftovers"] = function() return {} end
 built_in["zk.lock_owner"] = function() return "opshost test" end
-built_in["Database:client_options"] = function() return native.hidden_text("[client]\n", "a test") end
+built_in["Database:client_options"] = function() return "[client]\n" end
 -- A lock is never lost. A timer here would let the virtual clock jump to it.
 built_in["zk.lock_news"] = function() native.wait_latch(native.latch(), "news of a lock") end
 

@@ -96,6 +96,15 @@ local function forget(state, ...)
   return ...
 end
 
+--- `stop` and `restart` inspect a container for its stop timeout, which a test need not know of.
+---@return boolean
+local function is_for_grace()
+  for level = 3, 5 do
+    if (native.get_info(level, "S") or {}).source == "=[opshost] docker" then return true end
+  end
+  return false
+end
+
 --- Returns the mocked function of a declaration.
 ---@param info table
 ---@return function
@@ -107,8 +116,10 @@ return function(info)
     pass = pass or native.mock_function(info.module, info.qualified, is_free)
     local self, arguments = describe.split(info, ...)
     local call, here = describe.call(info, self, arguments), context.current()
-    call.at, call.own, call.outer = script_line(), here.own, here.outer and here.outer()
+    call.at = script_line():match(".+") or here.at or "opshost"
+    call.own, call.outer = here.own, here.outer and here.outer()
     call.guard, call.in_check = call.change and here.guard, native.is_read_only() or nil
+    call.for_grace = info.qualified == "Container:inspect" and is_for_grace() or nil
     local state, count = prepare(info, self, arguments, call), select("#", ...)
     local given = { ... }
     given[count + 1] = state

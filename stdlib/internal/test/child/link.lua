@@ -54,11 +54,23 @@ end
 ---@param other function
 ---@return table
 local function partial(form, other)
-  return setmetatable(codec.decode(form["$partial"], other), { __index = function(_, name)
+  return setmetatable(codec.decode(form["$partial"], other), { is_partial = true, __index = function(_, name)
     if not form.missing[name] then return nil end
     link.ask("fail", { text = ("%s reads the field `%s`, which is not in %s"):format(script_line(), name,
       form.of) })
   end })
+end
+
+--- Makes the journal's copy of a value as strict about omitted fields as the value is.
+---@param value any
+---@param copy any
+---@return any copy
+function link.keep_partial(value, copy)
+  if type(value) ~= "table" or type(copy) ~= "table" then return copy end
+  for key, item in next, copy do link.keep_partial(rawget(value, key), item) end
+  local metatable = native.get_metatable(value)
+  if metatable and metatable.is_partial then native.set_metatable(copy, metatable) end
+  return copy
 end
 
 --- The second argument of codec.decode, for the reply to one call.

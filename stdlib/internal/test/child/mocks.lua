@@ -95,7 +95,10 @@ return function(socket)
   link.setup = codec.read(native.ask_test(socket, '{"kind":"hello"}'))
   use_virtual_time(link.setup)
   native.seam = replace
-  local hold = native.hold
+  local hold, record_value = native.hold, native.record_value
+  native.record_value = function(kind, fields, value, ...)
+    return link.keep_partial(value, record_value(kind, fields, value, ...))
+  end
   native.hold = function() return hold() end
   context.on_load("declare", mock_lua_functions)
   context.on_load("procedure/main", report_ending)

@@ -8,9 +8,18 @@ local values = native.internal("test/values")
 
 local calls = {}
 
----@param code string without the module
+---@param code string without the module, or "usage.argument"
 ---@param message string
 local function refuse(code, message) error({ refusal = code, message = message }, 0) end
+
+---@param mode string?
+---@return string?
+local function checked_mode(mode)
+  if mode and not mode:find("^0?[0-7]?[0-7][0-7][0-7]$") then
+    refuse("usage.argument", 'the mode must be octal, such as "0644"')
+  end
+  return mode
+end
 
 ---@param host test.Host
 ---@param path string
@@ -19,6 +28,8 @@ local function refuse(code, message) error({ refusal = code, message = message }
 ---@return test.Node
 ---@return string resolved
 local function existing(host, path, kind, follow)
+  local above = path:match("^(.+)/%.%./")
+  if above then existing(host, above, "directory") end
   local resolved = host.tree:resolve(path, follow ~= false)
   local node = host.tree:node(resolved) or refuse("not_found", path .. " does not exist")
   ---@cast node test.Node
@@ -34,7 +45,7 @@ local function info_of(host, node, path)
   local uid, gid = accounts.of(host, node)
   return { name = path:match("([^/]*)/*$"), path = path, type = node.type, mode = node.mode, target = node.target,
     size = node.type ~= "directory" and #(node.content or node.target) or nil, owner = node.owner, group = node.group,
-    uid = tonumber(uid), gid = tonumber(gid) }
+    uid = tonumber(uid), gid = tonumber(gid), modified = node.modified }
 end
 
 ---@param host test.Host
@@ -44,14 +55,17 @@ end
 local function create(host, path, new, options)
   local resolved = host.tree:resolve(path, true)
   local old = host.tree:node(resolved) and existing(host, path, new.type) or accounts.of_call(host, options)
-  if not options.parents then existing(host, Tree.parent(resolved) .. "/", "directory") end
+  if new.type == "file" and path:find("/$") then refuse("usage.argument", path .. " does not name a file") end
+  local parent = Tree.parent(resolved)
+  while options.parents and not host.tree:node(parent) do parent = Tree.parent(parent) end
+  existing(host, parent .. "/", "directory")
   for field, kind in pairs { owner = "users", group = "groups" } do
     local name = options[field]
     local id = name and (accounts.id(host, kind, name)
       or refuse("user_unknown", ("there is no %s %s"):format(field, name)))
     new[field] = id and accounts.name(host, kind, id) or old[field]
   end
-  new.mode = options.mode or old.mode
+  new.mode = checked_mode(options.mode) or old.mode
   host.tree:set(resolved, new)
 end
 
@@ -76,7 +90,7 @@ end
 
 calls.chmod = function(host, path, mode)
   local node, resolved = existing(host, path)
-  node.mode = mode
+  node.mode = checked_mode(mode)
   host.tree:set(resolved, node)
 end
 

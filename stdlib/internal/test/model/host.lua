@@ -26,6 +26,8 @@ local model = {}
 local TABLES = { files = "string", links = "string", directories = "boolean", attributes = "table", services = "string",
   enabled = "boolean", restarts = "number", users = "table", groups = "table", packages = "boolean", sysctl = "string" }
 local OTHERS = { reboots = "number", on_service = "function", on_package = "function", on_reboot = "function" }
+local FIELDS = { attributes = "mode, owner, group, modified", users = "uid, group, groups, comment, home, shell",
+  groups = "gid" }
 local UNITS = { running = "active\nSubState=running", stopped = "inactive\nSubState=dead",
   failed = "failed\nSubState=failed", changing = "activating\nSubState=start" }
 local VERBS = { start = "running", stop = "stopped", restart = "running", reload = "running" }
@@ -57,6 +59,15 @@ function model.check(host)
       if type(key) ~= "string" or type(item) ~= TABLES[name] or name == "services" and not UNITS[item] then
         refuse(("%s[%s] is %s; expected a name with %s"):format(name, values.literal(key), native.describe(item),
           name == "services" and '"running", "stopped", "failed" or "changing"' or "a " .. TABLES[name]))
+      end
+    end
+  end
+  for name, known in pairs(FIELDS) do
+    for key, item in pairs(host.state[name]) do
+      for field in pairs(item) do
+        if not (" " .. known .. ","):find(" " .. field .. ",", 1, true) then
+          refuse(("%s[%q] has the field %q; there are %s"):format(name, key, field, known))
+        end
       end
     end
   end
@@ -160,12 +171,14 @@ function model.answer(host, call, run)
     if script then
       return { stdout = script({ host = host, options = arguments[2] or {}, run = run }, unpack(arguments[1], first)) }
     end
+    if arguments[1] == "" then error({ refusal = "usage.argument", message = "the path is empty" }, 0) end
     return declared_fields(file_calls[method](host, unpack(arguments, 1, arguments.n)),
       declared_in(call.module)[call.call].result)
   end)
   if ok or type(result) == "table" and rawget(result, "exit_code") then return result end
   if type(result) ~= "table" or not rawget(result, "refusal") then error(result, 0) end
-  return stubs.marker { kind = "error", code = call.module .. "." .. result.refusal, message = result.message }
+  local code = result.refusal:find("%.") and result.refusal or (call.module .. "." .. result.refusal)
+  return stubs.marker { kind = "error", code = code, message = result.message }
 end
 
 return model

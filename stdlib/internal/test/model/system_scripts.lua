@@ -104,8 +104,17 @@ end
 -- The model knows a package's service only if both have the same name.
 scripts.read.services = function(_, ...) return table.concat({ ... }, "\n") end
 
-scripts.read.service = function(script, name) return script.host.state.enabled[name] and "enabled\n" or "disabled\n" end
-scripts.run.service = function(script, name, verb) script.host.state.enabled[name] = verb == "enable" or nil end
+---@param script test.Script
+---@param name string
+---@return string
+local function unit(script, name) return script.host.state.services[name] and name or (name:gsub("%.service$", "")) end
+
+scripts.read.service = function(script, name)
+  return script.host.state.enabled[unit(script, name)] and "enabled\n" or "disabled\n"
+end
+scripts.run.service = function(script, name, verb)
+  script.host.state.enabled[unit(script, name)] = verb == "enable" or nil
+end
 
 ---@param path string
 ---@return string
@@ -125,6 +134,7 @@ scripts.run.reboot = function(script)
   local state = script.host.state
   if script.options.stdin ~= ("boot-%d\n"):format(state.reboots) then return end
   state.reboots = state.reboots + 1
+  for name in pairs(state.services) do state.services[name] = state.enabled[name] and "running" or "stopped" end
   if state.on_reboot then state.on_reboot() end
 end
 

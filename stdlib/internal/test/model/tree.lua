@@ -11,6 +11,7 @@ local values = native.internal("test/values")
 ---@field mode string "0644"
 ---@field owner string
 ---@field group string
+---@field modified number?
 
 ---@class test.Tree
 ---@field state table
@@ -75,7 +76,8 @@ function Tree:node(path)
   if not kind then return nil end
   local given = state.attributes[key] or {}
   return { type = kind, content = state.files[key], target = state.links[key], owner = given.owner or "root",
-    group = given.group or "root", mode = ("%04d"):format(tonumber(given.mode or MODES[kind])) }
+    group = given.group or "root", mode = ("%04d"):format(tonumber(given.mode or MODES[kind])),
+    modified = given.modified }
 end
 
 --- The absolute path without links. The last part is resolved only with `follow`.
@@ -124,8 +126,9 @@ function Tree:set(path, node)
   if not node.type then return end
   self:imply(Tree.parent(path))
   local attributes = { mode = ("%04d"):format(tonumber(node.mode or MODES[node.type])), owner = node.owner or "root",
-    group = node.group or "root" }
-  if attributes.mode ~= MODES[node.type] or attributes.owner ~= "root" or attributes.group ~= "root" then
+    group = node.group or "root", modified = node.modified }
+  if node.modified or attributes.mode ~= MODES[node.type] or attributes.owner ~= "root"
+    or attributes.group ~= "root" then
     state.attributes[key] = attributes
   end
 end

@@ -36,15 +36,19 @@ function keys.arguments(call)
   local arguments = without_secrets(call.args)
   for i, form in ipairs(arguments) do
     local param = info.params[i] or { type = {} }
-    if (param.type.element or param.type).kind == "record" and type(form) == "table" and form[1] == nil then
+    local is_options = (param.type.element or param.type).kind == "record" and type(form) == "table" and form[1] == nil
+    if is_options then
       for name in next, form do
         if IGNORED[name] or call.call:find("%.connect$") and not SERVER[name] then form[name] = nil end
       end
       if next(form) == nil then arguments[i] = { ["$nil"] = true } end
     end
-    local is_private = call.sensitive and param.name ~= "path" and not call.call:find("%.connect$")
+    local is_about_file = param.name == "path" or is_options and info.params[1].name == "path" and call.module ~= "k8s"
+    local is_private = call.sensitive and not is_about_file and not call.call:find("%.connect$")
     if is_private or call.call == "zk.lock_enter" and param.name == "owner" then
-      arguments[i] = { ["$secret"] = true }
+      -- Like a journal, it keeps the name of a program.
+      arguments[i] = { ["$secret"] = true,
+        program = param.name == "command" and type(form) == "table" and form[1] or nil }
     end
   end
   while type(arguments[#arguments]) == "table" and arguments[#arguments]["$nil"] do arguments[#arguments] = nil end
@@ -52,19 +56,50 @@ function keys.arguments(call)
 end
 
 local DAY = 86400
+--- In seconds: how far the clock of a replay may be from that of its recording.
+local DRIFT = 600
 
+--- Times near the recording's are taken out of the key, and returned in seconds.
 ---@param call test.Call
 ---@param arguments any[] from keys.arguments
 ---@param epoch number when the recording began
----@return string
+---@return string key
+---@return number[] times
 function keys.of(call, arguments, epoch)
-  return ((call.on .. "\n" .. call.call .. "\n" .. codec.write(arguments))
+  local times = {}
+  local take = function(seconds)
+    if math.abs(seconds - epoch) >= DAY then return nil end
+    times[#times + 1] = seconds
+    return "<time>"
+  end
+  local key = (call.on .. "\n" .. call.call .. "\n" .. codec.write(arguments))
     :gsub("%f[%d]%d%d%d%d%d%d%d%d%-%d%d%d%d%d%d%-%d%d%d", "<run>")
-    :gsub("%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:[%d.]+Z", "<time>")
-    :gsub("%f[%d]%d%d%d%d%d%d%d%d%d%d%f[%D]%.?%d*", function(number)
-      return math.abs(tonumber(number) - epoch) < DAY and "<time>" or nil
+    :gsub("(%d%d%d%d%-%d%d%-%d%d)T(%d%d):(%d%d):[%d.]+Z", function(date, hour, minute)
+      for midnight = epoch - epoch % DAY - DAY, epoch + DAY, DAY do
+        if os.date("!%Y-%m-%d", midnight) == date then return take(midnight + hour * 3600 + minute * 60) end
+      end
     end)
-    :gsub("( change )%d+>", "%1>"))
+    :gsub("%f[%d](%d%d%d%d%d%d%d%d%d%d)%f[%D]%.?%d*", function(number) return take(tonumber(number)) end)
+    :gsub("( change )%d+>", "%1>")
+  return key, times
+end
+
+---@param times number[]
+---@param others number[]
+---@return boolean
+function keys.are_near(times, others)
+  for i, time in ipairs(times) do
+    if math.abs(time - (others[i] or 0)) > DRIFT then return false end
+  end
+  return true
+end
+
+--- A pattern in which a placeholder stands for one word; as the whole value of a line, also for several.
+---@param key string
+---@return string
+function keys.pattern(key)
+  return "^" .. native.internal("test/values").as_pattern(key):gsub("([=:] ?)hidden%d%d+(%%\\n)", '%1[^"\\]+%2')
+    :gsub("hidden%d%d+", '[^%%s"\\]+') .. "$"
 end
 
 return keys

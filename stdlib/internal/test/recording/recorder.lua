@@ -165,8 +165,11 @@ local function recorded(real, info)
   if info.module == "ops.secret" then
     return function(source, ...)
       local secret = real(source, ...)
-      header.secrets[info.name .. " " .. tostring(source)] = native.reveal(secret)
-        and scrubber:add(native.reveal(secret))
+      local text, origin = native.reveal(secret), info.name .. " " .. tostring(source)
+      if text and #text < 6 and not header.secrets[origin] then
+        native.warn(("the secret from %s has fewer than 6 bytes, so the recording hides it only behind a label"):format(origin))
+      end
+      header.secrets[origin] = text and scrubber:add(text)
       return secret
     end
   end
@@ -234,10 +237,11 @@ end
 ---@param version string
 return function(path, patterns, version)
   for _, pattern in ipairs(patterns) do
-    local problem = native.internal("test/recording/pattern_problem")(pattern)
-    if problem then error(native.new_error("usage.option", "--record-hide: " .. problem), 0) end
+    local problem = not native.internal("test/values").is_pattern(pattern) and "is not a Lua pattern"
+      or (""):find(pattern) and "matches the empty text"
+    if problem then error(native.new_error("usage.option", ("--record-hide: %q %s"):format(pattern, problem)), 0) end
   end
-  native.check_writable(path)
+  native.check_recording_path(path)
   header.opshost, header.began, scrubber = version, os.date("!%Y-%m-%dT%H:%M:%SZ", header.epoch), Scrubber.new(patterns)
   watch_run()
   native.seam = recorded

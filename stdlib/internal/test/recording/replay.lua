@@ -4,6 +4,7 @@ local native = ...
 
 local disk = native.internal("test/disk")
 local file = native.internal("test/recording/file")
+local functions = native.internal("test/seam/functions")
 local keys = native.internal("test/recording/keys")
 local stubs = native.internal("test/site/stubs")
 local values = native.internal("test/values")
@@ -20,6 +21,7 @@ local values = native.internal("test/values")
 ---@field latest integer none after this one is
 ---@field parts table<string, { changes: integer, ahead: number? }>
 ---@field served table<table, true>
+---@field has_local_changes boolean? without one, the files of this machine stay as they are
 ---@field changed_at number
 ---@field unchanged test.Stub[]
 ---@field command string
@@ -37,10 +39,10 @@ local function load(path)
   local header, calls = file.parse(path, disk.read(path))
   local recording, in_part = { header = header, changes = {}, by_key = {}, masked = {} }, {}
   for i, entry in ipairs(calls) do
-    local key = keys.of(entry, entry.args, header.epoch)
+    local key, times = keys.of(entry, entry.args, header.epoch)
+    entry.times = times
     if not recording.by_key[key] and key:find("hidden%d%d") then
-      table.insert(recording.masked,
-        { key = key, pattern = "^" .. values.as_pattern(key):gsub("hidden%d%d+", ".-") .. "$" })
+      table.insert(recording.masked, { key = key, pattern = keys.pattern(key) })
     end
     recording.by_key[key] = recording.by_key[key] or {}
     table.insert(recording.by_key[key], entry)
@@ -56,6 +58,7 @@ local function load(path)
     end
     if entry.change then
       table.insert(recording.changes, entry)
+      recording.has_local_changes = recording.has_local_changes or entry.on == "local"
       entry.number, in_part[entry.part] = #recording.changes, entry.in_part + 1
     end
   end
@@ -86,12 +89,15 @@ end
 ---@param call test.Call
 ---@return table[]
 function Replay:entries(call)
-  call.replay_key = call.replay_key or keys.of(call, keys.arguments(call), self.header.epoch)
+  if not call.replay_key then call.replay_key, call.times = keys.of(call, keys.arguments(call), self.header.epoch) end
   local key = call.replay_key
   for _, masked in ipairs(self.by_key[key] and {} or self.masked) do
     if not self.by_key[key] and key:find(masked.pattern) then self.by_key[key] = self.by_key[masked.key] end
   end
-  return self.by_key[key] or {}
+  if not call.times[1] then return self.by_key[key] or {} end
+  return require("ops.list").filter(self.by_key[key] or {}, function(entry)
+    return keys.are_near(entry.times, call.times)
+  end)
 end
 
 ---@param call test.Call
@@ -115,6 +121,15 @@ function Replay:find_change(call)
   return again or elsewhere or nil
 end
 
+--- Counts a call whose arguments the recording has only in part. A ready step has the checksum of its stdin.
+---@param call test.Call
+function Replay:note_hidden(call)
+  local key = call.replay_key
+  if key:find('"$secret"', 1, true) and (call.sensitive or not key:find('"ops.ensure"', 1, true)) then
+    self.test.hidden[call.part .. ": " .. call.call] = true
+  end
+end
+
 --- Notes a change, also one that a stub has answered.
 ---@param call test.Call
 ---@param now number
@@ -126,6 +141,8 @@ function Replay:apply(call, now)
     table.insert(self.sent, { call = call, entry = is_new and entry or nil })
   end
   self.has_strayed = self.has_strayed or not entry and self.command ~= "plan"
+  self.has_local_changes = self.has_local_changes or call.on == "local"
+  if entry then self:note_hidden(call) end
   if not entry or not is_new then return end
   self.applied[entry] = true
   if self.command == "plan" then return end
@@ -203,7 +220,9 @@ function Replay:find_read(call, now)
   end)
   local found = (is_repeated or self.starts_later or not own[1]) and self:find_by_state(entries, now)
     or own[1] and not self.starts_later and self:next_in_part(own, part, now)
-  if found or not stubs.find(self.unchanged, call) then return found or nil end
+  local is_unchanged = functions.FILE_READS[call.call] and not self.has_local_changes
+    or stubs.find(self.unchanged, call)
+  if found or not is_unchanged then return found or nil end
   for _, entry in ipairs(those(entries, function() return true end)) do
     if not found or entry.state <= self.latest then found = entry end
   end
@@ -228,8 +247,22 @@ function Replay:answer(call, now)
     end
   end
   if not entry or entry.withheld then return nil end
+  if call.sensitive then self:note_hidden(call) end
   return { result = entry.result, error = entry.error, took = entry.took, hangs = entry.hangs, self = entry.self,
     callbacks = entry.callbacks, is_recorded = true }
+end
+
+--- How a change differs from the one that its step has recorded.
+---@param call test.Call
+---@return string
+function Replay:nearest_change(call)
+  for _, entry in ipairs(self.changes) do
+    if entry.part == call.part and entry.call == call.call and entry.on == call.on and not self.applied[entry] then
+      local path, now, before = values.difference(keys.arguments(call), entry.args)
+      return (" Its argument %s was %s, and is now %s."):format(path, native.describe(before), native.describe(now))
+    end
+  end
+  return ""
 end
 
 --- Why the recording has no answer.
@@ -238,7 +271,10 @@ end
 function Replay:hint(call)
   local entry = self:entries(call)[1]
   if call.change and self.header.mode == "plan" then return "\nThe recording is of a plan, so it serves site:plan." end
-  if not entry then return "\nThe recording has no such call." end
+  if self.command == "plan" and self.header.mode ~= "plan" then
+    return "\nA plan reads other things than a run; record it with `opshost plan --record`."
+  end
+  if not entry then return "\nThe recording has no such call." .. self:nearest_change(call) end
   if entry.withheld then return "\nThe recording does not hold the answers of a sensitive step." end
   return ("\nThe recording has it only for another state. If no change since then alters the answer, add:\n"
     .. "  site:unchanged(%s, %s)"):format(values.literal(call.alias or call.on), stubs.pattern_of(call))

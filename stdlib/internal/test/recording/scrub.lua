@@ -31,7 +31,11 @@ local AFTER_NAME = {
   "^[\"']?[ \t]*[:=]>?[ \t]*'()[^'\n]+()'", "^[\"']?>%s*<!%[CDATA%[().-()%]%]>", "^[\"']?>()[^<\n]+()</",
   "^[\"']%s+value=[\"']()[^\"'\n]+()", "^</name>%s*<value>()[^<]+()", "^[ \t]*[:=][ \t]*()[^%s%z\"'][^%s%z\"]*()",
 }
-local ALONE_ON_LINE = "^[ \t]+\"?()[^%s\"=:][^%s\";]*()[\";]*[ \t\r]*%f[\n%z]"
+--- The same for a name that begins its line: a block of YAML, a value with spaces, a value after a blank.
+local BLOCK = "^:[ \t]*[|>][+-]?\r?\n([ \t]+)()"
+local ON_OWN_LINE = { "^[ \t]*[:=][ \t]*()[^%s%z\"'$][^\r\n%z=;#]-()[ \t\r]*%f[\n%z]",
+  "^[ \t]+\"()[^\"\n]+()\"", "^[ \t]+()[^%s\"=:][^%s;]*();?[ \t\r]*%f[\n%z#!]" }
+local NETRC = "%f[%w]login%s+%S+%s+password%s+()%S+()"
 local ANYWHERE = { "%-%-%-%-%-BEGIN [%u ]*PRIVATE KEY%-%-%-%-%-%s*().-()%s*%-%-%-%-%-END",
   "()%$[1256y]%l?%$[%w./$=]+()" }
 
@@ -110,6 +114,29 @@ local function add_redacted(text, places, redacted)
   end
 end
 
+--- The place of the value that follows a name.
+---@param text string
+---@param from integer the name's first byte
+---@param position integer after the name
+---@return any first
+---@return any stop
+local function value_after(text, from, position)
+  local begins_line = ("\n" .. text:sub(math.max(from - 40, 1), from - 1)):find("\n[ \t]*$")
+  local indent, first = text:match(BLOCK, position)
+  if indent then
+    local stop = text:match("^[^\n]*()", first)
+    while text:find("^\n" .. indent, stop) do stop = text:match("^\n[^\n]*()", stop) end
+    return first, stop
+  end
+  for _, patterns in ipairs { begins_line and ON_OWN_LINE or {}, AFTER_NAME } do
+    for _, pattern in ipairs(patterns) do
+      local begin, stop = text:match(pattern, position)
+      if begin then return begin, stop end
+    end
+  end
+  return nil
+end
+
 --- Replaces the secrets that can be recognised in this text alone.
 ---@param text string
 ---@return string
@@ -117,15 +144,11 @@ function Scrubber:find(text)
   local places = {}
   for from, name, position in text:gmatch("()(%a[%w_.-]+)()") do
     if names_secret(name) and text:sub(from - 1, from - 1) ~= "/" then
-      local first, stop
-      for _, pattern in ipairs(AFTER_NAME) do
-        if not first then first, stop = text:match(pattern, position) end
-      end
-      local begins_line = ("\n" .. text:sub(math.max(from - 40, 1), from - 1)):find("\n[ \t]*$")
-      if not first and begins_line then first, stop = text:match(ALONE_ON_LINE, position) end
+      local first, stop = value_after(text, from, position)
       if first and may_be_secret(text:sub(first, stop - 1)) then places[#places + 1] = { first, stop } end
     end
   end
+  for first, stop in text:gmatch(NETRC) do places[#places + 1] = { first, stop } end
   for _, pattern in ipairs(ANYWHERE) do
     for first, stop in text:gmatch(pattern) do places[#places + 1] = stop - first > 12 and { first, stop } or nil end
   end
@@ -197,6 +220,8 @@ function Scrubber:run(forms, public)
     return name and names_secret(name) and may_be_secret(text) and self:add(text) or find(text)
   end)
   local long, registered = {}, {}
+  -- A value may have been found with the ";" or "," that follows it.
+  for _, secret in ipairs(values.sorted_keys(self.placeholders)) do self:add(secret:match("^[^;,&]+") or secret) end
   for _, secret in ipairs(values.sorted_keys(self.placeholders)) do
     if #secret >= SHORTEST and not (FIELDS .. public):find(secret, 1, true) then
       long[#long + 1] = secret

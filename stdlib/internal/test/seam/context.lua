@@ -6,6 +6,7 @@ local native = ...
 ---@field in_group boolean? `part` is a group, whose code runs again in a resume
 ---@field guard string? the file and line of the innermost guard
 ---@field in_guard boolean? its condition is being checked
+---@field at string? the line that has started the fiber, for one without a script of its own
 ---@field own boolean? opshost reads its own files or credentials
 ---@field sensitive boolean? in an `edit` with that option
 ---@field branch string "/3:1/7:2": for each enclosing fan-out its number, and that of the fiber in it
@@ -135,6 +136,7 @@ function native.spawn(group, fn, ...)
   end
   fan_out.running, fan_out.started = fan_out.running + 1, fan_out.started + 1
   local own = { branch = ("%s/%d:%d"):format(outer.branch, fan_out.number, fan_out.started) }
+  own.at = native.internal("test/position")():match(".+")
   return spawn(group, function(...)
     of_fiber[native.fiber()] = setmetatable(own, { __index = outer })
     fn(...)

@@ -205,7 +205,7 @@ end
 function answers.error(call, failure, origin)
   local by_name, module = declared_in(call.module)
   local info, meaning = by_name[call.call], nil
-  local codes = { call.module .. ".timeout", unpack(info.raises) }
+  local codes = { call.module .. ".timeout", "usage.argument", unpack(info.raises) }
   for _, known in ipairs(module.errors) do
     if known.code == failure.code then meaning = known.meaning end
   end
@@ -236,7 +236,9 @@ function answers.template(call)
     local name = type(call.args[1]) == "string" and " " .. call.args[1] or ""
     return ("site:at(%s)"):format(values.literal(result.name:lower() .. name))
   end
-  return result.kind == "record" and ("{%s = TODO}"):format(result.fields[1].name) or "TODO"
+  if result.kind ~= "record" then return "TODO" end
+  return is_command(result) and "{stdout = TODO}"
+    or ("{TODO --[[ opshost help %s.%s ]]}"):format(call.module, result.name)
 end
 
 return answers

@@ -77,7 +77,7 @@ local function serve(site, child, outcome)
     -- A resume loads the procedure by its absolute path. Built-in scripts have none.
     for _, name in ipairs { "at", "guard" } do
       local at = message[name] or ""
-      if at ~= "" and not at:find("^scripts/") and not at:find("^%.%.%.") then
+      if at:find(":") and not at:find("^scripts/") and not at:find("^%.%.%.") then
         message[name] = disk.resolve(site.test.folder, at)
       end
     end

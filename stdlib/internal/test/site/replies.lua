@@ -2,6 +2,7 @@
 local native = ...
 
 local answers = native.internal("test/site/answers")
+local check_sql = native.internal("test/site/sql_checks")
 local codec = native.internal("test/seam/codec")
 local defaults = native.internal("test/site/defaults")
 local describe = native.internal("test/seam/describe")
@@ -47,7 +48,8 @@ local function missing_stub(site, call)
   local name, nearest = wanted.alias or wanted.on, stubs.nearest(site.stubs, wanted)
   local text = ("%s: no answer for this call. Add:\n  site:at(%s):on(%s, %s)"):format(replies.place_of(call),
     values.literal(name), stubs.pattern_of(wanted), answers.template(wanted))
-  if site.replay then return text .. site.replay:hint(call) end
+  local is_ready_step = type(call.args[1]) == "table" and call.args[1][1] == "ops.ensure"
+  if site.replay and not (is_ready_step and not call.change) then return text .. site.replay:hint(call) end
   if model.knows(call) then
     local host = (call.alias or call.on):gsub("^host ([^ ]+)$", "%1")
     text = ("%s: no answer for %s. Add a model of this machine:\n  site:host(%s)"):format(replies.place_of(call),
@@ -146,7 +148,9 @@ find = function(site, call, before)
   reply = site.replay and site.replay:answer(call, site.now)
   if reply then return reply end
   if defaults[call.call] then return { result = defaults[call.call](call, site) } end
-  error(missing_stub(site, call), 0)
+  if call.for_grace then return { result = {} } end
+  error(missing_stub(site, call)
+    .. (before and "\nWith `applied = true`, an earlier stub must give the lost reply." or ""), 0)
 end
 
 --- A program that ends with an error has run.
@@ -184,6 +188,14 @@ end
 ---@param call test.Call
 ---@return test.Reply
 function replies.to(site, call)
+  local refusal = check_sql(call)
+  if refusal then return { error = refusal } end
+  -- A job that exists is returned, not started again.
+  local job = call.call == "Host:start_job" and call.on .. call.args[1]
+  if site.jobs[job] then return site.jobs[job] end
+  for key, started in pairs(call.call == "Job:delete" and site.jobs or {}) do
+    if started.result.name == call.on then site.jobs[key] = nil end
+  end
   if call.call == "Transaction:execute" then
     table.insert(site.statements[call.on] or {}, call.args[1])
     if site.plans and not site.replay then return { result = { ["$unknown"] = "result of a planned statement" } } end
@@ -194,6 +206,7 @@ function replies.to(site, call)
     return reply
   end
   local applied = is_applied(lost or reply)
+  if job and (lost or reply).result then site.jobs[job] = lost or reply end
   if call.key and applied then site.tracked[call.key] = { reply = lost or reply, now = site.now } end
   replies.note_change(site, call, applied or reply.is_recorded == true)
   return reply

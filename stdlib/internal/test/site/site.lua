@@ -19,6 +19,7 @@ local values = native.internal("test/values")
 ---@field first_change integer of the latest run
 ---@field history table[] the outcome of each command
 ---@field tracked table<string, table> applied commands, by the key of their change
+---@field jobs table<any, test.Reply> by host and name
 ---@field logins table<string, string>
 ---@field statements table<string, string[]> of open transactions
 ---@field env table<string, string>
@@ -39,7 +40,8 @@ Site.__index = Site
 ---@return test.Site
 function Site.new(test)
   return setmetatable({ test = test, now = 0, stubs = {}, targets = {}, hosts = {}, changes = {}, first_change = 1,
-    history = {}, tracked = {}, logins = {}, statements = {}, env = {}, answers = {}, perform = process.run }, Site)
+    history = {}, tracked = {}, jobs = {}, logins = {}, statements = {}, env = {}, answers = {},
+      perform = process.run }, Site)
 end
 
 ---@param name string
