@@ -50,6 +50,13 @@ t.test("the gate and the checks of arguments are real", function(site)
   site:run(write [[require("mysql").connect {}:query("SELECT ?, '?'", { 1, 2 })]], { fails = "usage.argument" })
 end)
 
+t.test("a plan passes unknown values on", function(site)
+  local changes = site:plan(write [[
+    ctx:step("a", { repeatable = true, run = function() host:write_file("/tmp/x", host:run { "make" }.stdout) end })
+  ]]).changes
+  t.equal(changes[2].text, 'host web1: write_file "/tmp/x" <unknown>')
+end)
+
 t.test("time is virtual, also for dates, parallel calls and timeouts", function(site)
   site:at("host web1"):on("read", { "slow" }, t.after("40s", {}))
   site:at("host web1"):on("read", { "stuck" }, t.hang)

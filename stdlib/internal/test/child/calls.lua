@@ -8,6 +8,9 @@ local functions = native.internal("test/seam/functions")
 local link = native.internal("test/child/link")
 local script_line = native.internal("test/position")
 
+-- Taken before a plan replaces it by one that tells the future type of an unknown value.
+local type = type
+
 --- Without it a loop of calls would never reach its deadline.
 local SHORTEST_CALL = 0.001
 local TRACKED = { ["Host:run"] = "run", ["Container:run"] = "run", ["Host:start_job"] = "job" }

@@ -28,6 +28,8 @@ local TABLES = { files = "string", links = "string", directories = "boolean", at
 local OTHERS = { reboots = "number", on_service = "function", on_package = "function", on_reboot = "function" }
 local FIELDS = { attributes = "mode, owner, group, modified", users = "uid, group, groups, comment, home, shell",
   groups = "gid" }
+--- These run a program in the container, which fails.
+local IN_CONTAINER = { ["list wrong_type"] = "docker.exit", ["delete_path not_empty"] = "docker.exit" }
 local UNITS = { running = "active\nSubState=running", stopped = "inactive\nSubState=dead",
   failed = "failed\nSubState=failed", changing = "activating\nSubState=start" }
 local VERBS = { start = "running", stop = "stopped", restart = "running", reload = "running" }
@@ -172,13 +174,15 @@ function model.answer(host, call, run)
       return { stdout = script({ host = host, options = arguments[2] or {}, run = run }, unpack(arguments[1], first)) }
     end
     if arguments[1] == "" then error({ refusal = "usage.argument", message = "the path is empty" }, 0) end
+    if method == "delete_path" then file_calls.stat(host, arguments[1], { follow = false }) end
     return declared_fields(file_calls[method](host, unpack(arguments, 1, arguments.n)),
       declared_in(call.module)[call.call].result)
   end)
   if ok or type(result) == "table" and rawget(result, "exit_code") then return result end
   if type(result) ~= "table" or not rawget(result, "refusal") then error(result, 0) end
   local code = result.refusal:find("%.") and result.refusal or (call.module .. "." .. result.refusal)
-  return stubs.marker { kind = "error", code = code, message = result.message }
+  code = call.module == "docker" and IN_CONTAINER[method .. " " .. result.refusal] or code
+  return stubs.marker { kind = "error", code = code, is_modelled = true, message = result.message }
 end
 
 return model

@@ -11,6 +11,9 @@ local keys = native.internal("test/recording/keys")
 local Scrubber = native.internal("test/recording/scrub")
 local withhold = native.internal("test/recording/withhold")
 
+-- Taken before a plan replaces it by one that tells the future type of an unknown value.
+local type = type
+
 local HAS_ID = { Container = true, Image = true, Network = true }
 --- The runtime has refused these calls, and will do so in a replay.
 local NEVER_SENT = { gate = true, procedure = true, journal = true }
@@ -167,7 +170,8 @@ local function recorded(real, info)
       local secret = real(source, ...)
       local text, origin = native.reveal(secret), info.name .. " " .. tostring(source)
       if text and #text < 6 and not header.secrets[origin] then
-        native.warn(("the secret from %s has fewer than 6 bytes, so the recording hides it only behind a label"):format(origin))
+        native.warn(("the secret from %s has fewer than 6 bytes, so the recording hides it only behind a label")
+          :format(origin))
       end
       header.secrets[origin] = text and scrubber:add(text)
       return secret

@@ -3,6 +3,9 @@ local native = ...
 
 local data = require "data"
 
+-- Taken before a plan replaces it by one that tells the future type of an unknown value.
+local type = type
+
 local codec = {}
 
 local DEEPEST = 200

@@ -1,6 +1,9 @@
 -- Where a call comes from. It wraps a few functions of the runtime, so that ordinary runs keep no such state.
 local native = ...
 
+-- Taken before a plan replaces it by one that tells the future type of an unknown value.
+local type = type
+
 ---@class test.Context
 ---@field part string? the path of the step, fact or precondition; else that of the group
 ---@field in_group boolean? `part` is a group, whose code runs again in a resume

@@ -4,6 +4,9 @@ local native = ...
 local codec = native.internal("test/seam/codec")
 local context = native.internal("test/seam/context")
 
+-- Taken before a plan replaces it by one that tells the future type of an unknown value.
+local type = type
+
 ---@class test.Call
 ---@field module string
 ---@field call string "Host:run"

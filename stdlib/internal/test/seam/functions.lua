@@ -1,5 +1,9 @@
 -- Which C++ functions a test mocks and a recording holds. A function that is not named here is mocked, so a new
 -- binding cannot reach a server from a test.
+
+-- Taken before a plan replaces it by one that tells the future type of an unknown value.
+local type = type
+
 local functions = {}
 
 ---@param names string

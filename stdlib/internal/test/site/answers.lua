@@ -205,12 +205,12 @@ end
 function answers.error(call, failure, origin)
   local by_name, module = declared_in(call.module)
   local info, meaning = by_name[call.call], nil
-  local codes = { call.module .. ".timeout", "usage.argument", unpack(info.raises) }
+  local codes = { call.module .. ".timeout", unpack(info.raises) }
   for _, known in ipairs(module.errors) do
     if known.code == failure.code then meaning = known.meaning end
   end
   -- A function in Lua also raises the errors of those that it calls.
-  if info.is_lua or info.hidden then
+  if info.is_lua or info.hidden or failure.is_modelled then
     native.check_error_codes { failure.code }
   elseif not is_accepted(codes, failure.code, false) then
     error(("%s: %s does not raise %s%s"):format(origin, call.call, failure.code, native.nearest(failure.code, codes)),

@@ -1,8 +1,8 @@
 -- The mistakes in a statement that the mysql binding or a server refuses whatever the data is. A stub must not accept
 -- them.
 
-local CHANGES = " INSERT UPDATE DELETE REPLACE ALTER CREATE DROP TRUNCATE RENAME SET GRANT REVOKE FLUSH START STOP RESET "
-  .. "CHANGE KILL LOAD PURGE "
+local CHANGES = " INSERT UPDATE DELETE REPLACE ALTER CREATE DROP TRUNCATE RENAME SET GRANT REVOKE FLUSH START "
+  .. "STOP RESET CHANGE KILL LOAD PURGE "
 local ENDS = { ["'"] = "'", ['"'] = '"', ["`"] = "`", ["#"] = "\n", ["--"] = "\n", ["/*"] = "*/" }
 
 --- The statement without its strings, quoted names and comments.

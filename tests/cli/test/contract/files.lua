@@ -3,7 +3,7 @@ local show = observe.show
 
 return observe.procedure(function(ctx, place, call, directory)
   local at, delete = directory .. "/files", getmetatable(place) == "Container" and "delete_path" or "delete"
-  ctx:step("files", { run = function()
+  ctx:step("files", { repeatable = true, run = function()
     show("no parent", call, "mkdir", at .. "/a/b")
     call("mkdir", at .. "/a/b", { parents = true })
     show("write", call, "write_file", at .. "/a/bytes", "\0\255\r\n", { mode = "0640" })
@@ -23,7 +23,7 @@ return observe.procedure(function(ctx, place, call, directory)
     show("write a directory", call, "write_file", at, "")
     show("list a file", call, "list", at .. "/x1.log")
     show("mkdir on a file", call, "mkdir", at .. "/x1.log")
-    show("parents below a file", call, "write_file", at .. "/x1.log/a/b", "", { parents = true })
+    show("parents below a file", pcall, call, "write_file", at .. "/x1.log/a/b", "", { parents = true })
     show("no path", call, "exists", "")
     show("no mode", call, "chmod", at .. "/x1.log", "u+x")
     show("too large", call, "read_file", at .. "/a/bytes", { max_size = 2 })
