@@ -107,6 +107,7 @@ end
 local function planned(write, at, path, options, source)
   local is_skipped = preview.skips_next or native.in_sensitive_step()
   preview.skips_next = false
+  if native.is_unknown(path) or native.is_unknown(options) then return write() end
   if type(options) == "nil" then options = {} end
   if is_skipped or type(path) ~= "string" or type(options) ~= "table" then return write() end
   local new, is_shown = source()
@@ -126,7 +127,7 @@ end
 ---@param content any
 ---@return fun(): preview.File, boolean?
 local function given(content)
-  local text = type(content) == "string" and content or nil
+  local text = not native.is_unknown(content) and type(content) == "string" and content or nil
   return function() return { text = text }, text and #text <= SHOWN_IN_FULL end
 end
 
@@ -148,13 +149,14 @@ function preview.add_to_methods(methods)
   methods.write_file = function(...)
     local arguments, count = { ... }, select("#", ...)
     local at, path, content, options = ...
-    if type(at) ~= "userdata" then return write_file(...) end
+    if native.is_unknown(at) or type(at) ~= "userdata" then return write_file(...) end
     planned(function() write_file(unpack(arguments, 1, count)) end, at, path, options, given(content))
   end
   if not put then return end
   methods.put = function(...)
     local arguments, count = { ... }, select("#", ...)
     local at, source, path, options = ...
+    if native.is_unknown(at) or native.is_unknown(source) then return put(...) end
     if type(at) ~= "userdata" or type(source) ~= "string" or native.speaks_of_credentials(source) then
       return put(...)
     end
