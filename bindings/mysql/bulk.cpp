@@ -149,7 +149,7 @@ void check_insert(const std::string& table, const std::vector<InsertRow>& rows, 
   }
 }
 
-Awaitable<InsertResult> insert_rows(Call& call, PauseCondition lease, std::string table, std::vector<InsertRow> rows,
+Awaitable<InsertResult> insert_rows(Call& call, Lease lease, std::string table, std::vector<InsertRow> rows,
                                     InsertOptions options) {
   auto work = [table = std::move(table), rows = std::move(rows),
                most = std::max<std::size_t>(options.rows_per_statement, 1)](Link& link) {

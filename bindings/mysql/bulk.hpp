@@ -38,7 +38,7 @@ std::string quoted_table(const std::string& name);
 void check_row(const InsertRow& row, std::size_t number);
 
 /// Uses a connection of its own. If one row fails, none is inserted, provided the table's engine has transactions.
-Awaitable<InsertResult> insert_rows(Call& call, PauseCondition lease, std::string table, std::vector<InsertRow> rows,
+Awaitable<InsertResult> insert_rows(Call& call, Lease lease, std::string table, std::vector<InsertRow> rows,
                                     InsertOptions options);
 
 /// Throws usage.argument for what `insert_rows` cannot send.

@@ -25,7 +25,7 @@ ValueList Database::values_from(std::optional<ValueList> values) const {
 Awaitable<Fetched> Database::query(Call& call, std::string statement, std::optional<ValueList> values, QueryOptions) {
   require_query(statement);
   ValueList list = values_from(std::move(values));
-  PauseCondition lease = co_await pool_->acquire(call, Access::read_only);
+  Lease lease = co_await pool_->acquire(call, Access::read_only);
   co_return co_await open_query(call, std::move(lease), std::move(statement), std::move(list));
 }
 
@@ -33,14 +33,14 @@ Awaitable<ExecuteResult> Database::execute(Call& call, std::string statement, st
                                            ExecuteOptions options) {
   check_statement(statement);
   ValueList list = values_from(std::move(values));
-  PauseCondition lease = co_await pool_->acquire(call, Access::read_write);
+  Lease lease = co_await pool_->acquire(call, Access::read_write);
   co_return co_await execute_on(call, std::move(lease), std::move(statement), std::move(list), options);
 }
 
 Awaitable<bool> Database::alive(Call& call) {
   refuse_plain("alive");
   try {
-    const PauseCondition lease = co_await pool_->acquire(call, Access::read_only);
+    const Lease lease = co_await pool_->acquire(call, Access::read_only);
     co_await on_link(call, lease, [](Link& link) { link.run("DO 1"); });
     co_return true;
   } catch (const Error& error) {
@@ -51,13 +51,13 @@ Awaitable<bool> Database::alive(Call& call) {
 
 Awaitable<std::shared_ptr<Session>> Database::open_session(Call& call) {
   refuse_plain("session");
-  PauseCondition lease = co_await pool_->open_own(call);
+  Lease lease = co_await pool_->open_own(call);
   co_return std::make_shared<Session>(std::move(lease));
 }
 
 Awaitable<std::shared_ptr<Transaction>> Database::begin(Call& call, bool planned) {
   refuse_plain("transaction");
-  PauseCondition lease;
+  Lease lease;
   if (!planned) {
     lease = co_await pool_->open_own(call);
     co_await on_link(call, lease, [](Link& link) { link.begin_transaction(); });
@@ -70,13 +70,13 @@ Awaitable<InsertResult> Database::insert_many(Call& call, std::string table, std
   refuse_plain("insert_many");
   if (rows.empty()) co_return InsertResult{};
   for (std::size_t i = 0; i < rows.size(); ++i) check_row(rows[i], i + 1);
-  PauseCondition lease = co_await pool_->open_own(call);
+  Lease lease = co_await pool_->open_own(call);
   co_return co_await insert_rows(call, std::move(lease), std::move(table), std::move(rows), options);
 }
 
 Awaitable<ScriptResult> Database::script(Call& call, ScriptSource source, ScriptOptions options) {
   refuse_plain("script");
-  PauseCondition lease = co_await pool_->open_own(call);
+  Lease lease = co_await pool_->open_own(call);
   co_return co_await run_script(call, std::move(lease), std::move(source), std::move(options));
 }
 
@@ -86,7 +86,7 @@ std::string Session::lasting_subject() const { return lease_ ? lease_->settings(
 
 void Session::close() { lease_.reset(); }
 
-PauseCondition Session::use() {
+Lease Session::use() {
   if (!lease_) throw Error("closed", "this session has ended");
   detail::refuse_if_in_call(*lease_);
   if (!lease_->is_usable()) {
@@ -101,7 +101,7 @@ PauseCondition Session::use() {
 
 // While a transaction is open, queries use READ WRITE too: a transaction that began READ ONLY would refuse the changes
 // that follow.
-Awaitable<void> Session::take_access(Call& call, PauseCondition lease, Access access) {
+Awaitable<void> Session::take_access(Call& call, Lease lease, Access access) {
   if (access == Access::read_only && !lease->commits_each()) access = Access::read_write;
   if (lease->access() == access) co_return;
   co_await on_link(call, lease, [access](Link& link) { link.set_access(access); });
@@ -110,7 +110,7 @@ Awaitable<void> Session::take_access(Call& call, PauseCondition lease, Access ac
 Awaitable<Fetched> Session::query(Call& call, std::string statement, std::optional<ValueList> values, QueryOptions) {
   require_query(statement);
   ValueList list = checked(std::move(values));
-  PauseCondition lease = use();
+  Lease lease = use();
   co_await take_access(call, lease, Access::read_only);
   co_return co_await open_query(call, std::move(lease), std::move(statement), std::move(list));
 }
@@ -119,7 +119,7 @@ Awaitable<ExecuteResult> Session::execute(Call& call, std::string statement, std
                                           ExecuteOptions options) {
   check_statement(statement);
   ValueList list = checked(std::move(values));
-  PauseCondition lease = use();
+  Lease lease = use();
   co_await take_access(call, lease, Access::read_write);
   co_return co_await execute_on(call, std::move(lease), std::move(statement), std::move(list), options);
 }

@@ -53,7 +53,7 @@ class Database {
 /// A session has a connection of its own: temporary tables, variables and locks last between its statements.
 class Session {
  public:
-  explicit Session(PauseCondition lease) : lease_(std::move(lease)) {}
+  explicit Session(Lease lease) : lease_(std::move(lease)) {}
 
   [[nodiscard]] std::string subject() const;
   [[nodiscard]] std::string lasting_subject() const;
@@ -67,9 +67,9 @@ class Session {
                                    ExecuteOptions options);
 
  private:
-  PauseCondition use();
-  static Awaitable<void> take_access(Call& call, PauseCondition lease, Access access);
-  PauseCondition lease_;
+  Lease use();
+  static Awaitable<void> take_access(Call& call, Lease lease, Access access);
+  Lease lease_;
 };
 
 std::shared_ptr<Database> connect(const ConnectOptions& options);

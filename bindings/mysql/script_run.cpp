@@ -36,7 +36,7 @@ ScriptFailure described(const Script& script, std::size_t index, const Error& ca
 
 class Runner {
  public:
-  Runner(Call& call, PauseCondition lease, const Script& script, const ScriptOptions& options)
+  Runner(Call& call, Lease lease, const Script& script, const ScriptOptions& options)
       : call_(call), lease_(std::move(lease)), script_(script), options_(options) {
     result_.transactional = is_transactional(script);
   }
@@ -245,7 +245,7 @@ class Runner {
   }
 
   Call& call_;
-  PauseCondition lease_;
+  Lease lease_;
   const Script& script_;
   const ScriptOptions& options_;
   ScriptResult result_;
@@ -282,7 +282,7 @@ std::vector<syntax::SchemaChange> parse_changes(const std::string& text) {
   }
 }
 
-Awaitable<ScriptResult> run_script(Call& call, PauseCondition lease, ScriptSource source, ScriptOptions options) {
+Awaitable<ScriptResult> run_script(Call& call, Lease lease, ScriptSource source, ScriptOptions options) {
   auto load = [source = std::move(source), charset = lease->settings().charset, backslash = lease->backslash()] {
     return load_script(source, charset, backslash);
   };

@@ -76,6 +76,6 @@ std::vector<syntax::SchemaChange> parse_changes(const std::string& text);
 
 /// Throws mysql.script at the first statement that fails, mysql.timeout with the same detail on a timeout, and
 /// mysql.parse before anything is sent.
-Awaitable<ScriptResult> run_script(Call& call, PauseCondition lease, ScriptSource source, ScriptOptions options);
+Awaitable<ScriptResult> run_script(Call& call, Lease lease, ScriptSource source, ScriptOptions options);
 
 }  // namespace opshost::mysql

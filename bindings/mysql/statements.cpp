@@ -40,7 +40,7 @@ class KnownQueries {
   std::unordered_set<std::string> statements_;
 };
 
-Fetched fetched_from(FirstRows first, PauseCondition lease) {
+Fetched fetched_from(FirstRows first, Lease lease) {
   Fetched fetched;
   fetched.columns = std::make_shared<const std::vector<Column>>(std::move(first.columns));
   fetched.rows = std::move(first.rows);
@@ -85,7 +85,7 @@ void require_query(const std::string& statement, syntax::Backslash backslash) {
                                        "; use execute() for what changes something. Statement: " + shorten(statement));
 }
 
-Awaitable<Fetched> open_query(Call& call, PauseCondition lease, std::string statement, ValueList values) {
+Awaitable<Fetched> open_query(Call& call, Lease lease, std::string statement, ValueList values) {
   // Only the session tells where strings with a backslash end.
   if (statement.find('\\') != std::string::npos) require_query(statement, lease->backslash());
   FirstRows first;
@@ -109,19 +109,19 @@ Awaitable<Fetched> open_query(Call& call, PauseCondition lease, std::string stat
 Awaitable<Fetched> fetch_more(Call& call, std::shared_ptr<Cursor> cursor, QueryOptions) {
   FirstRows next = co_await on_link(call, cursor->lease(), next_rows);
   // From here on only the next cursor holds the lease, so that closing that cursor frees the connection.
-  PauseCondition lease = cursor->lease();
+  Lease lease = cursor->lease();
   cursor->close();
   co_return fetched_from(std::move(next), std::move(lease));
 }
 
-PauseCondition& Cursor::lease() {
+Lease& Cursor::lease() {
   if (!lease_) throw Error("closed", "the remaining rows were discarded");
   return lease_;
 }
 
 void close_cursor(const std::shared_ptr<Cursor>& cursor) { cursor->close(); }
 
-Awaitable<ExecuteResult> execute_on(Call& call, PauseCondition lease, std::string statement, ValueList values,
+Awaitable<ExecuteResult> execute_on(Call& call, Lease lease, std::string statement, ValueList values,
                                     const ExecuteOptions& options) {
   auto work = [statement = std::move(statement), values = with_secrets_revealed(std::move(values)),
                most = static_cast<std::size_t>(options.max_result.bytes)](Link& link) {

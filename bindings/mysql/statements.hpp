@@ -29,15 +29,15 @@ OPSHOST_RECORD(ExecuteOptions, "Options of a statement",
 /// A query with unread rows. Holds its connection until the last row was read.
 class Cursor {
  public:
-  explicit Cursor(PauseCondition lease) : lease_(std::move(lease)) {}
+  explicit Cursor(Lease lease) : lease_(std::move(lease)) {}
 
   /// Throws `closed` after close().
-  [[nodiscard]] PauseCondition& lease();
+  [[nodiscard]] Lease& lease();
   void close() { lease_.reset(); }
   [[nodiscard]] std::string text() const { return "rows"; }
 
  private:
-  PauseCondition lease_;
+  Lease lease_;
 };
 
 /// Rows of one result, and the cursor for the rest.
@@ -66,12 +66,12 @@ void check_statement(const std::string& statement);
 void require_query(const std::string& statement, syntax::Backslash backslash = syntax::Backslash::unknown);
 
 /// Starts a query and reads its first rows.
-Awaitable<Fetched> open_query(Call& call, PauseCondition lease, std::string statement, ValueList values);
+Awaitable<Fetched> open_query(Call& call, Lease lease, std::string statement, ValueList values);
 /// Reads the next rows.
 Awaitable<Fetched> fetch_more(Call& call, std::shared_ptr<Cursor> cursor, QueryOptions options);
 /// Discards the remaining rows, and closes the connection.
 void close_cursor(const std::shared_ptr<Cursor>& cursor);
-Awaitable<ExecuteResult> execute_on(Call& call, PauseCondition lease, std::string statement, ValueList values,
+Awaitable<ExecuteResult> execute_on(Call& call, Lease lease, std::string statement, ValueList values,
                                     const ExecuteOptions& options);
 
 }  // namespace opshost::mysql

@@ -52,7 +52,7 @@ void Transaction::refuse_if_ended() const {
       .because(*end->cause);
 }
 
-PauseCondition Transaction::use() {
+Lease Transaction::use() {
   if (!lease_) throw Error("closed", "this transaction has ended").on(subject());
   detail::refuse_if_in_call(*lease_);
   refuse_if_ended();
@@ -70,7 +70,7 @@ Awaitable<Fetched> Transaction::query(Call& call, std::string statement, std::op
   require_query(statement);
   ValueList list = checked(std::move(values));
   if (!planned_) co_return co_await open_query(call, use(), std::move(statement), std::move(list));
-  PauseCondition own = co_await pool_->open_own(call);
+  Lease own = co_await pool_->open_own(call);
   co_await on_link(call, own, [](Link& link) { link.set_access(Access::read_only); });
   co_return co_await open_query(call, std::move(own), std::move(statement), std::move(list));
 }
@@ -83,7 +83,7 @@ Awaitable<TransactionResult> Transaction::execute(Call& call, std::string statem
     statements_.push_back(record_of(statement, list));
     co_return TransactionResult{.result = {}, .planned = true};
   }
-  PauseCondition lease = use();
+  Lease lease = use();
   // Only the session tells where strings with a backslash end.
   if (statement.find('\\') != std::string::npos) refuse_implicit_commit(statement, lease->backslash());
   statements_.push_back(record_of(statement, list));
@@ -94,7 +94,7 @@ Awaitable<TransactionResult> Transaction::execute(Call& call, std::string statem
 
 Awaitable<void> Transaction::commit(Call& call, ValueList) {
   // Release the connection even if COMMIT fails, so that no lock outlasts the transaction.
-  const PauseCondition lease = use();
+  const Lease lease = use();
   close();
   co_await on_link(call, lease, [](Link& link) { link.run_change("COMMIT"); });
 }
@@ -102,7 +102,7 @@ Awaitable<void> Transaction::commit(Call& call, ValueList) {
 Awaitable<std::optional<std::string>> Transaction::rollback(Call& call) {
   std::optional<std::string> kept;
   if (lease_ && lease_->is_usable()) {
-    const PauseCondition lease = std::exchange(lease_, {});
+    const Lease lease = std::exchange(lease_, {});
     auto work = [](Link& link) { return link.roll_back(); };
     kept = co_await on_link(call, lease, std::move(work));
   }

@@ -16,7 +16,7 @@ struct TransactionResult {
 
 class Transaction {
  public:
-  Transaction(std::shared_ptr<Pool> pool, PauseCondition lease) : pool_(std::move(pool)), lease_(std::move(lease)) {}
+  Transaction(std::shared_ptr<Pool> pool, Lease lease) : pool_(std::move(pool)), lease_(std::move(lease)) {}
 
   [[nodiscard]] std::string subject() const { return pool_->settings().target(); }
   [[nodiscard]] std::string lasting_subject() const { return pool_->settings().lasting_target(); }
@@ -36,11 +36,11 @@ class Transaction {
   void close() { lease_.reset(); }
 
  private:
-  PauseCondition use();
+  Lease use();
   void refuse_if_ended() const;
 
   std::shared_ptr<Pool> pool_;
-  PauseCondition lease_;  ///< empty if the transaction is only planned
+  Lease lease_;  ///< empty if the transaction is only planned
   ValueList statements_;
   bool planned_ = !lease_;
 };

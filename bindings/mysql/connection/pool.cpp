@@ -21,10 +21,10 @@ void kill_query(Settings settings, const ServerAddress& address, std::uint64_t i
 
 }  // namespace
 
-PauseCondition::PauseCondition(std::shared_ptr<Link> link, std::shared_ptr<Pool> pool, bool goes_back)
+Lease::Lease(std::shared_ptr<Link> link, std::shared_ptr<Pool> pool, bool goes_back)
     : held_(std::make_shared<Held>(std::move(link), std::move(pool), goes_back)) {}
 
-PauseCondition::Held::~Held() {
+Lease::Held::~Held() {
   if (goes_back) pool->give_back(std::move(link));
 }
 
@@ -55,15 +55,15 @@ Awaitable<std::shared_ptr<Link>> Pool::open_link(Call& call) {
   throw Error(*failed);
 }
 
-Awaitable<PauseCondition> Pool::open_own(Call& call) {
+Awaitable<Lease> Pool::open_own(Call& call) {
   auto link = co_await open_link(call);
-  co_return PauseCondition(std::move(link), shared_from_this(), false);
+  co_return Lease(std::move(link), shared_from_this(), false);
 }
 
-Awaitable<PauseCondition> Pool::acquire(Call& call, Access access) {
+Awaitable<Lease> Pool::acquire(Call& call, Access access) {
   auto link = take_free(access);
   if (!link) link = co_await open_link(call);
-  PauseCondition lease(std::move(link), shared_from_this(), true);
+  Lease lease(std::move(link), shared_from_this(), true);
   if (lease->access() != access) co_await on_link(call, lease, [access](Link& opened) { opened.set_access(access); });
   co_return lease;
 }

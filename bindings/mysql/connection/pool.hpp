@@ -14,12 +14,12 @@ namespace opshost::mysql {
 class Pool;
 
 /// A connection reserved for one call, session or cursor. Returned when the last copy is destroyed.
-class PauseCondition {
+class Lease {
  public:
-  PauseCondition() = default;
+  Lease() = default;
   /// Keeps the pool alive, because the pool owns the endpoint behind `via`. `goes_back`: others may reuse the
   /// connection.
-  PauseCondition(std::shared_ptr<Link> link, std::shared_ptr<Pool> pool, bool goes_back);
+  Lease(std::shared_ptr<Link> link, std::shared_ptr<Pool> pool, bool goes_back);
 
   [[nodiscard]] Link& operator*() const { return *held_->link; }
   [[nodiscard]] Link* operator->() const { return held_->link.get(); }
@@ -48,14 +48,14 @@ class Pool : public std::enable_shared_from_this<Pool> {
   [[nodiscard]] const Settings& settings() const { return settings_; }
 
   /// A free connection with this access, or a new one. Throws like Link::open.
-  Awaitable<PauseCondition> acquire(Call& call, Access access);
+  Awaitable<Lease> acquire(Call& call, Access access);
   /// A connection that never returns to the pool, for work that changes its session.
-  Awaitable<PauseCondition> open_own(Call& call);
+  Awaitable<Lease> open_own(Call& call);
   /// Closes the free connections. Those in use close when they are returned.
   void close();
 
  private:
-  friend class PauseCondition;
+  friend class Lease;
   void give_back(std::shared_ptr<Link> link);
   std::shared_ptr<Link> take_free(Access access);
   Awaitable<std::shared_ptr<Link>> open_link(Call& call);
@@ -102,7 +102,7 @@ void throw_if_stopped(Call& call, Link& link);
 /// Runs `work(link)` on a blocking thread. If the call is stopped, it waits until the server has ended the statement or
 /// the connection was closed, then throws.
 template <class Work>
-Awaitable<std::invoke_result_t<Work, Link&>> on_link(Call& call, PauseCondition lease, Work work) {
+Awaitable<std::invoke_result_t<Work, Link&>> on_link(Call& call, Lease lease, Work work) {
   using Result = std::invoke_result_t<Work, Link&>;
   const detail::Interruption interruption(call, lease.link());
   detail::DetachedCall inner(call.executor(), call.blocking());
