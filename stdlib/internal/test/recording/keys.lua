@@ -81,6 +81,11 @@ function keys.of(call, arguments, epoch)
     end)
     :gsub("%f[%d](%d%d%d%d%d%d%d%d%d%d)%f[%D]%.?%d*", function(number) return take(tonumber(number)) end)
     :gsub("( change )%d+>", "%1>")
+  -- bindings/keepalived/lua/look.lua passes the program's path once it has seen it, so not at the start of a resume.
+  if key:find('"sh","-s"', 1, true)
+    and (arguments[2] or {}).stdin == native.internal("keepalived/look_script").TEXT then
+    key = key:gsub('("%-s","%-%-",%b"",%b"",%b""),%b""', "%1", 1)
+  end
   return key, times
 end
 

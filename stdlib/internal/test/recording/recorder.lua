@@ -11,8 +11,8 @@ local keys = native.internal("test/recording/keys")
 local Scrubber = native.internal("test/recording/scrub")
 local withhold = native.internal("test/recording/withhold")
 
--- Taken before a plan replaces it by one that tells the future type of an unknown value.
-local type = type
+-- Taken before a plan replaces them by functions that treat an unknown value as its future one.
+local type, getmetatable, rawequal = type, getmetatable, rawequal
 
 local HAS_ID = { Container = true, Image = true, Network = true }
 --- The runtime has refused these calls, and will do so in a replay.
