@@ -1,27 +1,25 @@
 -- Recoveries of message brokers, on hosts that are made up.
-local broker_group = require "ark.lib.recovery.broker_group"
-local broker_store = require "ark.lib.recovery.broker_store"
+local driver = require "products.driver"
 local fake_site = require "products.ark.fake_site"
-local remake = require "ark.lib.recovery.remake"
 local t = require "testing"
 local test = t.test
 
+local RECOVER = "products.ark.drivers.recover"
 local BROKER = "task_7_g0_middleware-mq-deploy-broker_mq_1"
 
-test("a broker is not restarted because no name server can be asked", function()
+test("a broker is not restarted because no name server can be asked", function(site)
   local name_server = { name = "task_7_g0_middleware-mq-deploy-namesrv_mq_1", status = "running", answers = {} }
   local world = fake_site.world(fake_site.machine { name = "h1", containers = {
     { name = BROKER, status = "running", address = "10.0.1.33" }, name_server } })
-  t.raises("procedure.failed", "the state of " .. BROKER .. " is unknown: no probe, but no name server can be asked "
-    .. "for it", function()
-    fake_site.component("broker").recover(fake_site.ctx(), world, { name = BROKER, address = "10.0.1.33", labels = {} })
-  end)
+  local run = driver.run(site, { RECOVER, "broker", world, { name = BROKER, address = "10.0.1.33", labels = {} } },
+    { fails = "procedure.failed" })
+  t.equal(run.message, "the state of " .. BROKER .. " is unknown: no probe, but no name server can be asked for it")
   t.equal(world.machine.did, {})
 end)
 
 -- Replaces a broker that is gone, while an earlier recovery has left a new one. `peer`: the name of the other broker,
 -- if that runs. Returns what was asked and what was done.
-local function replace(has_store, peer)
+local function replace(site, has_store, peer)
   local scripts = { ["/s/h1/a.sh"] = ("docker run -d --name %s --ip 10.0.1.33 mq:1"):format(BROKER) }
   local function on_host(words)
     if words:find("--numeric-owner", 1, true) then return "drwxr-xr-x 500/500 0 2018-03-31 10:00 store/\n" end
@@ -31,54 +29,49 @@ local function replace(has_store, peer)
   local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
     containers = { { name = BROKER .. ".new", status = "created" } },
     answers = fake_site.run_scripts(scripts, on_host) })
-  local find, container_of, fetch = broker_group.find, broker_group.container_of, broker_store.fetch
-  broker_group.find = function() return { cluster = "c", name = "a", role = "primary", peer = "10.0.1.34" } end
-  broker_group.container_of = function() return peer and { host = "h1", name = peer } or nil end
-  broker_store.fetch = function() return "/copy" end
-  local broker, asked = fake_site.component("broker"), nil
-  local ctx, container = fake_site.ctx(), { name = BROKER, address = "10.0.1.33", is_gone = true, labels = {} }
-  function ctx.choose(_, _, question)
-    asked = question.text
-    return "go on"
-  end
-  local ok, failure = pcall(remake.make, ctx, world, container, 60, {
-    prepare = function() return broker.prepare(ctx, world, container) end,
-    restore = function(...) broker.restore(ctx, world, container, ...) end,
+  local container = { name = BROKER, address = "10.0.1.33", is_gone = true, labels = {} }
+  local run = driver.run(site, { "products.ark.drivers.remake_broker", world, container }, {
+    questions = { { "messages", "go on" } },
+    replace = {
+      ["ark.lib.recovery.broker_group"] = {
+        find = function() return { cluster = "c", name = "a", role = "primary", peer = "10.0.1.34" } end,
+        container_of = function() return peer and { host = "h1", name = peer } or nil end,
+      },
+      ["ark.lib.recovery.broker_store"] = { fetch = function() return "/copy" end },
+    },
   })
-  broker_group.find, broker_group.container_of, broker_store.fetch = find, container_of, fetch
-  if not ok then error(failure, 0) end
-  return asked, world.machine.did
+  return run.asked[1], world.machine.did
 end
 
-test("a new broker that was never finished is not deleted if it has the only copy of the messages", function()
-  local asked, did = replace(true)
+test("a new broker that was never finished is not deleted if it has the only copy of the messages", function(site)
+  local asked, did = replace(site, true)
   t.equal(did, { ("rename %s.new %s"):format(BROKER, BROKER) })
   t.equal(asked, "The broker 10.0.1.33 is the primary of the group c/a. Its store comes from a copy in the new "
     .. "container that an earlier recovery has not finished, because no other broker of the group runs any more, and "
     .. "so messages may be lost: all that the copy lacks, which may have been broken off. Go on?")
 end)
 
-test("and it is kept beside the new one if another broker of the group runs, which may have less", function()
-  local asked, did = replace(true, "peer")
+test("and it is kept beside the new one if another broker of the group runs, which may have less", function(site)
+  local asked, did = replace(site, true, "peer")
   t.truthy(asked:find("What an earlier recovery had copied is kept in a container beside the new one. Go on?", 1, true))
   t.equal({ (did[1]:gsub("%x+$", "ID")), did[2] }, { ("rename %s.new %s.new.old-ID"):format(BROKER, BROKER),
     ("create %s.new"):format(BROKER) })
 end)
 
-test("a restored store is given to its owner: in a volume before the start, or else with a restart", function()
+test("a restored store is given to its owner: in a volume before the start, or else with a restart", function(site)
   for mount, expected in pairs { ["/v:/home/admin"] = { "ssh chown -R 500:500 /v/store", "start " .. BROKER },
     ["/v:/logs"] = { "start " .. BROKER, "exec " .. BROKER .. ": chown -R 500:500 /home/admin/store", "stop " .. BROKER,
       "start " .. BROKER } } do
     local world = fake_site.world(fake_site.machine { name = "h1",
       containers = { { name = BROKER, status = "created" } } })
-    fake_site.component("broker").recover(fake_site.ctx(), world,
-      { name = BROKER, labels = {}, store_owner = "500:500", mounts = { mount } })
+    driver.run(site, { RECOVER, "broker", world,
+      { name = BROKER, labels = {}, store_owner = "500:500", mounts = { mount } } })
     t.equal(world.machine.did, expected)
   end
 end)
 
-test("one without messages is deleted", function()
-  local asked, did = replace(false)
+test("one without messages is deleted", function(site)
+  local asked, did = replace(site, false)
   t.equal({ did[1], did[2] }, { ("delete %s.new"):format(BROKER), ("create %s.new"):format(BROKER) })
   t.truthy(asked:find("ALL messages of the group", 1, true))
 end)

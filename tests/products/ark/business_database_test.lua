@@ -1,21 +1,15 @@
 -- Which side of a business database becomes writable, on hosts that are made up.
+local driver = require "products.driver"
 local fake_site = require "products.ark.fake_site"
-local instances = require "ark.lib.recovery.instances"
-local procedure = require "ops.procedure"
-local replication = require "ark.lib.recovery.replication"
 local t = require "testing"
-local worlds = require "ark.lib.recovery.world"
 local test = t.test
-
-package.loaded["ops.procedure"] = { param = procedure.param, define = function(about) return about end }
-local recovery = require "ark.recovery.business_database"
-package.loaded["ops.procedure"] = procedure
 
 local DATA, MARK = "/u01/my3701/data/mysql", "/var/lib/ark-recovery-rebuilds/h1:3701"
 
--- A site whose hosts h1 and h2 have the sides: {listed, role, replication, starts_as, files}; without `role` a
--- server is dead. The run is for h1. Returns what was changed, and the message of its error or open question.
-local function recover(sides, on_switch)
+-- A site whose hosts h1 and h2 have the sides: {listed, role, replication, starts_as, files, after_look}; without
+-- `role` a server is dead. The run is for h1. Returns what was changed, and the message of its error.
+-- `options`: {switches, open_question, fails}; `switches`: a person is asked to force the switch.
+local function recover(site, sides, options)
   local machines, did = {}, {}
   for index, name in ipairs { "h1", "h2" } do
     local side = sides[name]
@@ -29,63 +23,72 @@ local function recover(sides, on_switch)
     end
   end
   local world = fake_site.world(unpack(machines))
-  worlds.of_host = function() return world end
+  local worlds = { of_host = function() return world end }
   function worlds.also(_, _, name)
-    return setmetatable({ machine = worlds.machine(world, name) }, { __index = world })
+    local other = fake_site.world(unpack(machines))
+    other.machine = machines[name == "h1" and 1 or 2]
+    return other
   end
-  instances.platform, instances.switches, replication.restore = function() return {} end, function() return {} end,
-    function() end
+  local instances = { platform = function() return {} end, switches = function() return {} end }
   function instances.list()
     return { { pair = "5", host = "h1", address = "h1", port = 3701, role = sides.h1.listed },
       { pair = "5", host = "h2", address = "h2", port = 3701, role = sides.h2.listed } }
   end
   function instances.server(_, instance)
     local side = sides[instance.host]
-    return { name = instances.name(instance),
+    return { name = instance.host .. ":" .. instance.port,
       look = function()
-        return { role = side.role, server_runs = side.role ~= nil, replication = side.replication,
+        local seen = { role = side.role, server_runs = side.role ~= nil, replication = side.replication,
           error = not side.role and "its server does not answer" or nil }
+        if side.after_look then side.after_look() end
+        return seen
       end,
       set = function()
         did[#did + 1] = "shut " .. instance.host
         side.role = "RO"
       end }
   end
-  local ctx = fake_site.ctx()
-  local manual = ctx.manual
-  function ctx.manual(self, name, step)
-    if name ~= "force the switch" then return manual(self, name, step) end
-    did[#did + 1] = "switch to " .. step.args.to.host
-    sides[step.args.to.host].role = "RW"
-    if on_switch then on_switch() end
+  local function switch(text)
+    local host = text:match("so that (h%d):3701 writes")
+    did[#did + 1] = "switch to " .. host
+    sides[host].role = "RW"
   end
-  local ok, failure = pcall(recovery.run, ctx, { target = "h1", fault = "software" })
-  return did, not ok and (failure.message or error(failure, 0)) or nil
+  local call = { "products.ark.drivers.recover_business_database", { target = "h1", fault = "software" } }
+  local run = driver.run(site, call, {
+    questions = options.switches and { { "force the switch", "switched", switch }, options.open_question },
+    fails = options.fails,
+    replace = { ["ark.lib.recovery.world"] = worlds, ["ark.lib.recovery.instances"] = instances,
+      ["ark.lib.recovery.replication"] = { restore = function() end } },
+  })
+  return did, options.fails and run.message
 end
 
-test("a side whose rebuild is not over never takes over", function()
+test("a side whose rebuild is not over never takes over", function(site)
   local function half() return { listed = "slave", role = "RO", files = { [DATA] = {}, [MARK] = {} } } end
-  t.equal({ recover({ h1 = half(), h2 = { listed = "master", role = "RO", replication = {} } }) },
-    { { "switch to h2" }, "the data of h1:3701" })
-  t.equal({ recover({ h1 = half(), h2 = { listed = "master" } }) },
-    { { "start h2", "switch to h2" }, "the data of h1:3701" })
+  local options = { switches = true, open_question = { "the data of h1:3701" } }
+  t.equal({ recover(site, { h1 = half(), h2 = { listed = "master", role = "RO", replication = {} } }, options) },
+    { { "switch to h2" } })
+  t.equal({ recover(site, { h1 = half(), h2 = { listed = "master" } }, options) },
+    { { "start h2", "switch to h2" } })
 end)
 
-test("if both sides are down, the primary is started and made writable", function()
-  t.equal({ recover({ h1 = { listed = "slave" }, h2 = { listed = "master" } }) },
+test("if both sides are down, the primary is started and made writable", function(site)
+  t.equal({ recover(site, { h1 = { listed = "slave" }, h2 = { listed = "master" } }, { switches = true }) },
     { { "start h2", "switch to h2", "start h1" } })
 end)
 
-test("an old primary that comes back writable is shut", function()
-  t.equal({ recover({ h1 = { listed = "slave", starts_as = "RW" }, h2 = { listed = "master", role = "RW" } }) },
-    { { "start h1", "shut h1" } })
+test("an old primary that comes back writable is shut", function(site)
+  local sides = { h1 = { listed = "slave", starts_as = "RW" }, h2 = { listed = "master", role = "RW" } }
+  t.equal({ recover(site, sides, {}) }, { { "start h1", "shut h1" } })
 end)
 
-test("the new primary is not shut for an old one that is back", function()
+test("the new primary is not shut for an old one that is back", function(site)
   local sides = { h1 = { listed = "slave", role = "RO", replication = {} }, h2 = { listed = "master" } }
-  local did, failure = recover(sides, function()
-    sides.h1.listed, sides.h2.listed, sides.h2.role = "master", "slave", "RW"
-  end)
+  -- It is back as soon as the run has seen the switch.
+  function sides.h2.after_look()
+    if sides.h1.role == "RW" then sides.h1.listed, sides.h2.listed, sides.h2.role = "master", "slave", "RW" end
+  end
+  local did, failure = recover(site, sides, { switches = true, fails = "procedure.failed" })
   t.equal(did, { "switch to h1" })
   t.equal(failure, "h1:3701 and h2:3701 are both writable, and their data diverges. Find out which one the clients "
     .. "use, make the other read-only (SET GLOBAL read_only = 1), and run this again")

@@ -174,16 +174,6 @@ function fake.world(...)
   return { hosts = hosts, machines = machines, machine = machines[1], swarm = swarm, grace = 30, mq_grace = 60 }
 end
 
---- What `ark.recovery.NAME` tells ark.recovery.component about itself: {recover, prepare, ...}.
-function fake.component(name)
-  local component = require "ark.lib.recovery.component"
-  local define = component.define
-  component.define = function(about) return about end
-  local about = require("ark.recovery." .. name)
-  component.define = define
-  return about
-end
-
 --- Answers of a control host to the question for its run scripts: `scripts` is path -> `docker run` command. `others`:
 --- answers all other questions, by their words.
 function fake.run_scripts(scripts, others)
@@ -194,16 +184,6 @@ function fake.run_scripts(scripts, others)
     table.sort(text)
     return { exit_code = 0, stdout = table.concat(text), stderr = "" }
   end }
-end
-
---- A ctx of fake_run that records facts, so that a procedure can be begun again as by a resume.
-function fake.ctx(options)
-  local ctx, facts = require("products.fake_run").ctx(options), {}
-  function ctx.fact(_, name, fn)
-    if facts[name] == nil then facts[name] = fn() end
-    return facts[name]
-  end
-  return ctx
 end
 
 return fake

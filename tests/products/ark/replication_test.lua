@@ -1,6 +1,5 @@
 -- Replication that is brought back: what is sent to a server, and what a person is asked.
-local fake = require "products.fake_run"
-local replication = require "ark.lib.recovery.replication"
+local driver = require "products.driver"
 local t = require "testing"
 local test = t.test
 
@@ -58,39 +57,36 @@ local function new_server(options)
   return server
 end
 
-local function restore(server, partner, answers)
-  local ctx = fake.ctx({ answers = answers })
-  local ok, failure = pcall(replication.restore, ctx, server, partner)
-  return ctx.said, not ok and failure or nil
+local RESTORE = "ark.lib.recovery.replication.restore"
+
+local function restore(site, server, partner, questions, fails)
+  return driver.run(site, { RESTORE, server, partner }, { questions = questions, fails = fails })
 end
 
-test("threads that stopped are started, whatever the last error was", function()
+test("threads that stopped are started, whatever the last error was", function(site)
   local server = new_server { errno = 1205, error = "Lock wait timeout exceeded" }
-  restore(server, new_server { name = "b" })
+  restore(site, server, new_server { name = "b" })
   t.equal(server.did, { "start" })
 end)
 
-test("a plan does not list a broken replica as caught up", function()
+test("a plan does not list a broken replica as caught up", function(site)
   local function plan(server)
-    local ctx = fake.ctx()
-    ctx.planning, ctx.manual = true, function() end
-    replication.restore(ctx, server, new_server { name = "b" })
-    return ctx.said
+    local output = driver.plan(site, { RESTORE, server, new_server { name = "b" } }).output
+    return { output:find("replicate in a", 1, true) ~= nil, output:find("a has caught up", 1, true) ~= nil }
   end
-  t.equal(plan(new_server {}), { "did replicate in a", "already a has caught up" })
-  t.equal(plan(new_server { on_start = function(server) server.stop_with(1146, "no table") end }),
-    { "did replicate in a" })
+  t.equal(plan(new_server {}), { true, true })
+  t.equal(plan(new_server { errno = 1146, error = "no table" }), { true, false })
 end)
 
-test("a server whose partner is dead only waits for it", function()
+test("a server whose partner is dead only waits for it", function(site)
   local server = new_server { on_start = function(server)
     server.state.io, server.state.connecting, server.state.lag = false, true, nil
   end }
-  restore(server, nil)
+  restore(site, server, nil)
   t.equal(server.did, { "start" })
 end)
 
-test("events for one thread are applied by one, once no thread has left a gap", function()
+test("events for one thread are applied by one, once no thread has left a gap", function(site)
   local server = new_server { on_start = function(server)
     if server.variables.slave_parallel_workers ~= "0" and server.state.position == 100 then
       server.stop_with(1755, PARALLEL)
@@ -98,7 +94,7 @@ test("events for one thread are applied by one, once no thread has left a gap", 
       server.state.position = 200
     end
   end }
-  restore(server, new_server { name = "b" })
+  restore(site, server, new_server { name = "b" })
   t.equal(server.did, { "start", "stop", "close gaps", "stop", "slave_parallel_workers = 0", "start",
     "stop", "slave_parallel_workers = 16", "slave_exec_mode = STRICT", "start" })
 end)
@@ -109,39 +105,39 @@ local function refuse_row(position)
   end
 end
 
-test("a row that exists already is replaced if a person says so", function()
+test("a row that exists already is replaced if a person says so", function(site)
   local server = new_server { on_start = refuse_row(150) }
-  local said, failure = restore(server, new_server { name = "b" }, { ["the refused row"] = "replace" })
-  t.equal(failure, nil)
+  local said = restore(site, server, new_server { name = "b" }, { { "the refused row", "replace" } }).said
   t.equal(server.did, { "start", "stop", "slave_parallel_workers = 0", "slave_exec_mode = IDEMPOTENT",
     "until bin.000001:150", "stop", "slave_parallel_workers = 16", "slave_exec_mode = STRICT", "start" })
   t.equal(said[#said], "log lab.note is equal on both sides")
 end)
 
-test("a row stays as it is if a person says so, and no setting is changed", function()
+test("a row stays as it is if a person says so, and no setting is changed", function(site)
   local server = new_server { on_start = refuse_row(150) }
-  local _, failure = restore(server, new_server { name = "b" }, { ["the refused row"] = "leave it" })
-  t.equal(failure, { code = "procedure.failed",
-    message = "a does not replicate, and the choice was to leave the row in lab.note as it is" })
+  local failure = restore(site, server, new_server { name = "b" }, { { "the refused row", "leave it" } },
+    "procedure.failed")
+  t.equal(failure.message, "a does not replicate, and the choice was to leave the row in lab.note as it is")
   t.equal(server.did, { "start" })
 end)
 
-test("a mode that hides conflicts is not taken for the usual one", function()
+test("a mode that hides conflicts is not taken for the usual one", function(site)
   local server = new_server { on_start = refuse_row(150),
     variables = { slave_parallel_threads = "0", slave_exec_mode = "IDEMPOTENT" } }
-  restore(server, new_server { name = "b" }, { ["the refused row"] = "replace", ["the mode afterwards"] = "STRICT" })
+  restore(site, server, new_server { name = "b" },
+    { { "the refused row", "replace" }, { "the mode afterwards", "STRICT" } })
   t.equal(server.variables.slave_exec_mode, "STRICT")
 end)
 
-test("what the guide cannot repair, or what comes again, is for people", function()
+test("what the guide cannot repair, or what comes again, is for people", function(site)
   local other = new_server { on_start = function(server) server.stop_with(1146, "Table 'lab.x' doesn't exist") end }
-  local said = restore(other, new_server { name = "b" })
-  t.equal(said[#said], "asked have it repaired: a does not replicate, and the guide has no repair for that: error "
+  local asked = restore(site, other, new_server { name = "b" }, { { "have it repaired" } }).asked
+  t.equal(asked[1], "a does not replicate, and the guide has no repair for that: error "
     .. "1146, Table 'lab.x' doesn't exist. Call the support of the databases; the run's journal has the state of its "
     .. "replication.")
   local again = new_server { on_start = function(server) server.stop_with(1755, PARALLEL) end }
-  said = restore(again, new_server { name = "b" })
-  t.equal(said[#said]:match("and (it stopped at the same place again after its repair)"),
+  asked = restore(site, again, new_server { name = "b" }, { { "have it repaired" } }).asked
+  t.equal(asked[1]:match("and (it stopped at the same place again after its repair)"),
     "it stopped at the same place again after its repair")
   t.equal(again.variables.slave_parallel_workers, "16")
 end)

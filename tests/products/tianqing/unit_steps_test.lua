@@ -1,5 +1,5 @@
 -- Units of a machine that is made up stop and start. docker.socket takes docker with it, as systemd does.
-local fake = require "products.fake_run"
+local driver = require "products.driver"
 local t = require "testing"
 local unit_steps = require "tianqing.lib.unit_steps"
 local test = t.test
@@ -39,6 +39,7 @@ local function machine(units)
   return one
 end
 
+local STEPS = "tianqing.lib.unit_steps."
 local APP = { "kubelet", "docker.socket", "docker" }
 
 local function running(names)
@@ -47,21 +48,25 @@ local function running(names)
   return units
 end
 
-test("nothing is killed that stops together with another unit", function()
-  local ctx, one = fake.ctx(), machine(running(APP))
-  for _, unit in ipairs(APP) do unit_steps.stop(ctx, one, unit, APP) end
+test("nothing is killed that stops together with another unit", function(site)
+  local one = machine(running(APP))
+  local said = {}
+  for i, unit in ipairs(APP) do
+    said[i] = table.concat(driver.run(site, { STEPS .. "stop", one, unit, APP }).said, ", ")
+  end
   t.equal(one.did, { "kubelet", "docker", "docker.socket" })
-  t.equal(ctx.said, { "did stop kubelet", "did stop docker.socket", "already stop docker" })
+  t.equal(said, { "did stop kubelet", "did stop docker.socket", "already stop docker" })
 end)
 
-test("the product's script runs although the known units are stopped, and has to stop them all", function()
-  local ctx, one = fake.ctx(), machine(running { "kubelet", "docker.socket", "docker" })
-  unit_steps.stop_by_script(ctx, one, "all_stop.sh", APP)
+test("the product's script runs although the known units are stopped, and has to stop them all", function(site)
+  local one = machine(running { "kubelet", "docker.socket", "docker" })
+  driver.run(site, { STEPS .. "stop_by_script", one, "all_stop.sh", APP })
   t.equal(one.did, { "kubelet", "docker", "docker.socket" })
-  unit_steps.stop_by_script(ctx, one, "all_stop.sh", APP)
+  driver.run(site, { STEPS .. "stop_by_script", one, "all_stop.sh", APP })
   t.equal(#one.did, 6)
   one.units.redis16379 = "running"
-  local _, failure = pcall(unit_steps.stop_by_script, ctx, one, "all_stop.sh", { "redis16379" })
+  local failure = driver.run(site, { STEPS .. "stop_by_script", one, "all_stop.sh", { "redis16379" } },
+    { fails = "procedure.goal" })
   t.equal(failure.message, 'the step "stop all services" waited; last seen: redis16379 on h1 is running')
 end)
 
@@ -71,10 +76,10 @@ test("containers that outlive Docker", function()
   t.equal({ unit_steps.are_stopped(one, { "docker" }) }, { false, "docker on h1 is stopped, but 2 containers run on" })
 end)
 
-test("a unit serves when its port is open, if it was open before", function()
-  local ctx, one = fake.ctx(), machine { redis16379 = "stopped", ["postgresql-9.6"] = "stopped" }
-  unit_steps.start(ctx, one, "redis16379", { { port = 16379 } })
-  unit_steps.start(ctx, one, "postgresql-9.6", {})
+test("a unit serves when its port is open, if it was open before", function(site)
+  local one = machine { redis16379 = "stopped", ["postgresql-9.6"] = "stopped" }
+  driver.run(site, { STEPS .. "start", one, "redis16379", { { port = 16379 } } })
+  driver.run(site, { STEPS .. "start", one, "postgresql-9.6", {} })
   t.equal(one.did, { "start redis16379 /run/systemd/system/redis16379.service.d/zz-opshost.conf",
     "start postgresql-9.6 /run/systemd/system/postgresql-9.6.service.d/zz-opshost.conf" })
   one.closed = 16379
@@ -83,9 +88,12 @@ test("a unit serves when its port is open, if it was open before", function()
   t.equal({ unit_steps.all_serve(one, { "redis16379" }, {}) }, { true, "1 units run" })
 end)
 
-test("the start of a machine that is off is planned without a look at it", function()
-  local one, seen = machine { kubelet = "running" }, nil
+test("the start of a machine that is off is planned without a look at it", function(site)
+  local one = machine { kubelet = "running" }
   one.is_on = false
-  unit_steps.start({ step = function(_, _, step) seen = { step.done() } end }, one, "kubelet", {})
-  t.equal(seen, { false, "h1 does not answer" })
+  function one.unit() error "a machine that is off was queried" end
+  local plan = driver.plan(site, { STEPS .. "start", one, "kubelet", {} })
+  t.equal({ #plan.changes, plan.changes[1].step }, { 1, "start kubelet" })
+  t.equal(driver.run(site, { STEPS .. "start", one, "kubelet", {} }, { fails = "procedure.goal" }).message,
+    'the step "start kubelet" waited; last seen: h1 does not answer')
 end)

@@ -1,12 +1,11 @@
 -- What the library cannot read never counts as healthy.
+local driver = require "products.driver"
 local etcd = require "tianqing.lib.etcd"
-local fake = require "products.fake_run"
 local machine = require "tianqing.lib.machine"
 local platform_check = require "tianqing.lib.platform_check"
 local shared = require "shared.machine"
 local t = require "testing"
 local template = require "tianqing.lib.access_point.template"
-local verification = require "tianqing.lib.verification"
 local test = t.test
 
 local function disk(text)
@@ -52,24 +51,21 @@ test("darwincdn is found in a map and in a list, and its absence is noticed", fu
   t.equal(template.has_cdn "web:\n  args: [-darwincdn=old]\n", false)
 end)
 
-test("an upgrade is not verified by images whose tags name no version", function()
+test("an upgrade is not verified by images whose tags name no version", function(site)
   local function list(tag)
     return { { kind = "deployment", name = "web", namespace = "default", replicas = 1, ready = 1, rolled_out = true,
       restarts = 0, images = { web = "web:" .. tag } } }
   end
-  local function verify(tag)
-    local ctx, asked = fake.ctx(), nil
-    local step = ctx.step
-    function ctx.step(_, name, options) return name ~= "the console answers" and step(ctx, name, options) end
-    function ctx.fact(_, _, read) return read() end
-    function ctx.manual(_, _, options) asked = options.text end
+  site:at("http"):on("get", { status = 200 })
+  local function verify(tag, options)
     local cluster = { pods = function() return {} end, workloads = function() return list(tag) end }
-    local ok, failure = pcall(verification.run, ctx, { cluster = cluster }, list "a1", "10.6.0.2600")
-    return not ok and failure.message or asked
+    local world = { cluster = cluster, first = {} }
+    return driver.run(site, { "tianqing.lib.verification.run", world, list "a1", "10.6.0.2600" }, options)
   end
-  t.equal(verify "a1", 'the step "all workloads have the new version" waited; last seen: no image has changed, and '
+  t.equal(verify("a1", { fails = "procedure.goal" }).message,
+    'the step "all workloads have the new version" waited; last seen: no image has changed, and '
     .. "none names the new version")
-  t.equal(verify "b2", "1 of 1 workloads have a new image, but no image names version 10.7.0.2800. Check the version "
-    .. "in the console.")
-  t.equal(verify "10.7.0.2800", nil)
+  t.equal(verify("b2", { questions = { { "version in the console" } } }).asked[1],
+    "1 of 1 workloads have a new image, but no image names version 10.7.0.2800. Check the version in the console.")
+  verify "10.7.0.2800"
 end)

@@ -1,6 +1,6 @@
 -- The customer's MySQL in an installation: checked before the first change, and initialised for Aliware 3.0.
 local customer_database = require "ark.lib.deployment.customer_database"
-local fake = require "products.ark.fake_site"
+local driver = require "products.driver"
 local t = require "testing"
 local version = require "ops.version"
 local test = t.test
@@ -20,28 +20,31 @@ test("the version and ark.properties decide whether it is used, and whether it g
   t.equal(open("3.1.0", false).needs_schemas, false)
 end)
 
-test("a server that the platform cannot use is refused, unless that is accepted", function()
-  local function check(changes, accepted)
+test("a server that the platform cannot use is refused, unless that is accepted", function(site)
+  local function check(changes, accepted, fails)
     local row = { version = "5.6.40-log", charset = "utf8", lower_case = 1, is_read_only = 0 }
     for name, value in pairs(changes) do row[name] = value end
-    return pcall(customer_database.check, fake.ctx(), database_of { one = function() return row end }, accepted or {})
+    local database = database_of { one = function() return row end }
+    return driver.run(site, { "ark.lib.deployment.customer_database.check", database, accepted }, { fails = fails })
   end
-  t.equal(select(2, check {}).version, "5.6.40")
+  t.equal(check({}, {}).value.version, "5.6.40")
   for problem, changes in pairs { ["it has version 5.5.1"] = { version = "5.5.1" },
     ["its character set is latin1"] = { charset = "latin1" }, ["it is read-only"] = { is_read_only = 1 } } do
-    t.equal(select(2, check(changes)).message, "the customer's database (ark at db:3306) is not ready: " .. problem
+    t.equal(check(changes, {}, "procedure.refused").message,
+      "the customer's database (ark at db:3306) is not ready: " .. problem
       .. ". Correct the server or ark.properties, or accept it with --accept 13")
-    t.equal((check(changes, { [13] = true })), true)
+    check(changes, { [13] = true })
   end
 end)
 
-test("a person is asked until each schema has tables", function()
+test("a person is asked until each schema has tables", function(site)
   local rows = { { name = "other" }, { name = "edas" } }
   local database = database_of { query = function() return rows end }
-  local _, failure = pcall(customer_database.initialise, fake.ctx(), database, { "EDAS", "dauth" })
-  t.equal(failure.message, [[the step "initialise the customer's database" waited; last seen: no table in dauth]])
+  local call = { "ark.lib.deployment.customer_database.initialise", database, { "EDAS", "dauth" } }
+  local failure = driver.run(site, call,
+    { questions = { { "initialise the customer's database", "done" } }, fails = "procedure.goal" })
+  t.equal(failure.message,
+    [[the manual step "initialise the customer's database" waited; last seen: no table in dauth]])
   rows[3] = { name = "dauth" }
-  local ctx = fake.ctx()
-  customer_database.initialise(ctx, database, { "EDAS", "dauth" })
-  t.equal(ctx.said, {})
+  t.equal(driver.run(site, call).changes, {})
 end)

@@ -1,7 +1,6 @@
 -- Containers that are in the way of an installation.
-local existing = require "ark.lib.deployment.existing"
+local driver = require "products.driver"
 local fake = require "products.ark.fake_site"
-local maker = require "ark.lib.deployment.container_maker"
 local t = require "testing"
 local test = t.test
 
@@ -9,24 +8,26 @@ local OTHER_IMAGE = "zk on h1 has the image zk:1, and its run script has zk:2; d
   .. "correct the script"
 local ZK = { name = "zk", host = "h1", spec = { image = "zk:2", ip = "10.0.1.3" } }
 
-local function check(listed)
-  local _, result = pcall(existing.check, fake.ctx(), { hosts = { { name = "h1" } }, base = {}, scripts = { ZK },
-    of = { h1 = fake.machine { name = "h1", answers = { any = function() return listed end } } } })
-  return result.message and result.message:match("^other containers are in the way:\n  (.*)") or result
+local function check(site, listed, fails)
+  local world = { hosts = { { name = "h1" } }, base = {}, scripts = { ZK },
+    of = { h1 = fake.machine { name = "h1", answers = { any = function() return listed end } } } }
+  local result = driver.run(site, { "ark.lib.deployment.existing.check", world }, { fails = fails })
+  return result.message and result.message:match("^other containers are in the way:\n  (.*)") or result.value
 end
 
-test("the address of a container of another task is not given twice", function()
-  t.equal(check "/zk zk:2 10.0.1.3 10.0.1.3\n/old r/db:1  10.0.1.33\n/ovs ovs \n",
+test("the address of a container of another task is not given twice", function(site)
+  t.equal(check(site, "/zk zk:2 10.0.1.3 10.0.1.3\n/old r/db:1  10.0.1.33\n/ovs ovs \n"),
     { ["10.0.1.3"] = true, ["10.0.1.33"] = true })
-  t.equal(check "/old r/db:1  10.0.1.3\n",
+  t.equal(check(site, "/old r/db:1  10.0.1.3\n", "procedure.refused"),
     "zk: old on h1 has its address 10.0.1.3; delete that container, or choose another address in Panama")
 end)
 
-test("a container with the name of a script and another image is refused, at the beginning and in its step", function()
-  t.equal(check "/zk zk:1 10.0.1.3\n", OTHER_IMAGE)
+test("a container with a script's name and another image is refused, at the beginning and in its step", function(site)
+  t.equal(check(site, "/zk zk:1 10.0.1.3\n", "procedure.refused"), OTHER_IMAGE)
   for _, status in ipairs { "running", "exited" } do
     local machine = fake.machine { name = "h1", containers = { { name = "zk", status = status, image = "zk:1" } } }
-    t.equal(select(2, pcall(maker.run, fake.ctx(), machine, ZK)).message, OTHER_IMAGE)
+    local call = { "ark.lib.deployment.container_maker.run", machine, ZK }
+    t.equal(driver.run(site, call, { fails = "procedure.refused" }).message, OTHER_IMAGE)
     t.equal(machine.did, {})
   end
 end)

@@ -1,6 +1,6 @@
 -- Control databases in an installation: only servers that were never a pair are joined.
+local driver = require "products.driver"
 local fake = require "products.ark.fake_site"
-local metadata_steps = require "ark.lib.deployment.metadata_steps"
 local t = require "testing"
 local test = t.test
 
@@ -27,31 +27,28 @@ local function site_of(one, other)
   local world, scripts = { of = { h1 = host(1, one), h2 = host(2, other) } }, {}
   world.client = world.of.h1
   for i = 1, 2 do scripts[i] = { name = "db_" .. i, host = "h" .. i, pair = "ark-metadb", address = "10.0.0." .. i } end
-  return world, function(ctx) return pcall(metadata_steps.run, ctx, world, scripts, { ["ark-metadb"] = "new" }) end
+  return world, { "products.ark.drivers.join_and_ask", world, scripts, { ["ark-metadb"] = "new" } }
 end
 
-test("empty servers are joined, and a resume takes the same steps", function()
-  local world, run = site_of({ role = "RO" }, { role = "RO" })
-  local ctx = fake.ctx()
-  t.equal({ run(ctx) }, { true })
+test("empty servers are joined, and a resume takes the same steps", function(site)
+  local world, call = site_of({ role = "RO" }, { role = "RO" })
+  local run = driver.run(site, call, { questions = { { "finish", "yes" } } })
   t.equal(world.of.h1.did, { "exec db_1: my 3306", "exec db_1: my 3306 -e SET GLOBAL read_only = 0" })
-  t.equal({ run(ctx) }, { true })
-  t.equal(ctx.said[#ctx.said], "already make db_1 writable")
+  t.equal(run.said[#run.said], "did ark-metadb/make db_1 writable")
 end)
 
-test("new containers on the volumes of a pair in use keep their logs, and no side is chosen to write", function()
+test("new containers on the volumes of a pair in use keep their logs, and no side is chosen to write", function(site)
   for _, first in ipairs { { role = "RO" }, { role = "RO", replication = REPLICATES } } do
-    local world, run = site_of(first, { role = "RO", replication = REPLICATES })
-    local ok, failure = run(fake.ctx())
-    t.equal(ok, false)
+    local world, call = site_of(first, { role = "RO", replication = REPLICATES })
+    local failure = driver.run(site, call, { fails = "procedure.goal" })
     t.truthy(failure.message:find("no side is writable.*ark.recover repairs it"), failure.message)
     t.equal({ world.of.h1.did, world.of.h2.did }, { {}, {} })
   end
 end)
 
-test("a server that does not tell about its replication is not taken for a new one", function()
-  local world, run = site_of({ role = "RO" }, { role = "RO", is_mute = true })
-  local _, failure = run(fake.ctx())
+test("a server that does not tell about its replication is not taken for a new one", function(site)
+  local world, call = site_of({ role = "RO" }, { role = "RO", is_mute = true })
+  local failure = driver.run(site, call, { fails = "procedure.failed" })
   t.equal(failure.message, "db_2: its replication could not be asked: too many connections")
   t.equal({ world.of.h1.did, world.of.h2.did }, { {}, {} })
 end)

@@ -1,24 +1,22 @@
 -- The run scripts on the client host: one for each container, in the folder of its host. No text of theirs is lost.
-local fake = require "products.ark.fake_site"
+local driver = require "products.driver"
 local machine = require "local"
-local recovery_settings = require "ark.recovery.settings"
 local run_script_files = require "ark.lib.deployment.run_script_files"
 local t = require "testing"
 local test = t.test
 
 local HERE = machine.read({ "mktemp", "-d" }).stdout:gsub("\n", "")
-recovery_settings.work_folder = HERE
 
 -- This machine as the client host.
 local function run(_, command, options)
   return machine.run(command, { stdin = options.stdin, accept = options.accept })
 end
-local CLIENT = { ssh = { read = run, run = run, exists = function(_, path) return machine.exists(path) end } }
+local CLIENT = { ssh = { read = function(...) return run(...) end, run = run,
+  exists = function(_, path) return machine.exists(path) end } }
 
-local function keep(task, scripts)
-  local ctx = fake.ctx()
-  run_script_files.keep(ctx, CLIENT, HERE .. "/" .. task, scripts)
-  return ctx.said
+local function keep(site, task, scripts)
+  return driver.run(site, { "ark.lib.deployment.run_script_files.keep", CLIENT, HERE .. "/" .. task, scripts },
+    { replace = { ["ark.recovery.settings"] = { work_folder = HERE } } }).said
 end
 
 -- "PATH:TEXT" of the files in a folder.
@@ -28,11 +26,12 @@ end
 
 local function script(name, host, class) return { name = name, host = host, class = class, text = name .. "\n\n" } end
 
-test("the script of a container that has moved is set aside at its former host", function()
-  keep("moved", { script("zk", "h1"), script("swarm", "h2", "base"), script("other", "h1") })
+test("the script of a container that has moved is set aside at its former host", function(site)
+  keep(site, "moved", { script("zk", "h1"), script("swarm", "h2", "base"), script("other", "h1") })
   local scripts = { script("zk", "h2"), script("swarm", "h1", "base") }
-  keep("moved", scripts)
-  t.equal(keep("moved", scripts), { "already keep the run scripts", "already set aside run scripts of former hosts" })
+  keep(site, "moved", scripts)
+  t.equal(keep(site, "moved", scripts),
+    { "already keep the run scripts", "already set aside run scripts of former hosts" })
   local kept = {}
   for i, one in ipairs(run_script_files.list(CLIENT, HERE .. "/moved")) do kept[i] = one.host .. "/" .. one.name end
   table.sort(kept)
@@ -40,12 +39,13 @@ test("the script of a container that has moved is set aside at its former host",
   t.equal(files "replaced/moved", "./h1/zk.sh: ./h1/zk.sh:zk\n")
 end)
 
-test("each edit of an operator is kept and told before the task's text replaces it", function()
+test("each edit of an operator is kept and told before the task's text replaces it", function(site)
   local scripts = { script("a", "h1"), script("b", "h1") }
-  keep("edited", scripts)
+  keep(site, "edited", scripts)
   for _, text in ipairs { "first", "second" } do
     machine.write_file(HERE .. "/edited/h1/a.sh", text)
-    t.equal(keep("edited", scripts)[1], "log These run scripts differ from the task and are replaced; their old texts "
+    t.equal(keep(site, "edited", scripts)[1],
+      "log These run scripts differ from the task and are replaced; their old texts "
       .. "are kept in " .. HERE .. "/replaced/edited: h1/a.sh")
   end
   t.equal(machine.read_file(HERE .. "/edited/h1/a.sh"), "a\n\n")

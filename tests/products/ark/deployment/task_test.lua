@@ -1,5 +1,6 @@
 -- The run scripts of a task: how its archive is read, and where its containers go.
 local base_scripts = require "ark.lib.deployment.base_scripts"
+local driver = require "products.driver"
 local fake = require "products.ark.fake_site"
 local ipv4 = require "ark.lib.deployment.ipv4"
 local middleware_steps = require "ark.lib.deployment.middleware_steps"
@@ -14,16 +15,16 @@ test("files of an archive have their exact text", function()
   })
 end)
 
-test("no container of an archive is left out in silence", function()
-  local function read(texts)
+test("no container of an archive is left out in silence", function(site)
+  local function read(texts, fails)
     local files = {}
     for i, text in ipairs(texts) do files[i] = ("%d %d.sh\n%s"):format(#text, i, text) end
     local client = fake.machine { name = "h1", answers = { any = function() return table.concat(files) end } }
-    return task.read(fake.ctx(), client, "task_7.tgz", {})
+    return driver.run(site, { "ark.lib.deployment.task.read", client, "task_7.tgz", {} }, { fails = fails })
   end
-  t.equal(#read { "#!/bin/sh\ndocker pull i\nexec docker run -d --name=a i run\n", "notes\n" }, 1)
-  local _, failure = pcall(read, { "docker run --name=a i\ndocker run --name=b i", "docker -H :4000 run --name=c i",
-    "docker run i", "docker run --name=../d i", "docker run --name=e i" })
+  t.equal(#read({ "#!/bin/sh\ndocker pull i\nexec docker run -d --name=a i run\n", "notes\n" }).value, 1)
+  local failure = read({ "docker run --name=a i\ndocker run --name=b i", "docker -H :4000 run --name=c i",
+    "docker run i", "docker run --name=../d i", "docker run --name=e i" }, "procedure.refused")
   t.equal(failure.message, [[
 run scripts of task_7.tgz are not understood:
   1.sh: it makes 2 containers; give each a script of its own

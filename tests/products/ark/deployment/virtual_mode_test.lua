@@ -1,5 +1,5 @@
 -- A task for virtual machines: its containers have the addresses and ports of their hosts.
-local fake = require "products.ark.fake_site"
+local driver = require "products.driver"
 local run_scripts = require "ark.lib.run_scripts"
 local t = require "testing"
 local task = require "ark.lib.deployment.task"
@@ -30,16 +30,15 @@ test("a requested address chooses the host, and what needs a network of its own 
   t.equal(scripts[1].host, "h2")
 end)
 
-test("a virtual machine has room for one control database", function()
+test("a virtual machine has room for one control database", function(site)
   local world = { of = { h1 = HOSTS[1], h2 = HOSTS[2] }, scripts = {} }
-  local function add(name)
+  local function add(name, fails)
     table.insert(world.scripts, script("task_7_g0_" .. name, "--net=host"))
     task.assign(world.scripts, (task.places(world.scripts, HOSTS, {})))
-    return select(2, pcall(virtual_mode.give_addresses, fake.ctx(), world))
+    return driver.run(site, { "products.ark.drivers.give_addresses", world }, { fails = fails })
   end
-  t.equal(add "ark-metadb_ark_1", nil)
-  t.equal(add "ark-metadb_ark_2", nil)
-  t.equal({ world.scripts[1].address, world.scripts[2].address }, { "10.0.0.1", "10.0.0.2" })
-  t.equal(add("dbpaas-metadb_dbpaas_1").message:match("\n  (.*)"),
+  add "ark-metadb_ark_1"
+  t.equal(add("ark-metadb_ark_2").value, { "10.0.0.1", "10.0.0.2" })
+  t.equal(add("dbpaas-metadb_dbpaas_1", "procedure.refused").message:match("\n  (.*)"),
     "task_7_g0_ark-metadb_ark_1 and task_7_g0_dbpaas-metadb_dbpaas_1 on h1")
 end)

@@ -1,6 +1,6 @@
 -- A broker comes back in its own time, with name servers that are made up.
-local broker_steps = require "ark.lib.broker_steps"
-local fake = require "products.fake_run"
+local driver = require "products.driver"
+local fake = require "products.ark.fake_machine"
 local t = require "testing"
 local test = t.test
 
@@ -32,34 +32,34 @@ end
 local BROKER = { name = "broker", id = "broker", class = "broker", address = "10.96.14.33",
   labels = { ["aliyun.probe.cmd"] = "/check.sh" } }
 
-test("a broker that takes its time to register is not started again", function()
+test("a broker that takes its time to register is not started again", function(site)
   local lists, looks = {}, 0
-  local ctx = fake.ctx { tick = function()
+  local options = { tick = function()
     looks = looks + 1
     if looks == 5 then lists[1] = LISTED end
     if looks == 7 then lists[2] = LISTED end
   end }
   local one = world(lists, { exit_code = 0 })
-  broker_steps.start(ctx, one, BROKER)
+  local run = driver.run(site, { "ark.lib.broker_steps.start", one, BROKER }, options)
   t.equal(one.machine.did, { "start broker" })
-  t.equal({ ctx.said, looks }, { { "did start broker", "already probe of broker", "did registration of broker" }, 7 })
+  t.equal({ run.said, looks }, { { "did start broker", "already probe of broker", "did registration of broker" }, 7 })
 end)
 
-test("one whose probe fails is started again, with its grace", function()
+test("one whose probe fails is started again, with its grace", function(site)
   local probe = { exit_code = 1 }
-  local ctx = fake.ctx { tick = function() probe.exit_code = 0 end }
+  local options = { tick = function() probe.exit_code = 0 end }
   local one = world({ LISTED, LISTED }, probe)
-  broker_steps.start(ctx, one, BROKER)
+  local run = driver.run(site, { "ark.lib.broker_steps.start", one, BROKER }, options)
   t.equal(one.machine.did, { "start broker", "restart broker 60" })
-  t.equal(ctx.said, { "did start broker", "did probe of broker", "already registration of broker" })
+  t.equal(run.said, { "did start broker", "did probe of broker", "already registration of broker" })
 end)
 
-test("one that never registers is named, and left as it is", function()
+test("one that never registers is named, and left as it is", function(site)
   for _, case in ipairs {
     { {}, "no name server lists 10.96.14.33" }, { { LISTED }, "not each name server lists 10.96.14.33" },
   } do
     local one = world(case[1], { exit_code = 0 })
-    local failure = t.raises("procedure.goal", nil, function() broker_steps.start(fake.ctx(), one, BROKER) end)
+    local failure = driver.run(site, { "ark.lib.broker_steps.start", one, BROKER }, { fails = "procedure.goal" })
     t.equal({ failure.message, one.machine.did },
       { 'the step "registration of broker" waited; last seen: ' .. case[2], { "start broker" } })
   end

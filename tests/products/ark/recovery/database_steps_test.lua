@@ -1,8 +1,11 @@
 -- One side of a control database stops and comes back, with servers that are made up: what no real one does on demand.
 local database_steps = require "ark.lib.database_steps"
-local fake = require "products.fake_run"
+local driver = require "products.driver"
+local fake = require "products.ark.fake_machine"
 local t = require "testing"
 local test = t.test
+
+local START, STOP = "ark.lib.database_steps.start", "ark.lib.database_steps.stop"
 
 local function said(text) return { exit_code = 0, stdout = text, stderr = "" } end
 local ROLE_AND_REPLICATION =
@@ -61,55 +64,50 @@ end
 
 -- Start ---------------------------------------------------------------------------------------------------------------
 
-test("the side that writes: container, server, replication, both level, writable", function()
+test("the side that writes: container, server, replication, both level, writable", function(site)
   local own = { runs = false, role = "RO", lag = 0 }
   local one = world(database(own, "exited"), database { runs = true, role = "RO", threads = true, lag = 0 })
-  local ctx = fake.ctx()
-  database_steps.start(ctx, one, of_pair(), true, false)
-  t.equal(ctx.said, { "did start own", "did start the server in own", "did replicate in own",
+  local run = driver.run(site, { START, one, of_pair(), true, false })
+  t.equal(run.said, { "did start own", "did start the server in own", "did replicate in own",
     "already both sides of pair are level", "did make own writable" })
   t.equal(one.machine.did, { "start own", "exec own: myadm start", "exec own: my 3306 -e START SLAVE",
     "exec own: my 3306 -e SET GLOBAL read_only = 0" })
 end)
 
-test("a server that replicates by itself, and is behind, is not opened before it is level", function()
+test("a server that replicates by itself, and is behind, is not opened before it is level", function(site)
   local own = { runs = false, role = "RO", autostart = true, lag = 7 }
   local seen = {}
-  local ctx = fake.ctx { tick = function()
+  local options = { tick = function()
     own.lag = own.lag - 1
     seen[#seen + 1] = own.role
   end }
   local one = world(database(own, "exited"), database { runs = true, role = "RO", threads = true, lag = 0 })
-  database_steps.start(ctx, one, of_pair(), true, false)
+  driver.run(site, { START, one, of_pair(), true, false }, options)
   t.equal({ own.lag, own.role, seen }, { 0, "RW", { "RO", "RO", "RO", "RO", "RO", "RO", "RO" } })
   t.equal(one.machine.did, { "start own", "exec own: myadm start", "exec own: my 3306 -e SET GLOBAL read_only = 0" })
 end)
 
-test("one that never gets level is not opened", function()
+test("one that never gets level is not opened", function(site)
   local own = { runs = true, role = "RO", threads = true, lag = 600 }
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 })
-  local failure = t.raises("procedure.goal", nil, function()
-    database_steps.start(fake.ctx(), one, of_pair(), true, false)
-  end)
+  local failure = driver.run(site, { START, one, of_pair(), true, false }, { fails = "procedure.goal" })
   t.equal({ failure.message, one.machine.did },
     { 'the step "replicate in own" waited; last seen: 600 s behind', {} })
 end)
 
-test("the other side that does not follow holds it back", function()
+test("the other side that does not follow holds it back", function(site)
   local own = { runs = true, role = "RO", threads = true, lag = 0 }
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 3 })
-  local failure = t.raises("procedure.goal", nil, function()
-    database_steps.start(fake.ctx(), one, of_pair(), true, false)
-  end)
+  local failure = driver.run(site, { START, one, of_pair(), true, false }, { fails = "procedure.goal" })
   t.equal({ failure.message, one.machine.did },
     { 'the step "both sides of pair are level" waited; last seen: h2/other is not level: 3 s behind', {} })
 end)
 
-test("a receiver that has just connected knows of no lag: what it has applied counts", function()
+test("a receiver that has just connected knows of no lag: what it has applied counts", function(site)
   local own = { runs = true, role = "RO", threads = true, lag = 0, applied = 97 }
-  local ctx = fake.ctx { tick = function() own.applied = own.applied + 1 end }
-  database_steps.start(ctx, world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 }),
-    of_pair(), true, false)
+  local options = { tick = function() own.applied = own.applied + 1 end }
+  driver.run(site, { START, world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 }),
+    of_pair(), true, false }, options)
   t.equal({ own.applied, own.role }, { 100, "RW" })
   own.applied, own.role = 97, "RO"
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 })
@@ -117,7 +115,7 @@ test("a receiver that has just connected knows of no lag: what it has applied co
     { false, "h1/own is not level: it has applied bin.1:97, and h2/other has written bin.1:100" })
 end)
 
-test("whatever breaks between the look and the change holds it back", function()
+test("whatever breaks between the look and the change holds it back", function(site)
   for _, case in ipairs {
     { function(_, other) other.role = "RW" end, "h2/other is writable: two writable sides would diverge" },
     { function(_, other) other.runs = false end, "h2/other does not answer" },
@@ -130,16 +128,8 @@ test("whatever breaks between the look and the change holds it back", function()
     local own = { runs = true, role = "RO", threads = true, lag = 0 }
     local other = { runs = true, role = "RO", threads = true, lag = 0 }
     local one = world(database(own), database(other))
-    local ctx = fake.ctx()
-    local step = ctx.step
-    -- The last step has looked, its change is still to come.
-    function ctx.step(self, name, options)
-      if name == "make own writable" then case[1](own, other) end
-      return step(self, name, options)
-    end
-    local failure = t.raises("procedure.guard", nil, function()
-      database_steps.start(ctx, one, of_pair(), true, false)
-    end)
+    local failure = driver.run(site, { START, one, of_pair(), true, false },
+      { fails = "procedure.guard", before_change = function() case[1](own, other) end })
     t.equal({ failure.message, own.role, one.machine.did }, {
       'the guard "only one side of pair is writable" does not allow make own writable; seen: ' .. case[2], "RO", {} })
   end
@@ -151,32 +141,30 @@ test("a plan is not held back by what only a run makes level", function()
   t.equal({ database_steps.may_write(one, of_pair(), false, false) }, { true, "h2/other is read-only" })
 end)
 
-test("a dead other side: a person said to go on, and its receiver finds nobody", function()
+test("a dead other side: a person said to go on, and its receiver finds nobody", function(site)
   local own = { runs = true, role = "RO", threads = true, connecting = true }
   local one = world(database(own), database({ runs = false, role = "RO" }))
-  local ctx = fake.ctx()
-  database_steps.start(ctx, one, of_pair(), true, true)
-  t.equal({ own.role, ctx.said[#ctx.said] }, { "RW", "did make own writable" })
+  local run = driver.run(site, { START, one, of_pair(), true, true })
+  t.equal({ own.role, run.said[#run.said] }, { "RW", "did make own writable" })
   own.role = "RO"
   t.equal({ database_steps.may_write(one, of_pair(), false, false) }, { false, "h2/other does not answer" })
 end)
 
-test("both sides on the host: the read-only one first, which finds its partner when that comes", function()
+test("both sides on the host: the read-only one first, which finds its partner when that comes", function(site)
   local own = { runs = false, role = "RO", lag = 0 }
   local other = { runs = false, role = "RO", connecting = true }
   local one = world(database(own, "exited"), database(other, "exited"), true)
   local pair = of_pair(true)
-  local ctx = fake.ctx { tick = function() end }
   local first = { pair = pair.pair, side = pair.other, other = pair.side }
-  database_steps.start(ctx, one, first, false, false)
-  t.equal(ctx.said, { "did start other", "did start the server in other", "did replicate in other" })
+  local run = driver.run(site, { START, one, first, false, false })
+  t.equal(run.said, { "did start other", "did start the server in other", "did replicate in other" })
   -- It connects once there is somebody, some time after.
   local looks = 0
-  local second = fake.ctx { tick = function()
+  local function tick()
     looks = looks + 1
     if looks == 3 then other.connecting, other.lag = false, 0 end
-  end }
-  database_steps.start(second, one, pair, true, false)
+  end
+  local second = driver.run(site, { START, one, pair, true, false }, { tick = tick })
   t.equal(second.said, { "did start own", "did start the server in own", "did replicate in own",
     "did both sides of pair are level", "did make own writable" })
   t.equal({ own.role, other.role, looks }, { "RW", "RO", 3 })
@@ -184,19 +172,17 @@ end)
 
 -- Stop ----------------------------------------------------------------------------------------------------------------
 
-test("the server first, then the container, held back from coming up with Docker", function()
+test("the server first, then the container, held back from coming up with Docker", function(site)
   local one = world(database { runs = true, role = "RW", threads = true, lag = 0 },
     database { runs = true, role = "RO", threads = true, lag = 0 })
-  database_steps.stop(fake.ctx(), one, of_pair(), false)
+  driver.run(site, { STOP, one, of_pair(), false })
   t.equal(one.machine.did, { "exec own: myadm stop", "policy of own no", "stop own 30" })
 end)
 
-test("a stop that ended and left the server: its container is not stopped", function()
+test("a stop that ended and left the server: its container is not stopped", function(site)
   local one = world(database { runs = true, role = "RW", threads = true, lag = 0, stuck = true },
     database { runs = true, role = "RO", threads = true, lag = 0 })
-  local failure = t.raises("procedure.goal", nil, function()
-    database_steps.stop(fake.ctx(), one, of_pair(), false)
-  end)
+  local failure = driver.run(site, { STOP, one, of_pair(), false }, { fails = "procedure.goal" })
   t.equal({ failure.message, one.machine.did },
     { 'the step "stop the server in own" waited; last seen: its server runs', { "exec own: myadm stop" } })
 end)
@@ -221,16 +207,14 @@ test("a server that runs has to tell its role; one that does not run has none to
   t.equal(known({ runs = true }), { false, "own: its server runs, and its role is not known (it did not answer)" })
 end)
 
-test("the other side breaks between the stop of the server and that of its container", function()
+test("the other side breaks between the stop of the server and that of its container", function(site)
   local other = { runs = true, role = "RO", threads = true, lag = 0 }
   local one = world(database { runs = true, role = "RW", threads = true, lag = 0 }, database(other))
-  local ctx = fake.ctx()
-  local step = ctx.step
-  function ctx.step(self, name, options)
-    if name == "stop own" then other.threads, other.errno = false, 1062 end
-    return step(self, name, options)
+  local function before_change(name)
+    if name == "stop" then other.threads, other.errno = false, 1062 end
   end
-  local failure = t.raises("procedure.guard", nil, function() database_steps.stop(ctx, one, of_pair(), false) end)
+  local failure = driver.run(site, { STOP, one, of_pair(), false },
+    { fails = "procedure.guard", before_change = before_change })
   t.equal({ failure.message, one.machine.did },
     { 'the guard "the other side of pair carries it" does not allow stop own; seen: h2/other: it does not replicate: '
       .. "error 1062, Duplicate", { "exec own: myadm stop", "policy of own no" } })

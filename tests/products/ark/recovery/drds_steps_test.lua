@@ -1,7 +1,6 @@
 -- DRDS nodes leave their instances and come back, with a console and containers that are made up.
-local drds_steps = require "ark.lib.drds_steps"
-local fake = require "products.fake_run"
-local site_hooks = require "ark.lib.site_hooks"
+local driver = require "products.driver"
+local fake = require "products.ark.fake_machine"
 local t = require "testing"
 local test = t.test
 
@@ -34,123 +33,112 @@ local function world(open, runs)
   }
 end
 
--- fn() with those functions of the site.
-local function with_hooks(hooks, fn)
-  local find = site_hooks.find
-  site_hooks.find = function(name) return hooks[name] end
-  local ok, failure = pcall(fn)
-  site_hooks.find = find
-  if not ok then error(failure, 0) end
+local DRAIN, BRING_BACK = "ark.lib.drds_steps.drain", "ark.lib.drds_steps.bring_back"
+local ONE_LESS = { { "capacity", "one less" }, { "scale down", "scaled down" } }
+local SCALE_UP = { { "scale up", "scaled up" } }
+
+-- Runs with these functions of the site.
+local function with_hooks(site, hooks, call, options)
+  options.replace = { ["shared.site_hooks"] = { find = function(name) return hooks[name] end } }
+  return driver.run(site, call, options)
 end
 
 local NODE = { name = "node", container = "node", address = "10.0.0.4", node = "main, 4c8g, 5.1" }
 
-test("a node that leaves: its container has stopped and nobody listens on its ports", function()
+test("a node that leaves: its container has stopped and nobody listens on its ports", function(site)
   local open = { ["10.0.0.4"] = true }
   local one = world(open, {})
   local looks = 0
-  local ctx = fake.ctx { answers = { capacity = "one less", ["scale down"] = "scaled down" }, tick = function()
+  local options = { questions = ONE_LESS, tick = function()
     looks = looks + 1
     if looks == 2 then one.machine.containers.node.status = "exited" end
     if looks == 4 then open["10.0.0.4"] = false end
   end }
-  with_hooks({ ["ark.drds.node"] = function() return "main, 4c8g, 5.1" end }, function()
-    drds_steps.drain(ctx, one)
-  end)
+  local run = with_hooks(site, { ["ark.drds.node"] = function() return "main, 4c8g, 5.1" end }, { DRAIN, one }, options)
   t.equal({ looks, one.machine.did }, { 4, { "policy of node no" } })
-  t.equal(ctx.said, { "asked scale down: In the DRDS-Manager take the node 10.0.0.4 (main, 4c8g, 5.1) "
+  t.equal(run.asked[2], "In the DRDS-Manager take the node 10.0.0.4 (main, 4c8g, 5.1) "
     .. "out of its instance (scale down), wait until that is done, and search the inventory for it: nothing of h1 may "
-    .. "be left.", "did hold back node" })
+    .. "be left.")
+  t.equal(run.said, { "did node/hold back node" })
 end)
 
-test("somebody listens on the ports of a node that was said to have left", function()
+test("somebody listens on the ports of a node that was said to have left", function(site)
   local one = world({ ["10.0.0.4"] = true }, {})
-  local ctx = fake.ctx { answers = { capacity = "one less", ["scale down"] = "scaled down" } }
-  local failure = t.raises("procedure.goal", nil, function()
-    with_hooks({ ["ark.drds.node"] = function()
-      one.machine.containers.node.status = "exited"
-      return "main"
-    end }, function() drds_steps.drain(ctx, one) end)
-  end)
+  local options = { questions = ONE_LESS, fails = "procedure.goal" }
+  local failure = with_hooks(site, { ["ark.drds.node"] = function()
+    one.machine.containers.node.status = "exited"
+    return "main"
+  end }, { DRAIN, one }, options)
   t.equal(failure.message,
-    'the step "scale down" waited; last seen: node: exited; of 10.0.0.4 3306 is open, 3406 is open')
+    'the manual step "node/scale down" waited; last seen: node: exited; of 10.0.0.4 3306 is open, 3406 is open')
 end)
 
-test("a stand-in has to run and to answer on its ports before the node may leave", function()
+test("a stand-in has to run and to answer on its ports before the node may leave", function(site)
   for _, case in ipairs {
     { {}, {}, "no running DRDS server has the address 10.0.0.5" },
     { {}, { ["10.0.0.5"] = true }, "h2/drds-10.0.0.5; of 10.0.0.5 3306 is closed, 3406 is closed" },
   } do
     local one = world(case[1], case[2])
-    local ctx = fake.ctx { answers = { capacity = "stand-in" } }
-    local failure = t.raises("procedure.require", nil, function()
-      with_hooks({
-        ["ark.drds.node"] = function() return "main" end, ["ark.drds.stand_in"] = function() return "10.0.0.5" end,
-      }, function() drds_steps.drain(ctx, one) end)
-    end)
-    t.equal({ failure.message, ctx.said },
-      { 'the precondition "the stand-in serves" does not hold; seen: ' .. case[3], { "did stand-in" } })
+    local options = { questions = { { "capacity", "stand-in" } }, fails = "procedure.require" }
+    local failure = with_hooks(site, {
+      ["ark.drds.node"] = function() return "main" end, ["ark.drds.stand_in"] = function() return "10.0.0.5" end,
+    }, { DRAIN, one }, options)
+    t.equal({ failure.message, failure.said },
+      { 'the precondition "node/the stand-in serves" does not hold; seen: ' .. case[3], { "did node/stand-in" } })
   end
 end)
 
-test("a node that came back: it is what it was, it runs and answers on its ports", function()
+test("a node that came back: it is what it was, it runs and answers on its ports", function(site)
   local open = {}
   local shown = "UNUSED, 4c8g, 5.1"
   local looks = 0
-  local ctx = fake.ctx { answers = { ["scale up"] = "scaled up" }, tick = function()
+  local options = { questions = SCALE_UP, tick = function()
     looks = looks + 1
     if looks == 2 then open["10.0.0.4"] = true end
     if looks == 4 then shown = "main, 4c8g, 5.1" end
   end }
-  with_hooks({ ["ark.drds.node"] = function() return shown end }, function()
-    drds_steps.bring_back(ctx, world(open, {}), { NODE })
-  end)
-  t.equal({ looks, #ctx.said }, { 4, 1 })
+  local run = with_hooks(site, { ["ark.drds.node"] = function() return shown end },
+    { BRING_BACK, world(open, {}), { NODE } }, options)
+  t.equal({ looks, #run.asked }, { 4, 1 })
 end)
 
-test("one of another kind, or not in its instance, is named", function()
+test("one of another kind, or not in its instance, is named", function(site)
   for _, shown in ipairs { "main, 8c16g, 5.1", "UNUSED, 4c8g, 5.1" } do
     local one = world({ ["10.0.0.4"] = true }, {})
-    local ctx = fake.ctx { answers = { ["scale up"] = "scaled up" } }
-    local failure = t.raises("procedure.goal", nil, function()
-      with_hooks({ ["ark.drds.node"] = function() return shown end }, function()
-        drds_steps.bring_back(ctx, one, { NODE })
-      end)
-    end)
-    t.equal(failure.message, 'the step "scale up" waited; last seen: the inventory shows ' .. shown
+    local options = { questions = SCALE_UP, fails = "procedure.goal" }
+    local failure = with_hooks(site, { ["ark.drds.node"] = function() return shown end },
+      { BRING_BACK, one, { NODE } }, options)
+    t.equal(failure.message, 'the manual step "node/scale up" waited; last seen: the inventory shows ' .. shown
       .. ", before the stop main, 4c8g, 5.1")
   end
 end)
 
-test("without the site's function a person looks", function()
-  local ctx = fake.ctx { answers = { ["the same kind"] = "the same" } }
-  with_hooks({}, function() drds_steps.bring_back(ctx, world({ ["10.0.0.4"] = true }, {}), { NODE }) end)
-  t.equal(ctx.said, { "asked the same kind: In the DRDS-Manager's inventory search for the address 10.0.0.4: instance, "
+test("without the site's function a person looks", function(site)
+  local options = { questions = { { "the same kind", "the same" } } }
+  local run = with_hooks(site, {}, { BRING_BACK, world({ ["10.0.0.4"] = true }, {}), { NODE } }, options)
+  t.equal(run.asked, { "In the DRDS-Manager's inventory search for the address 10.0.0.4: instance, "
     .. "specification and version have to be as before the stop: main, 4c8g, 5.1. The instance has to have as many "
     .. "nodes as then." })
 end)
 
-test("the stand-in is released once the node is back, and not sooner", function()
+test("the stand-in is released once the node is back, and not sooner", function(site)
   local node = { name = "node", container = "node", address = "10.0.0.4", node = "main", stand_in = "10.0.0.5" }
   local open, runs = { ["10.0.0.4"] = true, ["10.0.0.5"] = true }, { ["10.0.0.5"] = true }
   local looks = 0
-  local ctx = fake.ctx { answers = { ["release the stand-in"] = "released" }, tick = function()
+  local options = { questions = { { "release the stand-in", "released" } }, tick = function()
     looks = looks + 1
     runs["10.0.0.5"] = nil
     if looks == 3 then open["10.0.0.5"] = false end
   end }
-  with_hooks({ ["ark.drds.node"] = function() return "main" end }, function()
-    drds_steps.bring_back(ctx, world(open, runs), { node })
-  end)
-  t.equal({ looks, ctx.said }, { 3, { "asked release the stand-in: In the DRDS-Manager take "
+  local run = with_hooks(site, { ["ark.drds.node"] = function() return "main" end },
+    { BRING_BACK, world(open, runs), { node } }, options)
+  t.equal({ looks, run.asked }, { 3, { "In the DRDS-Manager take "
     .. "the stand-in 10.0.0.5 out of the instance again (scale down)." } })
 end)
 
-test("a node whose ports cannot be checked does not count as back", function()
+test("a node whose ports cannot be checked does not count as back", function(site)
   local one = world({}, {})
   function one.swarm.containers() return {} end
-  local ctx = fake.ctx()
-  with_hooks({ ["ark.drds.node"] = function() return NODE.node end }, function()
-    t.raises("answer.needed", "scale up", function() drds_steps.bring_back(ctx, one, { NODE }) end)
-  end)
+  local options = { questions = { { "scale up" } } }
+  with_hooks(site, { ["ark.drds.node"] = function() return NODE.node end }, { BRING_BACK, one, { NODE } }, options)
 end)

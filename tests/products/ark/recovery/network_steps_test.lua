@@ -1,28 +1,29 @@
 -- Docker and the network come back in an order: the module, the daemon, the base, and a container that reaches its
 -- gateway before the next one starts. With machines that are made up.
 local docker_steps = require "ark.lib.docker_steps"
-local fake = require "products.fake_run"
+local driver = require "products.driver"
+local fake = require "products.ark.fake_machine"
 local network_steps = require "ark.lib.network_steps"
 local t = require "testing"
 local test = t.test
 
 local ROUTES = { exit_code = 0, stdout = "Iface\tDestination\tGateway\neth0\t00000000\t010E600A\t0003\n", stderr = "" }
+local START = "ark.lib.network_steps.start"
 local PING = "ping -c 1 -W 2 10.96.14.1"
 
 local function container(answers) return { status = "exited", answers = answers } end
 
-test("the module is loaded where it was before, and only once", function()
+test("the module is loaded where it was before, and only once", function(site)
   local machine = fake.machine {}
-  local ctx = fake.ctx()
-  network_steps.load_module(ctx, machine, true)
-  network_steps.load_module(ctx, machine, true)
+  local call = { "ark.lib.network_steps.load_module", machine, true }
+  t.equal(driver.run(site, call).said, { "did load openvswitch" })
+  t.equal(driver.run(site, call).said, { "already load openvswitch" })
   t.equal(machine.did, { "ssh modprobe openvswitch" })
-  t.equal(ctx.said, { "did load openvswitch", "already load openvswitch" })
 end)
 
-test("a module that was not there before is not loaded", function()
+test("a module that was not there before is not loaded", function(site)
   local machine = fake.machine {}
-  network_steps.load_module(fake.ctx(), machine, false)
+  driver.run(site, { "ark.lib.network_steps.load_module", machine, false })
   t.equal(machine.did, {})
 end)
 
@@ -49,24 +50,22 @@ test("after a boot any container tells about the network, but none that was stop
   t.equal(chosen(base, stopped), "none")
 end)
 
-test("it has to reach its gateway; that it takes a while is no fault", function()
+test("it has to reach its gateway; that it takes a while is no fault", function(site)
   local results = { { exit_code = 1, stdout = "", stderr = "" }, { exit_code = 0, stdout = "", stderr = "" } }
   local machine = fake.machine { containers = {
     one = container { ["cat /proc/net/route"] = ROUTES, [PING] = function() return table.remove(results, 1) end },
   } }
-  local ctx = fake.ctx()
-  network_steps.start(ctx, { machine = machine, witness = { name = "one" } }, { name = "one" })
-  t.equal(ctx.said, { "did start one", "did look at the network" })
+  local run = driver.run(site, { START, { machine = machine, witness = { name = "one" } }, { name = "one" } })
+  t.equal(run.said, { "did start one", "did look at the network" })
 end)
 
-test("one that does not tell about the network is started, and that is all", function()
+test("one that does not tell about the network is started, and that is all", function(site)
   local machine = fake.machine { containers = { one = container {} } }
-  local ctx = fake.ctx()
-  network_steps.start(ctx, { machine = machine, witness = { name = "other" } }, { name = "one" })
-  t.equal(ctx.said, { "did start one" })
+  local run = driver.run(site, { START, { machine = machine, witness = { name = "other" } }, { name = "one" } })
+  t.equal(run.said, { "did start one" })
 end)
 
-test("a gateway that does not answer, no way out, and a container that ended: nothing else is started", function()
+test("a gateway that does not answer, no way out, and a container that ended: nothing else is started", function(site)
   for _, case in ipairs {
     { { ["cat /proc/net/route"] = ROUTES, [PING] = { exit_code = 1, stdout = "", stderr = "" } },
       "one does not reach its gateway 10.96.14.1" },
@@ -74,9 +73,8 @@ test("a gateway that does not answer, no way out, and a container that ended: no
       "one has no way out" },
   } do
     local machine = fake.machine { containers = { one = container(case[1]) } }
-    local failure = t.raises("procedure.goal", nil, function()
-      network_steps.start(fake.ctx(), { machine = machine, witness = { name = "one" } }, { name = "one" })
-    end)
+    local failure = driver.run(site, { START, { machine = machine, witness = { name = "one" } }, { name = "one" } },
+      { fails = "procedure.goal" })
     t.equal(failure.message, 'the step "look at the network" waited; last seen: ' .. case[2])
   end
 end)
@@ -91,18 +89,16 @@ local function world(options)
   return { machine = machine, before = { containers = { { id = ID, name = "left" } } } }
 end
 
-test("Docker's end: the socket first, then the daemon, and no container is left", function()
+test("Docker's end: the socket first, then the daemon, and no container is left", function(site)
   local one = world {}
-  local ctx = fake.ctx()
-  docker_steps.stop(ctx, one)
+  local run = driver.run(site, { "ark.lib.docker_steps.stop", one })
   t.equal(one.machine.did, { "stop unit docker.socket", "stop unit docker" })
-  t.equal(ctx.said, { "did stop docker.socket", "did stop docker", "already no container outlives docker" })
+  t.equal(run.said, { "did stop docker.socket", "did stop docker", "already no container outlives docker" })
 end)
 
-test("a container that outlives the daemon is named", function()
-  local failure = t.raises("procedure.goal", nil, function()
-    docker_steps.stop(fake.ctx(), world { processes = SHIM })
-  end)
+test("a container that outlives the daemon is named", function(site)
+  local failure = driver.run(site, { "ark.lib.docker_steps.stop", world { processes = SHIM } },
+    { fails = "procedure.goal" })
   t.equal(failure.message, 'the step "no container outlives docker" waited; last seen: these run on without Docker: '
     .. "left (process 44)")
 end)

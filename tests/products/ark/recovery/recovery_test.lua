@@ -1,8 +1,7 @@
 -- Recoveries of single components, on hosts that are made up.
 local diagnosis = require "ark.lib.recovery.diagnosis"
+local driver = require "products.driver"
 local fake_site = require "products.ark.fake_site"
-local revival = require "ark.lib.recovery.revival"
-local site_hooks = require "ark.lib.site_hooks"
 local survey = require "ark.lib.survey"
 local t = require "testing"
 local test = t.test
@@ -83,92 +82,77 @@ local function pair(idle, uptime, is_lost, is_marked)
   return world, container, own, other
 end
 
-local control_database = fake_site.component "control_database"
+local RECOVER, PREPARE_AND_RECOVER = "products.ark.drivers.recover", "products.ark.drivers.prepare_and_recover"
+local H2_WRITES = { "the writable side", "h2" }
 
-test("the side that was down gets its role back if the other one was read-only before", function()
+-- `...`: the questions that it must ask.
+local function recover(site, world, container, fault, ...)
+  return driver.run(site, { RECOVER, "control_database", world, container, fault }, { questions = { ... } })
+end
+
+test("the side that was down gets its role back if the other one was read-only before", function(site)
   local world, container, own, other = pair(5, 1000)
-  control_database.recover(fake_site.ctx(), world, container, "software")
+  recover(site, world, container, "software")
   t.equal({ own.role, other.role }, { "RW", "RO" })
 end)
 
-test("if both were down, their roles of now tell nothing, and a person says which one writes", function()
+test("if both were down, their roles of now tell nothing, and a person says which one writes", function(site)
   local world, container, own, other = pair(1000, 5)
-  t.raises("answer.needed", "the writable side", function()
-    control_database.recover(fake_site.ctx(), world, container, "software")
-  end)
-  control_database.recover(fake_site.ctx { answers = { ["the writable side"] = "h2" } }, world, container, "software")
+  recover(site, world, container, "software", H2_WRITES)
   t.equal({ own.role, other.role }, { "RO", "RW" })
 end)
 
-test("the other side may have written until its own start: then its changes are not there, or are its own", function()
+test("the other side may have written until its own start: then its changes are missing, or are its own", function(site)
   for _, changes in ipairs { {}, { 9, 1 } } do
     local world, container, own, other = pair(5, 1000)
     other.changes = changes
-    t.raises("answer.needed", "the writable side", function()
-      control_database.recover(fake_site.ctx(), world, container, "software")
-    end)
-    control_database.recover(fake_site.ctx { answers = { ["the writable side"] = "h2" } }, world, container, "software")
+    recover(site, world, container, "software", H2_WRITES)
     t.equal({ own.role, other.role }, { "RO", "RW" })
   end
 end)
 
-test("a log that was begun without a restart goes on with the one before it", function()
+test("a log that was begun without a restart goes on with the one before it", function(site)
   for ended_by, writable in pairs { Rotate = "RW", Stop = "RO" } do
     local world, container, own, other = pair(5, 1000)
     other.changes, other.before = {}, { changes = { 9 }, ended_by = ended_by }
-    control_database.recover(fake_site.ctx { answers = { ["the writable side"] = "h2" } }, world, container, "software")
+    recover(site, world, container, "software", ended_by == "Stop" and H2_WRITES or nil)
     t.equal({ ended_by, own.role }, { ended_by, writable })
   end
 end)
 
-test("a container that is gone has not lost its data if that is in a volume", function()
+test("a container that is gone has not lost its data if that is in a volume", function(site)
   local world, container, own = pair(5, 1000)
-  local ctx = fake_site.ctx()
-  control_database.prepare(ctx, world, container)
-  control_database.recover(ctx, world, container, "hardware")
-  t.equal({ ctx.said[1], own.role }, { ("log the data of %s1 is still on h1, and is used again"):format(PAIR), "RW" })
+  local run = driver.run(site, { PREPARE_AND_RECOVER, "control_database", world, container, "hardware" })
+  t.equal({ run.said[1], own.role }, { ("log the data of %s1 is still on h1, and is used again"):format(PAIR), "RW" })
 end)
 
 local MARK = ("/var/lib/ark-recovery-rebuilds/%s1"):format(PAIR)
 
--- Has the first side rebuilt by somebody who says so once it is done. Returns what was asked.
-local function rebuild(world, container, own, fault, answers)
-  answers["rebuild " .. container.name] = "rebuilt"
-  local ctx = fake_site.ctx { answers = answers, tick = function()
-    own.runs, own.role, own.replicates = true, "RO", true
-  end }
-  control_database.recover(ctx, world, container, fault)
-  local asked = {}
-  for _, said in ipairs(ctx.said) do asked[#asked + 1] = said:match("^asked ([^:]+)") end
-  return asked
+-- The question for the rebuild of the first side, and an operator who does it.
+local function rebuilt(own)
+  return { "rebuild " .. PAIR .. 1, "rebuilt", function() own.runs, own.role, own.replicates = true, "RO", true end }
 end
 
-test("data that is gone is rebuilt by people, whatever the alarm says, and again if that was broken off", function()
+test("data that is gone is rebuilt by people, whatever the alarm says, and again if that was broken off", function(site)
   for _, fault in ipairs { "hardware", "software", "crash" } do
     local world, container, own, other = pair(5, 1000, true)
-    local answers = { ["the writable side"] = "h2" }
-    control_database.prepare(fake_site.ctx(), world, container)
-    t.raises("answer.needed", ("rebuild %s1"):format(PAIR), function()
-      control_database.recover(fake_site.ctx { answers = answers }, world, container, fault)
-    end)
+    driver.run(site, { PREPARE_AND_RECOVER, "control_database", world, container, fault },
+      { answers = { ["the writable side"] = "h2" }, questions = { { "rebuild " .. container.name } } })
     t.truthy(world.machine.files[MARK])
-    t.equal(rebuild(world, container, own, "software", answers), { "rebuild " .. container.name })
+    recover(site, world, container, "software", rebuilt(own))
     t.equal({ own.role, other.role, world.machine.files[MARK] }, { "RO", "RW" })
   end
 end)
 
-test("a server starts with what a broken-off rebuild left only if a person says that it is complete", function()
+test("a server starts with what a broken-off rebuild left only if a person says that it is complete", function(site)
   local world, container, own = pair(5, 1000)
   world.machine.files[MARK] = {}
-  t.raises("answer.needed", "the data of " .. container.name, function()
-    control_database.recover(fake_site.ctx(), world, container, "software")
-  end)
+  recover(site, world, container, "software", { "the data of " .. container.name })
   t.equal(own.runs, nil)
-  t.equal(rebuild(world, container, own, "hardware", { ["the data of " .. container.name] = "complete" }), {})
+  recover(site, world, container, "hardware", { "the data of " .. container.name, "complete" })
   t.equal({ own.role, world.machine.files[MARK] }, { "RW" })
   own.runs, own.replicates, own.role, world.machine.files[MARK] = false, false, nil, {}
-  t.equal(rebuild(world, container, own, "software", { ["the data of " .. container.name] = "rebuild it" }),
-    { "rebuild " .. container.name })
+  recover(site, world, container, "software", { "the data of " .. container.name, "rebuild it" }, rebuilt(own))
 end)
 
 -- What a look finds of the first side: "FAULT at PLACE: SEEN".
@@ -189,38 +173,36 @@ test("data that is gone comes last, because people rebuild it, whether its conta
     "hardware at 1000: it does not run (exited), and its data is gone, or its disk is not mounted")
 end)
 
-test("a rebuild without an end is found also if its database is well, and its mark is removed then", function()
+test("a rebuild without an end is found also if its database is well, and its mark is removed then", function(site)
   local world, container, own = pair(5, 1000, false, true)
   own.runs, own.role, own.replicates = true, "RW", true
   t.equal(seen_of(world), "hardware at 1000: a rebuild of its data was begun, and no run has seen the end")
   world.machine.files[MARK] = {}
-  control_database.recover(fake_site.ctx(), world, container, "hardware")
+  recover(site, world, container, "hardware")
   t.equal({ own.role, world.machine.files[MARK] }, { "RW" })
 end)
 
-test("the side that is to write does so before the other one is rebuilt", function()
+test("the side that is to write does so before the other one is rebuilt", function(site)
   local world, container, own, other = pair(5, 1000, true)
-  t.raises("answer.needed", "rebuild " .. container.name, function()
-    control_database.recover(fake_site.ctx { answers = { ["the writable side"] = "h2" } }, world, container, "software")
-  end)
+  recover(site, world, container, "software", H2_WRITES, { "rebuild " .. container.name })
   t.equal({ other.role, own.role }, { "RW" })
 end)
 
-test("a server that replicates has not lost its data, whatever the alarm says", function()
+test("a server that replicates has not lost its data, whatever the alarm says", function(site)
   local world, container, own = pair(5, 1000)
   own.runs, own.role, own.replicates = true, "RW", true
-  local ctx = fake_site.ctx()
-  control_database.recover(ctx, world, container, "hardware")
-  t.equal({ ctx.said, own.role }, { { ("log ark-metadb is well: h1/%s1 writes"):format(PAIR) }, "RW" })
+  local run = recover(site, world, container, "hardware")
+  t.equal({ run.said, own.role }, { { ("log ark-metadb is well: h1/%s1 writes"):format(PAIR) }, "RW" })
 end)
 
 -- Containers ----------------------------------------------------------------------------------------------------------
 
-test("a paused container whose server is dead is restarted, and not only unpaused", function()
+test("a paused container whose server is dead is restarted, and not only unpaused", function(site)
   local one = { name = "one", status = "paused", answers = {} }
   function one.on_start() one.answers["/check.sh"] = "fine" end
   local world = fake_site.world(fake_site.machine { name = "h1", containers = { one } })
-  revival.revive(fake_site.ctx(), world, { name = "one", labels = { ["aliyun.probe.cmd"] = "/check.sh" } })
+  driver.run(site, { "ark.lib.recovery.revival.revive", world,
+    { name = "one", labels = { ["aliyun.probe.cmd"] = "/check.sh" } } })
   t.equal(world.machine.did, { "unpause one", "stop one", "start one" })
 end)
 
@@ -235,14 +217,13 @@ test("a ZooKeeper server that refuses the question does not count as one that wa
   end
 end)
 
-test("a TXC server whose disk is lost: a person hears of its transactions, also if its container is there", function()
+test("a TXC server with a lost disk: a person hears of its transactions, even if its container is there", function(site)
   local name = "task_7_g0_txc-server_txc_"
   local world = fake_site.world(fake_site.machine { name = "h1", containers = {
     { name = name .. 1, status = "running" }, { name = name .. 2, status = "exited" } } })
   local container = { name = name .. 1, component = "txc-server", labels = {} }
-  local txc = fake_site.component "txc"
-  txc.recover(fake_site.ctx(), world, container, "software")
-  t.raises("answer.needed", "transactions", function() txc.recover(fake_site.ctx(), world, container, "hardware") end)
+  driver.run(site, { RECOVER, "txc", world, container, "software" })
+  driver.run(site, { RECOVER, "txc", world, container, "hardware" }, { questions = { { "transactions" } } })
 end)
 
 -- DRDS ----------------------------------------------------------------------------------------------------------------
@@ -251,8 +232,11 @@ local function drds_script(number)
   return ("docker run -d --name task_7_g0_drds-server_drds_%d --ip 10.0.1.4%d drds:1"):format(number, number)
 end
 
--- Recovers a lost node of which the console shows this; returns what was done.
-local function replace(shown)
+local SCALE_DOWN, RELEASE = { "scale down", "scaled down" }, { "release", "released" }
+
+-- Recovers a lost node of which the console shows this, and checks that the only change puts its run script away.
+-- `...`: the questions that it must ask. Returns the hooks that were called.
+local function replace(site, shown, ...)
   local stand_in = { name = "task_7_g0_drds-server_drds_4", status = "running", address = "10.0.1.44" }
   local manager = { name = "task_7_g0_drds-manager_drds", status = "running", address = "10.0.1.40",
     answers = { any = function() return "" end } }
@@ -264,30 +248,24 @@ local function replace(shown)
     called[#called + 1] = "stand-in"
     return stand_in.address
   end }
-  local find = site_hooks.find
-  site_hooks.find = function(name) return hooks[name] end
-  local ctx = fake_site.ctx { answers = { ["scale down"] = "scaled down", release = "released" }, tick = function()
-    shown = "UNUSED"
-  end }
+  local options = { questions = { ... }, tick = function() shown = "UNUSED" end,
+    replace = { ["shared.site_hooks"] = { find = function(name) return hooks[name] end } } }
   -- The script is away once that was said.
   function world.machine.ssh.exists() return #world.machine.did == 0 and {} or nil end
-  local ok, failure = pcall(fake_site.component("drds_server").recover, ctx, world,
+  driver.run(site, { RECOVER, "drds_server", world,
     { name = "task_7_g0_drds-server_drds_1", component = "drds-server", product = "drds", number = 1,
-      address = "10.0.1.41", class = "drds_server", is_gone = true }, "hardware")
-  site_hooks.find = find
-  if not ok then error(failure, 0) end
-  for _, said in ipairs(ctx.said) do called[#called + 1] = said:match("^asked ([^:]+)") end
-  return called, world.machine.did
-end
-
-test("a replaced node does not count as lost: its run script is put away", function()
-  local called, did = replace "main, 4c8g, 5.1"
-  t.equal(called, { "stand-in", "scale down", "release" })
+      address = "10.0.1.41", class = "drds_server", is_gone = true }, "hardware" }, options)
+  local did = world.machine.did
   t.equal({ #did, did[1]:match("/s/h1/a.sh /var/lib/ark%-recovery/released$") },
     { 1, "/s/h1/a.sh /var/lib/ark-recovery/released" })
+  return called
+end
+
+test("a replaced node does not count as lost: its run script is put away", function(site)
+  t.equal(replace(site, "main, 4c8g, 5.1", SCALE_DOWN, RELEASE), { "stand-in" })
 end)
 
-test("a node that somebody has replaced is not replaced again", function()
-  t.equal({ replace "UNUSED, 4c8g, 5.1" }, { { "release" }, select(2, replace "main") })
-  t.equal({ replace "none" }, { {}, select(2, replace "main") })
+test("a node that somebody has replaced is not replaced again", function(site)
+  t.equal(replace(site, "UNUSED, 4c8g, 5.1", RELEASE), {})
+  t.equal(replace(site, "none"), {})
 end)

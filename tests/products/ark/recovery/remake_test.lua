@@ -1,4 +1,5 @@
 -- Containers that are made anew: nothing is made twice, and the old one is there until the new one is well.
+local driver = require "products.driver"
 local fake_site = require "products.ark.fake_site"
 local remake = require "ark.lib.recovery.remake"
 local run_scripts = require "ark.lib.run_scripts"
@@ -6,10 +7,11 @@ local t = require "testing"
 local test = t.test
 local volumes = require "ark.lib.recovery.volumes"
 
+local MAKE = "ark.lib.recovery.remake.make"
 local NAME = "task_7_g0_csb-broker_csb_1"
 local SCRIPT = "docker run -d --restart=always --name " .. NAME .. " --net vlan1 --ip 10.0.1.5 csb/broker:1"
 
-local function site(...)
+local function world_of(...)
   return fake_site.world(fake_site.machine { name = "h1", containers = { ... },
     vars = { run_scripts = "/s", control_host = "h1" }, answers = fake_site.run_scripts { ["/s/h1/a.sh"] = SCRIPT } })
 end
@@ -22,45 +24,43 @@ local function names(world)
   return list
 end
 
-test("the old container is kept, and stopped before the new one gets its name", function()
-  local world = site { name = NAME, status = "running", address = "10.0.1.5" }
-  local kept = remake.make(fake_site.ctx(), world, { name = NAME }, 30)
+test("the old container is kept, and stopped before the new one gets its name", function(site)
+  local world = world_of { name = NAME, status = "running", address = "10.0.1.5" }
+  local kept = driver.run(site, { MAKE, world, { name = NAME }, 30 }).value
   t.equal(names(world), { NAME .. " created", NAME .. ".old exited" })
   t.equal(world.machine.did, { "create " .. NAME .. ".new", "rename " .. NAME .. " " .. kept, "stop " .. kept,
     "rename " .. NAME .. ".new " .. NAME })
 end)
 
-test("begun again at its end it makes no other one, and restores into the one that is there", function()
+test("begun again at its end it makes no other one, and restores into the one that is there", function(site)
   for _, old in ipairs { "running", "none" } do
-    local world = old == "none" and site() or site { name = NAME, status = old, address = "10.0.1.5" }
-    local ctx, into = fake_site.ctx(), {}
-    local data = { restore = function(_, _, name) into[#into + 1] = name() end }
-    remake.make(ctx, world, { name = NAME }, 30, data)
-    local changes = #world.machine.did
-    remake.make(ctx, world, { name = NAME }, 30, data)
+    local world = old == "none" and world_of() or world_of { name = NAME, status = old, address = "10.0.1.5" }
+    local into, changes = {}, nil
+    local function on_restore(name) into[#into + 1] = name end
+    driver.run(site, { "products.ark.drivers.remake_and_ask", world, { name = NAME }, on_restore },
+      { questions = { { "finish", "yes", function() changes = #world.machine.did end } } })
     t.equal({ #world.machine.did, into }, { changes, { NAME .. ".new", NAME } })
   end
 end)
 
-test("what an unfinished recovery left is deleted, and its old container found", function()
+test("what an unfinished recovery left is deleted, and its old container found", function(site)
   local old = { name = NAME .. ".old-aa", status = "exited", finished_at = "2026-01-02T00:00:00Z" }
   local older = { name = NAME .. ".old-bb", status = "exited", finished_at = "2026-01-01T00:00:00Z" }
-  local world = site(older, old, { name = NAME .. ".new", status = "created" })
+  local world = world_of(older, old, { name = NAME .. ".new", status = "created" })
   t.equal(remake.find_kept(world, { name = NAME }), old.name)
-  remake.make(fake_site.ctx(), world, { name = NAME }, 30)
+  driver.run(site, { MAKE, world, { name = NAME }, 30 })
   t.equal(world.machine.did, { "delete " .. NAME .. ".new", "create " .. NAME .. ".new",
     "rename " .. NAME .. ".new " .. NAME })
 end)
 
 test("an old container that a person kept beside one that served since is none to go back to", function()
-  t.equal(remake.find_kept(site { name = NAME .. ".old-aa", status = "exited" }, { name = NAME }), "")
+  t.equal(remake.find_kept(world_of { name = NAME .. ".old-aa", status = "exited" }, { name = NAME }), "")
 end)
 
-test("one that came back meanwhile is not made anew", function()
-  local world = site { name = NAME, status = "running", address = "10.0.1.5" }
-  t.raises("procedure.failed", NAME .. " is on h1 again, and so it is not made anew", function()
-    remake.make(fake_site.ctx(), world, { name = NAME, is_gone = true }, 30)
-  end)
+test("one that came back meanwhile is not made anew", function(site)
+  local world = world_of { name = NAME, status = "running", address = "10.0.1.5" }
+  local run = driver.run(site, { MAKE, world, { name = NAME, is_gone = true }, 30 }, { fails = "procedure.failed" })
+  t.equal(run.message, NAME .. " is on h1 again, and so it is not made anew")
   t.equal(world.machine.did, {})
 end)
 
@@ -69,13 +69,13 @@ test("a volume without a name is new for each container", function()
     volumes.has_any({ mounts = { "/var/data:/data" } }) }, { false, true })
 end)
 
-test("a container of the base is made by the script of its own host", function()
+test("a container of the base is made by the script of its own host", function(site)
   local scripts = { ["/s/h1/ovs.sh"] = "docker run --name ovs ovs:1", ["/s/h2/ovs.sh"] = "docker run --name ovs ovs:2" }
   local world = fake_site.world(fake_site.machine { name = "h2" }, fake_site.machine { name = "h1",
     vars = { run_scripts = "/s", control_host = "h1" }, answers = fake_site.run_scripts(scripts) })
   t.equal(run_scripts.find(world, "ovs", "h2").path, "/s/h2/ovs.sh")
   t.equal({ run_scripts.find(world, "ovs", "h3") }, { nil, "no run script makes a container ovs on h3" })
-  remake.make(fake_site.ctx(), world, { name = "ovs", host = "h2", is_gone = true }, 30)
+  driver.run(site, { MAKE, world, { name = "ovs", host = "h2", is_gone = true }, 30 })
   t.equal(world.machine.did, { "create ovs.new", "rename ovs.new ovs" })
 end)
 
