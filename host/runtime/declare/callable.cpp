@@ -276,6 +276,18 @@ void summarize_script(journal::Intent& intent, const gate::Scope* scope) {
   if (!options.empty()) intent.arguments.emplace_back(std::move(options));
 }
 
+/// True if an option record among the arguments has `repeatable = true`.
+bool has_repeatable_option(const FunctionInfo& info, const ValueList& arguments) {
+  for (std::size_t i = 0; i < std::min(arguments.size(), info.params.size()); ++i) {
+    const Type* type = info.params[i].type;
+    const auto& fields = (type->kind == Kind::optional ? type->element : type)->fields;
+    const Value* option = arguments[i].field("repeatable");
+    if (option == nullptr || *option != Value(true)) continue;
+    if (std::ranges::any_of(fields, [](const Field& field) { return field.name == "repeatable"; })) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable) {
@@ -294,6 +306,8 @@ void fill_intent(journal::Intent& intent, lua_State* state, const Callable& call
   const bool is_compared = checks.mode == gate::Mode::plan || checks.signed_plan != nullptr;
   if (is_compared && callable.effect != Effect::observe)
     intent.compared = compared_of(state, callable, intent.arguments);
+  // The conversion of a record ends at its first unknown, in the table's random order, so it may have missed this.
+  if (checks.mode == gate::Mode::plan && has_repeatable_option(callable, intent.arguments)) repeatable = true;
   intent.repeatable = scope == nullptr ? repeatable : scope->may_repeat(repeatable);
   if (scope != nullptr) intent.diff = scope->diff;
 }

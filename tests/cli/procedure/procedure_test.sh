@@ -289,6 +289,17 @@ run run p.lua
 exits 1 "a change after one that is not repeatable"
 first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") follows local.run in the step "a", but that change is not repeatable and must be the step'"'"'s last one; use a step for each, or set repeatable = true on the first one if sending it twice ends in the same state [gate.after_unrepeatable]'
 holds "it was not sent" test ! -e made
+procedure 'ctx:step("a", { run = function()
+  local text = machine.run({ "pwd" }, { repeatable = true }).stdout
+  for _, option in ipairs { "stdin", "cwd", "timeout" } do machine.run({ "cat" }, { [option] = text, repeatable = true }) end
+  machine.mkdir("made")
+end })'
+# The order of a table's fields differs between processes.
+for _ in 1 2 3 4 5; do
+  run plan p.lua
+  exits 10 "a plan of repeatable changes with an unknown option"
+  same "its end" "5 changes; the plan is exact" "$(tail -n 1 "$TMPDIR/stdout")"
+done
 procedure 'for _ = 1, 2 do ctx:step("a", { run = function() end }) end'
 run run p.lua
 exits 1 "two steps of one path"
