@@ -34,7 +34,7 @@ my 3306 -N -B -e SELECT @@read_only, @@gtid_binlog_pos, @@gtid_slave_pos; CHECKS
 pgrep -x mysqld|mariadbd
 cat /proc/net/route
 ping -c 1 -W 2 10.96.14.1
-sh -c for tool in $0; do command -v "$tool" >/dev/null || printf "%s " "$tool"; done dbs my myadm myadm pgrep
+sh -c for tool in $0; do command -v "$tool" >/dev/null || printf " %s" "$tool"; done dbs my myadm myadm pgrep
 sh /home/admin/rmq/bin/mqadmin clusterList
 END
 )" "$(programs events.txt | cut -d' ' -f2- | sort -u)"
