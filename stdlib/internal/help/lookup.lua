@@ -17,6 +17,8 @@ local function functions_called(catalog, asked)
   local global = variable and text.find(native.program_facts().globals, variable, "name")
   if variable and catalog:module(variable) or global and #global.fields > 0 then return {} end
   return text.map(catalog.callables, function(fn)
+    -- A test has `run`, `resume` and `host`, but who asks for these words means the real ones.
+    if fn.module == "ops.test" and not variable then return nil end
     return (fn.name == asked or fn.name == name and (mark == ":") == (fn.owner ~= nil)) and fn
   end)
 end

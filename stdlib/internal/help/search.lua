@@ -133,7 +133,7 @@ end
 ---@return help.Row[]
 function search.fields(catalog, name)
   return field_rows(catalog, function(field, type)
-    if field.name ~= name then return nil end
+    if field.name ~= name or type.module == "ops.test" then return nil end
     return text.join(". From ", field.doc, table.concat(text.map(types.current(catalog.callables), function(fn)
       return types.collect(fn.result, {})[type] and fn.qualified
     end), ", "))
