@@ -9,6 +9,7 @@
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 #include "host/runtime/log/log.hpp"
 
 namespace opshost::k8s {
@@ -27,7 +28,7 @@ std::optional<KnownCluster> known_cluster(const std::string& name, const std::op
     if (space != std::string::npos && line.substr(space + 1) == name) return KnownCluster{line.substr(0, space), path};
   }
   if (!id || name.find('\n') != std::string::npos) return std::nullopt;
-  const Descriptor added(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  const Descriptor added(journal::open_state_file(path, O_WRONLY | O_APPEND));
   const int failure = added ? write_file(added.get(), *id + " " + name + "\n") : errno;
   if (failure != 0)
     log(Level::warn, "the cluster " + name + " cannot be remembered in " + path + ": " + errno_text(failure));

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <utility>
 
+#include <sys/stat.h>
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/write_all.hpp"
@@ -37,7 +38,11 @@ std::string text_of(const std::vector<std::string>& entries) {
 
 ReplHistory::ReplHistory() {
   try {
-    path_ = journal::state_folder() + "/repl_history";
+    const auto folder = journal::state_folder();
+    struct stat status{};
+    const bool is_shared =
+        ::stat(folder.c_str(), &status) == 0 && (status.st_mode & S_ISGID) != 0 && (status.st_mode & S_IWGRP) != 0;
+    path_ = folder + "/repl_history" + (is_shared ? "." + std::to_string(::geteuid()) : "");
   } catch (const Error&) {
     path_.clear();  // without a state folder the REPL works without a history
   }

@@ -14,6 +14,7 @@
 #include "host/runtime/base/time.hpp"
 #include "host/runtime/fiber/event.hpp"
 #include "host/runtime/journal/copy/sender.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 #include "host/runtime/log/log.hpp"
 
 namespace opshost::journal {
@@ -25,10 +26,11 @@ constexpr std::size_t kLongText = 4UL * 1024;
 
 Descriptor open_journal(const RunFolder& folder) {
   const auto path = folder.path + "/journal.jsonl";
-  Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  Descriptor file(open_state_file(path, O_WRONLY | O_APPEND));
   if (!file) {
-    throw Error("journal.not_writable", "the journal " + path + " cannot be written (" + errno_text(errno) +
-                                            "); only the user who began a run, or root, can resume it");
+    throw Error("journal.not_writable",
+                "the journal " + path + " cannot be written (" + errno_text(errno) +
+                    "); use the account that owns it, or share the state directory (`opshost help teams`)");
   }
   return file;
 }
@@ -134,6 +136,7 @@ std::shared_ptr<RunJournal> RunJournal::reopen(asio::io_context& io, const RunFo
   if (!lock) {
     throw Error("procedure.run_busy", "another process works on the run " + folder.id + "; wait until it has ended");
   }
+  (void)::unlink((folder.path + "/pause").c_str());  // the request was for the process before
   auto read = read_run(folder);
   auto file = open_journal(folder);
   if (read.torn && ::ftruncate(file.get(), static_cast<off_t>(read.good_bytes)) != 0) {

@@ -13,6 +13,7 @@
 #include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/journal/copy/sender.hpp"
 #include "host/runtime/journal/kill_points.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
 
@@ -235,7 +236,7 @@ bool Writer::reserve(std::uint64_t until) {
 
 std::optional<Error> Writer::write_value(const ValueFile& value) {
   const auto path = folder_ + "/" + value.name;
-  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const Descriptor file(open_state_file(path, O_WRONLY | O_TRUNC));
   int failure = file ? write_file(file.get(), value.text) : errno;
   if (failure == 0 && ::fsync(file.get()) != 0) failure = errno;
   ++syncs_;

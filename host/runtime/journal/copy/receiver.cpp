@@ -15,11 +15,11 @@
 
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/fault_point.hpp"
-#include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/journal/copy/link.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
 
@@ -103,7 +103,7 @@ void add_records(const RunFolder& folder, std::optional<std::string>& kept, cons
   if (text.empty()) return;
   const auto path = journal_path(folder);
   if (const auto before = std::exchange(kept, std::nullopt))
-    return check_written(path, replace_file(path, *before + text));
+    return check_written(path, replace_state_file(path, *before + text));
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
   check_written(path, file ? write_file(file.get(), text) : errno);
   if (::fdatasync(file.get()) != 0) check_written(path, errno);
@@ -136,7 +136,7 @@ void serve(const RunFolder& folder, Requests& requests, std::optional<std::strin
       fault_point("copy.synced");
       tell_sender("synced");
     } else if (what == "value" && words >> name && is_value_name(name)) {
-      check_written(folder.path + "/" + name, replace_file(folder.path + "/" + name, *text));
+      check_written(folder.path + "/" + name, replace_state_file(folder.path + "/" + name, *text));
     } else if (what == "remove") {
       remove_copy(folder);
       return tell_sender("removed");
@@ -159,7 +159,7 @@ void open_and_serve(const RunFolder& folder) {
   if (!lock) return tell_sender("busy");
   auto kept = records_kept(folder);
   if (!kept) return tell_sender("taken");
-  if (!is_marked_as_copy(folder)) check_written(mark_path(folder), replace_file(mark_path(folder), ""));
+  if (!is_marked_as_copy(folder)) check_written(mark_path(folder), replace_state_file(mark_path(folder), ""));
   tell_sender("ready " + std::to_string(kFormat) + " " + std::to_string(kept->size()) + " " + sha256_hex(*kept));
   serve(folder, requests, std::move(kept));
 }

@@ -9,9 +9,9 @@
 #include <filesystem>
 #include <iterator>
 
-#include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
 
@@ -73,7 +73,7 @@ History shard_history(const RunFolder& shard) { return has_begun(shard) ? read_r
 std::vector<Message> ShardJournal::open() {
   make_private_folder(folder_.path + "/values");
   const auto path = journal_of(folder_);
-  file_ = Descriptor(::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+  file_ = open_state_file(path, O_WRONLY | O_APPEND);
   if (!file_) check_kept(path, errno);
   const auto read = read_run(folder_);
   last_number_ = read.history.last_number();
@@ -94,7 +94,7 @@ void ShardJournal::add_value(const Message& value) const {
   if (!is_value_name(value.name))
     throw Error("fleet.protocol", describe(Value(value.name)) + " is no file of a shard's journal");
   const auto path = folder_.path + "/" + value.name;
-  check_kept(path, replace_file(path, value.text));
+  check_kept(path, replace_state_file(path, value.text));
 }
 
 std::vector<Record> ShardJournal::add_records(const std::string& lines) {

@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include "host/runtime/base/os/fault_point.hpp"
-#include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
 
@@ -27,7 +27,7 @@ void note_latest_removed(const std::vector<OldRun>& runs) {
   const auto known = latest;
   for (const auto& run : runs) latest = std::max(latest, run.folder.id);
   if (latest == known) return;
-  if (const int failure = replace_file(note_path(), latest + "\n"); failure != 0) {
+  if (const int failure = replace_state_file(note_path(), latest + "\n"); failure != 0) {
     throw Error("journal.not_writable", "cannot write " + note_path() + " (" + errno_text(failure) +
                                             "), so no run was deleted; check its folder");
   }

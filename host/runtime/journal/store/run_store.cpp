@@ -23,6 +23,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
 
@@ -66,12 +67,15 @@ std::string new_id() {
   return stamp.data();
 }
 
+[[noreturn]] void not_readable(const std::string& path, int number) {
+  throw Error("journal.not_readable",
+              "cannot read " + path + ": " + errno_text(number) +
+                  "; use the account that owns it, or share the state directory (`opshost help teams`)");
+}
+
 std::ifstream open_file(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    throw Error("journal.not_readable", "cannot read " + path + ": " + errno_text(errno) +
-                                            "; only the user who began a run, and root, can read it");
-  }
+  if (!file) not_readable(path, errno);
   return file;
 }
 
@@ -132,12 +136,19 @@ void refuse_newer(const RunFolder& folder, const Record& record) {
                                    version + " or newer");
 }
 
-void make_private_folder(const std::string& path) {
+namespace {
+
+void share_folder(const std::string& path) {
+  if (const int failure = share_with_group(path); failure != 0) not_writable(path, failure);
+}
+
+void make_with_parents(const std::string& path, bool shares) {
   std::string made;
   for (const auto& part : fs::path(path)) {
     const auto parent = made;
     made = (fs::path(made) / part).string();
     if (::mkdir(made.c_str(), 0700) == 0) {
+      if (shares) share_folder(made);
       if (const int failure = sync_folder(parent); failure != 0) not_writable(parent, failure);
     } else if (errno != EEXIST) {
       not_writable(made, errno);
@@ -148,9 +159,16 @@ void make_private_folder(const std::string& path) {
   if (!S_ISDIR(status.st_mode)) not_writable(path, ENOTDIR);
 }
 
+}  // namespace
+
+void make_private_folder(const std::string& path) {
+  make_with_parents(path, true);
+  share_folder(path);
+}
+
 std::string state_folder() {
   auto folder = wanted_state_folder();
-  make_private_folder(folder);
+  make_with_parents(folder, false);
   return folder;
 }
 
@@ -161,8 +179,10 @@ RunFolder new_run_folder() {
     auto id = new_id();
     auto path = runs + "/" + id;
     if (::mkdir(path.c_str(), 0700) == 0) {
+      share_folder(path);
       // No sync here: the journal's writer syncs this folder with its first record.
       if (::mkdir((path + "/values").c_str(), 0700) != 0) not_writable(path, errno);
+      share_folder(path + "/values");
       return {std::move(id), std::move(path)};
     }
     if (errno != EEXIST) not_writable(path, errno);
@@ -172,13 +192,18 @@ RunFolder new_run_folder() {
 
 std::vector<RunFolder> list_runs() {
   std::vector<RunFolder> runs;
-  std::error_code ignored;
+  std::error_code failed;
   const auto folder = wanted_state_folder() + "/runs";
-  for (auto entry = fs::directory_iterator(folder, ignored); entry != fs::directory_iterator();
-       entry.increment(ignored)) {
+  for (auto entry = fs::directory_iterator(folder, failed); entry != fs::directory_iterator();
+       entry.increment(failed)) {
     const auto path = entry->path().string();
-    if (fs::exists(path + kJournal, ignored)) runs.push_back({entry->path().filename().string(), path});
+    const auto id = entry->path().filename().string();
+    // A run that this account cannot read is listed too: it may hold the lock of a host.
+    std::error_code hidden;
+    const bool is_run = fs::exists(path + kJournal, hidden) || (hidden && id.starts_with('2'));
+    if (is_run) runs.push_back({id, path});
   }
+  if (failed && failed != std::errc::no_such_file_or_directory) not_readable(folder, failed.value());
   std::sort(runs.begin(), runs.end(), [](const auto& one, const auto& other) { return one.id > other.id; });
   return runs;
 }
@@ -252,14 +277,17 @@ Value whole_value(const std::string& folder, const Value& field) {
 
 void give_up(const RunFolder& folder, const Value& why) {
   const auto path = folder.path + kGivenUp;
-  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const Descriptor file(open_state_file(path, O_WRONLY | O_TRUNC));
   int failure = file ? write_all(file.get(), json_text(why) + "\n") : errno;
   if (failure == 0 && ::fsync(file.get()) != 0) failure = errno;
   if (failure == 0) failure = sync_folder(folder.path);
   if (failure != 0) not_writable(path, failure);
 }
 
-bool is_given_up(const RunFolder& folder) { return fs::exists(folder.path + kGivenUp); }
+bool is_given_up(const RunFolder& folder) {
+  std::error_code unreadable;
+  return fs::exists(folder.path + kGivenUp, unreadable);
+}
 
 std::string state_text(const RunFolder& folder, const History& history) {
   // Without a result the run is either in progress or was killed, at worst when it had just been rolled back.
@@ -273,7 +301,7 @@ std::string state_text(const RunFolder& folder, const History& history) {
 
 std::optional<Descriptor> lock_run(const RunFolder& folder) {
   const auto path = folder.path + "/lock";
-  Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  Descriptor file(open_state_file(path, O_RDWR));
   if (!file) not_writable(folder.path, errno);
   if (!take_lock(file, path)) return std::nullopt;
   return file;

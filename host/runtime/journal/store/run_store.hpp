@@ -1,8 +1,8 @@
 #pragma once
 // The folder of runs: /var/lib/opshost for root, else $XDG_STATE_HOME/opshost (~/.local/state/opshost). OPSHOST_STATE
-// overrides it. Folders have mode 0700, files 0600.
+// overrides it. Folders have mode 0700, files 0600, unless a group shares them (shared_files.hpp).
 //
-//   runs/20260301-050211-250/journal.jsonl, values/, lock
+//   runs/20260301-050211-250/journal.jsonl, values/, lock, pause
 //   targets/NAME        the run that holds the target; locked while a process works on it
 #include <optional>
 #include <string>
@@ -70,7 +70,7 @@ std::string state_text(const RunFolder& folder, const History& history);
 /// Locks a run for this process. nullopt: another process works on it.
 std::optional<Descriptor> lock_run(const RunFolder& folder);
 
-/// Creates `path` and missing parent folders with mode 0700. Throws Error("journal.not_writable").
+/// Creates `path` and missing parent folders inside the state folder. Throws Error("journal.not_writable").
 void make_private_folder(const std::string& path);
 
 }  // namespace opshost::journal

@@ -14,6 +14,7 @@
 #include "host/runtime/base/os/signals_held.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
 
@@ -41,7 +42,7 @@ std::string path_of(const std::string& target) { return state_folder() + "/targe
 Descriptor open_target(const std::string& target) {
   make_private_folder(state_folder() + "/targets");
   const auto path = path_of(target);
-  Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  Descriptor file(open_state_file(path, O_RDWR));
   if (!file) {
     throw Error("journal.not_writable", "the lock of " + target + " in " + path + " cannot be opened (" +
                                             errno_text(errno) + "); take ownership of the folder");
