@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "bindings/ssh/auth/agent.hpp"
+#include "bindings/ssh/auth/dialogue.hpp"
 #include "bindings/ssh/auth/key_request.hpp"
 #include "bindings/ssh/auth/public_key.hpp"
 #include "bindings/ssh/transport/library.hpp"
@@ -11,6 +12,7 @@
 #include "bindings/ssh/transport/wire.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/fiber/blocking.hpp"
+#include "host/runtime/terminal/prompt.hpp"
 
 namespace opshost::ssh {
 
@@ -96,6 +98,12 @@ class Login {
     const bool has_password = !options_.password.empty() && !sent_password_;
     if (has_password && has_name(methods_, "password")) {
       outcome = co_await with_password();
+    } else if ((has_password || !accepted_.empty()) && has_name(methods_, "keyboard-interactive") && Prompter::open()) {
+      auto password = has_password ? std::optional<std::string>(options_.password.reveal()) : std::nullopt;
+      sent_password_ = true;
+      trying_ = "keyboard-interactive";
+      const long answer = co_await answer_at_terminal(call_, session_, progress_, std::move(password));
+      outcome = outcome_of(answer, trying_);
     } else if (has_password && has_name(methods_, "keyboard-interactive")) {
       outcome = co_await with_questions();
     }

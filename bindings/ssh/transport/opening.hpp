@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include <functional>
 #include "bindings/ssh/auth/local_files.hpp"
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/transport/session.hpp"
@@ -14,7 +15,8 @@ namespace opshost::ssh {
 struct Progress {
   Plan plan;
   Stage stage = Stage::config;
-  std::string host_keys{};  ///< types that the server offers, separated by commas; empty: unknown
+  std::string host_keys{};                        ///< types that the server offers, separated by commas; empty: unknown
+  std::function<void()> wait_for_person = [] {};  ///< extends the timeout of the login
 
   [[nodiscard]] std::string name() const { return plan.name(); }
   /// "lab@db1: auth: MESSAGE", with the record of a failed connection as detail.
