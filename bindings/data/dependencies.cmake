@@ -9,4 +9,4 @@ if(OPSHOST_STATIC)
 endif()
 # expat.h declares its limits for entities only with this macro.
 target_compile_definitions(binding_data PRIVATE XML_DTD)
-target_link_libraries(binding_data PRIVATE opshost::fyaml opshost::expat opshost::toml)
+target_link_libraries(binding_data PRIVATE opshost::fyaml opshost::expat opshost::toml opshost::openssl)

@@ -16,7 +16,7 @@ local function each_template(value, each)
   end
   if type(value) ~= "string" or not value:find("{", 1, true) then return end
   local found = {}
-  for template in value:gmatch("{{.-}}") do
+  for template in value:gsub("{%%%-? *raw *%-?%%}.-{%%%-? *endraw *%-?%%}", ""):gmatch("{{.-}}") do
     if template:gsub("%b''", ""):gsub('%b""', ""):find("[{%s(%-$]%.") then return end
     found[#found + 1] = template
   end
@@ -33,6 +33,18 @@ function templates.refuse_in_changes(owner)
       native.refuse_template(template, ("the variable %s of %s"):format(name, owner.name))
     end)
   end
+end
+
+--- Makes the templates in a value of an inventory known to ops.template. True if it has one.
+---@param value any
+---@return boolean
+function templates.note(value)
+  local found = false
+  each_template(value, function(_, text)
+    texts[text] = texts[text] ~= false
+    found = found or texts[text]
+  end)
+  return found
 end
 
 --- Lets changes contain the templates in this text, or in the texts of this table.

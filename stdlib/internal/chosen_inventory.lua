@@ -9,8 +9,38 @@ local chosen = {}
 
 local known, given
 
+local loaded = {}
+
+--- The inventory, without --limit; nil if chosen.file() is nil. It is read once, because it may be a slow script.
+function chosen.whole()
+  local path, password = chosen.file(), native.internal("inventory/vault").password_file()
+  if path and (loaded.path ~= path or loaded.password ~= password) then
+    loaded = { path = path, password = password, inventory = native.globals.require("ops.inventory").load(path) }
+  end
+  return path and loaded.inventory
+end
+
+--- The sources as absolute paths, with commas between them.
+function chosen.absolute()
+  local paths = with_local_reads(native.internal("inventory/sources").split, native.chosen_inventory())
+  for i, path in ipairs(paths) do paths[i] = native.absolute_path(path) end
+  return table.concat(paths, ","), #paths
+end
+
+--- Raises if a secret variable of a resumed run's hosts is not available, as with a missing vault password.
+function chosen.check_secrets()
+  for _, host in ipairs(chosen.hosts()) do
+    while type(host) == "table" do
+      for name, reason in pairs(host.refused or {}) do
+        if reason.variable then refused_variables.check(host, name, "detect") end
+      end
+      host = host.via
+    end
+  end
+end
+
 local function selected(path, limit)
-  local hosts = native.globals.require("ops.inventory").load(path):hosts(limit)
+  local hosts = chosen.whole():hosts(limit)
   if #hosts > 0 then return hosts end
   error(native.new_error("inventory.limit", limit
     and "the limit " .. native.describe(limit) .. " selects none of the hosts of " .. path
@@ -27,8 +57,8 @@ function chosen.hosts()
   if not path then
     error(native.new_error("inventory.not_chosen", "no inventory was given; run it with --inventory FILE"), 0)
   end
-  if not known or known.path ~= path or known.limit ~= limit then
-    known = { path = path, limit = limit, hosts = selected(path, limit) }
+  if not known or known.whole ~= chosen.whole() or known.limit ~= limit then
+    known = { whole = chosen.whole(), limit = limit, hosts = selected(path, limit) }
   end
   return known.hosts
 end
@@ -40,7 +70,9 @@ function chosen.record()
   if not path then return nil end
   local hosts = chosen.hosts()
   local unsafe = refused_variables.unsafe_texts()
-  return { file = native.absolute_path(path), limit = limit, sha256 = with_local_reads(machine.checksum, path),
+  local file, count = chosen.absolute()
+  local is_file = count == 1 and with_local_reads(machine.stat, path).type ~= "directory"
+  return { file = file, limit = limit, sha256 = is_file and with_local_reads(machine.checksum, path) or nil,
     unsafe = unsafe[1] and unsafe or nil }, hosts
 end
 

@@ -46,7 +46,8 @@ end
 local function value_of(host, name)
   local value = rawget(host.vars, name)
   -- Also with a value: that of ssh_options may be only the part that Ansible's variables add.
-  refused_variables.check(host, name)
+  local computed = refused_variables.check(host, name, native.is_secret_name(name) and "secret" or "reveal")
+  if computed ~= nil then return computed end
   if type(value) ~= "string" or not value:find("{{", 1, true) then return value end
   raw_error(native.new_error("inventory.template", name .. " of the host " .. native.describe(host.name) .. " is "
     .. native.describe(value) .. ", a template that only Ansible fills in; write the value", { target = host.name }), 0)
@@ -73,8 +74,8 @@ end
 
 -- Reads a secret of the host. Call it only if the script gives none, because a person may have to type it.
 local function secret(host, name, reference)
-  if not reference then refused_variables.check(host, name) end
-  if not reference then return nil end
+  if not reference then return refused_variables.check(host, name) end
+  if native.reveal(reference) then return reference end
   if reference == "input" then return type_secret(host, name) end
   local ok, value = raw_pcall(native.globals.require("ops.secret").from, reference)
   if ok then return value end

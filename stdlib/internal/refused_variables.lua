@@ -8,15 +8,19 @@ local raw_error = error
 
 local refused_variables = {}
 
---- Raises the reason if the host's variable is refused.
-function refused_variables.check(host, name)
+--- Raises the reason if the host's variable is refused. Returns its value if it is a secret (inventory/variables.lua).
+function refused_variables.check(host, name, mode)
   local reason = host.refused and host.refused[name]
-  if not reason then return end
+  if not reason then return nil end
+  if reason.variable then
+    native.globals.require("ops.inventory")
+    return native.internal("inventory/variables").read(host, reason.variable, mode or "secret")
+  end
   raw_error(native.new_error(reason.code, reason.message, { target = host.name, detail = reason.detail }), 0)
 end
 
 local function guarded(owner)
-  local function ask(_, name) refused_variables.check(owner, name) end
+  local function ask(_, name) return refused_variables.check(owner, name) end
   -- `password` is a field of the host, not of its variables.
   if owner.refused.password then setmetatable(owner, { __index = ask }) end
   setmetatable(owner.vars, { __index = ask })
@@ -46,6 +50,7 @@ function refused_variables.prepare(given, inventory)
   ansible_templates.allow(refused_variables.unsafe_texts())
   for _, owner in ipairs(given.vars and { given } or given) do
     ansible_templates.refuse_in_changes(owner)
+    ansible_templates.note(rawget(owner, "templates"))
     if owner.refused then guarded(owner) end
     if owner.refused and inventory then native.internal("sudo_passwords").remember(owner, inventory) end
     if owner.encrypted then warn_of_encrypted(owner) end
@@ -57,7 +62,21 @@ end
 function refused_variables.guard(methods)
   for _, name in ipairs { "hosts", "host", "find_host", "group" } do
     local method = methods[name]
-    methods[name] = function(...) return refused_variables.prepare(method(...), (...)) end
+    methods[name] = function(inventory, which, ...)
+      local is_valid = type(inventory) == "userdata" and (type(which) == "string" or which == nil and name == "hosts")
+      if name == "group" or not is_valid
+        or not native.hidden("ops.inventory")["Inventory:needs_filling"](inventory) then
+        return refused_variables.prepare(method(inventory, which, ...), inventory)
+      end
+      local variables = native.internal("inventory/variables")
+      ansible_templates.allow(refused_variables.unsafe_texts())
+      for _, host in ipairs(name == "hosts" and inventory:names(which) or { which }) do
+        variables.fill(inventory, host)
+      end
+      local result = method(inventory, which, ...)
+      for _, host in ipairs(name == "hosts" and result or { result }) do variables.mark(inventory, host) end
+      return refused_variables.prepare(result, inventory)
+    end
   end
 end
 

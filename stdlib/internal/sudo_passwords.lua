@@ -28,7 +28,7 @@ local function chosen_inventory()
   local path = native.internal("chosen_inventory").file()
   if not path then return nil end
   if chosen.path ~= path then
-    local ok, result = native.pcall(native.globals.require("ops.inventory").load, path)
+    local ok, result = native.pcall(native.internal("chosen_inventory").whole)
     if not ok then
       if native.is_stop(result) or not native.is_error(result) then error(result, 0) end
       native.warn("cannot read sudo's password from the inventory: " .. result.message)

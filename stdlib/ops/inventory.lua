@@ -2,9 +2,7 @@
 local native = ...
 
 local declare = native.internal("declare")
-local machine = native.globals.require("local")
 local with_local_reads = native.internal("with_local_reads")
-local variable_files = native.internal("variable_files")
 local refused_variables = native.internal("refused_variables")
 
 local module = declare.module("ops.inventory", "Hosts and groups of a site, from YAML and INI files")
@@ -13,6 +11,10 @@ module.error("inventory.not_chosen", "a script needs the hosts of an inventory, 
   "run it with --inventory FILE")
 module.error("inventory.not_trusted", "everybody may write to the inventory, so anybody could redirect connections",
   "chmod o-w the file")
+module.error("inventory.script", "an inventory script failed, timed out or printed no JSON",
+  "run the script by hand and repair it")
+module.error("inventory.vault", "a file or value of ansible-vault cannot be decrypted",
+  "try the password file with `ansible-vault view`")
 
 module.record("LoadOptions", "How to read an inventory file", {
   { "format", '"auto"|"yaml"|"ini"', "\"auto\": by the file's ending, then by its first line", default = "auto" },
@@ -21,39 +23,26 @@ module.record("LoadOptions", "How to read an inventory file", {
 local LOAD_RAISES = {
   "inventory.not_trusted", "inventory.syntax", "inventory.circle", "inventory.unknown_group", "inventory.value",
   "inventory.encrypted", "data.syntax", "data.duplicate_key", "data.limit", "local.not_found", "local.permission",
-  "local.wrong_type", "local.system", "local.too_large",
+  "local.wrong_type", "local.system", "local.too_large", "inventory.script", "inventory.vault",
 }
 local HOSTS_RAISES = { "inventory.not_chosen", "inventory.limit", "inventory.unknown_host", "inventory.template",
   unpack(LOAD_RAISES) }
 
--- Refuses files that everybody may write to, because they decide to which hosts we connect.
-local function read(path)
-  if tonumber(machine.stat(path).mode:sub(-1)) % 4 >= 2 then
-    error(native.new_error("inventory.not_trusted", "everybody may write to " .. path
-      .. ", so anybody could redirect connections; chmod o-w " .. path, { target = path }), 0)
-  end
-  return machine.read_file(path)
-end
-
-local add_files = native.hidden("ops.inventory")["Inventory:add_files"]
-
 local function load(path, options)
-  local inventory = module.exports.parse(with_local_reads(read, path), { file = path, format = options.format })
-  local files = with_local_reads(variable_files, path, inventory, read)
-  if #files > 0 then add_files(inventory, files) end
-  return inventory
+  return with_local_reads(native.internal("inventory/sources").load, path, options.format)
 end
 
 refused_variables.guard(native.methods("ops.inventory", "Inventory"))
 
 module.fn { "load",
-  params = { { "path", "string", "the file" }, { "options", "LoadOptions?", "its format" } },
+  params = { { "path", "string", "a file, a directory or an executable script; or several, separated by commas" },
+    { "options", "LoadOptions?", "its format" } },
   returns = "Inventory",
   waits = true,
   timeout = "60s",
   touches = "this machine",
   raises = LOAD_RAISES,
-  doc = "Read an inventory file, and the files of group_vars/ and host_vars/ beside it",
+  doc = "Read an inventory, and the files of group_vars/ and host_vars/ beside it",
   run = load,
 }
 

@@ -122,8 +122,8 @@ module.fn { "from",
     if kind == "env" then return exports.env(rest) end
     if kind == "file" then return exports.file(rest) end
     if kind == "command" then
-      local words = {}
-      for word in rest:gmatch("%S+") do words[#words + 1] = word end
+      local words = native.internal("shell_words")(rest)
+        or error(native.new_error("secret.reference", "a quote in the reference command:... is not closed"), 0)
       if #words > 0 then return exports.command(words) end
     end
     if reference == "input" then return exports.input("Secret") end

@@ -85,9 +85,7 @@ std::optional<Error> Resolver::problem_of(const std::string& owner, const Variab
                                                                : std::string("write its value there")));
   }
   if (has_encrypted(variable.value)) {
-    return error("inventory.encrypted", " is encrypted by ansible-vault, and only Ansible opens it; " +
-                                            (is_secret ? std::string("say where the secret is: ") + kSayWhere
-                                                       : std::string("write the value, if it is no secret")));
+    return error("inventory.encrypted", " is encrypted by ansible-vault; give its password with --vault-password-file");
   }
   if (has_plain_secret(variable.name, variable.value)) {
     return error("inventory.plain_secret", std::string(" is to say where the secret is, not what it is: ") + kSayWhere);

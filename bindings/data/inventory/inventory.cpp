@@ -1,7 +1,9 @@
 #include "bindings/data/inventory/inventory.hpp"
 
+#include <span>
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
+#include "bindings/data/inventory/ssh_arguments.hpp"
 #include "bindings/data/limits.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/names.hpp"
@@ -21,8 +23,7 @@ std::string readable(std::string text, const std::string& file) {
   }
   if (is_encrypted(text)) {
     throw document_error("inventory.encrypted", file, {},
-                         "the inventory is encrypted by ansible-vault, and only Ansible opens it; leave in the clear "
-                         "what is no secret");
+                         "the inventory is encrypted by ansible-vault; give its password with --vault-password-file");
   }
   return text;
 }
@@ -46,9 +47,16 @@ Format format_of(std::string_view text, const std::string& file) {
 }  // namespace
 
 Inventory::Inventory(std::string text, const std::string& file, Format format)
-    : model_(readable(std::move(text), file), file), resolver_(std::make_unique<Resolver>(model_)) {
-  const Format known = format == Format::automatic ? format_of(model_.text(), file) : format;
-  known == Format::yaml ? read_yaml(model_) : read_ini(model_);
+    : Inventory({InventoryText{.text = std::move(text), .file = file, .format = format}}, file) {}
+
+Inventory::Inventory(std::vector<InventoryText> texts, const std::string& name)
+    : model_(name), resolver_(std::make_unique<Resolver>(model_)) {
+  for (auto& [text, file, format, is_vault] : texts) {
+    model_.begin_text(readable(std::move(text), file), file, is_vault);
+    note_content(model_.text(), is_vault);
+    const Format known = format == Format::automatic ? format_of(model_.text(), file) : format;
+    known == Format::yaml ? read_yaml(model_, file) : read_ini(model_);
+  }
   model_.finish();
 }
 
@@ -63,10 +71,30 @@ void Inventory::add_files(const std::vector<VariableFile>& files) {
     } else if (is_encrypted(text)) {
       variables.encrypted.push_back(file.path);
     } else {
+      note_content(text, file.is_vault);
+      const auto before = variables.variables.size();
       read_variables(model_.sources(), variables, std::move(text), file.path);
+      for (auto& added : std::span(variables.variables).subspan(before)) {
+        if (file.is_vault) added.value = decrypted_value(std::move(added.value));
+      }
     }
   }
   resolver_ = std::make_unique<Resolver>(model_);
+}
+
+void Inventory::note_content(std::string_view text, bool is_vault) {
+  needs_filling_ = needs_filling_ || is_vault || is_template(text) ||
+                   text.find("$ANSIBLE_VAULT") != std::string::npos ||
+                   text.find("__ansible_unsafe") != std::string::npos;
+}
+
+Value Inventory::written(const std::string& host) const {
+  const std::size_t number = model_.find_host(host);
+  return number == Model::npos ? Value() : resolver_->written(model_.hosts()[number]);
+}
+
+void Inventory::fill(const std::string& host, const std::map<std::string, Any>& values) {
+  resolver_->fill(model_.hosts().at(model_.find_host(host)), values);
 }
 
 std::string Inventory::subject() const {

@@ -24,10 +24,20 @@ struct VariableFile {
   std::string name{};
   std::string path{};
   std::string text{};
+  bool is_vault = false;
 };
 OPSHOST_RECORD(VariableFile, "A file of variables", (kind, "owner of the variables"),
                (name, "name of the group or host", required), (path, "the file", required),
-               (text, "content of the file", required))
+               (text, "content of the file", required), (is_vault, "the text was decrypted"))
+
+struct InventoryText {
+  std::string text{};
+  std::string file{};
+  Format format = Format::automatic;
+  bool is_vault = false;
+};
+OPSHOST_RECORD(InventoryText, "One source of an inventory", (text, "its content", required), (file, "its name"),
+               (format, "its format"), (is_vault, "the text was decrypted"))
 
 class Resolver;
 
@@ -36,12 +46,19 @@ class Inventory {
   /// Throws Error data.* or inventory.* for an invalid text. A problem with a single host is thrown only when that host
   /// is read. `automatic`: decides by the file extension, then by the first line.
   Inventory(std::string text, const std::string& file, Format format);
+  /// Later texts add to earlier ones, and override their variables.
+  Inventory(std::vector<InventoryText> texts, const std::string& name);
   Inventory(const Inventory&) = delete;
   Inventory& operator=(const Inventory&) = delete;
   ~Inventory();
 
   /// In Ansible's order: of two files for the same group or host, the later one wins.
   void add_files(const std::vector<VariableFile>& files);
+
+  /// {vars, groups, plain_secrets} of a host as written; null: there is no such host.
+  [[nodiscard]] Value written(const std::string& host) const;
+  /// Gives variables of a host their computed values. Call it before the host is read.
+  void fill(const std::string& host, const std::map<std::string, Any>& values);
 
   /// "inventory hosts.yml".
   [[nodiscard]] std::string subject() const;
@@ -58,11 +75,16 @@ class Inventory {
   /// Throws Error inventory.unknown_group.
   [[nodiscard]] InventoryGroup group(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> groups() const;
+  /// False if no text has a template or a vault value.
+  [[nodiscard]] bool needs_filling() const { return needs_filling_; }
   [[nodiscard]] BundledInventory for_bundle(const std::vector<std::string>& named) const {
     return bundled(model_, named);
   }
 
  private:
+  void note_content(std::string_view text, bool is_vault);
+
+  bool needs_filling_ = false;
   Model model_;
   std::unique_ptr<Resolver> resolver_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/limits.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
@@ -61,14 +62,24 @@ bool is_ungrouped(const Model& model, const Host& host) {
                      [&](std::size_t group) { return group == 0 || model.groups()[group].name == kUngrouped; });
 }
 
-Model::Model(std::string text, const std::string& file) : file_(file) {
-  sources_.add(std::move(text), file);
+Model::Model(std::string file) : file_(std::move(file)) {
   groups_.push_back({.name = "all", .is_defined = true});
   group_numbers_.emplace("all", 0);
 }
 
+void Model::begin_text(std::string text, const std::string& file, bool is_vault) {
+  base_ = sources_.add(std::move(text), file);
+  is_vault_ = is_vault;
+}
+
+Variable Model::stored(Variable variable) const {
+  variable.offset += base_;
+  if (is_vault_) variable.value = decrypted_value(std::move(variable.value));
+  return variable;
+}
+
 void Model::fail(const char* code, std::size_t offset, const std::string& problem) const {
-  throw sources_.error(code, offset, problem);
+  throw sources_.error(code, base_ + offset, problem);
 }
 
 void Model::fail_limit(std::size_t offset, std::size_t most, const char* of_what) const {
@@ -101,14 +112,14 @@ std::size_t Model::group(std::string_view name, std::size_t offset) {
   const auto [entry, is_new] = group_numbers_.try_emplace(std::string(name), groups_.size());
   if (is_new) {
     check_name(name, " \t,!&@*?[]:=", "group", offset);
-    groups_.push_back({.name = std::string(name), .offset = offset});
+    groups_.push_back({.name = std::string(name), .offset = base_ + offset});
     if (groups_.size() > kMostGroups) fail_limit(offset, kMostGroups, "groups");
   }
   return entry->second;
 }
 
 void Model::define_group(std::size_t group, std::size_t offset) {
-  if (!groups_[group].is_defined) groups_[group].offset = offset;
+  if (!groups_[group].is_defined) groups_[group].offset = base_ + offset;
   groups_[group].is_defined = true;
 }
 
@@ -144,7 +155,7 @@ void Model::set_variable(std::size_t group, Variable variable) {
   // Moves the variable to the end: if two names mean the same thing, the later one wins.
   if (known != variables.end()) variables.erase(known);
   if (variables.size() == kMostVariables) fail_limit(variable.offset, kMostVariables, "variables of a group");
-  variables.push_back(std::move(variable));
+  variables.push_back(stored(std::move(variable)));
 }
 
 std::size_t Model::host(const std::string& name, std::size_t offset) {
@@ -152,7 +163,7 @@ std::size_t Model::host(const std::string& name, std::size_t offset) {
   const auto [entry, is_new] = host_numbers_.try_emplace(name, hosts_.size());
   if (is_new) {
     check_name(name, " \t,;!&@*?[]=\n", "host", offset);
-    hosts_.push_back({.name = name, .offset = offset});
+    hosts_.push_back({.name = name, .offset = base_ + offset});
     if (hosts_.size() > kMostHosts) fail_limit(offset, kMostHosts, "hosts");
   }
   return entry->second;
@@ -199,7 +210,7 @@ void Model::set_host_variable(std::size_t number, const Variable& variable) {
   } else if (++host_variables_ > kMostHostVariables) {
     fail_limit(variable.offset, kMostHostVariables, "variables of all hosts together");
   }
-  variables.push_back(variable);
+  variables.push_back(stored(variable));
 }
 
 /// If the inventory has a group "ungrouped", it gets exactly the hosts without another group.
@@ -237,6 +248,7 @@ void Model::visit(std::size_t number, std::vector<Visit>& visits, std::vector<st
 }
 
 void Model::finish() {
+  base_ = 0;
   for (const auto& group : groups_) {
     if (group.is_defined) continue;
     std::vector<std::string> defined;

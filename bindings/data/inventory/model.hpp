@@ -53,9 +53,11 @@ struct Group {
 class Model {
  public:
   /// `file` names the text in errors and may be empty.
-  Model(std::string text, const std::string& file);
+  explicit Model(std::string file);
 
-  [[nodiscard]] std::string_view text() const { return sources_.text_at(0); }
+  /// Adds a text for a reader. Until finish(), offsets that are passed in count from its start.
+  void begin_text(std::string text, const std::string& file, bool is_vault);
+  [[nodiscard]] std::string_view text() const { return sources_.text_at(base_); }
   [[nodiscard]] const std::string& file() const { return file_; }
   [[nodiscard]] Sources& sources() { return sources_; }
   [[nodiscard]] const Sources& sources() const { return sources_; }
@@ -102,11 +104,14 @@ class Model {
   void check_name(std::string_view name, std::string_view forbidden, const char* of_what, std::size_t offset) const;
   std::size_t host(const std::string& name, std::size_t offset);
   void set_priority(std::size_t group, const Variable& variable);
+  [[nodiscard]] Variable stored(Variable variable) const;
   void settle_ungrouped();
   void visit(std::size_t group, std::vector<Visit>& visits, std::vector<std::size_t>& way);
 
   Sources sources_;
   std::string file_;
+  std::size_t base_ = 0;
+  bool is_vault_ = false;
   std::vector<Host> hosts_;
   std::size_t host_variables_ = 0;
   std::size_t names_ = 0;

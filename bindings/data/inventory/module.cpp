@@ -3,6 +3,7 @@
 #include "bindings/data/interruptible.hpp"
 #include "bindings/data/inventory/inventory.hpp"
 #include "bindings/data/inventory/readers.hpp"
+#include "bindings/data/inventory/vault.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/document_error.hpp"
 
@@ -21,6 +22,10 @@ OPSHOST_RECORD(ParseOptions, "Options for reading an inventory", (file, "name of
 
 std::shared_ptr<Inventory> parse(std::string text, const ParseOptions& options) {
   return std::make_shared<Inventory>(std::move(text), options.file, options.format);
+}
+
+std::shared_ptr<Inventory> parse_all(std::vector<InventoryText> texts, const std::string& name) {
+  return std::make_shared<Inventory>(std::move(texts), name);
 }
 
 void declare_errors(Module& module) {
@@ -46,8 +51,8 @@ void declare_errors(Module& module) {
   module.error<DocumentPlace>("inventory.template",
                               "the value is a template, \"{{ ... }}\", which only Ansible can fill in",
                               "write the value itself, or a reference to the secret");
-  module.error<DocumentPlace>("inventory.encrypted", "only Ansible can read this file or value",
-                              "leave public values unencrypted, and refer to secrets: env:NAME, file:PATH");
+  module.error<DocumentPlace>("inventory.encrypted", "the file or value is in a vault, and there is no password",
+                              "use --vault-password-file, or set ANSIBLE_VAULT_PASSWORD_FILE");
   module.error<DocumentPlace>(
       "inventory.plain_secret", "the inventory contains a plain-text password",
       "store the password in the environment, a file of mode 0600 or a password store, and refer to it there");
@@ -69,14 +74,10 @@ void declare(Module& module) {
       "Only sudo's password may be plain text, in `ansible_become_password`. `ssh` uses it as a secret: scripts cannot "
       "read it, and journals, bundles and the pods of a fleet do not get it. A resume reads it from the file of "
       "`--inventory` again.\n\n"
-      "`load` reads the files of `group_vars/` and `host_vars/` beside the inventory, too, in Ansible's order. What "
-      "only "
-      "Ansible can fill in or open (`{{ templates }}`, its vault) is an error for the host that needs it, and for no "
-      "other. An encrypted file that has readable ones beside it, as `group_vars/db/vault.yml` has, is passed over "
-      "with "
-      "a warning. Other variables keep their templates as text, and a change that contains one is refused, unless it "
-      "is "
-      "marked with `!unsafe` or `ops.inventory.raw`.\n\n"
+      "`load` also takes directories and executable scripts, and reads `group_vars/` and `host_vars/` in Ansible's "
+      "order. Templates in the variables of a host are rendered. One that cannot be rendered stays text, and a change "
+      "that contains it is refused, unless it is marked with `!unsafe` or `ops.inventory.raw`. Vault values are "
+      "secrets, and need `--vault-password-file` or `ANSIBLE_VAULT_PASSWORD_FILE`.\n\n"
       "Variables are true and false as Ansible has them (`no` in YAML, `False` in INI files). Digits in quotes stay a "
       "text, and so do those with a leading zero.\n\n"
       "Every `connect` takes a host of an inventory, alone or as its `host` (`hosts` of zk): `ssh.connect(host)`, "
@@ -95,6 +96,11 @@ void declare(Module& module) {
                  "Read an inventory from a text",
                  Raises{"inventory.syntax", "inventory.circle", "inventory.unknown_group", "inventory.value",
                         "inventory.encrypted", "data.syntax", "data.duplicate_key", "data.limit"});
+  module.observe("parse_all", interruptible<parse_all>, {{"texts", "the sources"}, {"name", "for messages"}},
+                 "Read an inventory from several texts", Hidden{});
+  module.observe("decrypt", decrypt_vault,
+                 {{"password", "the password"}, {"salt", "bytes"}, {"mac", "bytes"}, {"ciphertext", "bytes"}},
+                 "Decrypt the parts of a vault", Hidden{});
   const Raises of_hosts{"inventory.value",    "inventory.template", "inventory.encrypted",
                         "inventory.circle",   "inventory.syntax",   "data.syntax",
                         "data.duplicate_key", "data.limit",         "inventory.unknown_host"};
@@ -115,6 +121,9 @@ void declare(Module& module) {
       .observe("plain_secret", &Inventory::plain_secret,
                {{"name", "of a host"}, {"address", "of that host"}, {"variable", "its name"}},
                "The plain-text password in a variable", of_hosts, Returns{"nil if there is none"}, Hidden{})
+      .observe("needs_filling", &Inventory::needs_filling, {}, "True with templates or vault values", Hidden{})
+      .observe("written", &Inventory::written, {{"host", "its name"}}, "The variables as written", Hidden{})
+      .observe("fill", &Inventory::fill, {{"host", "its name"}, {"values", "by name"}}, "Set computed values", Hidden{})
       .observe("bundled", &Inventory::for_bundle, {{"named", "variables that are no secrets"}},
                "The inventory for `opshost bundle`", Hidden{});
   declare_errors(module);

@@ -74,8 +74,7 @@ void Resolver::check_files(const InventoryHost& host, const FileVariables& files
   if (files.encrypted.empty() || !files.readable.empty()) return;
   throw document_error("inventory.encrypted", files.encrypted.front(), {},
                        "the file is encrypted by ansible-vault and may say how to reach " + in_quotes(host.name) +
-                           "; put what is no secret into a file of its own beside it, in a folder of that name: "
-                           "vars.yml and vault.yml");
+                           "; give its password with --vault-password-file");
 }
 
 Resolver::Variables Resolver::variables_of(const Host& host, const Inherited& common) const {
@@ -88,6 +87,32 @@ Resolver::Variables Resolver::variables_of(const Host& host, const Inherited& co
   if (files == nullptr) return last;
   for (const auto& variable : files->variables) take(variable);
   return last;
+}
+
+Value Resolver::written(const Host& host) {
+  const Inherited& common = inherited(host);
+  ValueMap values;
+  ValueMap plain_secrets;
+  InventoryHost floats{.whole_floats = std::vector<std::string>()};
+  for (const auto& [name, ranked] : variables_of(host, common)) {
+    const Value& value = ranked.variable->value;
+    values.emplace_back(name, value);
+    find_whole_floats(value, std::string(name), floats);
+    if (!has_encrypted(value) && has_plain_secret(name, value)) plain_secrets.emplace_back(name, true);
+  }
+  const auto* own = model_.files_of_host(host.name);
+  const auto is_locked = [](const FileVariables* files) { return files != nullptr && !files->encrypted.empty(); };
+  return ValueMap{{"vars", std::move(values)},
+                  {"groups", ValueList(common.groups.begin(), common.groups.end())},
+                  {"plain_secrets", std::move(plain_secrets)},
+                  {"whole_floats", ValueList(floats.whole_floats->begin(), floats.whole_floats->end())},
+                  {"is_partial", is_locked(own) || std::ranges::any_of(common.files, is_locked)}};
+}
+
+void Resolver::fill(const Host& host, const std::map<std::string, Any>& values) {
+  const Variables variables = variables_of(host, inherited(host));
+  for (const auto& [name, value] : values)
+    filled_[host.name].push_back({.name = name, .value = value, .offset = variables.at(name).variable->offset});
 }
 
 /// `names` starts with our own name. Among Ansible's names the last one with a value wins. Between that and ours, the
@@ -133,6 +158,9 @@ InventoryHost Resolver::resolve(std::size_t number, Way& way, std::size_t& hops)
     }
   }
   Variables variables = variables_of(host, common);
+  if (const auto filled = filled_.find(host.name); filled != filled_.end()) {
+    for (const auto& variable : filled->second) variables.at(variable.name).variable = &variable;
+  }
   const Variable* address = take_field(variables, {"address", "ansible_host", "ansible_ssh_host"});
   if (!is_null(address)) {
     const auto text = text_of(resolved, address);

@@ -23,6 +23,9 @@ class Resolver {
   InventoryHost resolve(std::size_t number);
   /// The effective value of a host's variable, also of a refused one; nullptr: it has none.
   const Value* find_value(std::size_t number, std::string_view name);
+  /// See Inventory::written and Inventory::fill.
+  Value written(const Host& host);
+  void fill(const Host& host, const std::map<std::string, Any>& values);
   /// The group's own variables, last value each.
   void describe_variables(const Group& group, InventoryGroup& described) const;
 
@@ -72,6 +75,7 @@ class Resolver {
   const Model& model_;
   std::map<std::vector<std::size_t>, Inherited> inherited_;
   std::map<std::size_t, Hop> hops_;
+  std::map<std::string, std::vector<Variable>> filled_;  ///< by host
 };
 
 }  // namespace opshost::data::inventory

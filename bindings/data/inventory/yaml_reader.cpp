@@ -11,7 +11,8 @@ namespace {
 using yaml::Node;
 using yaml::NodeKind;
 
-constexpr const char* kEncrypted = "encrypted by ansible-vault";
+constexpr const char* kEncrypted = "__ansible_vault";
+constexpr const char* kDecrypted = "__vault_value";
 
 bool is_any(std::string_view text, std::initializer_list<std::string_view> words) {
   return std::find(words.begin(), words.end(), text) != words.end();
@@ -27,7 +28,7 @@ bool has_bare_exponent(std::string_view number) {
 
 /// Like Ansible's YAML 1.1 reader: yes, no, on and off are booleans too.
 Value scalar_of_ansible(const yaml::Tree& tree, const Node& node) {
-  if (node.tag == "!vault" || node.tag == "!vault-encrypted") return encrypted_value();
+  if (node.tag == "!vault" || node.tag == "!vault-encrypted") return ValueMap{{kEncrypted, node.text}};
   if (node.tag == "!unsafe") {
     if (is_template(node.text)) unsafe_templates().insert(node.text);
     return node.text;
@@ -82,13 +83,43 @@ class YamlReader {
         fail(*document, "an inventory is a map of groups: all: {hosts: ..., children: ...}");
       }
       check_is_no_plugin(*document);
-      for (const auto& [name, body] : document->entries) group(*name, *body, 0);
+      const Node* meta = member(*document, "_meta");
+      for (const auto& [name, body] : document->entries) {
+        if (meta == nullptr) group(*name, *body, 0);
+        if (meta != nullptr && body != meta) group_of_script(*name, *body);
+      }
+      if (const Node* all = meta == nullptr ? nullptr : member(*meta, "hostvars")) host_variables(*all);
     }
   }
 
  private:
   [[noreturn]] void fail(const Node& node, const std::string& problem) const {
     model_.fail("inventory.syntax", node.begin, problem);
+  }
+
+  static const Node* member(const Node& map, std::string_view key) {
+    const auto found = std::ranges::find_if(map.entries, [key](const auto& entry) { return entry.first->text == key; });
+    return found == map.entries.end() ? nullptr : found->second;
+  }
+
+  /// In the JSON of a script a group may be a list of hosts, and an empty child has no entry.
+  void group_of_script(const Node& name, const Node& body) {
+    const std::size_t number = body.kind == NodeKind::list ? model_.group(name.text, name.begin) : group(name, body, 0);
+    if (body.kind == NodeKind::list) hosts(number, body);
+    model_.define_group(number, name.begin);
+    for (const std::size_t child : model_.groups()[number].children) model_.define_group(child, name.begin);
+  }
+
+  /// Ansible ignores the variables of a host that is in no group.
+  void host_variables(const Node& all) {
+    if (all.kind != NodeKind::map) fail(all, "_meta.hostvars is a map of hosts");
+    for (const auto& [name, body] : all.entries) {
+      const std::size_t number = model_.find_host(name->text);
+      if (number == Model::npos) continue;
+      if (body->kind != NodeKind::map)
+        fail(*body, "the variables of the host " + in_quotes(name->text) + " are no map");
+      for (const auto& field : variables_of(tree_, *body, 0)) model_.set_host_variable(number, field);
+    }
   }
 
   void check_is_no_plugin(const Node& document) const {
@@ -171,14 +202,16 @@ class YamlReader {
 
 }  // namespace
 
-Opaque encrypted_value() { return {.shown = kEncrypted}; }
+Value decrypted_value(Value value) { return ValueMap{{kDecrypted, std::move(value)}}; }
 
 bool has_encrypted(const Value& value) {
   if (const auto* list = value.get_if<ValueList>()) return std::any_of(list->begin(), list->end(), has_encrypted);
   if (const auto* map = value.get_if<ValueMap>()) {
-    return std::any_of(map->begin(), map->end(), [](const auto& field) { return has_encrypted(field.second); });
+    return std::any_of(map->begin(), map->end(), [](const auto& field) {
+      return field.first == kEncrypted || field.first == kDecrypted || has_encrypted(field.second);
+    });
   }
-  return value.get_if<Opaque>() != nullptr;
+  return false;
 }
 
 std::set<std::string>& unsafe_templates() {
@@ -186,8 +219,8 @@ std::set<std::string>& unsafe_templates() {
   return templates;
 }
 
-void read_yaml(Model& model) {
-  const yaml::Tree tree(model.text(), model.file());
+void read_yaml(Model& model, const std::string& file) {
+  const yaml::Tree tree(model.text(), file);
   YamlReader(model, tree).run();
 }
 

@@ -15,14 +15,16 @@ local function check_ssh(host)
     "ansible_ssh_extra_args" } do refused_variables.check(host, name) end
 end
 
--- Ansible's variables often hold a template or a value from its vault. Those are skipped here, because the login may
--- need no sudo; if sudo asks, its error names the variable to set.
+-- A template or vault value that cannot be read is skipped, because the login may need no sudo. If sudo asks, its error
+-- names the variable to set.
 local function sudo_password(host)
   local own = inventory_host.secret(host, "ssh_as_user_password", value_of(host, "ssh_as_user_password"))
   if own then return own end
   for _, name in ipairs(sudo_passwords.VARIABLES) do
     if sudo_passwords.is_plain(host, name) then return sudo_passwords.read(host, name) end
-    local reference = not (host.refused and host.refused[name]) and rawget(host.vars, name)
+    local refused = host.refused and host.refused[name]
+    if refused and refused.variable then return inventory_host.secret(host, name) end
+    local reference = not refused and rawget(host.vars, name)
     if type(reference) == "string" and reference ~= "" and not reference:find("{{", 1, true) then
       return inventory_host.secret(host, name, reference)
     end

@@ -116,13 +116,14 @@ end
 ---@param variables string[]
 ---@return string  its path for --inventory in the bundle
 function Contents:add_inventory(name, variables)
-  local bundled, file = native.internal("bundled_inventory")(name, variables), located(name)
+  local bundled, file = native.internal("bundled_inventory")(name, variables), located((name:gsub("(.)/+$", "%1")))
   local to, mode = self:in_site(file), mode_like(file, "644")
   if not to then
     -- Variable files apply to all inventories in a folder, so each gets its own.
     self.inventories = self.inventories + 1
     to = "inventories/" .. self.inventories .. file:match("/[^/]*$")
   end
+  if machine.stat(name).type == "directory" then to = to .. "/hosts.yml" end
   if to:find("%.ini$") or to:find("%.cfg$") then to = to .. ".yml" end
   self:add(to, { text = bundled.text, mode = mode })
   for path, content in pairs(bundled.beside) do self:add(to:match("^.*/") .. path, { text = content, mode = mode }) end

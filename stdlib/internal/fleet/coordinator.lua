@@ -58,7 +58,7 @@ local function assignment_maker(definition, p, request)
     local work, own = native.surroundings(true), parameters_of(definition, p, number)
     work.id, work.script = state.id, native.fleet_of_run().script
     work.edited, work.any_edit = request.edited, given.edited
-    work.inventory = chosen and native.absolute_path(native.chosen_inventory())
+    work.inventory = chosen and chosen.absolute()
     work.limit = native.chosen_limit()
     work.request = { mode = mode, name = definition.name, script = work.script, params = own, shard = {
       parallel = fleet.options.parallel, inventory = chosen and { file = work.inventory, limit = work.limit },

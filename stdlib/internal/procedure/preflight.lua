@@ -65,7 +65,7 @@ local function hosts_of(definition, p)
     hosts[#hosts + 1], listed[host.name] = host, true
   end
   checks[1] = { what = "inventory " .. path, fine = true, seen = #hosts == 1 and "1 host" or #hosts .. " hosts" }
-  local whole = native.globals.require("ops.inventory").load(path)
+  local whole = native.internal("chosen_inventory").whole()
   for _, name in ipairs(named_hosts(definition, p)) do
     local found, host = true, false
     if not listed[name] then found, host = raw_pcall(whole.find_host, whole, name) end

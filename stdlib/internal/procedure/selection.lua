@@ -22,7 +22,7 @@ local function selected(flag, names)
   end
   local chosen, found = {}, {}
   for _, host in ipairs(native.internal("chosen_inventory").hosts()) do chosen[host.name] = true end
-  for _, host in ipairs(native.globals.require("ops.inventory").load(path):hosts(text)) do
+  for _, host in ipairs(native.internal("chosen_inventory").whole():hosts(text)) do
     if chosen[host.name] then found[#found + 1] = host.name end
   end
   if #found > 0 then return found end

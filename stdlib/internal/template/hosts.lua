@@ -9,15 +9,11 @@ local values = native.internal("template/values")
 
 local hosts = {}
 
-local loaded = {}
-
 --- The whole inventory: --limit must not shorten a list of backends or cluster members.
 ---@return table
 local function inventory()
-  local path = chosen_inventory.file()
+  return chosen_inventory.whole()
     or values.unsupported("using groups or hostvars without the inventory's file, as in a shard of a fleet,")
-  loaded[path] = loaded[path] or native.globals.require("ops.inventory").load(path)
-  return loaded[path]
 end
 
 ---@param names string[]
@@ -50,7 +46,11 @@ local function add_host(variables, host, selected)
     end
   end
   for name in pairs(host.refused or {}) do
-    values.put(dict, name, function() refused_variables.check(host, name) end)
+    variables:put(dict, name, name, function() return refused_variables.check(host, name) end)
+  end
+  for _, entry in ipairs(host.templates or {}) do
+    local name = entry.variable
+    if not native.is_secret_name(name) then variables:put(dict, name, name, function() return entry.template end) end
   end
   values.put(dict, "group_names",
     values.sorted(values.map(host.groups, function(name) return name ~= "all" and name or nil end)))

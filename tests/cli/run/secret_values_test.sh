@@ -101,7 +101,7 @@ cat >hosts.yml <<'YAML'
 all:
   hosts:
     web1:
-      root: "/srv/{{ inventory_hostname }}"
+      root: "/srv/{{ ansible_hostname }}"
       nested: { list: ["{% if x %}a{% endif %}"] }
       format: "{{.Name}} {{ json .Config }}"
       literal: !unsafe "{{ stays }}"
@@ -123,7 +123,7 @@ for text in 'vars.root .. "/current"' 'vars.nested.list[1]'; do
 done
 sends 'vars.format .. vars.literal .. inventory.raw(vars.root) .. "{{ own }}"'
 exits 0 "Go templates, !unsafe, inventory.raw and the script's own text"
-same "are sent as they are" '{{.Name}} {{ json .Config }}{{ stays }}/srv/{{ inventory_hostname }}{{ own }}' "$(cat f)"
+same "are sent as they are" '{{.Name}} {{ json .Config }}{{ stays }}/srv/{{ ansible_hostname }}{{ own }}' "$(cat f)"
 rm open
 sends vars.literal
 touch open

@@ -406,11 +406,11 @@ test("a template is refused where a host needs it", function()
 all:
   vars: {ansible_become_password: "{{ vault_x }}", greeting: "{{ hello }}"}
   hosts:
-    h1: {ansible_host: "{{ inventory_hostname }}.example"}
+    h1: {ansible_host: "{{ ansible_hostname }}.example"}
     h2: {ansible_password: "{{ vault_x }}"}
     h3: {mysql_port: "{{ port }}"}
 ]])
-  t.raises("inventory.template", 'site:4:10: ansible_host of "h1" is "{{ inventory_hostname }}.example", a template '
+  t.raises("inventory.template", 'site:4:10: ansible_host of "h1" is "{{ ansible_hostname }}.example", a template '
     .. "that only Ansible fills in; write the value", function() site:hosts() end)
   local h2, h3 = site:host("h2"), site:host("h3")
   t.equal({ h2.vars.greeting, h2.vars.ansible_become_password }, { "{{ hello }}", "{{ vault_x }}" })
@@ -428,10 +428,10 @@ test("what is encrypted is refused where a host needs it", function()
     .. "  hosts: {h1: {y: 1}}\n")
   local vars = site:host("h1").vars
   t.equal(vars.y, 1)
-  t.raises("inventory.encrypted", 'site:3:5: x of "h1" is encrypted by ansible-vault, and only Ansible opens it; write '
-    .. "the value, if it is no secret", function() return vars.x end)
+  t.raises("inventory.encrypted", 'site:3:5: x of "h1" is encrypted by ansible-vault; give its password with '
+    .. "--vault-password-file", function() return vars.x end)
   refused(ini, "$ANSIBLE_VAULT;1.1;AES256\n6162\n", "inventory.encrypted", "site:1:1: the inventory is encrypted by "
-    .. "ansible-vault, and only Ansible opens it; leave in the clear what is no secret")
+    .. "ansible-vault; give its password with --vault-password-file")
 end)
 
 test("groups of one depth go by their priority, then by name", function()
@@ -517,8 +517,7 @@ test("a file of variables that is wrong hurts the hosts that need it", function(
     ["host_vars/a1/vault.yml"] = "$ANSIBLE_VAULT;1.1;AES256\n6162\n",
   })
   t.raises("inventory.encrypted", "wrong/group_vars/db.yml:1:1: the file is encrypted by ansible-vault and may say how"
-    .. ' to reach "db1"; put what is no secret into a file of its own beside it, in a folder of that name: vars.yml and'
-    .. " vault.yml", function() site:host("db1") end)
+    .. ' to reach "db1"; give its password with --vault-password-file', function() site:host("db1") end)
   t.raises("data.syntax", "wrong/group_vars/web:2:1: flow sequence without a closing bracket",
     function() site:host("w1") end)
   local host = site:host("a1")

@@ -1,0 +1,166 @@
+-- Computes one variable of an inventory host: renders its templates, and decrypts its vault values.
+local native = ...
+
+local Variables = native.internal("template/variables")
+local ansible_templates = native.internal("ansible_templates")
+local values = native.internal("template/values")
+local vault = native.internal("inventory/vault")
+
+---@class inventory.Written
+---@field vars table<string, any>
+---@field groups string[]
+---@field plain_secrets table<string, true?>
+---@field whole_floats string[] the paths of numbers such as 8.0
+---@field is_partial boolean a vault file of the host was not decrypted
+
+--- What becomes of a secret: "detect" ends the evaluation; "reveal" uses a vault value as it is.
+---@alias inventory.Mode "detect"|"secret"|"reveal"
+
+---@class inventory.Evaluation
+---@field inventory table
+---@field written fun(host: string): inventory.Written
+---@field mode inventory.Mode
+---@field rendering template.Rendering
+local Evaluation = {}
+Evaluation.__index = Evaluation
+
+local FOUND_SECRET = {}
+
+--- A copy of a written value without its vault marks.
+---@param value any
+---@param what string
+---@param is_vault boolean?
+---@return any
+function Evaluation:opened(value, what, is_vault)
+  if type(value) == "table" then
+    if value.__ansible_unsafe then return value.__ansible_unsafe end
+    if value.__vault_value ~= nil then return self:opened(value.__vault_value, what, true) end
+    if value.__ansible_vault then
+      return self:opened(vault.decrypt(tostring(value.__ansible_vault), what), what, true)
+    end
+    local copy = {}
+    for key, element in pairs(value) do copy[key] = self:opened(element, what, is_vault) end
+    return next(copy) and copy or value
+  end
+  if value == "(left out of the bundle)" then values.fail("value", "%s was left out of this bundle", what) end
+  if not is_vault or self.mode == "reveal" or type(value) == "boolean" or value == native.null or value == "" then
+    return value
+  end
+  if self.mode == "detect" then error(FOUND_SECRET, 0) end
+  self.rendering.is_secret = true
+  local text = type(value) == "number" and ("%.16g"):format(value) or tostring(value)
+  if type(value) == "cdata" then text = text:match("^%-?%d+") end
+  -- From now on the text is redacted wherever it appears.
+  if text:find("%S") then native.new_secret(text, what) end
+  return type(value) == "string" and text or value
+end
+
+--- Facts, and the content of a locked vault, are unknown. The filter `default` must not hide that.
+---@param written inventory.Written
+---@param name string
+---@return boolean
+local function may_exist(written, name)
+  return name ~= "lookup" and written.is_partial or name:find("^ansible_") ~= nil and name ~= "ansible_port"
+    and name ~= "ansible_user" and not name:find("^ansible_ssh_")
+end
+
+---@param host string
+---@param name string
+---@return any
+function Evaluation:read(host, name)
+  local written, what = self.written(host), ("%s of %q"):format(name, host)
+  local value = written.vars[name]
+  if written.plain_secrets[name] then values.fail("value", "%s is a plain-text password", what) end
+  if value == nil and may_exist(written, name) then values.fail("value", "it needs a fact or a locked vault") end
+  local is_reference = type(value) == "string" and value ~= "" and native.is_secret_name(name)
+    and not native.is_secret_field(name, value)
+  if not is_reference then return self:opened(value, what) end
+  if self.mode ~= "secret" then error(FOUND_SECRET, 0) end
+  return native.globals.require("ops.secret").from(value)
+end
+
+---@param keys string[]
+---@param read fun(key: string): any
+---@return template.Dict
+local function lazy_dict(keys, read)
+  local dict = values.dict()
+  for _, key in ipairs(keys) do values.put(dict, key, function() return read(key) end) end
+  return dict
+end
+
+---@param host string
+---@return template.Variables
+function Evaluation:variables(host)
+  local variables, written, inventory = Variables.new(self.rendering), self.written(host), self.inventory
+  local dict = variables.dict
+  for _, path in ipairs(written.whole_floats) do variables.floats[path:gsub("%.__vault_value", "")] = true end
+  variables.source = setmetatable({}, { __index = function(_, name) return self:read(host, name) end })
+  values.put(dict, "inventory_hostname", host)
+  values.put(dict, "inventory_hostname_short", host:match("^[%d.]+$") or host:match("^[^.]*"))
+  if not written.vars.ansible_host then
+    variables:put(dict, "ansible_host", "ansible_host", function()
+      return self:opened(written.vars.address or written.vars.ansible_ssh_host, "the address") or host
+    end)
+  end
+  values.put(dict, "group_names", function()
+    return values.sorted(values.map(written.groups, function(name) return name ~= "all" and name or nil end))
+  end)
+  values.put(dict, "groups", function()
+    return lazy_dict(inventory:groups(), function(name) return values.list(inventory:names("@" .. name)) end)
+  end)
+  dict.entries.hostvars = function()
+    return lazy_dict(inventory:names(), function(other)
+      local others = self:variables(other)
+      for _, name in ipairs(native.internal("site/names").sorted(self.written(other).vars)) do
+        others:put(others.dict, name, name, function() return self:read(other, name) end)
+      end
+      return others.dict
+    end)
+  end
+  return variables
+end
+
+--- The Lua value of a template's value.
+---@param value any
+---@param origin string? texts and numbers become secrets with this origin
+---@return any
+local function to_lua(value, origin)
+  local kind = values.kind(values.defined(value))
+  if kind == "none" then return native.null end
+  if kind == "boolean" or value == "" then return value end
+  if kind == "dict" or values.is_list(value) then
+    local result = kind == "dict" and {} or native.parse_json("[]")
+    for index, item in ipairs(value) do result[index] = to_lua(item, origin) end
+    for _, key in ipairs(value.keys or {}) do result[key] = to_lua(values.get(value, key), origin) end
+    return result
+  end
+  if origin then return native.hidden_text(values.text(value), origin) end
+  return kind == "string" and value or values.number(value) or values.expected("data", value)
+end
+
+--- Returns the value; or nil and "secret", or why it cannot be computed. Raises for a wrong vault password.
+---@param source { inventory: table, written: fun(host: string): inventory.Written }
+---@param host string
+---@param name string
+---@param mode inventory.Mode
+---@return any, string?
+return function(source, host, name, mode)
+  local rendering = { line = 1, expands_all = false, secrets = {} }
+  local self = setmetatable({ inventory = source.inventory, written = source.written, mode = mode,
+    rendering = rendering },
+    Evaluation)
+  local ok, result = pcall(function()
+    return to_lua(self:variables(host):scope()[name], mode == "secret" and ("%s of %s"):format(name, host) or nil)
+  end)
+  if result == FOUND_SECRET or ok and mode ~= "secret" and rendering.is_secret then return nil, "secret" end
+  if ok then
+    ansible_templates.allow(result)
+    return result
+  end
+  if type(result) == "string" and result:find("stack overflow", 1, true) then return nil, "it refers to itself" end
+  local is_locked = native.is_error(result) and result.code == "inventory.encrypted"
+  if is_locked or type(result) == "table" and rawget(result, "template_code") then
+    return nil, (result.message:gsub("has no item .*", "lacks an item"))
+  end
+  error(result, 0)
+end

@@ -1,0 +1,121 @@
+-- Reads an inventory from files, directories and executable scripts, in Ansible's order.
+local native = ...
+
+local machine = native.globals.require("local")
+local plain_text = native.internal("plain_text")
+local variable_files = native.internal("variable_files")
+local vault = native.internal("inventory/vault")
+
+local sources = {}
+
+--- What Ansible skips in a directory. Its newer versions read .ini files, and so does opshost.
+local SKIPPED = { group_vars = true, host_vars = true, vars_plugins = true }
+for ending in ("pyc pyo swp bak rpm md txt rst orig cfg retry"):gmatch("%S+") do SKIPPED["." .. ending] = true end
+
+--- The paths in "one,another". A path that exists is not split.
+---@param text string
+---@return string[]
+function sources.split(text)
+  local first, rest = text:match("^([^,]+),(.+)$")
+  if not first or #text < 256 and machine.exists(text) then return { text } end
+  return { first, unpack(sources.split(rest)) }
+end
+
+--- Refuses what everybody may write to, because it decides to which hosts we connect.
+---@param path string
+---@return table FileInfo
+local function trusted(path)
+  local info = machine.stat(path)
+  if tonumber(info.mode:sub(-1)) % 4 < 2 then return info end
+  error(native.new_error("inventory.not_trusted", "everybody may write to " .. path
+    .. ", so anybody could redirect connections; chmod o-w " .. path, { target = path }), 0)
+end
+
+--- The output of a script, as text and parsed. Errors do not quote it, because it may contain secrets.
+---@param path string
+---@param ... string its arguments
+---@return string, table
+local function ask_script(path, ...)
+  local command = table.concat({ path, ... }, " ")
+  local function fail(problem)
+    error(native.new_error("inventory.script", ("the inventory script `%s` %s"):format(command, problem),
+      { target = path }), 0)
+  end
+  local variable = "OPSHOST_INVENTORY_TIMEOUT"
+  local timeout = native.normalize("duration", native.globals.os.getenv(variable) or "45s", variable)
+  local ok, result = native.pcall(machine.read, { native.absolute_path(path), ... },
+    { timeout = timeout, accept = "any", max_output = "64MiB" })
+  if not ok and native.is_stop(result) then error(result, 0) end
+  if not ok and result.code == "local.timeout" then
+    fail(("did not end within %s and was killed; %s sets this limit"):format(native.duration_text(timeout), variable))
+  end
+  if not ok then
+    fail(result.code == "local.signal" and "was killed by a signal" or "cannot run: " .. result.message)
+  end
+  if result.exit_code ~= 0 then
+    fail(("ended with exit code %s: %s"):format(result.exit_code, plain_text.last_line(result.stderr) or "no message"))
+  end
+  if result.stdout_dropped > 0 then fail("printed more than 64MiB") end
+  local text = plain_text.trim((result.stdout:gsub("^\239\187\191", "")))
+  local value = text:sub(1, 1) == "{" and native.parse_json(text)
+  if not value then fail(("printed %d bytes that are not a JSON object"):format(#result.stdout)) end
+  return text, value --[[@as table]]
+end
+
+--- Without `_meta.hostvars` the script is called once more for each host.
+---@param texts table[]
+---@param path string
+local function add_script(texts, path)
+  local text, listed = ask_script(path, "--list")
+  if not next(listed) then return end
+  local list = { file = "the output of " .. path, format = "yaml",
+    text = listed._meta and text or text:sub(1, -2) .. ', "_meta": {}}' }
+  texts[#texts + 1] = list
+  if type(listed._meta) == "table" and listed._meta.hostvars then return end
+  for _, name in ipairs(native.hidden("ops.inventory").parse_all({ list }, path):names()) do
+    texts[#texts + 1] = { file = list.file .. " --host " .. name, format = "yaml",
+      text = ('{"_meta": {"hostvars": {%q: %s}}}'):format(name, (ask_script(path, "--host", name))) }
+  end
+end
+
+---@param texts table[]
+---@param path string
+---@param format string
+---@return nil
+local function add_source(texts, path, format)
+  if trusted(path).type == "directory" then
+    for _, entry in ipairs(machine.list(path)) do
+      local name = entry.name
+      if not (name:find("^%.") or name:find("~$") or SKIPPED[name:match("%.[^.]*$") or name]) then
+        add_source(texts, entry.path, format)
+      end
+    end
+    return
+  end
+  local text, is_vault = vault.open(machine.read_file(path), path)
+  if vault.is_program(path, text) then return add_script(texts, path) end
+  if text:find("^#![^\n]*/") and text:find("_meta", 1, true) and not path:find("%.ya?ml$") then
+    error(native.new_error("inventory.script", ("the inventory script %s is not executable; chmod +x it"):format(path)),
+      0)
+  end
+  texts[#texts + 1] = { text = text, file = path, format = format, is_vault = is_vault }
+end
+
+--- Needs the permission to read local files.
+---@param list string paths with commas between them
+---@param format string
+---@return table Inventory
+function sources.load(list, format)
+  local paths, texts, hidden = sources.split(list), {}, native.hidden("ops.inventory")
+  for _, path in ipairs(paths) do add_source(texts, path, format) end
+  local inventory = hidden.parse_all(texts, list)
+  for _, path in ipairs(paths) do
+    local inside = machine.stat(path).type == "directory" and path:gsub("/*$", "/", 1) or path
+    local files = variable_files(inside, inventory, function(file) return trusted(file) and machine.read_file(file) end)
+    for _, file in ipairs(files) do file.text, file.is_vault = vault.open(file.text, file.path) end
+    if files[1] then hidden["Inventory:add_files"](inventory, files) end
+  end
+  return inventory
+end
+
+return sources

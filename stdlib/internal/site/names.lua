@@ -1,0 +1,38 @@
+-- Sorted keys, and patterns in which * is any text.
+local names = {}
+
+--- The keys of a table, sorted as texts.
+---@param map table?
+---@return any[]
+function names.sorted(map)
+  local keys = {}
+  for key in pairs(map or {}) do keys[#keys + 1] = key end
+  table.sort(keys, function(one, other) return tostring(one) < tostring(other) end)
+  return keys
+end
+
+---@param pattern string
+---@param text string
+---@return boolean
+function names.matches(pattern, text)
+  local first, middle, last = pattern:match("^([^*]*)(.*%*)([^*]*)$")
+  if not first then return pattern == text end
+  if text:sub(1, #first) ~= first then return false end
+  local position = #first
+  for part in middle:gmatch("[^*]+") do
+    local _, found = text:find(part, position + 1, true)
+    if not found then return false end
+    position = found
+  end
+  return #text - #last >= position and text:sub(#text - #last + 1) == last
+end
+
+--- What a Lua file is, by its last `return` at the start of a line.
+---@param text string
+---@return "procedure"|"library"|"script"
+function names.kind_of(text)
+  local line = ("\n" .. text:gsub("^\239\187\191", "")):match("^.*\n(return[^\n]*)")
+  return not line and "script" or line:find(".define", 1, true) and "procedure" or "library"
+end
+
+return names
