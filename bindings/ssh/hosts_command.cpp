@@ -8,13 +8,16 @@
 #include <string_view>
 #include <vector>
 
+#include <algorithm>
 #include "bindings/ssh/auth/local_files.hpp"
 #include "bindings/ssh/config/client_config.hpp"
 #include "bindings/ssh/config/this_machine.hpp"
 #include "bindings/ssh/transport/library.hpp"
+#include "host/cli/run/run.hpp"
 #include "host/cli/session.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/declare/convert.hpp"
 
@@ -57,6 +60,7 @@ struct ScanOptions {
   std::optional<std::string> file;
   std::optional<std::string> inventory;
   std::optional<std::string> limit;
+  ValueMap of_command;  ///< the options of `read` and `run`
 };
 
 /// Splits "user@db1:2222" into the three lines that the script expects.
@@ -214,30 +218,65 @@ int scan(const std::vector<std::string>& targets, const ScanOptions& options, co
   return report(*scans, options.store);
 }
 
+void set_option(const cli::Command& command, const std::string& name, const std::string& value) {
+  std::ranges::find(command.options, name, &cli::Option::name)->set(value);
+}
+
+/// `read` and `run` are the plain script shared.hosts, so their changes are journaled.
+int run_on_hosts(std::vector<std::string> arguments, ScanOptions options, const cli::Modules& modules) {
+  if (options.store || options.file) throw Error("usage.option", "--store and --file are options of hosts scan");
+  if (arguments.size() < 3) throw Error("usage.argument", "hosts " + arguments.front() + " needs HOSTS -- COMMAND...");
+  const auto run = cli::run_command(modules);
+  if (options.inventory) set_option(run, "--inventory", *options.inventory);
+  if (options.limit) set_option(run, "--limit", *options.limit);
+  if (options.known_hosts) options.of_command.emplace_back("known_hosts", *options.known_hosts);
+  arguments.insert(arguments.begin(), {"shared.hosts", json_text(options.of_command)});
+  return run.run(arguments);
+}
+
 }  // namespace
 
 cli::Command hosts_command(const cli::Modules& modules) {
   const auto options = std::make_shared<ScanOptions>();
   cli::Command command{.name = "hosts",
-                       .summary = "show the SSH host keys of machines, and store those that are new: hosts scan",
-                       .arguments = "scan HOST[:PORT]...",
+                       .summary = "run a command on many hosts, or show and store their SSH host keys",
+                       .arguments = "scan HOST[:PORT]... | read HOSTS -- COMMAND... | run HOSTS -- COMMAND...",
                        .required_arguments = 1};
+  const auto keep = [options](const char* name) {
+    return [options, name](const std::string& value) {
+      std::erase_if(options->of_command, [name](const auto& option) { return option.first == name; });
+      options->of_command.emplace_back(name, value);
+    };
+  };
   command.options = {
       {"--store", "", "add new keys to known_hosts; a changed one is never stored",
        [options](const std::string&) { options->store = true; }},
       {"--known-hosts", "FILE", "instead of ~/.ssh/known_hosts, also for the hosts on the way",
        [options](const std::string& file) { options->known_hosts = file; }},
       {"--inventory", "FILE", "the hosts of an inventory",
-       [options](const std::string& file) { options->inventory = file; }},
+       [options](const std::string& file) {
+         options->inventory = options->inventory ? *options->inventory + "," + file : file;
+       }},
       {"--limit", "HOSTS", "which of the inventory: 'db*,!db3,@group'",
        [options](const std::string& limit) { options->limit = limit; }},
       {"--file", "FILE", "more hosts, one a line; # begins a comment",
        [options](const std::string& file) { options->file = file; }},
+      {"--vault-password-file", "FILE", "password of ansible-vault, or a script for it",
+       [modules](const std::string& file) { set_option(cli::run_command(modules), "--vault-password-file", file); }},
+      {"--as-user", "USER", "read, run: as this user, with sudo", keep("as_user")},
+      {"--parallel", "N", "read, run: hosts at the same time (50)", keep("parallel")},
+      {"--timeout", "TIME", "read, run: how long the command may take", keep("timeout")},
+      {"--diff", "", "read, run: show differences from the most common output", keep("diff")},
+      {"--json", "", "read, run: the results as JSON", keep("json")},
   };
   command.run = [options, modules](const std::vector<std::string>& arguments) {
+    if (arguments.front() == "read" || arguments.front() == "run") return run_on_hosts(arguments, *options, modules);
     if (arguments.front() != "scan") {
-      throw Error("usage.argument", describe(Value(arguments.front())) + " is nothing that hosts does: hosts scan");
+      throw Error("usage.argument",
+                  describe(Value(arguments.front())) + " is not an action of hosts; use scan, read or run");
     }
+    if (!options->of_command.empty())
+      throw Error("usage.option", "--as-user, --parallel, --timeout, --diff and --json are not options of hosts scan");
     if (options->limit && !options->inventory) {
       throw Error("usage.option", "--limit selects from an inventory; name it with --inventory FILE");
     }

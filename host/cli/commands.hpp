@@ -1,11 +1,11 @@
 #pragma once
 // One function for each subcommand, each in a file of its name.
 #include "host/cli/command.hpp"
+#include "host/cli/run/run.hpp"
 #include "host/cli/session.hpp"
 
 namespace opshost::cli {
 
-Command run_command(const Modules& modules);
 Command plan_command(const Modules& modules);
 Command resume_command(const Modules& modules);
 Command cleanup_command(const Modules& modules);
@@ -14,8 +14,6 @@ Command describe_command(const Modules& modules);
 Command preflight_command(const Modules& modules);
 Command eval_command(const Modules& modules);
 Command repl_command(const Modules& modules);
-Command check_command(const Modules& modules);
-Command scripts_command(const Modules& modules);
 Command journal_copy_command(const Modules& modules);
 Command shard_command(const Modules& modules);
 Command version_command(const Modules& modules, const std::vector<Binding>& bindings);

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "host/cli/check/script_check.hpp"
 #include "host/cli/natives/front_end.hpp"
+#include "host/cli/script_source.hpp"
 #include "host/cli/scripts/new_file.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/protect.hpp"
@@ -24,6 +26,21 @@ struct LuaCommandLine {
 void create_file(const std::string& path, const std::string& text) { write_new_file(path, text); }
 std::string own_program() { return std::filesystem::read_symlink("/proc/self/exe").string(); }
 void set_script_folder(lua::RawString folder) { lua::Vm::of(folder.state).set_script_folder(std::string(folder.text)); }
+
+lua::Fields named_script(const lua::RawString& name) {
+  const auto source = find_script_source(std::string(name.text), lua::Vm::of(name.state));
+  return {{"text", source.text}, {"is_file", source.chunk_name.substr(1) == name.text}};
+}
+
+std::vector<lua::Fields> script_findings(const lua::RawString& text, const std::string& name) {
+  std::vector<ModuleInfo> modules;
+  for (const auto* module : lua::context_of(text.state).modules->declared()) modules.push_back(*module);
+  std::vector<lua::Fields> all;
+  for (const auto& finding : findings_in({std::string(text.text), name}, name, lua::Vm::of(text.state), modules))
+    all.push_back({{"line", finding.located(name)}, {"is_mistake", finding.is_mistake}});
+  return all;
+}
+
 /// Natives that only commands have, so that a run does not pay for them.
 const lua::Module& command_natives() {
   static const lua::Module module = [] {
@@ -32,6 +49,8 @@ const lua::Module& command_natives() {
     natives.observe("create_file", create_file, {{"path"}, {"text"}}, "Write a file that does not exist yet");
     natives.observe("own_program", own_program, {}, "The path of this opshost");
     natives.observe("set_script_folder", set_script_folder, {{"folder"}}, "Make `require` search this folder first");
+    natives.observe("named_script", named_script, {{"name"}}, "{text, is_file} of a file, a library or stdin");
+    natives.observe("script_findings", script_findings, {{"text"}, {"name"}}, "Check it against the loaded modules");
     return natives;
   }();
   return module;

@@ -24,7 +24,6 @@ int main(int argc, char** argv) {
       cli::run_command(modules),       cli::plan_command(modules),    cli::resume_command(modules),
       cli::cleanup_command(modules),   cli::abandon_command(modules), cli::describe_command(modules),
       cli::preflight_command(modules), cli::eval_command(modules),    cli::repl_command(modules),
-      cli::check_command(modules),     cli::scripts_command(modules),
   };
   for (const auto& binding : bindings) {
     for (const auto& command : binding.commands) commands.push_back(command(modules));

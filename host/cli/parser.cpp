@@ -128,6 +128,9 @@ int parse_and_run(const Command& command, std::span<const char* const> words) {
     ours.assign(words.begin(), words.begin() + static_cast<std::ptrdiff_t>(split));
     scripts.assign(words.begin() + static_cast<std::ptrdiff_t>(split), words.end());
     if (!scripts.empty() && scripts.front() == "--") scripts.erase(scripts.begin());
+  } else if (const auto end = std::ranges::find(ours, "--"); end != ours.end()) {
+    scripts.assign(end + 1, ours.end());
+    ours.erase(end, ours.end());
   }
   const std::string last_word = ours.empty() ? "" : ours.back();
   std::reverse(ours.begin(), ours.end());  // CLI11 expects them in reverse order

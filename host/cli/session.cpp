@@ -5,7 +5,9 @@
 #include <filesystem>
 #include <sstream>
 
+#include <cstdlib>
 #include "host/cli/run/advice.hpp"
+#include "host/cli/script_source.hpp"
 #include "host/cli/seam_options.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
@@ -75,14 +77,16 @@ void say(const std::string& text) {
 }
 
 std::vector<Option> inventory_options(InventoryChoice& choice) {
-  return standing(Behind::always, {{.name = "--inventory",
-                                    .value_name = "FILE",
-                                    .doc = "the site's hosts, for ops.inventory.hosts",
-                                    .set = [&choice](const std::string& file) { choice.file = file; }},
-                                   {.name = "--limit",
-                                    .value_name = "HOSTS",
-                                    .doc = "select hosts: 'db*,!db3,@group'",
-                                    .set = [&choice](const std::string& limit) { choice.limit = limit; }}});
+  return standing(
+      Behind::always,
+      {{.name = "--inventory",
+        .value_name = "FILE",
+        .doc = "the site's hosts: a file, directory or script; repeatable",
+        .set = [&choice](const std::string& file) { choice.file = choice.file ? *choice.file + "," + file : file; }},
+       {.name = "--limit",
+        .value_name = "HOSTS",
+        .doc = "select hosts: 'db*,!db3,@group'",
+        .set = [&choice](const std::string& limit) { choice.limit = limit; }}});
 }
 
 std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& options) {
@@ -111,6 +115,15 @@ std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& optio
     option.set = [options, set = std::move(option.set)](const std::string& text) { set(text); };
     all.push_back(std::move(option));
   }
+  all.push_back({.name = "--vault-password-file",
+                 .value_name = "FILE",
+                 .doc = "password of ansible-vault, or a script for it",
+                 .set =
+                     [](const std::string& file) {
+                       if (file.empty()) throw Error("usage.option", "--vault-password-file needs a file name");
+                       ::setenv("ANSIBLE_VAULT_PASSWORD_FILE", std::filesystem::absolute(file).c_str(), 1);
+                     },
+                 .behind = Behind::unless_flag});
   return all;
 }
 
@@ -175,28 +188,24 @@ void report_text(const Outcome& outcome, SessionOptions options, Runtime& runtim
   report(outcome, options, runtime);
 }
 
-namespace {
-
-lua::ScriptSource find_script_source(const std::string& name, Runtime& runtime) {
+lua::ScriptSource find_script_source(const std::string& name, lua::Vm& vm) {
   if (name == "-") return lua::read_script_from_stdin();
   std::error_code ignored;
   if (std::filesystem::exists(name, ignored) || name.ends_with(".lua") || name.find('/') != std::string::npos) {
     auto source = lua::read_script_file(name);
     const auto folder = std::filesystem::path(name).parent_path().string();
-    runtime.vm().set_script_folder(folder.empty() ? "." : folder);
+    vm.set_script_folder(folder.empty() ? "." : folder);
     return source;
   }
-  if (auto source = lua::find_script(name, runtime.vm().options().script_path)) return *source;
+  if (auto source = lua::find_script(name, vm.options().script_path)) return *source;
   std::vector<std::string> names;
-  for (const auto& listing : lua::list_scripts(runtime.vm().options().script_path)) names.push_back(listing.name);
+  for (const auto& listing : lua::list_scripts(vm.options().script_path)) names.push_back(listing.name);
   throw Error("script.not_readable", "there is neither a file nor a script library \"" + name + "\"" +
                                          did_you_mean(name, names) + "; `opshost scripts` lists the libraries");
 }
 
-}  // namespace
-
 lua::ScriptSource find_named_script(const std::string& name, Runtime& runtime) {
-  auto source = find_script_source(name, runtime);
+  auto source = find_script_source(name, runtime.vm());
   runtime.vm().note_loaded(source);
   return source;
 }

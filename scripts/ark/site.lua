@@ -1,5 +1,5 @@
--- Settings of an Ark site: names, classes, orders and commands. To change some, return them from
--- /etc/opshost/scripts/ark/site.lua.
+-- Settings of an Ark site: names, classes, orders and commands.
+-- Change them under `settings.ark` in /etc/opshost/scripts/site.lua (`opshost help overrides`).
 local site = {}
 
 -- Labels of the platform's containers. They take precedence over names.
@@ -24,6 +24,7 @@ site.base = {
 -- Classes of containers that have neither a label nor a known name: name -> "base", "database", "broker",
 -- "drds_server", "middleware"; or name -> { component = "ark-metadb", product = "ark" }. An entry overrides labels,
 -- names and images.
+-- @type classes.* "base"|"database"|"broker"|"drds_server"|"middleware"|table
 site.classes = {}
 -- Stop order of the base. Containers that provide the network stop last and start first.
 site.base_stop_order = { "swarm", "networkplugin", "vlan", "openvswitch", "ovs" }
@@ -37,10 +38,12 @@ site.databases = {
   { name = "dbpaas-metadb_minidbpaas", component = "dbpaas-metadb", product = "minidbpaas" },
   { name = "dbpaas-metadb_dbpaas", component = "dbpaas-metadb", product = "dbpaas" },
 }
+-- @type database_stop_order order of databases
 site.database_stop_order = {
   "hitsdb-mysql_minidbpaas", "hitsdb-mysql_dbpaas", "ark-metadb", "dbpaas-metadb_minidbpaas", "dbpaas-metadb_dbpaas",
 }
 -- As printed in the maintenance guide; not the reverse of the stop order.
+-- @type database_start_order order of databases
 site.database_start_order = {
   "dbpaas-metadb_minidbpaas", "ark-metadb", "dbpaas-metadb_dbpaas", "hitsdb-mysql_dbpaas", "hitsdb-mysql_minidbpaas",
 }
@@ -60,12 +63,14 @@ site.swarm_manager = { name = "swarm-manager", command = "manage", count = 3 }
 -- Port of the Swarm managers, unless the inventory's variable `swarm` ("HOST:PORT") sets it.
 site.swarm_port = 4000
 -- For a Swarm with TLS: a folder on this machine with ca.pem, cert.pem and key.pem. Also a variable of the inventory.
+-- @type swarm_cert_path string|boolean
 site.swarm_cert_path = false
 
 -- Ports that are open while a DRDS node serves.
 site.drds_ports = { 3306, 3406 }
 
 -- systemd units of Docker, and the user that may stop and start them.
+-- @type docker.as_user string?
 site.docker = { service = "docker", socket = "docker.socket", as_user = "root" }
 -- Services that use Docker's socket, and so may start Docker again.
 site.docker_users = { "kubelet" }
@@ -79,6 +84,7 @@ site.client_node = {
 }
 
 -- Classes of containers that must not start with Docker after maintenance. Their restart policy is "no" meanwhile.
+-- @type held_back.* boolean
 site.held_back = { database = true, broker = true, drds_server = true }
 
 -- Port of the middleware's ZooKeeper in each of its containers. Swarm's port is in the arguments of its managers.
@@ -87,12 +93,14 @@ site.zookeeper_port = 2188
 site.zookeeper_product = "middleWare"
 -- Ports of other ensembles, such as ADHA's, by the name that ark.facts shows. Default: the container's variable
 -- zookeeper.port, or 2181.
+-- @type zookeeper_ports.* number
 site.zookeeper_ports = {}
 
 -- Lua pattern for the names of networks whose containers have addresses of their own.
 site.vlan = "^vlan%d+$"
 
 -- Commands that run in a container.
+-- @type commands.after_start.* string[]
 site.commands = {
   database_role = { "dbs" },
   database_client = { "my", "3306" },

@@ -1,5 +1,5 @@
--- Settings of a HotDB site: paths, ports, services, times, and which settings belong to the site. To change them, copy
--- this file to /etc/opshost/scripts/hotdb/site.lua and edit the copy, which then replaces this one.
+-- Settings of a HotDB site: paths, ports, services, times, and which settings belong to the site.
+-- Change them under `settings.hotdb` in /etc/opshost/scripts/site.lua (`opshost help overrides`).
 local site = {}
 
 -- Folder of all programs, and the owner of their files.
@@ -25,6 +25,9 @@ site.groups = { nodes = "hotdb_nodes", platform = "hotdb_platform", storage = "h
 --   ports     where its configuration file sets each port; the defaults are in `site.ports`
 --   start     how long a start may take: a name in `site.times`; `stop` likewise
 -- The reason why a program did not start is only in the files of its folder `logs`.
+-- @type programs.*.ports.* string[]
+-- @type programs.*.start key of times
+-- @type programs.*.stop key of times
 site.programs = {
   node = {
     title = "compute node", folder = "hotdb-server", control = "bin/hotdb_server", process = "HotdbStartup",
@@ -65,6 +68,7 @@ site.ports = {
 }
 
 -- Programs that a backup task runs on a storage host, by the names that `ps` shows.
+-- @type backup_commands.* boolean
 site.backup_commands = {
   mysqldump = true, mysqlpump = true, mydumper = true, xtrabackup = true, innobackupex = true, mariabackup = true,
   ["mariadb-backup"] = true, ["mariadb-dump"] = true,
@@ -76,6 +80,7 @@ site.keepalived_conf = "/etc/keepalived/keepalived.conf"
 
 -- What keepalived.conf has to say on each host of a pair, by the role of its node. `connect` and `notify` are the last
 -- words of the commands. Everything else is equal on both hosts, but for the names of network interfaces.
+-- @type keepalived_forms.*.notify.* string
 site.keepalived_forms = {
   master = {
     priority = 100, nopreempt = true, connect = "connect_master",
@@ -87,12 +92,14 @@ site.keepalived_forms = {
   },
 }
 -- The check scripts of both hosts, by the last word of their command.
+-- @type keepalived_scripts.*.* number
 site.keepalived_scripts = {
   process = { interval = 5, fall = 2, rise = 1, weight = -10 },
   connect = { interval = 5, fall = 3, rise = 1, timeout = 5, weight = -10 },
 }
 
 -- Java for versions from 2.5.6 on: the values of these variables in the start scripts.
+-- @type java_8.* string
 site.java_8 = { JAVA_BIN = "/usr/local/jdk8/jdk8u252-b09/bin/java", JAVA_VERSION = "1.8.0_252" }
 
 -- Variables of the start scripts that belong to the program's version.
@@ -109,6 +116,8 @@ local TUNED_VARIABLES = { "JAVA_OPTS", "JAVA_BIN", "JAVA_VERSION" }
 --   version_keys  settings of the program's version: the site's value is never carried over
 --   named         XML: the path of elements whose attribute `name` is the key
 --   root          XML: attributes of the root element that are settings
+-- @type settings.*.#.format "xml"|"properties"|"shell"
+-- @type settings.*.#.site_keys string[]|boolean
 site.settings = {
   node = {
     {

@@ -6,11 +6,16 @@ local M = {}
 -- The name stands in a variable, because not every site has this file: `opshost check` reports unknown modules.
 local SITE = "site"
 
---- The function with this name; nil: the site has none.
-function M.find(name)
+local function own_file()
   local own = ops.try(function() return require(SITE) end, { "script.no_module" })
-  return type(own) == "table" and own.hooks and own.hooks[name] or nil
+  return type(own) == "table" and own or {}
 end
+
+--- The function with this name; nil: the site has none.
+function M.find(name) return (own_file().hooks or {})[name] end
+
+--- The site's health checks for a library, by name.
+function M.checks(library) return (own_file().checks or {})[library] or {} end
 
 --- A value from the site's function `hook`, or typed by the operator.
 function M.input(ctx, name, options)

@@ -1,5 +1,5 @@
--- Settings of a Tianqing V10 site: paths, units, ports, limits and times. To change one, return it from
--- /etc/opshost/scripts/tianqing/site.lua (`opshost help overrides`).
+-- Settings of a Tianqing V10 site: paths, units, ports, limits and times.
+-- Change them under `settings.tianqing` in /etc/opshost/scripts/site.lua (`opshost help overrides`).
 local site = {}
 
 -- Groups and variables of the inventory:
@@ -34,6 +34,9 @@ site.most_used_percent = 80
 
 -- How the installer's check of the platform ends a line about a component: a pattern with the component's name and one
 -- of the words. The vendor's guide shows this output only in pictures. A person reads all that fits no pattern.
+-- @type platform_check.good.* boolean
+-- @type platform_check.bad.* boolean
+-- @type platform_check.only_for_edr.* boolean
 site.platform_check = {
   lines = { "^%s*([%w_-]+)%s*[:=]%s*(%a+)%s*$", "^%s*([%w_-]+)%s+check%s+(%a+)%s*$" },
   good = { ok = true, success = true, succeeded = true, pass = true, passed = true },
@@ -55,6 +58,7 @@ site.deployments = {
 site.old_sabre_service = "sabre-server-service"
 -- Workloads that the new version leaves out, or leaves at their old image: ["deployment/NAME in NAMESPACE"] = true. An
 -- upgrade waits for all others.
+-- @type left_behind.* boolean
 site.left_behind = {}
 
 -- The product's client of its etcd on the first application server, with the options that it needs there.
@@ -70,6 +74,7 @@ site.rate_limit = {
 
 -- systemd units in the order of their stop. The kubelet goes first: its next call would wake Docker through the socket.
 -- A number at the end of a name is the port that the unit listens on: a start waits for it, if it was open before.
+-- @type units.* string[]
 site.units = {
   app = { "kubelet", "docker.socket", "docker" },
   db = { "mongodb27017", "redis16379", "redis16380", "postgres25432" },

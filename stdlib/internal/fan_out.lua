@@ -230,6 +230,8 @@ local function record(state, index, item, ok, value)
     if ENDS_ALL[value.code] then state.exit = value end
     -- The deadline is around the fan-out, which may wait on for a person's decision about another item.
     if native.stop_scope(value) ~= 0 then state.late = value end
+    -- The other items finish their steps.
+    if value.code == "procedure.paused" then state.paused = state.paused or value end
   else
     result.error = native.to_error(value)
   end
@@ -317,7 +319,7 @@ local function finish(state)
   if state.exit then raw_error(state.exit, 0) end
   settle(state.results)
   if #state.results.failed > 0 and not state.collect then raw_error(group_error(state.results), 0) end
-  if state.late then raw_error(state.late, 0) end
+  if state.late or state.paused then raw_error(state.late or state.paused, 0) end
   if #state.results.failed > 0 then hide_failures(state.results) end
   return state.results
 end
@@ -345,7 +347,7 @@ function fan_out.each(list, options, fn)
   local parallel = state.fork and 1 or options.parallel
   for i = 1, #list do
     if not state.stopping then join_items(state, parallel - 1, list) end
-    if state.stopping then
+    if state.stopping or state.paused then
       state.results[i] = { item = list[i], ok = false, skipped = true }
     else
       begin(state, state.group, list[i], fn, list[i], i)
@@ -364,7 +366,9 @@ local function run_body(state, fn, group)
   if state.fork then native.plan_end_branch(state.fork) end
   if ok then return end
   if is_stop(failure) and ENDS_ALL[failure.code] then state.exit = failure end
-  if not state.stopping then
+  if is_stop(failure) and failure.code == "procedure.paused" then
+    state.paused = failure
+  elseif not state.stopping then
     state.stopping = true
     state.body_failure = failure
     native.stop(state.group)

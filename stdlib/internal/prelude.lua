@@ -197,6 +197,11 @@ local function run_module(name, text, chunk_name)
 end
 
 local function run_built_in(name) return run_module(name, select(2, native.find_built_in(name))) end
+native.run_built_in = run_built_in
+
+-- library -> the module with its settings
+native.settings_modules = { ark = "ark.site", ["ark.recovery"] = "ark.recovery.settings",
+  ["ark.deployment"] = "ark.deployment.site", hotdb = "hotdb.site", tianqing = "tianqing.site" }
 
 -- name -> true if a site's file replaces that built-in script
 local overridden = {}
@@ -215,10 +220,18 @@ local function load_module(name)
     has_checked_overrides = true
     native.warn_of_unused_overrides()
   end
-  if origin ~= "override" then return run_module(name, text, chunk_name) end
-  overridden[name] = true
-  return native.internal("overrides").complete(name, chunk_name:sub(2), run_module(name, text, chunk_name),
-    run_built_in)
+  local file = chunk_name:sub(2)
+  local function run() return run_module(name, text, chunk_name) end
+  if name == "site" then return native.internal("site/file").load(file, run) end
+  overridden[name] = origin == "override" or nil
+  if overridden[name] then native.internal("overrides").warn_if_outdated(name, file) end
+  for library, module in raw_next, native.settings_modules do
+    if module == name then
+      return native.internal("site/settings").complete(library, run(), overridden[name] and file)
+    end
+  end
+  if overridden[name] then return native.internal("overrides").complete(name, run()) end
+  return run()
 end
 
 -- For each fiber the modules that it is loading, outermost first, and the module for whose loading it waits.
@@ -273,6 +286,11 @@ function base.require(name)
       "require: argument 1 \"name\": expected string, got " .. raw_type(name)), 0)
   end
   if loaded[name] == nil then name = native.current_module_name(name) end
+  -- site.lua has the settings of a library, and may require its modules, so it comes first.
+  if loaded[name] == nil and loaded.site == nil and not loading.site
+    and native.settings_modules[name:match("^%l*")] then
+    native.internal("site/file").read_if_module()
+  end
   local fiber = native.fiber()
   while loaded[name] == nil do
     local stack = stacks[fiber] or {}

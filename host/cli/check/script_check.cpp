@@ -11,8 +11,8 @@ namespace opshost::cli {
 
 namespace {
 
-std::vector<std::string> folders_for(const std::string& script, Runtime& runtime) {
-  auto folders = runtime.vm().options().script_path;
+std::vector<std::string> folders_for(const std::string& script, lua::Vm& vm) {
+  auto folders = vm.options().script_path;
   const auto folder = std::filesystem::path(script).parent_path().string();
   folders.insert(folders.begin(), folder.empty() ? "." : folder);
   return folders;
@@ -37,9 +37,9 @@ std::string message_of(const std::vector<SourceFinding>& mistakes, const std::st
 
 }  // namespace
 
-std::vector<SourceFinding> findings_in(const lua::ScriptSource& script, const std::string& name, Runtime& runtime,
+std::vector<SourceFinding> findings_in(const lua::ScriptSource& script, const std::string& name, lua::Vm& vm,
                                        const std::vector<ModuleInfo>& modules) {
-  const auto folders = folders_for(name, runtime);
+  const auto folders = folders_for(name, vm);
   KnownNames known{
       .modules = modules,
       .module_values = {{"ops", {"args", "null"}}, {"ops.procedure", {"param"}}, {"ops.test", {"any", "hang"}}}};
@@ -50,10 +50,10 @@ std::vector<SourceFinding> findings_in(const lua::ScriptSource& script, const st
       return true;  // it exists; the loader reports why it cannot be read
     }
   };
-  known.literal_problem = [&runtime](const Type& type, std::string_view literal, std::string_view field) {
-    return lua::literal_problem(runtime.vm().state(), type, literal, field);
+  known.literal_problem = [&vm](const Type& type, std::string_view literal, std::string_view field) {
+    return lua::literal_problem(vm.state(), type, literal, field);
   };
-  const bool is_unsafe = runtime.vm().options().unsafe_lua;
+  const bool is_unsafe = vm.options().unsafe_lua;
   const auto globals = is_unsafe ? unsafe_globals() : std::vector<GlobalInfo>();
   if (is_unsafe) {
     known.globals = globals;
@@ -68,11 +68,11 @@ std::optional<int> refuse_mistakes(const lua::ScriptSource& script, const std::s
   if (options.unchecked || script.built_in) return std::nullopt;
   // First check with only the required modules, which is fast. Load all modules only if there are findings, to suggest
   // the nearest names.
-  if (findings_in(script, name, runtime, runtime.declared_modules(required_modules(script.text))).empty()) {
+  if (findings_in(script, name, runtime.vm(), runtime.declared_modules(required_modules(script.text))).empty()) {
     return std::nullopt;
   }
   std::vector<SourceFinding> mistakes;
-  for (auto& finding : findings_in(script, name, runtime, runtime.declared_modules())) {
+  for (auto& finding : findings_in(script, name, runtime.vm(), runtime.declared_modules())) {
     if (finding.is_old_name) continue;
     if (finding.ends_run()) {
       mistakes.push_back(std::move(finding));

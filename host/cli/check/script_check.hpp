@@ -10,7 +10,7 @@
 namespace opshost::cli {
 
 /// Findings in the script. `name` is its name as the user typed it, `modules` the declarations to check against.
-std::vector<SourceFinding> findings_in(const lua::ScriptSource& script, const std::string& name, Runtime& runtime,
+std::vector<SourceFinding> findings_in(const lua::ScriptSource& script, const std::string& name, lua::Vm& vm,
                                        const std::vector<ModuleInfo>& modules);
 
 /// Reports findings before the script starts. A mistake that would end the run later ends it now; mere suspicions are

@@ -53,7 +53,7 @@ std::string missing_in(const std::string& script, const Modules& modules) {
   for (const auto& part : parts_of(script, *runtime)) {
     require_syntax(part.source, *runtime);
     text += later_api(part);
-    for (const auto& finding : findings_in(part.source, part.name, *runtime, declared)) {
+    for (const auto& finding : findings_in(part.source, part.name, runtime->vm(), declared)) {
       if (finding.is_missing) text += "  " + finding.located(part.name) + "\n";
     }
   }

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <sstream>
 
+#include <utility>
 #include "host/cli/option_choices.hpp"
 #include "host/cli/repl/repair_prompt.hpp"
 #include "host/cli/run/failure_report.hpp"
@@ -49,6 +50,7 @@ bool push_entry(lua_State* state, const char* name) {
 
 std::string state_of(const Outcome& outcome, const journal::History& history) {
   if (history.rolled_back()) return "rolled_back";
+  if (outcome.error.code() == "procedure.paused") return "paused";
   if (history.rolling_back()) return "rollback failed";
   switch (static_cast<ExitCode>(outcome.exit_code)) {
     case ExitCode::refused:
@@ -128,6 +130,25 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, cons
     report_failure(outcome, *run, session, runtime);
   }
   return exit_code;
+}
+
+/// Calls the site's `on_finish`. The result of the run is final by then.
+void notify_site(Runtime& runtime, const Outcome& outcome, int exit_code) {
+  if (runtime.scheduler().stopped_now() || !push_entry(runtime.vm().state(), "finished")) return;
+  runtime.vm().on_loaded(nullptr);  // `result` stays the last record
+  auto* run = runtime.vm().context().run;
+  const auto* result = run == nullptr ? nullptr : run->history().result();
+  ValueMap ending{{"exit_code", exit_code}};
+  if (run != nullptr) ending.emplace_back("id", run->folder().id);
+  const bool is_recorded = result != nullptr && std::cmp_equal(result->count("exit_code"), exit_code);
+  ending.emplace_back("state", is_recorded ? result->text("state") : state_of(outcome, {}));
+  if (const auto* error = is_recorded ? result->field("error") : nullptr) {
+    ending.emplace_back("error", journal::from_journal_form(*error));
+  } else if (!outcome.returned) {
+    ending.emplace_back("error", journal::error_fields(outcome.error));
+  }
+  lua::push_value(runtime.vm().state(), ending);
+  (void)runtime.run_prepared(1, {});
 }
 
 }  // namespace
@@ -352,7 +373,9 @@ int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap req
   RunScreen screen(runtime, options.live, options.events_file);
   const auto [outcome, returned] = start_procedure(runtime, procedure, request);
   screen.end();
-  return finish(runtime, outcome, returned, state_before, session);
+  const int exit_code = finish(runtime, outcome, returned, state_before, session);
+  if (!session.is_shard) notify_site(runtime, outcome, exit_code);
+  return exit_code;
 }
 
 }  // namespace opshost::cli

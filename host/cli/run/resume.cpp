@@ -130,6 +130,14 @@ void confirm_rollback_of_success(journal::RunJournal& run, const RunOptions& opt
     throw Error("procedure.refused", "the run " + run.folder().id + " is not rolled back; nothing was changed");
 }
 
+/// The sources of an inventory, which commas separate, as the journal has them.
+std::string lasting_sources(const std::string& sources) {
+  std::error_code ignored;
+  const auto comma = sources.find(',');
+  if (comma == std::string::npos || std::filesystem::exists(sources, ignored)) return lasting_script_name(sources);
+  return lasting_script_name(sources.substr(0, comma)) + "," + lasting_sources(sources.substr(comma + 1));
+}
+
 /// A resumed run keeps its original hosts, even if the inventory has changed.
 void take_on_hosts(journal::RunJournal& run, const InventoryChoice& given) {
   const auto* began_with = run.history().start()->field("inventory");
@@ -139,7 +147,7 @@ void take_on_hosts(journal::RunJournal& run, const InventoryChoice& given) {
     return value == nullptr ? std::nullopt : std::optional(*value);
   };
   const InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
-  const bool same_file = !given.file || (recorded.file && lasting_script_name(*given.file) == *recorded.file);
+  const bool same_file = !given.file || (recorded.file && lasting_sources(*given.file) == *recorded.file);
   const bool same_limit = !given.file || given.limit == recorded.limit;
   if (!same_file || !same_limit) {
     throw Error("procedure.refused",
@@ -150,7 +158,7 @@ void take_on_hosts(journal::RunJournal& run, const InventoryChoice& given) {
                     " and keeps those hosts; omit --inventory and --limit, or begin a new run");
   }
   use_inventory(recorded);
-  if (recorded.file && !journal::is_unchanged(*recorded.file, text("sha256").value_or(""))) {
+  if (recorded.file && text("sha256") && !journal::is_unchanged(*recorded.file, text("sha256").value_or(""))) {
     log(Level::warn,
         "the inventory " + *recorded.file + " has changed since the run began; the run keeps its original hosts");
   }

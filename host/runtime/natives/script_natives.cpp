@@ -39,6 +39,11 @@ std::vector<Fields> script_listings(const std::vector<std::string>& folders) {
   return all;
 }
 
+std::optional<std::string> text_if_exists(const std::string& path) {
+  std::error_code missing;
+  return std::filesystem::exists(path, missing) ? std::optional(read_script_file(path).text) : std::nullopt;
+}
+
 std::vector<Fields> source_tokens(const RawString& text) {
   constexpr std::array kKinds{"end", "name", "keyword", "string", "number", "symbol"};
   std::vector<Fields> tokens;
@@ -59,6 +64,7 @@ void declare_script_natives(Module& natives) {
   natives.observe("find_script", found_script, {{"name"}, {"only_built_in"}},
                   "{text, file, is_built_in, is_main} of the file that `require` would load, or nil");
   natives.observe("script_listings", script_listings, {{"folders"}}, "Their modules and the built-in ones, by name");
+  natives.observe("text_if_exists", text_if_exists, {{"path"}}, "Read a script that is no file of the run, or nil");
   natives.observe("source_tokens", source_tokens, {{"text"}}, "The tokens of Lua source as {kind, text, at}");
 }
 

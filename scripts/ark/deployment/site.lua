@@ -1,4 +1,5 @@
--- Settings for the deployment of Ark. To change some, return them from /etc/opshost/scripts/ark/deployment/site.lua.
+-- Settings for the deployment of Ark.
+-- Change them under `settings.ark.deployment` in /etc/opshost/scripts/site.lua (`opshost help overrides`).
 local site = {}
 
 -- Where ark.properties may be below the folder of Ark.

@@ -44,7 +44,7 @@ local function probed(machine, container, port_label)
   local check = health.check(machine.engine, {
     -- Another container may have got its name.
     id = machine:container(container.name):id(), name = container.name, host = machine.name,
-    labels = container.labels, running = true,
+    labels = container.labels, component = container.component, product = container.product, running = true,
   }, port_label)
   local seen = check.state .. (check.says and ": " .. check.says or "")
   if check.state == "unknown" then return false, seen, true end

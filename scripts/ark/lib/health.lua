@@ -3,6 +3,7 @@ local answers = require "ark.lib.answers"
 local ops = require "ops"
 local patience = require "ark.lib.patience"
 local site = require "ark.site"
+local site_hooks = require "shared.site_hooks"
 local survey = require "ark.lib.survey"
 
 local M = {}
@@ -77,6 +78,43 @@ local function last_line(text)
   return text:match("([^\n]+)%s*$")
 end
 
+-- The state by the site's own checks, and what the first bad one saw; nil: none applies. A check that raises an error
+-- gives "unknown", so that a broken check restarts nothing.
+local function site_state(engine, container, checks)
+  local names, state = {}, nil
+  for name in pairs(checks) do names[#names + 1] = name end
+  table.sort(names)
+  local about = { name = container.name, host = container.host, labels = container.labels,
+    component = container.component, product = container.product }
+  -- A handle may cost a request, and most checks apply to few containers.
+  setmetatable(about, { __index = function(_, key)
+    return key == "handle" and engine:container(container.id) or nil
+  end })
+  for _, name in ipairs(names) do
+    local ok, healthy, seen = pcall(checks[name], about)
+    local prefix = ("the site's check %q "):format(name)
+    if not ok then return "unknown", prefix .. "raised an error: " .. tostring(healthy) end
+    if healthy == false then return "failing", prefix .. "fails" .. (seen and ": " .. tostring(seen) or "") end
+    if healthy and healthy ~= true then
+      return "unknown", prefix .. "returned a " .. type(healthy) .. ", not a boolean"
+    end
+    state = healthy and "healthy" or state
+  end
+  return state
+end
+
+-- Like a probe, a check of the site counts only after the container's start time.
+local function add_site_checks(engine, container, check)
+  local checks, state, says = site_hooks.checks("ark"), nil, nil
+  local function passes()
+    state, says = site_state(engine, container, checks)
+    return says == nil
+  end
+  local left = next(checks) and not passes() and time_to_come_up(engine, container) or 0
+  if left > 0 then patience.look(left, passes) end
+  if state then check.lacks_probe, check.state, check.says = check.state == "no probe", state, says end
+end
+
 --- Returns {container, host, state, says, timed_out}. `state` is "healthy", "failing", "no probe", "not running" or
 --- "unknown". `says` is the last output of the probe, or why there is no result. A failure counts only after the delay
 --- in the container's label. `port_label`: optional label with a port that stands in for a probe that says nothing.
@@ -104,6 +142,7 @@ function M.check(engine, container, port_label, more)
       check.says = "its probe is " .. command .. ", which says nothing about the server"
     end
   end
+  if check.state == "healthy" or check.state == "no probe" then add_site_checks(engine, container, check) end
   return check
 end
 

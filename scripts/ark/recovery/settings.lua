@@ -1,5 +1,5 @@
--- Settings of recoveries; those of the site itself are in ark.site. To change some, return them from
--- /etc/opshost/scripts/ark/recovery/settings.lua.
+-- Settings of recoveries; those of the site itself are in ark.site.
+-- Change them under `settings.ark.recovery` in /etc/opshost/scripts/site.lua (`opshost help overrides`).
 local site = require "ark.site"
 
 local settings = {}
@@ -7,6 +7,7 @@ local settings = {}
 -- What recovers which containers, in the order after a crash of their host: those that others need come first. An entry
 -- names an `ark.recovery` procedure and its containers, by class or by components, in their order too; the last one is
 -- for all others. Control databases come in the order of their start, which ark.site has.
+-- @type recoveries.#.procedure procedure in ark.recovery
 settings.recoveries = {
   { procedure = "zookeeper", components = { "zk" } },
   { procedure = "control_database", class = "database" },
@@ -24,17 +25,20 @@ settings.recoveries = {
 }
 
 -- Procedures of containers that are needed to switch business databases over: they come first if one needs that.
+-- @type for_switches.* boolean
 settings.for_switches = { zookeeper = true, adha = true }
 
 -- Components of which a procedure needs the containers.
 settings.components = { adha = "adha-console", dncs = "middleware-dncs", registrator = "registrator" }
 -- Components whose containers keep data that their other nodes have, too. One is made anew only while those are well.
+-- @type replicated.* boolean
 settings.replicated = { zk = true, ["tlog-hbase"] = true }
 
 -- Further labels of containers: the port of a web console, and its domain in DNCS.
 settings.labels = { port = "alimw.port", domain = "alimw.domain" }
 
 -- Web consoles that run beside other programs of their container, by component: the name in the path of their Tomcat.
+-- @type consoles.* string
 settings.consoles = { ["arms-console-process"] = "arms-console", ["tlog-console"] = "tlog-console" }
 
 -- The control database in which the platform lists the business databases, and the schema with its tables. The

@@ -132,6 +132,8 @@ end
 ---   advice      added to the message of a failed start
 function M.start(ctx, one, goal)
   local looks, is_undone = 0, false
+  -- Step names: start the compute node on *; start the management platform on *; start the backup program on *;
+  --   start the listener on *; start the old version again
   return ctx:step(goal.step or ("start the %s on %s"):format(one.title, one.name), {
     done = function()
       local serves, seen = M.serves(one, goal)
@@ -158,6 +160,8 @@ end
 --- `start`); a rollback brings it back to that, if `goal.may_undo` does not raise. `goal.step`: the step's name;
 --- default is "stop the compute node on HOST".
 function M.stop(ctx, one, goal)
+  -- Step names: stop the compute node on *; stop the management platform on *; stop the backup program on *;
+  --   stop the listener on *
   return ctx:step(goal.step or ("stop the %s on %s"):format(one.title, one.name), {
     done = function() return M.is_stopped(one, goal.ports) end,
     run = function() stop(one) end,

@@ -45,6 +45,24 @@ return {
     arguments = "RUN [FILE]", required_arguments = 1,
   },
   {
+    name = "watch", after = "show", summary = "follow a run from another terminal until it ends",
+    arguments = "RUN", required_arguments = 1,
+  },
+  {
+    name = "pause", after = "watch", summary = "end a run after its current step or batch; resume continues it",
+    arguments = "RUN", required_arguments = 1,
+  },
+  {
+    name = "check", after = "repl", summary = "look for mistakes in scripts, directories and site.lua",
+    arguments = "SCRIPT...", required_arguments = 1,
+    options = {
+      { name = "--memory", shared = true }, { name = "--scripts", shared = true }, { name = "--log", shared = true },
+      { name = "--verbose", shared = true }, { name = "--observe-only", shared = true },
+      { name = "--jit", shared = true }, { name = "--unsafe-lua", shared = true },
+      { name = "--inventory", shared = true }, { name = "--limit", shared = true },
+    },
+  },
+  {
     name = "help", after = "check", summary = "how to write a script; modules, functions, errors, topics",
     arguments = "[NAME...]",
   },
@@ -57,7 +75,17 @@ return {
     },
   },
   {
-    name = "bundle", after = "types", summary = "pack a site's scripts and opshost for a machine that has nothing",
+    name = "scripts", after = "types",
+    summary = "list procedures, their settings and steps; show a site's changes, or export copies",
+    arguments = "[list | settings LIBRARY | steps NAME | diff [NAME...] | merged NAME... | export FOLDER [NAME...]]",
+    options = {
+      { name = "--scripts", shared = true, repeated = true },
+      { name = "--all", doc = "list the built-in modules too" },
+      { name = "--json", shared = true, doc = "as JSON; the list has all modules" },
+    },
+  },
+  {
+    name = "bundle", after = "scripts", summary = "pack a site's scripts and opshost for a machine that has nothing",
     arguments = "FOLDER [FILE]", required_arguments = 1,
     options = {
       { name = "--inventory", value = "FILE", repeated = true, doc = "take this inventory, without its secrets" },

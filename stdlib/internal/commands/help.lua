@@ -4,6 +4,12 @@ local native = ...
 ---@param words string[]
 ---@return integer
 return function(words)
+  for library, module in pairs(#words == 1 and native.settings_modules or {}) do
+    if words[1] == library .. ".settings" or words[1] == module then
+      native.write_verbatim(native.internal("site/settings_page").help(library))
+      return 0
+    end
+  end
   local summary = #words == 1 and words[1]:find("%.") and native.procedure_summary(words[1])
   if summary then
     native.write(("%s is a procedure: %s\n`opshost describe %s` shows its parameters, steps and questions.\n")

@@ -16,10 +16,12 @@ return function(_, options)
       options.yes and "--yes" or "--plan")
   end
   local runs, has_any = {}, false
-  list.each(native.list_runs(), function(run)
+  local _, is_denied = list.each(native.list_runs(), function(run)
     has_any = true
     if matches(run) then runs[#runs + 1] = run end
   end)
+  if is_denied and #runs == 0 then return 1 end
   native.write(options.json and list.json(runs) or #runs > 0 and list.table(runs)
     or (has_any and native.printable(explain()) or "no runs") .. "\n")
+  return is_denied and 1 or 0
 end

@@ -18,6 +18,9 @@ local function head(run)
   add("source", start.source)
   add("parameters", start.params and run:value_text(start.params))
   add("by", start.who_text)
+  for _, session in ipairs(run:records_of("session")) do
+    add("continued", ("%s by %s at %s"):format(session.mode, session.who_text, session.t))
+  end
   add("journal", run.is_copy and "a copy of that on " .. (run.machine or "")
     or run.journal_copy and "copied to " .. run.journal_copy)
   add("fleet", start.fleet and run:value_text(start.fleet))

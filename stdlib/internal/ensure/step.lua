@@ -103,7 +103,9 @@ return function(target, default_name, given, ...)
     .. (target.name and " on " .. target.name or "")
   local options = options_of(setmetatable({ path = frames.path(key) }, Step), goals)
   options.key, options.sensitive = key, given.sensitive
-  return exclusively(target.id .. " " .. goals[#goals].subject, function()
-    return steps.step(given.name or default_name:match("^%S+"), options)
+  local name = given.name or default_name:match("^%S+")
+  -- The hooks are outside, because their steps may have the same subject.
+  return steps.hooked(name, options, function(own)
+    return exclusively(target.id .. " " .. goals[#goals].subject, function() return steps.without_hooks(name, own) end)
   end)
 end

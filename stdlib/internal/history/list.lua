@@ -10,6 +10,7 @@ local text = native.internal("front/text")
 ---@field unfinished boolean
 ---@field owed string[]  paths of clean-ups
 ---@field last_time string
+---@field process { pid: integer, host: string, user: string }?  of a live run
 
 local list = {}
 
@@ -17,25 +18,32 @@ local list = {}
 ---@param folders table[]
 ---@param visit fun(run: history.Summary, index: integer)
 ---@return integer  the number of damaged runs that were abandoned; they get no warning
+---@return boolean  true: this account may not read one of the runs
 function list.each(folders, visit)
-  local abandoned = 0
+  local abandoned, is_denied = 0, false
   for i, folder in ipairs(folders) do
     local ok, failure = native.pcall(function()
       local run = native.run_summary(folder)
       -- A run may be killed before its first record.
       if not run then return end
       run.folder = folder
+      if run.state == "running" or run.state == "rolling back" then
+        local sessions = native.internal("history/run").read(folder, 0).sessions
+        run.process = sessions[#sessions].first.who
+      end
       visit(run, i)
     end)
     if not ok then
       if not native.is_error(failure) or native.is_stop(failure) then error(failure, 0) end
+      is_denied = is_denied or failure.code == "journal.not_readable"
       if native.is_given_up(folder) then abandoned = abandoned + 1 else native.warn(failure.message) end
     end
   end
-  return abandoned
+  return abandoned, is_denied
 end
 
-local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_list", "began", "last", "who", "owed" }
+local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_list", "began", "last", "who", "owed",
+  "process" }
 
 ---@param run history.Summary
 ---@return table
@@ -44,7 +52,8 @@ local function fields_of(run)
   local targets = start.targets and start.targets[1] and start.targets or native.parse_json("[]")
   return { run = run.folder.id, procedure = start.procedure, state = run.state, unfinished = run.unfinished,
     targets = table.concat(targets, " "), target_list = targets, began = start.t, last = run.last_time,
-    who = start.who_text or "", by = start.who_text or "", owed = run.owed, owes = table.concat(run.owed, ", ") }
+    who = start.who_text or "", by = start.who_text or "", owed = run.owed, owes = table.concat(run.owed, ", "),
+    process = run.process }
 end
 
 ---@param runs history.Summary[]
@@ -67,6 +76,7 @@ function list.table(runs)
       and { title = title, left = true, shrinks = true }
   end)
   local shown = native.fitted_table(columns, text.map(rows, function(row)
+    if row.process then row.state = ("%s (pid %s on %s)"):format(row.state, row.process.pid, row.process.host) end
     if row.unfinished then row.state = { warning = row.state } end
     return text.map(columns, function(column) return row[column.title] end)
   end), screen and screen.width)

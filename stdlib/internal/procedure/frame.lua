@@ -192,7 +192,9 @@ function frames.within(segment, body, scope, ...)
   scope = scope or {}
   local frame = { id = last_id, path = path, parent = parent, settled = parent.settled or scope.settled,
     caught = scope.caught, host = parent.host or scope.host, is_item = scope.is_item, enclosure = parent.enclosure,
-    handler = parent.handler, procedure = scope.procedure or parent.procedure }
+    handler = parent.handler, procedure = scope.procedure or parent.procedure, is_procedure = scope.procedure ~= nil,
+    uses = scope.uses or parent.uses, in_batch = scope.in_batch or parent.in_batch, hook = scope.hook,
+    is_past = scope.hook and scope.hook.is_past or parent.is_past }
   by_id[frame.id] = frame
   scope.frame = frame.id
   native.begin_group(path)
@@ -204,7 +206,7 @@ end
 --- The frame of the run itself.
 function frames.root(uses, body, ...)
   last_id = last_id + 1
-  local frame = { id = last_id, path = "", procedure = run.procedure }
+  local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses }
   by_id[frame.id] = frame
   native.push_scope { frame = frame.id, uses = uses }
   return finish(frame, raw_pcall(body, ...))

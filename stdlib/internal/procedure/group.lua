@@ -45,13 +45,13 @@ local function tell_others(ok, ...)
 end
 
 -- `is_of_hosts`: each item is a host of a shardable procedure.
-local function in_frame(fn, is_of_hosts)
+local function in_frame(fn, is_of_hosts, in_batch)
   local function body(item, index)
     return tell_others(raw_pcall(fn, item, index))
   end
   return function(item, index)
     local name = fan_out.item_name(item)
-    local scope = { is_item = true, host = is_of_hosts and name or nil }
+    local scope = { is_item = true, host = is_of_hosts and name or nil, in_batch = in_batch }
     if run.mode ~= "plan" then return frames.within(name, body, scope, item, index) end
     local path = frames.path(name)
     local ok, value = raw_pcall(frames.within, name, fn, scope, item, index)
@@ -149,7 +149,7 @@ end
 -- Runs a batch. If more than max_fail hosts failed, it ends like a group after its first error.
 local function run_batch(batch, all, options, fn)
   local failed = #all.failed
-  local guarded = in_frame(fn)
+  local guarded = in_frame(fn, false, true)
   local too_many
   local results = fan_out.each(batch, { parallel = #batch, on_error = "collect" }, function(host, index)
     if too_many then raw_error(native.new_stop("cancelled", "too many hosts failed before"), 0) end
@@ -189,6 +189,8 @@ function group.rolling(hosts, options, fn)
   announce(frame, hosts, true)
   local from, unwound = 1, frame.unwound
   while from <= #hosts do
+    local first = frames.path(fan_out.item_name(hosts[from]))
+    if run.mode == "run" and not native.has_steps_within(first) then native.internal("procedure/pause")(first) end
     if run.mode ~= "plan" and from > 1 then native.append("log", { path = frame.path, text = "next batch, from "
       .. fan_out.item_name(hosts[from]) }) end
     run_batch(next_batch(hosts, from, size), all, options, fn)

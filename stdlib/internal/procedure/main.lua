@@ -6,10 +6,14 @@ local frames = native.internal("procedure/frame")
 local tolerated = native.internal("procedure/tolerated")
 local params = native.internal("procedure/params")
 local planned = native.internal("procedure/planned")
+local site_file = native.internal("site/file")
 
 local raw_pcall, raw_error = native.pcall, error
 
 local main = {}
+
+-- nil: the site wants none
+local notifications
 
 -- procedure value -> its definition
 local definitions = setmetatable({}, { __mode = "k" })
@@ -97,8 +101,9 @@ local function roll_back(definition)
   if run.fleet then return coordinate(run.fleet.roll_back) end
   local rollback, after_failure = native.internal("procedure/rollback"), run.mode == "run"
   run.mode = native.is_plan() and "plan" or "rollback"
-  native.push_scope { uses = definition.uses, step = false }
-  local ok, failure = raw_pcall(frames.root, definition.uses, native.is_plan() and rollback.plan or rollback.run,
+  local uses = site_file.uses_with(definition.uses)  -- the site's steps are undone too
+  native.push_scope { uses = uses, step = false }
+  local ok, failure = raw_pcall(frames.root, uses, native.is_plan() and rollback.plan or rollback.run,
     after_failure)
   native.pop_scope()
   if not ok then raw_error(failure, 0) end
@@ -128,6 +133,11 @@ local function raise_both(first, second)
   raw_error(both, 0)
 end
 
+local function report_unmatched_hooks()
+  local has_all_steps = run.mode == "plan" or not run.fleet and not run.shard
+  if run.site.steps and has_all_steps then native.internal("procedure/step_hooks").report_unmatched() end
+end
+
 local function after(definition, ok, value)
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok and wants_rollback(definition, value) then
@@ -136,6 +146,7 @@ local function after(definition, ok, value)
     raw_error(value, 0)
   end
   if not ok then raw_error(value, 0) end
+  report_unmatched_hooks()
   local failed_hosts = tolerated.error()
   if failed_hosts then raw_error(failed_hosts, 0) end
   return { state = "done", value = data_or_nil(value) }
@@ -165,6 +176,7 @@ local function plan(definition, p)
   end
   local ok, value = raw_pcall(frames.root, definition.uses, plan_all)
   if not ok then raw_error(planned.passing(value, native.change_behind()) or value, 0) end
+  report_unmatched_hooks()
   return { state = "planned" }
 end
 
@@ -176,13 +188,17 @@ local function plan_rollback(definition, p)
   return { state = "planned" }
 end
 
-local function read_hooks()
-  local ok, site = raw_pcall(native.globals.require, "site")
-  if not ok then
-    if native.is_error(site) and site.code == "script.no_module" then return {} end
-    raw_error(site, 0)
+local function read_site(definition, request)
+  run.site = site_file.read()
+  run.hooks = run.site.hooks or {}
+  if request.shard then return end
+  if (run.site.on_start or run.site.on_finish) and not native.is_plan() then
+    notifications = native.internal("site/notifications")
+    notifications.prepare(definition, request.mode)
   end
-  return type(site) == "table" and site.hooks or {}
+  native.internal("site/validation").before_run(run.site, request.mode)
+  local copy = not definition.name:find("/", 1, true) and native.find_script(definition.name)
+  if copy and not copy.is_built_in then native.internal("overrides").warn_if_outdated(definition.name, copy.file) end
 end
 
 local function begin(definition, p, request, fleet_options)
@@ -195,7 +211,6 @@ local function begin(definition, p, request, fleet_options)
     end
   end
   if run.options.on_failure == "repl" then native.internal("procedure/repair").prepare() end
-  run.hooks = read_hooks()
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited }, nil
   if request.mode == "run" then
@@ -244,9 +259,12 @@ end
 function main.run(procedure, request)
   local definition = main.definition_of(procedure, request.name)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
+  if request.mode ~= "preflight" then read_site(definition, request) end
   local p = request.params or params.parse(definition, request.arguments or {})
   if request.unsafe_texts then native.internal("ansible_templates").allow(request.unsafe_texts) end
-  if native.chosen_inventory() and not request.shard then native.internal("chosen_inventory").hosts() end
+  if native.chosen_inventory() and not request.shard then
+    native.internal("chosen_inventory")[request.params and "check_secrets" or "hosts"]()
+  end
   if not request.params then native.internal("procedure/selection")(definition, p) end
   if definition.shardable then native.internal("procedure/shardable").begin(definition, p, request) end
   if request.mode == "preflight" then return native.internal("procedure/preflight")(definition, p) end
@@ -263,11 +281,17 @@ function main.run(procedure, request)
   native.about_run(about)
   if request.mode == "plan rollback" then return plan_rollback(definition, p) end
   if request.mode == "plan" then return plan(definition, p) end
+  if notifications then notifications.start(main.targets(definition, p)) end
   if not run.resuming then return work(definition, p, request) end
   local ok, result = raw_pcall(work, definition, p, request)
   native.internal("procedure/leftovers").tell()
   if not ok then raw_error(result, 0) end
   return result
+end
+
+--- Called when the result of the run is recorded and reported.
+function main.finished(ending)
+  if notifications then notifications.finish(ending) end
 end
 
 --- The data for `opshost describe`.

@@ -63,6 +63,7 @@ end
 local function recorded_answer(path, kind)
   local record = native.answer(path)
   if not record then return nil end
+  if frames.current().is_past then return record end
   if kind == "input" or record.acted_upon or not run.resuming or frames.replaying_for_cleanup() then return record end
 end
 
@@ -87,6 +88,7 @@ local function answer_of(path, kind, text, prompt, read, default)
   if record then return record.value end
   if (kind == "confirm" or kind == "manual") and replay.skips(path) then return nil end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
+  native.internal("procedure/pause")(path)
   local answer, by = given_answer(path, kind, read)
   if answer == nil and default and (run.options.yes or not native.has_terminal()) then
     -- The default must not replace what a person chose before the resume.
@@ -162,7 +164,8 @@ end
 
 -- Calls the site's hook instead of asking a person; `done` checks the result, if given.
 local function by_hook(name, options, hook)
-  native.internal("procedure/step").step(name, { done = options.done, timeout = options.timeout, every = options.every,
+  local steps = native.internal("procedure/step")
+  steps.without_hooks(name, { done = options.done, timeout = options.timeout, every = options.every,
     run = function()
       local result = hook(options.args)
       if result ~= false then return result end
@@ -200,7 +203,7 @@ local function is_done(path, options)
   return true
 end
 
-function question.manual(name, options)
+local function manual(name, options)
   local path = path_of(name)
   local hook = options.hook and run.hooks[options.hook]
   if hook then return by_hook(name, options, hook) end
@@ -212,6 +215,10 @@ function question.manual(name, options)
   end
   local answer = answer_of(path, "manual", options.text .. '\nWhen it is done, type: ' .. options.answer, "> ", read)
   if answer and options.done then await_done(path, options) end
+end
+
+function question.manual(name, options)
+  native.internal("procedure/step").hooked(name, options, function(own) manual(name, own) end)
 end
 
 return question

@@ -112,6 +112,7 @@ end
 local function run_one(undo)
   local path = undo.path
   local record = native.step_state(path)
+  if not record then native.internal("procedure/pause")(path) end
   native.append("step", { path = path })
   local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function() undo_one(undo, record) end)
   if ok then return end

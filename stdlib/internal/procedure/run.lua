@@ -10,5 +10,7 @@
 --   found     the error with all problems of ctx:found, for the end of the run
 --   shardable the rules of a shardable procedure (shardable.lua); nil: it is none
 --   shard     in a pod of a fleet: what its coordinator has assigned; given_secrets: what it has read, by reference
+--   site      the table of site.lua; hooks: its field of that name
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
-return { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {} }
+return { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
+  site = {} }

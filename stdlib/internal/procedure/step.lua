@@ -4,6 +4,7 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local check_pause = native.internal("procedure/pause")
 local doubt = native.internal("procedure/doubt")
 local replay = native.internal("procedure/replay")
 local repair = native.internal("procedure/repair")
@@ -24,6 +25,7 @@ end
 -- Results -----------------------------------------------------------------------------------------------------------
 
 local result_metatable = {
+  is_step_result = true,
   __index = function(result, key)
     if key ~= "value" then return nil end
     fail("procedure.no_value", 'the step "' .. rawget(result, "path")
@@ -36,6 +38,11 @@ local function new_result(path, changed, seen, value)
   return setmetatable({ path = path, changed = changed, seen = seen, value = value }, result_metatable)
 end
 steps.new_result = new_result
+
+function steps.is_result(value)
+  local metatable = type(value) == "table" and getmetatable(value)
+  return type(metatable) == "table" and metatable.is_step_result == true
+end
 
 -- Asking ------------------------------------------------------------------------------------------------------------
 
@@ -354,6 +361,7 @@ local function begin(step, record)
   person.await_decision()
   if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then frames.unwind(step.path) end
   check_time(step.path)
+  if not record then check_pause(step.path) end
   native.begin_part(step.path)
   local ok, result = try_to_run(step, record)
   local fails_as_before = not ok and record and record.given_up and try.is_caught(result, true)
@@ -385,7 +393,7 @@ local function skipped_in_replay(path)
   })
 end
 
-function steps.step(name, options)
+function steps.without_hooks(name, options)
   local path = frames.path(options.key or name)
   check_place(path)
   frames.claim("step", path)
@@ -402,6 +410,17 @@ function steps.step(name, options)
     return new_result(path, record.changed, record.seen, record.value)
   end
   return try.uncaught_in_replay(begin, step, record)
+end
+
+function steps.step(name, options)
+  if not run.site.steps then return steps.without_hooks(name, options) end
+  return steps.hooked(name, options, function(own) return steps.without_hooks(name, own) end)
+end
+
+--- Calls original(options), with the site's hooks for that step around it.
+function steps.hooked(name, options, original)
+  if not run.site.steps then return original(options) end
+  return native.internal("procedure/step_hooks").around(name, options, original)
 end
 
 return steps

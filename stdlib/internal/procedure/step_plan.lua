@@ -68,6 +68,7 @@ local function uncertain(result, behind, only_value)
     native.rely_on(behind)
   end
   return setmetatable({}, {
+    is_step_result = true,
     __index = function(_, field)
       if not only_value or field == "value" then tell() end
       return result[field]

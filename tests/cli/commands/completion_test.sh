@@ -67,7 +67,7 @@ offers() {
 
 offers "re" resume report repl
 offers "runs --st" --state
-offers "scripts " list diff export
+offers "scripts " list settings steps diff merged export
 offers "scripts export " :folders
 offers "completion z" zsh
 offers "plan --inv" --inventory

@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 run scripts export out
 exits 0 "export"
 prints "$(find out -name '*.lua' | wc -l) files written to out"
-holds "it is what was built in" diff -r out "$OPSHOST_SOURCE/scripts"
+holds "it is what was built in" diff -r -x '.*.base' out "$OPSHOST_SOURCE/scripts"
 run scripts export out
 exits 0 "once more"
 prints "0 files written to out"
@@ -47,7 +47,7 @@ exits 1 "no folder"
 run scripts remove
 exits 1 "no such word"
 says <<'END'
-opshost: opshost scripts takes list, diff [NAME...] or export FOLDER [NAME...]
+opshost: opshost scripts takes list, settings LIBRARY, steps NAME, export FOLDER [NAME...], diff [NAME...] or merged NAME...
 `opshost scripts --help` shows the usage.
 END
 
@@ -77,6 +77,7 @@ open PWD/second/open.lua (OPSHOST_SCRIPTS; cannot run PWD/second/open.lua: every
   "$(grep -v ' built in' "$TMPDIR/stdout" | tr -s ' ' | sed "s|$PWD|PWD|g")"
 says <<END
 HH:MM:SS warning: OPSHOST_SCRIPTS names $PWD/thrid, which is no folder
+HH:MM:SS warning: $PWD/second/http.lua is not used: http is part of opshost and cannot be replaced; rename the file
 END
 for name in deep linked.deep; do
   OPSHOST_SCRIPTS=$PWD/first:$PWD/second run eval "require '$name'"

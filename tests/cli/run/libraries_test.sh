@@ -34,7 +34,7 @@ exits 0 "a folder that is not there holds nothing"
 prints home
 
 library site/ark/site.lua <<<'return "edited"'
-run scripts --scripts site --scripts other
+run scripts --all --scripts site --scripts other
 exits 0 "scripts shows which file runs"
 line() { grep "^$1 " "$TMPDIR/stdout" | tr -s ' '; }
 same "a site's own" 'plant other/plant/init.lua (--scripts)' "$(line plant)"

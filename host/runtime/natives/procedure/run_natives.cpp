@@ -3,6 +3,7 @@
 #include <ctime>
 #include <filesystem>
 
+#include <fstream>
 #include "host/runtime/base/text/habits.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/names.hpp"
@@ -16,9 +17,11 @@
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/vm.hpp"
 #include "host/runtime/natives/declared.hpp"
+#include "host/runtime/natives/natives.hpp"
 #include "host/runtime/natives/procedure/run_observer.hpp"
 
 namespace opshost::lua {
@@ -150,6 +153,37 @@ Value run_folder(const Context* context) {
   return ValueMap{{"id", context->run->folder().id}, {"path", context->run->folder().path}};
 }
 
+std::optional<std::string> pause_request(const Context* context) {
+  std::ifstream file(context->run->folder().path + "/pause");
+  std::string person;
+  return std::getline(file, person) ? std::optional(person) : std::nullopt;
+}
+
+void request_pause(const std::string& folder, const std::string& person) {
+  if (const int failure = journal::replace_state_file(folder + "/pause", person + "\n"); failure != 0)
+    throw Error("journal.not_writable", "cannot write " + folder + "/pause: " + errno_text(failure));
+}
+
+struct DetachedRun {
+  std::shared_ptr<journal::Journal> journal;
+  std::shared_ptr<gate::SignedPlan> signed_plan;
+};
+
+OnStack detach_run(const RawValue& any) {
+  auto& gate = *context_of(any.state).gate;
+  push_object<DetachedRun>(any.state, "detached run", DetachedRun{gate.journal, gate.signed_plan});
+  gate.journal = nullptr;
+  gate.signed_plan = nullptr;
+  return {};
+}
+
+void attach_run(const RawValue& detached) {
+  auto& run = object_at<DetachedRun>(detached.state, "detached run");
+  auto& gate = *context_of(detached.state).gate;
+  gate.journal = std::move(run.journal);
+  gate.signed_plan = std::move(run.signed_plan);
+}
+
 std::optional<double> seconds_until(const std::string& text) {
   int hours = 0;
   int minutes = 0;
@@ -218,6 +252,10 @@ void declare_run_natives(Module& natives) {
   natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}},
                   "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
   natives.observe("run_folder", run_folder, {}, "{id, path} of the current run; not in a plan");
+  natives.observe("pause_request", pause_request, {}, "Who has asked the current run to pause, or nil");
+  natives.observe("request_pause", request_pause, {{"folder"}, {"person"}}, "Ask the run in that folder to pause");
+  natives.observe("detach_run", detach_run, {{"any"}}, "Changes bypass the journal and the saved plan from now on");
+  natives.observe("attach_run", attach_run, {{"detached"}}, "End that; takes the result of detach_run");
   natives.observe("lock_targets", lock_targets, {{"names"}}, "Lock further targets");
   natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");
   natives.observe("is_procedure", is_marked_procedure, {{"value"}}, "True for such a table");

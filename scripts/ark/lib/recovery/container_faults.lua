@@ -226,7 +226,7 @@ function M.failing(world, containers, found, more)
     end
   end
   for index, check in ipairs(health.check_all(world.swarm, probed, settings.labels.port, more)) do
-    local lacks_probe = more and check.state == "no probe"
+    local lacks_probe = more and (check.state == "no probe" or check.lacks_probe)
     said[probed[index].id] = check.said or lacks_probe and survey.ask(world.swarm, probed[index], more) or nil
     if check.state == "unknown" then
       found:miss(("the probe of %s: %s"):format(check.container, check.says), check.host)

@@ -74,7 +74,15 @@ local function as_part(module, field)
   end
 end
 
-context.on_load("procedure/step", function(steps) as_part(steps, "step") end)
+context.on_load("procedure/step", function(steps)
+  as_part(steps, "without_hooks")
+  -- For a site's hooks, the goal is checked before the step begins.
+  local ask = steps.ask
+  steps.ask = function(step, ...)
+    if not step.is_hooked then return ask(step, ...) end
+    return context.with({ part = step.path, in_group = false }, ask, step, ...)
+  end
+end)
 context.on_load("procedure/frame", function(frames)
   as_part(frames, "within")
   local scoped = frames.scoped

@@ -1,0 +1,148 @@
+-- opshost check SCRIPT...: syntax and names of scripts and of the site's modules that they require; then site.lua.
+local native = ...
+
+local machine = native.globals.require("local")
+local own_modules = native.internal("check/own_modules")
+
+local is_fine = true
+--- The modules of opshost itself.
+local is_fixed = {}
+--- absolute path -> true
+local checked = {}
+
+--- Reports an error of fn(...), so that the other files are still checked.
+---@param fn function
+---@param ... any
+local function reporting(fn, ...)
+  local ok, failure = native.pcall(fn, ...)
+  if ok then return end
+  if native.is_stop(failure) then error(failure, 0) end
+  local problem = native.to_error(failure)
+  local at = (problem.at or "") ~= "" and problem.code ~= "script.site" and problem.at .. ": " or ""
+  is_fine = false
+  native.say("opshost: " .. at .. problem.message .. "\n")
+end
+
+---@param module string
+---@param folders string[]
+---@return table?
+local function find(module, folders)
+  for _, folder in ipairs(folders) do
+    native.set_script_folder(folder)
+    local script = native.find_script(module)
+    if script and not script.is_built_in then return script end
+  end
+end
+
+--- The script, and the site's files that it requires directly or indirectly.
+---@param name string
+---@param text string
+---@param folders string[]
+---@return check.File[]
+local function with_modules(name, text, folders)
+  local files, by_module = { { name = name, text = text } }, {}
+  for _, file in ipairs(files) do
+    file.tokens, file.modules = native.source_tokens(file.text), {}
+    for _, required in ipairs(own_modules.required(file.tokens)) do
+      local module = required.module
+      local script = not is_fixed[module] and not by_module[module] and find(module, folders)
+      if script then
+        by_module[module] = { name = script.file:gsub("^%./", ""), text = script.text }
+        files[#files + 1] = by_module[module]
+      end
+      -- A copy also has the functions of the built-in module.
+      file.modules[module] = not native.find_script(module, true) and by_module[module] or nil
+    end
+  end
+  return files
+end
+
+---@param file check.File
+---@param all check.File[]
+---@return boolean is_fine
+local function check_file(file, all)
+  local chunk, problem = native.load(file.text, file.name == "-" and "=stdin" or "@" .. file.name)
+  if not chunk then
+    native.say(problem .. "\n")
+    return false
+  end
+  local lines, has_mistake = "", false
+  for _, finding in ipairs(native.script_findings(file.text, file.name)) do
+    if not file.modules[finding.line:match('unknown module "(.-)"')] then
+      lines, has_mistake = lines .. finding.line .. "\n", has_mistake or finding.is_mistake
+    end
+  end
+  local has_own = next(file.modules) or file ~= all[1] and next(all[1].modules)
+  for _, finding in ipairs(has_own and own_modules.findings(file, all) or {}) do
+    if not lines:find(finding.at, 1, true) then
+      lines, has_mistake = ("%s%s %s\n"):format(lines, finding.at, finding.text), has_mistake or finding.is_mistake
+    end
+  end
+  native.say(lines)
+  return not has_mistake
+end
+
+--- The script folder whose site.lua and settings this file needs, or is part of; nil: none.
+---@param name string
+---@param text string
+---@param folder string
+---@return string?
+local function site_folder(name, text, folder)
+  local path = native.absolute_path(name)
+  local is_site_file = text:find("%f[%w]steps%s*=") or text:find("return%s*{%s*settings%s*=")
+  for _, module in pairs(is_site_file and {} or native.settings_modules) do
+    local root = path:match("^(.*)/" .. module:gsub("%.", "/") .. "%.lua$")
+    if root then return root end
+  end
+  -- A module of that name which takes arguments is something else.
+  return (path:find("/site%.lua$") and not text:find("= %.%.%.") or text:find("%.define%s*[({]")) and folder or nil
+end
+
+---@param folder string
+local function check_site(folder) is_fine = native.internal("check/site_files")(folder) and is_fine end
+
+---@param name string
+---@param directory string? the one that the command line names
+local function check_script(name, directory)
+  local script = native.named_script(name)
+  local folder = script.is_file and (name:match("^(.*)/") or ".") or ""
+  local files, has_mistake = with_modules(name, script.text, { folder, directory }), false
+  for _, file in ipairs(files) do
+    local path = native.absolute_path(file.name)
+    has_mistake = not checked[path] and not check_file(file, files) or has_mistake
+    checked[path] = true
+  end
+  is_fine = is_fine and not has_mistake
+  local of_site = not has_mistake and site_folder(name, script.text, folder)
+  if of_site then check_site(of_site) end
+end
+
+--- The Lua files below a directory, those nearer to it first: they require the others. Hidden ones are left out.
+---@param directory string
+---@return string[]
+local function files_below(directory)
+  local directories, files = { directory }, {}
+  for _, each in ipairs(directories) do
+    for _, entry in ipairs(machine.list(each)) do
+      local list = entry.type == "directory" and directories or entry.name:find("%.lua$") and files
+      if list and not entry.name:find("^%.") then list[#list + 1] = entry.path:gsub("^%./", "") end
+    end
+  end
+  if not files[1] then error(native.new_error("script.not_readable", directory .. " has no Lua file"), 0) end
+  return files
+end
+
+---@param arguments string[]
+---@return integer
+return function(arguments)
+  for _, module in ipairs(native.own_modules()) do is_fixed[module] = native.globals.require(module) end
+  for _, name in ipairs(arguments) do
+    reporting(function()
+      local ok, info = pcall(machine.exists, name)
+      if not (ok and info and info.type == "directory") then return check_script(name) end
+      for _, path in ipairs(files_below(name)) do reporting(check_script, path, name) end
+    end)
+  end
+  if is_fine then native.write(#arguments == 1 and "no problems\n" or "no problems in any of them\n") end
+  return is_fine and 0 or 1
+end

@@ -1,0 +1,209 @@
+-- opshost scripts: lists what `run` and `require` find by name, and what a site has changed or can change.
+local native = ...
+
+local machine = native.globals.require("local")
+local names = native.internal("site/names")
+local overrides = native.internal("overrides")
+
+---@class scripts.Options
+---@field scripts string[]
+---@field json boolean?
+---@field all boolean?
+
+---@param value any
+---@return string
+local function json(value) return native.globals.require("data").to_json(value, { bytes = "raw" }) end
+
+--- The script folders in the order of the search, and what names each.
+---@param options scripts.Options
+---@return string[], table<string, string?>
+local function folders_of(options)
+  local folders, named_by = {}, {}
+  local function add(folder, source)
+    folders[#folders + 1], named_by[folder] = folder, named_by[folder] or source
+    local ok, info = pcall(machine.exists, folder)
+    if source and not (ok and info and info.type == "directory") then
+      native.warn(("%s names %s, which is no folder"):format(source, folder))
+    end
+  end
+  for _, folder in ipairs(options.scripts) do add(folder, "--scripts") end
+  for folder in (native.globals.os.getenv("OPSHOST_SCRIPTS") or ""):gmatch("[^:]+") do
+    add(folder, "OPSHOST_SCRIPTS")
+  end
+  for _, folder in ipairs(native.surroundings(true).script_folders) do add(folder) end
+  return folders, named_by
+end
+
+--- Aligned lines without titles, for scripts that read them.
+---@param rows string[][]
+local function write_rows(rows) native.write(native.table_text({ "", "", "" }, rows):sub(2)) end
+
+---@param script table of native.script_listings
+---@param is_module table<string, true?>
+---@return table<string, any>
+local function entry_of(script, is_module)
+  local text, failure
+  if script.folder == "" then
+    text = native.find_script(script.name, true).text
+  else
+    text, failure = native.read_script(script.path)
+  end
+  local kind = text and names.kind_of(text) or ""
+  return { name = script.name, path = script.path, kind = kind, problem = failure and failure.message or "",
+    summary = text and kind ~= "library" and (text:match('summary = "([^"]*)') or text:match("^%-%- ([^\r\n]*)")) or "",
+    hidden_by = machine.exists(script.name) and ("here `opshost run` takes ./%s instead"):format(script.name)
+      or is_module[script.name] and ("`require` takes the module %s instead"):format(script.name) or "" }
+end
+
+---@param script table
+---@param entry table<string, any>
+---@return string[]
+local function row_of(script, entry)
+  local hidden, notes = table.concat(script.hidden, ", "), {}
+  if script.hides_built_in then hidden = hidden .. (hidden == "" and "" or " and ") .. "the built-in one" end
+  for _, note in ipairs { entry.named_by, hidden ~= "" and "instead of " .. hidden or "", entry.hidden_by,
+    entry.problem } do
+    notes[#notes + 1] = note ~= "" and note or nil
+  end
+  local remark = notes[1] and (entry.summary == "" and "(" or "  (") .. table.concat(notes, "; ") .. ")" or ""
+  return { entry.name, entry.path, entry.summary .. remark }
+end
+
+local actions = {}
+
+---@param _ string[]
+---@param options scripts.Options
+function actions.list(_, options)
+  local folders, named_by = folders_of(options)
+  local is_module, rows, objects = {}, {}, {}
+  for _, name in ipairs(native.own_modules()) do is_module[name] = true end
+  native.warn_of_unused_overrides()
+  for index, script in ipairs(native.script_listings(folders)) do
+    local entry, members = entry_of(script, is_module), {}
+    entry.named_by, entry.hides = named_by[script.folder] or "", script.hidden
+    local is_helper = script.folder == "" and (entry.kind == "library" or script.name:find("^shared%."))
+    if options.all or not is_helper then rows[#rows + 1] = row_of(script, entry) end
+    if script.hides_built_in then table.insert(entry.hides, "built in") end
+    for position, name in ipairs { "name", "path", "named_by", "kind", "summary", "hides", "hidden_by", "problem" } do
+      members[position] = ('"%s":%s'):format(name, json(entry[name]))
+    end
+    objects[index] = "{" .. table.concat(members, ",") .. "}"
+  end
+  if options.json then native.write("[" .. table.concat(objects, ",") .. "]\n") else write_rows(rows) end
+end
+
+--- The wanted names, or all.
+---@param wanted string[]
+---@param known table<string, any>
+---@param what string
+---@return string[]
+local function chosen(wanted, known, what)
+  local found = {}
+  for _, name in ipairs(wanted) do
+    name = native.current_module_name(name)
+    found[name] = known[name] or error(native.new_error("usage.name",
+      ('there is no %s "%s"%s; `opshost scripts` lists the libraries'):format(what, native.printable(name),
+        native.nearest(name, names.sorted(known)))), 0)
+  end
+  return names.sorted(wanted[1] and found or known)
+end
+
+---@param wanted string[]
+---@param options scripts.Options
+function actions.diff(wanted, options)
+  local paths = {}
+  for _, script in ipairs(native.script_listings((folders_of(options)))) do
+    paths[script.name] = script.hides_built_in and script.path or nil
+  end
+  local function show(before, after, before_name, after_name)
+    native.write(native.internal("plain_text").for_terminal(native.globals.require("ops.text").diff(before, after,
+      { before_name = before_name, after_name = after_name })))
+  end
+  for _, name in ipairs(chosen(wanted, paths, "site version of the built-in library")) do
+    local path, built_in = paths[name], native.find_script(name, true).text
+    local base = overrides.base_of(path) or built_in
+    local base_name = base == built_in and "built in" or "built in, when it was copied"
+    show(base, overrides.normalized(native.text_if_exists(path)), base_name, path)
+    if base ~= built_in then
+      show(base, built_in, base_name, "built in, now")
+      native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.\n"):format(path, name))
+    end
+  end
+end
+
+--- Records that copies have all changes of the present built-in files.
+---@param wanted string[]
+function actions.merged(wanted)
+  for _, name in ipairs(wanted) do
+    local copy, built_in = native.find_script(name), native.find_script(name, true)
+    if not built_in or copy.is_built_in then chosen({ name }, {}, "site version of the built-in library") end
+    machine.write_file(overrides.base_path(copy.file), built_in.text)
+  end
+end
+
+---@param arguments string[]
+function actions.export(arguments)
+  local folder, known, count = table.remove(arguments, 1), {}, 0
+  for _, script in ipairs(native.script_listings({})) do known[script.name] = true end
+  native.set_script_folder(folder)
+  for _, name in ipairs(chosen(arguments, known, "built-in library")) do
+    local built_in, present = native.find_script(name, true), native.find_script(name)
+    local prefix = folder:gsub("[^/]$", "%0/")
+    -- It may be there under an old name.
+    local is_present = not present.is_built_in and present.file:sub(1, #prefix) == prefix
+    if not is_present then
+      local path = prefix .. built_in.file:gsub("^scripts/", "")
+      native.create_file(path, built_in.text)
+      if machine.exists(overrides.base_path(path)) then machine.delete(overrides.base_path(path)) end
+      native.create_file(overrides.base_path(path), built_in.text)
+      count = count + 1
+    elseif present.text ~= built_in.text then
+      error(native.new_error("script.exists", ("%s exists already and differs from the built-in %s; compare them with"
+        .. " `opshost scripts diff`, or export elsewhere"):format(native.printable(present.file), name)), 0)
+    end
+  end
+  native.write(("%d %s written to %s\n"):format(count, count == 1 and "file" or "files", native.printable(folder)))
+end
+
+---@param arguments string[]
+---@param options scripts.Options
+function actions.settings(arguments, options)
+  local page = native.internal("site/settings_page")
+  local library = arguments[1]
+  if not native.settings_modules[library] then
+    error(native.new_error("usage.name", ("there are no settings %q; use one of %s"):format(library,
+      table.concat(names.sorted(native.settings_modules), ", "))), 0)
+  end
+  local values, rows = page.values(library), {}
+  for index, entry in ipairs(values) do rows[index] = { entry.name, entry.from, page.literal(entry.value) } end
+  if options.json then native.write(json(values) .. "\n") else write_rows(rows) end
+end
+
+---@param arguments string[]
+---@param options scripts.Options
+function actions.steps(arguments, options)
+  local known = {}
+  for _, script in ipairs(native.script_listings((folders_of(options)))) do known[script.name] = true end
+  local patterns, unreadable = native.internal("site/step_names")(chosen(arguments, known, "procedure")[1])
+  if unreadable[1] then
+    native.warn("only a plan shows the names of other steps: " .. table.concat(unreadable, ", "))
+  end
+  for _, line in ipairs(options.json and { json(native.globals.require("data").list(patterns)) } or patterns) do
+    native.write(native.printable(line) .. "\n")
+  end
+end
+
+--- The least and the most arguments of each action.
+local COUNTS = { list = { 0, 0 }, diff = { 0 }, merged = { 1 }, export = { 1 }, settings = { 1, 1 }, steps = { 1, 1 } }
+
+---@param arguments string[]
+---@param options scripts.Options
+return function(arguments, options)
+  local action = table.remove(arguments, 1) or "list"
+  local counts = COUNTS[action]
+  if not counts or #arguments < counts[1] or #arguments > (counts[2] or #arguments) then
+    error(native.new_error("usage.arguments", "opshost scripts takes list, settings LIBRARY, steps NAME,"
+      .. " export FOLDER [NAME...], diff [NAME...] or merged NAME..."), 0)
+  end
+  actions[action](arguments, options)
+end

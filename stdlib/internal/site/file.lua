@@ -1,0 +1,181 @@
+-- Loads and validates the site's file site.lua: docs/customising.md.
+local native = ...
+
+local names = native.internal("site/names")
+
+---@class site.File
+---@field path string?
+---@field settings table<string, table>? by library, once the file has run
+local file = {}
+
+local KEYS = { settings = "table", steps = "table", checks = "table", uses = "table", on_start = "function",
+  on_finish = "function" }
+local RANKS = { observe = 1, change = 2, destroy = 3 }
+
+---@type table<string, string>
+local site_uses = {}
+
+---@param format string
+---@param ... any
+function file.fail(format, ...)
+  error(native.new_error("script.site", file.path .. ": " .. format:format(...)), 0)
+end
+
+---@param value any
+---@param kind string
+---@param place string
+local function expect(value, kind, place)
+  if type(value) ~= kind then file.fail("%s must be a %s, got %s", place, kind, native.describe(value)) end
+end
+
+--- Calls `each` with the entries of a table whose keys must be texts.
+---@param map any
+---@param place string
+---@param known string[]? the allowed keys
+---@param each fun(value: any, place: string)
+local function check_entries(map, place, known, each)
+  expect(map, "table", place)
+  for _, key in ipairs(names.sorted(map)) do
+    expect(key, "string", "each key of " .. place)
+    local is_known = not known
+    for _, name in ipairs(known or {}) do is_known = is_known or name == key end
+    if not is_known then
+      file.fail("%s has the unknown key %q; it takes %s%s", place, key, table.concat(known or {}, ", "),
+        native.nearest(key, known))
+    end
+    each(map[key], ("%s[%q]"):format(place, key))
+  end
+end
+
+---@param value any
+---@param place string
+local function expect_function(value, place) expect(value, "function", place) end
+
+---@param site table
+local function check_shape(site)
+  for _, key in ipairs(names.sorted(KEYS)) do
+    if site[key] ~= nil then expect(site[key], KEYS[key], key) end
+  end
+  check_entries(site.steps or {}, "steps", nil, function(keys, procedure)
+    check_entries(keys, procedure, nil, function(hooks, key)
+      check_entries(hooks, key, { "before", "after", "replace" }, expect_function)
+      if not next(hooks) then file.fail("%s has no function; add before, after or replace", key) end
+    end)
+  end)
+  check_entries(site.checks or {}, "checks", { "ark" }, function(checks, library)
+    check_entries(checks, library, nil, expect_function)
+  end)
+  check_entries(site.uses or {}, "uses", nil, function(effect, place)
+    if RANKS[effect] then return end
+    file.fail('%s must be "observe", "change" or "destroy", got %s', place, native.describe(effect))
+  end)
+end
+
+--- Messages about keys that look misspelt. Other keys are allowed, because the site's own modules may read them.
+---@param site table
+---@return string[]
+function file.misspelt_keys(site)
+  local missing, messages = {}, {}
+  for _, key in ipairs { "settings", "steps", "checks", "on_start", "on_finish" } do
+    if site[key] == nil then missing[#missing + 1] = key end
+  end
+  for _, key in ipairs(names.sorted(site)) do
+    local hint = type(key) == "string" and not KEYS[key] and key ~= "hooks" and native.nearest(key, missing) or ""
+    if hint ~= "" then
+      messages[#messages + 1] = ("%s: opshost does not read the key %q%s"):format(file.path, key, hint)
+    end
+  end
+  -- A script in the folder of that library finds its settings file under the name "site".
+  local is_of_hotdb = site.programs and native.absolute_path(file.path):find("/hotdb/site%.lua$")
+  for _, key in ipairs(names.sorted(not is_of_hotdb and site.settings or nil)) do
+    if not native.settings_modules[key] then
+      messages[#messages + 1] = ("%s: no library reads settings.%s; put it below ark, hotdb or tianqing")
+        :format(file.path, tostring(key))
+    end
+  end
+  return messages
+end
+
+--- The permissions of the site's functions inside a procedure with these `uses`.
+---@param uses table<string, string>?
+---@return table<string, string>
+function file.uses_with(uses)
+  local all = {}
+  for _, given in ipairs { uses or {}, site_uses } do
+    for module, effect in pairs(given) do
+      if RANKS[effect] > (RANKS[all[module]] or 0) then all[module] = effect end
+    end
+  end
+  return all
+end
+
+--- Gives the functions that libraries call directly the site's permissions.
+---@param functions any
+local function grant_uses(functions)
+  for name, fn in pairs(type(functions) == "table" and functions or {}) do
+    functions[name] = type(fn) ~= "function" and fn or function(...)
+      if native.frame() == 0 then return fn(...) end
+      local frames = native.internal("procedure/frame")
+      return frames.scoped({ uses = file.uses_with(frames.current().uses) }, fn, ...)
+    end
+  end
+end
+
+--- Unloads the scripts that are not in `before`, if a library is among them.
+---@param before table<string, any>
+---@return boolean has_unloaded
+local function unload_libraries(before)
+  local loaded, added, has_library = native.globals.package.loaded, {}, false
+  for name in pairs(loaded) do
+    if before[name] == nil and native.find_script(name) then
+      added[#added + 1] = name
+      has_library = has_library or native.find_script(name, true) ~= nil
+    end
+  end
+  for _, name in ipairs(has_library and added or {}) do loaded[name] = nil end
+  return has_library
+end
+
+--- The module "site", for `require`.
+---@param path string
+---@param run fun(): any runs the file
+---@return any
+function file.load(path, run)
+  file.path, file.settings = path, nil
+  local before = {}
+  for name, module in pairs(native.globals.package.loaded) do before[name] = module end
+  local site = run()
+  if type(site) ~= "table" or native.is_procedure(site) then return site end
+  check_shape(site)
+  if site.settings then
+    file.settings = native.internal("site/settings").by_library(site.settings)
+    -- The libraries that the file has required were loaded without its settings.
+    if unload_libraries(before) then site = run() end
+  end
+  site_uses = site.uses or {}
+  if site.uses then
+    grant_uses(site.hooks)
+    for _, checks in pairs(site.checks or {}) do grant_uses(checks) end
+  end
+  return site
+end
+
+--- The table of the site's file; empty without such a file.
+---@return table
+function file.read()
+  local found = native.find_script("site")
+  if not found and not native.globals.package.loaded.site then return {} end
+  local site = native.globals.require("site")
+  return type(site) == "table" and site or {}
+end
+
+--- Like `read`, but does not run a plain script that happens to be called site.lua.
+---@return table
+function file.read_if_module()
+  local found = native.find_script("site")
+  local is_module = found and not found.is_main
+    and (names.kind_of(found.text) == "library" or found.text:find("return") and found.text:find("settings%s*="))
+  return is_module and file.read() or {}
+end
+
+return file

@@ -1,0 +1,202 @@
+-- Reads the names of a library procedure's steps from its source, and from the functions that it refers to. Computed
+-- parts become *. A comment `-- Step names: one; another` above a step replaces what its expression gives.
+local native = ...
+
+local names = native.internal("site/names")
+
+---@alias site.Token { kind: string, text: string, at: integer }
+
+--- A top-level function, or the rest of a file.
+---@class site.Unit
+---@field tokens site.Token[]
+---@field module site.Module
+---@field is_visited boolean?
+---@field name_parameter integer? the parameter that becomes the name of a step
+
+---@class site.Module
+---@field script { text: string, file: string }
+---@field units table<string, site.Unit?> "" is the rest; "f" a local function; ".f" a function of the module
+---@field aliases table<string, string?> variable -> the module that it holds
+
+---@class site.StepSearch
+---@field modules table<string, site.Module[]?>
+---@field patterns table<string, true>
+---@field unreadable string[] positions of steps with unknown names
+local Search = {}
+Search.__index = Search
+
+local MAKES_STEP = { step = true, manual = true, handler = true }
+local DEPTH = { ["("] = 1, ["{"] = 1, ["["] = 1, [")"] = -1, ["}"] = -1, ["]"] = -1 }
+
+--- The text of a token that is not a string.
+---@param token site.Token?
+---@return string
+local function code(token) return token and token.kind ~= "string" and token.text or "" end
+
+--- Splits at a symbol outside of brackets, up to the first closing bracket without an opening one.
+---@param tokens site.Token[]
+---@param from integer
+---@param separator string
+---@return site.Token[][]
+local function split(tokens, from, separator)
+  local parts, depth = { {} }, 0
+  for i = from, #tokens do
+    depth = depth + (DEPTH[code(tokens[i])] or 0)
+    if depth < 0 then break end
+    if depth == 0 and code(tokens[i]) == separator then
+      parts[#parts + 1] = {}
+    else
+      table.insert(parts[#parts], tokens[i])
+    end
+  end
+  return parts
+end
+
+--- The patterns of the texts that an expression can give.
+---@param expression site.Token[]
+---@return string[]
+local function patterns_of(expression)
+  local patterns = {}
+  for index, alternative in ipairs(split(expression, 1, "or")) do
+    local pattern = ""
+    for _, part in ipairs(split(table.remove(split(alternative, 1, "and")), 1, "..")) do
+      local is_format = code(part[1]) == "(" and code(part[3]) == ")" and code(part[5]) == "format"
+      pattern = pattern .. (#part == 1 and part[1].kind == "string" and part[1].text
+        or is_format and part[2].text:gsub("%%[%d.]*%a", "*") or "*")
+    end
+    patterns[index] = pattern:gsub("%*+", "*")
+  end
+  return patterns
+end
+
+---@param script { text: string, file: string }
+---@return site.Module
+local function read_module(script)
+  local module = { script = script, units = {}, aliases = {} }
+  local key
+  for _, token in ipairs(native.source_tokens(script.text)) do
+    if (token.at == 1 or script.text:byte(token.at - 1) == 10) and token.text ~= "end" then
+      local line = script.text:match("[^\r\n]*", token.at)
+      local alias, required = line:match('^local ([%w_]+) = require "([^"]+)"$')
+      if alias then module.aliases[alias] = required end
+      key = not alias and (line:match("^local function ([%w_]+)") or line:match("^function M(%.[%w_]+)%(") or "")
+    end
+    if key ~= false then
+      module.units[key or ""] = module.units[key or ""] or { tokens = {}, module = module }
+      table.insert(module.units[key or ""].tokens, token)
+    end
+  end
+  return module
+end
+
+--- The module, and the built-in one too if it is a copy: a copy may wrap it.
+---@param name string
+---@return site.Module[]
+function Search:versions(name)
+  if self.modules[name] then return self.modules[name] end
+  local script = native.find_script(name)
+  local built_in = script and not script.is_built_in and native.find_script(name, true)
+  local forwarded = script and script.is_built_in and script.text:match('\nreturn require "([^"]+)"')
+  local versions = forwarded and self:versions(forwarded)
+    or { script and read_module(script), built_in and read_module(built_in) or nil }
+  if name == "ops.ensure" then table.insert(self.unreadable, "ready steps") end
+  self.modules[name] = versions
+  return versions
+end
+
+--- Visits one function of a module, or all of them.
+---@param name string
+---@param key string?
+---@return site.Unit?
+function Search:visit_module(name, key)
+  local found
+  for _, module in ipairs(self:versions(name)) do
+    for _, each in ipairs(key and { "", key } or names.sorted(module.units)) do self:visit(module.units[each]) end
+    found = found or module.units[key]
+  end
+  return found
+end
+
+---@param unit site.Unit
+---@param expression site.Token[]?
+function Search:add(unit, expression)
+  if not expression or not expression[1] then return end
+  local script = unit.module.script
+  local before = script.text:sub(1, expression[1].at)
+  local listed, rest = before:match("^.*%-%- Step names: (.*)\n([^\n]*)$")
+  listed = rest and listed:gsub("\r", ""):gsub("\n%s*%-%-", "")
+  if listed and not listed:find("\n") then
+    for pattern in listed:gmatch("%s*([^;]+)") do self.patterns[pattern] = true end
+    return
+  end
+  local header = script.text:match("^[%w_. ]*function [%w_.]+(%b())", unit.tokens[1].at) or ""
+  local position = #expression == 1 and expression[1].kind == "name"
+    and header:find("[( ]" .. expression[1].text .. "[,)]")
+  if position then
+    unit.name_parameter = select(2, header:sub(1, position):gsub(",", "")) + 1
+    return
+  end
+  for _, pattern in ipairs(patterns_of(expression)) do
+    if pattern ~= "*" then
+      self.patterns[pattern] = true
+    else
+      table.insert(self.unreadable, script.file .. ":" .. select(2, before:gsub("\n", "")) + 1)
+    end
+  end
+end
+
+---@param expression site.Token[] the first argument of ctx:call
+function Search:visit_called(expression)
+  for _, pattern in ipairs(patterns_of(expression)) do
+    self:visit_module(pattern)
+    for _, script in ipairs(pattern:find("*", 1, true) and native.script_listings({}) or {}) do
+      if names.matches(pattern, script.name) then self:visit_module(script.name) end
+    end
+  end
+end
+
+--- Follows the variable at `index`.
+---@param unit site.Unit
+---@param index integer
+function Search:follow(unit, index)
+  local tokens, module = unit.tokens, unit.module
+  local name, field = tokens[index].text, code(tokens[index + 1]) == "." and "." .. code(tokens[index + 2]) or nil
+  if name == "require" then
+    local required = tokens[index + (code(tokens[index + 1]) == "(" and 2 or 1)]
+    if required and required.kind == "string" then self:visit_module(required.text) end
+    return
+  end
+  local called = module.units[name == "M" and field or name]
+  self:visit(called)
+  if module.aliases[name] then called = self:visit_module(module.aliases[name], field) end
+  local bracket = index + (field and 3 or 1)
+  if called and called.name_parameter and code(tokens[bracket]) == "(" then
+    self:add(unit, split(tokens, bracket + 1, ",")[called.name_parameter])
+  end
+end
+
+---@param unit site.Unit?
+function Search:visit(unit)
+  if not unit or unit.is_visited then return end
+  unit.is_visited = true
+  local tokens = unit.tokens
+  for index, token in ipairs(tokens) do
+    local before = code(tokens[index - 1])
+    if before == ":" and MAKES_STEP[token.text] then
+      self:add(unit, split(tokens, index + 2, ",")[1])
+    elseif before == ":" and token.text == "call" then
+      self:visit_called(split(tokens, index + 2, ",")[1])
+    elseif token.kind == "name" and before ~= "." and before ~= ":" then
+      self:follow(unit, index)
+    end
+  end
+end
+
+---@param procedure string
+---@return string[] patterns
+---@return string[] unreadable where there are steps that the patterns may lack
+return function(procedure)
+  local search = setmetatable({ modules = {}, patterns = {}, unreadable = {} }, Search)
+  search:visit_module(procedure)
+  return names.sorted(search.patterns), search.unreadable
+end

@@ -1,0 +1,61 @@
+-- Tests the edits of docs/customising.md on the recordings of the libraries. guide_long_test.sh runs it.
+local t = require "ops.test"
+
+local function options(library, edit, fails)
+  return { inventory = library .. "/site.yml", scripts = edit, fails = fails }
+end
+
+--- The position of the first change with this text.
+local function position(changes, text)
+  for index, change in ipairs(changes) do
+    if change.text:find(text) then return index end
+  end
+end
+
+local function kinds(differences)
+  local list = {}
+  for index, line in ipairs(differences) do list[index] = table.concat({ line:match("^(%a+):.*%d%)?: (%a+)") }, " ") end
+  table.sort(list)
+  return list
+end
+
+t.test("another stop order", function(site)
+  site:replay "ark/stop.rec"
+  local changes = site:run({ "ark.maintenance.stop", target = "ark1", writable_side = "outage" },
+    options("ark", "edit1")).changes
+  t.truthy(position(changes, "ark%-metadb.*: stop") < position(changes, "hitsdb%-mysql.*: stop"))
+end)
+
+t.test("a pause before a HotDB node starts", function(site)
+  site:replay "hotdb/pair.rec"
+  local given = options("hotdb", "edit2", "procedure.refused")
+  given.answers = { ["backup/site: before start the compute node on hotdb2/DBA agrees"] = "no" }
+  local changes = site:run({ "hotdb.upgrade.pair", nodes = { "hotdb1", "hotdb2" },
+    package = "hotdb-server-2.5.4-20200320-linux.tar.gz", sql = "hotdb_config_2.5.4.sql" }, given).changes
+  t.truthy(changes[#changes].text:find("chown"))
+end)
+
+t.test("a replaced Tianqing step", function(site)
+  site:replay "tianqing/upgrade.rec"
+  local host, upload = site:at "host app1", t.like "/%.opshost%-upload%-%x+$"
+  host:once("run", { "/opt/site/mount" }, function()
+    host:once("exists", upload, { type = "directory" })
+    return {}
+  end)
+  site:run({ "tianqing.upgrade", target = "tianqing", package = "tianqing-server_10.7.0.2800.tar.gz",
+    password = "env:LAB_TIANQING_PASSWORD", first = "10.5.0.1000" }, options("tianqing", "edit3"))
+  t.equal(kinds(site:differences()), { "added run", "dropped mkdir" })
+end)
+
+t.test("a health check of the site leads to a restart", function(site)
+  site:replay "ark/recover.rec"
+  local broker, status, is_ready = site:at "container task_1207_g0_csb-broker_csb_1", "exited", false
+  local check = { "test", "-e", "/run/orders.ready" }
+  site:at("container task_1207_g0_csb-broker_csb_2"):on("read", check, {})
+  broker:on("read", check, function() return { exit_code = is_ready and 0 or 1 } end)
+  broker:on("status", function() return { status = status, started_at = "2020-01-01T00:00:00Z", exit_code = 0 } end)
+  broker:on("start", function() status = "running" end)
+  broker:once("stop", function() status, is_ready = "exited", true end)
+  site:run("ark.recover", options("ark", "edit4"))
+  t.equal(kinds(site:differences()), { "added start", "added stop" })
+end)

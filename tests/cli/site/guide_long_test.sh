@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# The edits in docs/customising.md have at most ten lines, and pass `check` and `test` after the library has changed.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+
+cp -r "$OPSHOST_SOURCE"/examples/libraries/* "$OPSHOST_SOURCE/tests/cli/site/edits.lua" .
+mkdir edit{1..5}
+awk '/^```$/ { file = "" } file { print >file } /^```lua/ { file = "edit" ++count "/site.lua" }' "$OPSHOST_SOURCE/docs/customising.md"
+mkdir -p edit1/ark/lib
+mv edit5/site.lua edit1/ark/lib/container_steps.lua
+while read -r edit library module; do
+  holds "$edit is short" test "$(wc -l <"$edit/site.lua")" -le 10
+  run scripts export "$edit" "$module"
+  sed -i '1i local _ = "a later version"' "$edit/${module//.//}.lua"
+  if [[ -d $library/scripts ]]; then
+    mv "$edit/site.lua" edited.lua
+    cp -r "$library"/scripts/* "$edit"
+    mv "$edit/site.lua" "$edit/recorded.lua"
+    sed '1a hooks = require("recorded").hooks,' edited.lua >"$edit/site.lua"
+  fi
+  run check "$edit"
+  exits 0 "check $edit"
+done <<'END'
+edit1 ark ark.maintenance.stop
+edit2 hotdb hotdb.lib.program_steps
+edit3 tianqing tianqing.lib.package_steps
+edit4 ark ark.lib.health
+END
+long test edits.lua
+cat "$TMPDIR/stdout"
+exits 0 "their tests"
+
+run help ark.settings
+holds "help has type and default" grep -qxF 'times.grace = "30s"  -- duration' "$TMPDIR/stdout"
+finish

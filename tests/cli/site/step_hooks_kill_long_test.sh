@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# A run with hooks is killed at each point. A resume or a rollback then makes each change once, in order.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"
+
+steps 'mark(ctx, "a") ctx:try("t", function() mark(ctx, "b") end, {}) mark(ctx, "c")'
+site 'steps = { p = { b = { before = function(ctx) mark(ctx, "x") end, after = function(ctx) mark(ctx, "z") end,
+  replace = function(ctx, _, original) mark(ctx, "y") original() end } } }'
+for ((point = 1; ; point++)); do
+  for how in resume rollback; do
+    fresh
+    { OPSHOST_KILL_AT=$point run run p.lua; } 2>/dev/null
+    ((status != 0)) || break 2
+    [[ -e trace ]] || continue
+    if [[ $how == resume ]]; then
+      run resume last --in-doubt retry
+      traced "+a +x +y +b +z +c"
+    else
+      undone=$(tac trace | tr + -)
+      run resume last --rollback
+      exits 0 "rollback after point $point"
+      same "the undos" "$undone" "$(grep -Fx -e "$undone" trace)"
+    fi
+  done
+done
+holds "it was killed in every step" test "$point" -gt 30
+finish

@@ -1,0 +1,100 @@
+#!/usr/bin/env bash
+# `before`, `after` and `replace` of site.lua are planned, resumed and rolled back like other steps.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"
+
+hooks() { site "steps = { ['p.lua'] = { $1 } }, ${2:-}"; }
+
+steps 'mark(ctx, "a") local b = mark(ctx, "b") mark(ctx, "c") if b.changed then ctx:log(b.value) end'
+hooks '["b*"] = { before = function(ctx, step) ctx:confirm("ok", { text = step.name .. "?" }) mark(ctx, "x") end,
+  replace = function(ctx, _, original) mark(ctx, "y") original() mark(ctx, "w") end, after = function(ctx) mark(ctx, "z") end }'
+run plan --save plan.json p.lua
+exits 10 "a plan"
+printed "site: before b"
+run run p.lua --as-planned plan.json
+exits 3 "a hook asks"
+traced +a
+touch fail.z
+run resume last --yes
+exits 1 "the last hook fails"
+rm fail.z
+run resume last
+exits 0 "the resume runs it although the step is done, and asks nothing"
+prints b
+run resume last --rollback
+exits 0 "a rollback"
+traced "+a +x +y +b +w +z +c -c -z -w -b -y -x -a"
+
+fresh
+echo +b >trace
+run run p.lua
+exits 0 "a step without work has no hooks"
+traced "+b +a +c"
+
+fresh
+rm site.lua
+touch fail.b
+run run p.lua
+hooks 'a = { after = function(ctx) mark(ctx, "late") end }, b = { replace = function(ctx) return mark(ctx, "y") end },
+  nothing = { after = print }'
+run resume last --edited
+exits 0 "a failed step is replaced in the resume; a finished one gets no hook"
+prints y
+traced "+a +y +c"
+says <<END
+HH:MM:SS warning: $PWD/site.lua: "nothing" matched no step of p.lua in this run
+END
+
+fresh
+hooks 'b = { replace = function(_, _, original) original() original() end }'
+run run p.lua
+exits 1 "the original runs once"
+traced "+a +b"
+
+fresh
+echo 'return require("ops.procedure").define { summary = "x", api = 1, uses = {},
+  run = function(ctx) ctx:manual("ask", { text = "Do it" }) end }' >inner.lua
+steps 'ctx:each({ "one" }, {}, function() ctx:call("inner") end)'
+inner='steps = { inner = { ["*"] = { replace = function(ctx) mark(ctx, "y") end } } }'
+site "$inner"
+run run p.lua
+exits 1 "a hook has the permissions of its procedure"
+site "$inner, uses = { ['local'] = 'change' }"
+run run p.lua
+exits 0 "and those of the site; it replaces a manual step of a called procedure"
+traced +y
+fresh
+run run inner.lua
+run resume last --rollback
+exits 0 "its undo has them too"
+traced "+y -y"
+
+fresh
+steps 'ctx:handler("reload", { run = function() machine.write_file("reloaded", "") end }, function()
+  require("ops.ensure").on(ctx, machine):file("conf", "theirs") end)'
+hooks '["file conf"] = { replace = function(ctx) require("ops.ensure").on(ctx, require "local"):file("conf", "ours") end }'
+run run p.lua
+exits 0 "a ready step is replaced by one on the same file, and its handler runs"
+same "the file" ours "$(cat conf reloaded)"
+
+fresh
+steps 'mark(ctx, "a")'
+while IFS='|' read -r fields message; do
+  site "$fields"
+  for command in run check; do
+    run "$command" p.lua
+    exits 1 "$command: $fields"
+    said "$message"
+  done
+done <<'END'
+steps = { p = { a = { befor = print } } }|steps["p"]["a"] has the unknown key "befor"; it takes before, after, replace; did you mean "before"?
+steps = { p = { a = print } }|steps["p"]["a"] must be a table
+steps = { ["hotdb.upgrade.piar"] = {} }|neither a procedure nor a file name with .lua; did you mean "hotdb.upgrade.pair"?
+steps = { ["hotdb.upgrade.pair"] = { ["start the compute nod on *"] = { after = print } } }|lists them); did you mean "start the compute node on *"?
+on_finish = "chat"|on_finish must be a function, got "chat"
+hooks = require("no_" .. "such")|there is no module "no_such"
+hooks = error("broken")|site.lua:2: broken
+END
+traced ""
+finish
