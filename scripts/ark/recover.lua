@@ -57,7 +57,7 @@ local function host_of(ctx, finding, states)
   table.sort(hosts)
   hosts[#hosts + 1] = "none"
   local answer = ctx:choose("its host", {
-    text = ("%s has a run script and is on no host. On which one shall it be made anew?"):format(finding.container),
+    text = ("%s has a run script and is on no host. On which host should it be recreated?"):format(finding.container),
     choices = hosts,
     assume = "none",
   })
@@ -255,7 +255,7 @@ local function look_at_butler(ctx, world)
   -- In a plan the site's function would see the alarms that there are now.
   if world.is_planned and site_hooks.find("ark.butler.green") then return end
   ctx:manual("Butler", {
-    text = "In Butler's console look at every product: all rows are green, and the alarm's end has come.",
+    text = "In Butler's console look at every product: all rows are green, and the alarm has cleared.",
     answer = "green",
     hook = "ark.butler.green",
     args = { host = world.target and world.target.host },

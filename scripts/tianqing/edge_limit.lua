@@ -23,7 +23,7 @@ local function run(ctx, p)
     return
   end
   ctx:confirm("limit", {
-    text = ("All pods of %s are replaced, so clients connect anew. Beyond %d connections Edge2 refuses them: port "
+    text = ("All pods of %s are replaced, so clients reconnect. Beyond %d connections Edge2 refuses them: port "
       .. "30080 (6781) then looks dead, which is no fault. Limit it?"):format(name, p.connections),
   })
   deployment_steps.set_flag(ctx, edge, name, FLAG, wanted)

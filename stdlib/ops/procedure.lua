@@ -265,7 +265,10 @@ module.record("FactOptions", "A fact", {
   { "if_unrecorded", "any", "its value in the rollback or clean-up of a run that began before this fact was added; "
     .. "without it, the steps after the fact cannot be undone" },
 })
-module.record("CleanupOptions", "A clean-up", { { "timeout", "duration", "how long it may take", default = "60s" } })
+module.record("CleanupOptions", "A clean-up", {
+  { "timeout", "duration", "how long it may take", default = "60s" },
+  { "title", "string", "its line on the plan page, in place of its name and its calls" },
+})
 module.record("GroupOptions", "How a group runs", {
   { "on_error", '"stop"|"collect"', "reaction to the first error of a fiber", default = "stop" },
 })

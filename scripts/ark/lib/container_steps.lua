@@ -28,6 +28,7 @@ end
 --- Sets the container's restart policy.
 function M.set_policy(ctx, machine, name, step, policy)
   ctx:step(step, {
+    title = ("set the restart policy of %s to %s"):format(name, policy),
     done = function()
       local state = machine:container_state(name)
       if state == "gone" then return true, state end

@@ -59,6 +59,7 @@ end
 local function stop_both(ctx, world, name)
   local container = snapshot.container(world.before, name)
   ctx:step("stop the server in " .. name, {
+    title = "stop MySQL in " .. name,
     done = function()
       local runs, seen = M.server_runs(world.machine, name)
       return not runs, seen
@@ -101,6 +102,7 @@ end
 function M.start_server(ctx, world, of)
   local name = of.side.container
   ctx:step("start the server in " .. name, {
+    title = "start MySQL in " .. name,
     done = function()
       local side = M.look_here(world, of)
       return side.server_runs, side.server_runs and "it answers as " .. tostring(side.role) or side.error
@@ -141,6 +143,7 @@ end
 function M.replicate(ctx, world, of, nobody)
   local name = of.side.container
   ctx:step("replicate in " .. name, {
+    title = "start replication in " .. name,
     done = function()
       local side = M.look_here(world, of)
       local is_level, seen = level(side)
@@ -203,6 +206,7 @@ end
 --- Returns false in a plan, which does not wait.
 function M.await_level(ctx, world, of)
   local result = ctx:step("both sides of " .. of.pair.name .. " are level", {
+    title = "wait until primary and replica of " .. of.pair.name .. " are in sync",
     done = function()
       local problem = apart(world, of, M.look(world.swarm, of.other))
       return problem == nil, problem or "both apply all that they receive"
@@ -220,6 +224,7 @@ function M.open_for_writing(ctx, world, of, partner_dead, levelled)
     return M.may_write(world, of, partner_dead, levelled)
   end, function()
     ctx:step("make " .. name .. " writable", {
+      title = "make " .. name .. " the primary (writable)",
       done = function()
         local side = M.look_here(world, of)
         return side.role == "RW", side.role or side.error

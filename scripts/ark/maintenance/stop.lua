@@ -137,7 +137,7 @@ local function choose_for(ctx, of, given)
   local choice = given
   if given == "ask" then
     choice = ctx:choose(of.pair.name .. " writes on the host", {
-      text = ("The writable side of %s is on %s, its read-only side on %s. Accept that it cannot be written to until "
+      text = ("The primary of %s is on %s, its replica on %s. Accept that it cannot be written to until "
         .. "the host is back (outage), have it switched over first (switch), or stop here (stop)?"):format(
         of.pair.name, of.side.host, of.other.host),
       choices = CHOICES,
@@ -152,7 +152,7 @@ end
 
 local function choose_for_both(ctx, pair, host)
   local answer = ctx:choose("both sides of " .. pair.name .. " are on the host", {
-    text = ("Both sides of %s are on %s: there will be no such database until it is back. Stop them?"):format(
+    text = ("Primary and replica of %s are on %s: the database is down until the host is back. Stop them?"):format(
       pair.name, host),
     choices = { "yes", "no" },
     assume = "yes",
@@ -338,7 +338,7 @@ return procedure.define {
     exclude = param.strings { default = {}, doc = "middleware containers to leave for Docker's own stop" },
     writable_side = param.choice {
       choices = { "ask", "outage", "switch", "stop" }, default = "ask",
-      doc = "what to do if only the writable side of a control database is on the host",
+      doc = "what to do if only the primary of a control database is on the host",
     },
   },
   -- http is for the site's own functions.

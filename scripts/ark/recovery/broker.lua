@@ -111,6 +111,7 @@ end
 
 local function after(ctx, world, container)
   ctx:step("the group is whole", {
+    title = "wait until the broker group has all members",
     done = broker_group.watch(world, container.address),
     run = function() end,
     timeout = site.times.start,

@@ -107,7 +107,7 @@ local function force_switch(ctx, world, pair)
   if now.own == "unknown" or now.other == "unknown" then
     local answer = ctx:choose("does it write", {
       text = ("%s. The platform lists %s as %s and %s as %s. Does the one that is unknown still write? If it does, a "
-        .. "forced switch makes two writable sides."):format(now.seen, named(pair.own), pair.own.role,
+        .. "forced switch makes two primaries."):format(now.seen, named(pair.own), pair.own.role,
         named(pair.other), pair.other.role),
       choices = { "it writes", "it does not" },
       assume = "it writes",
@@ -119,7 +119,7 @@ local function force_switch(ctx, world, pair)
   end
   local to, from = successor(pair, now)
   ctx:manual("force the switch", {
-    text = ("No side of the business database %s can be written to (%s), and ADHA has not switched it over%s. In the "
+    text = ("The business database %s has no writable primary (%s), and ADHA has not switched it over%s. In the "
       .. "console of DBPaaS, under database instances, AliSQL, choose more, switch, method forced, so that %s writes. "
       .. "What %s had not replicated yet stays behind there."):format(named(pair.own), now.seen,
       #now.log > 0 and ":\n  " .. table.concat(now.log, "\n  ") or "", named(to), named(from)),
@@ -138,6 +138,7 @@ end
 local function await_writer(ctx, world, pair)
   local _, late = ctx:try("automatic switch", function()
     ctx:step("a side of " .. named(pair.own) .. " is writable", {
+      title = "wait until " .. named(pair.own) .. " has a primary",
       done = function()
         local now = look_at_both(world, pair)
         return now.own == "RW" or now.other == "RW", now.seen
@@ -213,6 +214,7 @@ end
 -- One that comes back writable beside its successor must not be written to. The successor itself is never shut.
 local function fence(ctx, world, pair, server)
   ctx:step("only one side of " .. server.name .. " is writable", {
+    title = "wait until " .. server.name .. " has only one primary",
     done = function()
       local now = look_at_both(world, pair)
       return now.own ~= "RW" or now.other ~= "RW", now.seen

@@ -54,11 +54,11 @@ end
 local function ask_which_writes(ctx, pair)
   local own, other = pair.side.host, pair.other.host
   if own == other then own, other = pair.side.container, pair.other.container end
-  local seen = pair.side.role and "Both sides of %s are read-only, on %s and %s"
-    or "Of %s the side on %s is down, and the one on %s is read-only, as each server is after its start"
+  local seen = pair.side.role and "Both servers of %s are read-only, on %s and %s"
+    or "The server of %s on %s is down, and the one on %s is read-only, as each server is after its start"
   local answer = ctx:choose("the writable side", {
-    text = (seen .. ": so nobody knows which one wrote. Which one is to be writable? Before, each gets what the other "
-      .. "has."):format(pair.name, own, other),
+    text = (seen .. ", so the last primary is unknown. Which one should be the primary? Both are brought in sync "
+      .. "first."):format(pair.name, own, other),
     choices = { own, other, "neither" },
     assume = "neither",
   })
@@ -69,8 +69,8 @@ local function ask_for_role(ctx, pair)
   local unknown = pair.other and place(pair.other) .. " does not answer" or pair.silent ~= ""
     and "it may be on " .. pair.silent .. ", where Docker does not answer" or "it is nowhere"
   local answer = ctx:choose("the role of " .. pair.side.container, {
-    text = ("Nobody knows the role of the other side of %s: %s. Make %s writable? Only if the other side is dead or "
-      .. "read-only: two writable sides diverge. What that wrote last may be there only."):format(pair.name, unknown,
+    text = ("The role of the other server of %s is unknown: %s. Make %s the primary? Only if the other is dead or "
+      .. "read-only: two primaries diverge. Its last writes may exist only there."):format(pair.name, unknown,
       place(pair.side)),
     choices = { "writable", "read-only" },
     assume = "read-only",
@@ -107,6 +107,7 @@ end
 -- One that comes back writable must not be written to beside the other one.
 local function fence(ctx, world, of)
   ctx:step("keep " .. of.side.container .. " read-only", {
+    title = "set read_only in " .. of.side.container,
     done = function()
       local side = database_steps.look_here(world, of)
       return side.role ~= "RW" and not side.is_unknown, side.role or side.error or "it does not answer"

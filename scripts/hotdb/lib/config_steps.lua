@@ -139,6 +139,7 @@ function M.back_up(ctx, target, program, from)
     return { tables = target.db:tables(target.name), fingerprint = target.db:fingerprint(target.name) }
   end)
   local step = ctx:step("back up " .. target.database, {
+    title = ("back up the config database %s"):format(target.database),
     run = function()
       program.machine:make_work_folder()
       -- A plan would end at the bare result, whose type it does not know.
@@ -210,6 +211,8 @@ function M.apply(ctx, target, files, dump, options)
   local is_whole = false
   for i, file in ipairs(files) do
     ctx:step("run " .. file.name, {
+      title = ("run the upgrade SQL %s"):format(file.name),
+      irreversible = options.keep and ("the changes of %s stay in the config database"):format(file.name) or nil,
       run = function() run_file(ctx, target, file, dump) end,
       verify = function() return sql_effects.are_there(file, target.db, target.name) end,
       -- The undo of the first file comes last and restores everything.
@@ -228,6 +231,7 @@ end
 function M.await_others(ctx, target)
   if #target.db.names == 1 then return end
   ctx:step("the config databases are level", {
+    title = "wait until the config databases are in sync",
     done = function() return target.db:has_tables(target.db:fingerprint(target.name)) end,
     run = function() end,
     timeout = site.times.config_db_level,

@@ -162,6 +162,7 @@ end
 local function copy(ctx, program, package, undo)
   local path = site.work_folder .. "/" .. package.name
   ctx:step(("copy the package to %s"):format(program.name), {
+    title = "upload " .. package.name,
     run = function()
       package_file.require_same(package)
       program.machine:make_work_folder()
@@ -228,7 +229,10 @@ end
 
 local function carry(ctx, program, settings, old, undo)
   local kept = kept_entries(program, settings)
+  local copied = { "settings", unpack(kept) }
+  for _, file in ipairs(settings.licence or {}) do copied[#copied + 1] = "the licence " .. file:match("[^/]*$") end
   ctx:step(("carry the settings of the %s on %s over"):format(program.title, program.name), {
+    title = "copy into the new version: " .. table.concat(copied, ", "),
     run = function()
       local texts = results(program, settings, settings.texts())
       for _, about in ipairs(site.settings[program.kind]) do
@@ -286,6 +290,7 @@ function M.replace(ctx, program, settings, options)
   local machine, where = program.machine, ("the %s on %s"):format(program.title, program.name)
   local copied = copy(ctx, program, package, undo)
   ctx:step(("move the old folder of %s aside"):format(where), {
+    title = ("rename %s to %s"):format(program.folder, old:match("[^/]*$")),
     done = function()
       local is_there = machine:exists(old)
       return is_there, is_there and old or "it is in its place"
@@ -294,6 +299,7 @@ function M.replace(ctx, program, settings, options)
     undo = undo(function() shell(program, MOVE_BACK, program.folder, old) end),
   })
   ctx:step(("unpack the new version of %s"):format(where), {
+    title = "unpack the new version into " .. program.folder,
     done = function()
       local is_there = machine:exists(old) and machine:exists(program.folder)
       return is_there, is_there and program.folder or "it is not unpacked"
@@ -305,6 +311,7 @@ function M.replace(ctx, program, settings, options)
   carry(ctx, program, settings, old, undo)
   carry_by_hand(ctx, program, settings, old)
   ctx:step(("set the owner of the new folder of %s"):format(where), {
+    title = ("set the owner of %s to %s"):format(program.folder, site.owner.user),
     run = function() shell(program, SET_OWNER, program.folder, site.owner.user .. ":" .. site.owner.group) end,
     undo = undo(options and options.put_back or function() end),
     repeatable = true,

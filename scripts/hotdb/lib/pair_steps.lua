@@ -57,6 +57,7 @@ end
 function M.reload_config(ctx, world)
   check_in_platform(ctx, world)
   ctx:step("check and reload the configuration of " .. world.primary.name, {
+    title = "check and reload the configuration",
     run = function() world.primary:manager(world.ports[world.primary.name].manager):reload_config() end,
     timeout = site.times.reload,
   })
@@ -73,6 +74,8 @@ local function time_to_serve() return ops.seconds(site.times.switch) + ops.secon
 --- rollback does not start it again. `options.serves`: a rollback polls it after that start, if the node runs.
 function M.stop_keepalived(ctx, pair, node, options)
   ctx:step("stop keepalived on " .. node.name, {
+    title = "stop keepalived",
+    impact = options and options.impact,
     done = function()
       local seen = pair:keepalived(node):status({ details = false })
       return not seen.running and #seen.addresses == 0, seen.running and "it runs" or #seen.addresses > 0
@@ -92,6 +95,7 @@ end
 --- Starts keepalived on the host of a node. `options.keep`: a rollback does not stop it again.
 function M.start_keepalived(ctx, pair, node, options)
   ctx:step("start keepalived on " .. node.name, {
+    title = "start keepalived",
     done = function()
       local running = pair:keepalived(node):status({ details = false }).running
       return running, running and "it runs" or "it is stopped"
@@ -119,6 +123,7 @@ function M.await_well(ctx, pair, primary, ports, known)
   local had = {}
   for _, problem in ipairs(known or {}) do had[problem] = true end
   ctx:step("the pair is well", {
+    title = "wait until the pair is healthy",
     done = function()
       -- In a plan the roles are not swapped yet, and each setting of both nodes would be listed as a problem.
       if pair:has_address(pair:partner(primary)) then
@@ -143,6 +148,7 @@ local HA_STATE, HA_NODE_HOST = { "system", "property[name=haState]" }, { "system
 local function set_server_xml(ctx, node, role, partner_address, settings)
   local path = node:path("conf/server.xml")
   ctx:step(("server.xml of %s has the role %s"):format(node.name, role), {
+    title = ("set the role %s in server.xml"):format(role),
     done = function()
       local text = data.edit_xml(node:text("conf/server.xml"))
       local state, partner = text:get(HA_STATE), text:get(HA_NODE_HOST) or ""
@@ -165,6 +171,7 @@ end
 local function set_keepalived_conf(ctx, pair, node, role)
   local keepalived = pair:keepalived(node)
   ctx:step(("keepalived.conf of %s has the role %s"):format(node.name, role), {
+    title = ("set the role %s in keepalived.conf"):format(role),
     done = function()
       local problems = keepalived_form.problems(keepalived:conf(), role)
       return #problems == 0, #problems == 0 and "it has the form of " .. role or joined(problems)
@@ -197,10 +204,11 @@ end
 ---   user        who runs the partner; default is the owner of its files
 ---   settings    of an upgrade that has replaced their folders, by the nodes' names
 function M.rebuild(ctx, pair, primary, options)
-  local backup, ports, keep = pair:partner(primary), options.ports, { keep = true }
+  local backup, ports, keep = pair:partner(primary), options.ports, { keep = true, impact = "none" }
   local address = ctx:fact("virtual address", function() return pair:address() end)
   local goal = { ports = ports[backup.name], version = options.version, log_sizes = options.log_sizes, keep = true,
     user = options.user, open = program_steps.WAITING.open, closed = program_steps.WAITING.closed,
+    title = "stop the compute node, if it runs", impact = "no failover while this node is stopped",
     advice = ("%s serves, but the pair has no failover. Remove the cause and resume"):format(primary.name) }
   local function serves() return pair:serves(primary, address, ports[primary.name].service) end
   ctx:require("keepalived.conf of both hosts can have its role", function() return can_have_roles(pair, primary) end)
@@ -214,6 +222,7 @@ function M.rebuild(ctx, pair, primary, options)
     set_keepalived_conf(ctx, pair, primary, "master")
     set_keepalived_conf(ctx, pair, backup, "backup")
     ctx:step("reload keepalived on " .. primary.name, {
+      title = "reload keepalived",
       run = function() pair:keepalived(primary):reload(ACCEPT) end,
     })
     program_steps.start(ctx, backup, goal)

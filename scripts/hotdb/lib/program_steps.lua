@@ -135,6 +135,7 @@ function M.start(ctx, one, goal)
   -- Step names: start the compute node on *; start the management platform on *; start the backup program on *;
   --   start the listener on *; start the old version again
   return ctx:step(goal.step or ("start the %s on %s"):format(one.title, one.name), {
+    title = "start the " .. one.title,
     done = function()
       local serves, seen = M.serves(one, goal)
       -- The first look is before the start, also in a resume. A rollback waits until it does not serve.
@@ -158,11 +159,14 @@ end
 
 --- Stops a program and waits until its process and ports are gone. `goal`: how it serves now (see `serves` and
 --- `start`); a rollback brings it back to that, if `goal.may_undo` does not raise. `goal.step`: the step's name;
---- default is "stop the compute node on HOST".
+--- default is "stop the compute node on HOST". `goal.title`, `impact` and `irreversible` are for the plan page.
 function M.stop(ctx, one, goal)
   -- Step names: stop the compute node on *; stop the management platform on *; stop the backup program on *;
   --   stop the listener on *
   return ctx:step(goal.step or ("stop the %s on %s"):format(one.title, one.name), {
+    title = goal.title or "stop the " .. one.title,
+    impact = goal.impact,
+    irreversible = goal.irreversible,
     done = function() return M.is_stopped(one, goal.ports) end,
     run = function() stop(one) end,
     undo = not goal.keep and function()

@@ -117,6 +117,9 @@ function M.switch(ctx, pair, from, goal, ports, way_on)
   local to = pair:partner(from)
   local world = { ports = ports, address = ctx:fact("address", function() return pair:address() end) }
   goal.may_undo = M.only_before_switch(ctx, pair, from)
+  goal.title = "switch over to " .. to.name .. ": stop the compute node"
+  goal.impact = "all connections are lost, and nobody can connect until " .. to.name .. " serves"
+  goal.irreversible = "the switchover to " .. to.name .. "; after it, a rollback is refused"
   ctx:guard(("%s can take over"):format(to.name), function() return M.can_take_over(pair, from, ports) end, function()
     program_steps.stop(ctx, from, goal)
   end)

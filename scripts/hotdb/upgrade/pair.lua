@@ -85,6 +85,7 @@ local function upgrade_backup(ctx, world, upgrade)
     primary.name .. " serves, but the pair has no failover")
   before.may_undo = switch_steps.only_before_switch(ctx, world.pair, primary)
   after.may_undo = before.may_undo
+  before.impact = "no failover while this node is stopped"
   -- The primary may have failed since the checks, and then the backup serves.
   ctx:guard("clients reach " .. primary.name, function()
     return world.pair:serves(primary, world.address, world.ports[primary.name].service)

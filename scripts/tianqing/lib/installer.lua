@@ -50,6 +50,7 @@ end
 function M.put_check_back(ctx, world, version)
   local script = paths.of(version).update
   ctx:step("have the installer check the platform again", {
+    title = "enable the installer's platform check again",
     done = function()
       local text = world.first:text(script)
       return text ~= nil and M.with_check(text) == text, script
@@ -70,6 +71,7 @@ end
 function M.leave_check_out(ctx, world, version)
   local script = paths.of(version).update
   ctx:step("leave the installer's own check of the platform out", {
+    title = "disable the installer's platform check",
     done = function()
       local text = world.first:text(script)
       if not text then return false, script .. " is not there yet" end

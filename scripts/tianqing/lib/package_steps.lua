@@ -100,6 +100,7 @@ local function upload(ctx, world, package, folder)
   local count = math.ceil(package.size / ops.bytes(site.part_size))
   for number = 0, count - 1 do upload_part(ctx, world, package, parts, number, count) end
   ctx:step("put the parts together", {
+    title = "join the uploaded parts of the package",
     done = function() return world.first:exists(target) and not world.first:exists(parts), target end,
     run = function()
       world.first:run({ "sh", "-euc", JOIN, "sh", parts, target, ("%d"):format(ops.bytes(site.part_size) / MIB),

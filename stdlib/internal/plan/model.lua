@@ -80,6 +80,7 @@ end
 ---@field groups table<string, string[]>  the path of a group -> itself and the groups around it
 ---@field disturbed table<string, true>  machines with a change of unknown effect
 ---@field follows_stale_read boolean?
+---@field has_failing_part boolean?  a part fails in the current state, which an earlier change may alter
 local Builder = {}
 Builder.__index = Builder
 
@@ -107,6 +108,7 @@ function Builder:line_of(change, note)
   line.target, line.machine = self.target_of(change)
   if step.title then
     line.label, line.is_partial = step.title, true
+    if text.starts(diff, "content: no diff") then line.below = {} end
   elseif note.label then
     line.label, line.detail = note.label, note.detail
     -- The diff says more than the checksums in the call, which differ if a file has the name of its host.
@@ -152,7 +154,10 @@ function Builder:add_remark(entry)
     table.insert(self.lines, { mark = mark, label = label, path = path, groups = groups, count = 0, call = "",
       below = text.map(text.lines(more or ""), function(line) return " " .. line end) })
   end
-  if entry.kind == "unknown" then
+  if entry.kind == "unknown" and name ~= "" and text.starts(said, "it fails in the current state") then
+    add("?", "not planned: " .. name)
+    self.has_failing_part = true
+  elseif entry.kind == "unknown" then
     add("?", text.join(": ", name, "not planned from here, because " .. said:match("[^\n]*")), said:match("\n(.*)"))
   elseif entry.kind == "manual" then
     add("!", "by hand: " .. name, text.find(self.plan.questions, path, "path").text)
@@ -162,7 +167,7 @@ function Builder:add_remark(entry)
   elseif said:find("^%l+ assumed: ") then
     table.insert(self.assumed, name)
   elseif entry.is_stale and text.starts(said, "does not hold") then
-    add("?", "required by then, and not true now: " .. name)
+    add("?", "the run checks here (not true yet): " .. name)
   elseif entry.kind == "note" and not entry.is_stale then
     add("*", name .. ": " .. said:match("[^\n]*"), said:match("\n(.*)"))
   end

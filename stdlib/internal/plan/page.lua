@@ -9,9 +9,12 @@ local text = native.internal("front/text")
 ---@field prefix string?  indentation and mark
 ---@field detail string?  a second column
 ---@field style string?
----@field sign string?  of a line of a diff, which is never wrapped
+---@field sign string?  of a line of a diff, which is never reflowed
 
 ---@alias plan.Section { title: string?, style: string?, is_target: boolean?, is_prose: boolean?, [integer]: plan.Row }
+
+-- Longer keys of --answers are only in --details. More stops and restarts are not repeated at the end.
+local LONGEST_KEY, MOST_DISRUPTIONS = 50, 5
 
 local STYLES = { ["+"] = "good", ["-"] = "bad", ["!"] = "strong", ["?"] = "warning" }
 
@@ -86,7 +89,8 @@ local function questions(plan)
       end
       local answer = question.by and ("Answered by %s: %s"):format(question.by, question.answer or "")
         or question.answer and "The run asks; this plan assumes: " .. question.answer or "The run asks"
-      section[#section + 1] = { prefix = "    ", text = ("%s  [%s]"):format(answer, question.path), style = "strong" }
+      local key = #question.path <= LONGEST_KEY and "[" .. question.path .. "]"
+      section[#section + 1] = { prefix = "    ", text = text.join("  ", answer, key), style = "strong" }
     end
   end
   return section
@@ -114,6 +118,10 @@ local function rollback_of(lines)
     end
   end
   if undone == 0 then return not is_complete and "A rollback undoes none of them." or nil, {} end
+  -- An irreversible step may also prevent the undos of earlier steps.
+  if text.map(lines, function(line) return line.step and line.step.irreversible end)[1] then
+    return "A rollback cannot undo all of them.", remaining
+  end
   return ("A rollback undoes %s of them."):format(is_complete and "all" or undone), remaining
 end
 
@@ -133,6 +141,8 @@ local function conclusion(model, rollback, failed)
     and "The run repeats some checks after its changes, and their results may differ.", "warning")
   add(model.assumed[1] and "The plan assumes the result of: " .. table.concat(text.unique(model.assumed), "; ") .. ".",
     "warning")
+  add(model.has_failing_part and "What is not planned fails before the earlier changes are made; --details says how.",
+    "warning")
   add(text.find(lines, true, "is_partial") and "--details shows every call with all its arguments.")
   add(failed and "An error ended this plan: what would follow is missing."
     or text.find(model.plan.entries, "unknown", "kind")
@@ -150,13 +160,15 @@ return function(model, options)
   local lines, rollback, remaining = model.lines, nil, {}
   if not (model.plan.is_script or options.is_rollback) then rollback, remaining = rollback_of(lines) end
   local function label(line) return line.label end
+  local disruptions = text.unique(text.map(lines, function(line) return line.disrupts and line.label end))
   local sections = text.append({ head(model.plan) }, changes(lines, options.is_kept))
   text.append(sections, {
     listing("Unchanged, unless an earlier change alters it", model.unchanged, label),
     questions(model.plan),
     listing("Clients may notice", lines, function(line)
       local impact = line.step and line.step.impact
-      return impact ~= "none" and (impact or line.disrupts and line.label)
+      return impact ~= "none" and (impact or line.disrupts
+        and (#disruptions > MOST_DISRUPTIONS and "the stops and restarts above" or line.label))
     end),
     listing("Cannot be undone", lines, irreversible),
     listing("A rollback does not undo", remaining, label),

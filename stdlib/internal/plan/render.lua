@@ -33,6 +33,22 @@ local function pieces(line, width)
   return parts
 end
 
+--- Splits a line of a diff without losing a blank. A backslash in the last column marks that it continues.
+---@param line string
+---@param width integer
+---@return string[]
+local function continued(line, width)
+  if text.width(line) <= width then return { line } end
+  local parts, from, used = {}, 1, 0
+  for at, character in line:gmatch("()(.[\128-\191]*)") do
+    if used + text.width(character) >= width then
+      parts[#parts + 1], from, used = line:sub(from, at - 1) .. "\\", at, 0
+    end
+    used = used + text.width(character)
+  end
+  return text.append(parts, { line:sub(from) })
+end
+
 --- Escapes all texts. Secrets are redacted before any line is broken, which would split them.
 ---@param sections plan.Section[]
 ---@param is_kept boolean?
@@ -51,7 +67,7 @@ end
 
 ---@param section plan.Section
 ---@param width integer
----@param emit fun(line: string, row: plan.Row)
+---@param emit fun(line: string, row: plan.Row, piece: integer)
 local function lay_out(section, width, emit)
   local column = 0
   for _, row in ipairs(section) do
@@ -63,8 +79,8 @@ local function lay_out(section, width, emit)
       line = row.text .. (" "):rep(column - text.width(row.text)) .. "   " .. row.detail
       if #prefix + text.width(line) > width then line = row.text .. ": " .. row.detail end
     end
-    for i, piece in ipairs(row.sign and { line } or pieces(line, width - #prefix)) do
-      emit(piece == "" and prefix:gsub(" +$", "") or (i == 1 and prefix or (" "):rep(#prefix)) .. piece, row)
+    for i, piece in ipairs((row.sign and continued or pieces)(line, width - #prefix)) do
+      emit(piece == "" and prefix:gsub(" +$", "") or (i == 1 and prefix or (" "):rep(#prefix)) .. piece, row, i)
     end
   end
 end
@@ -112,8 +128,9 @@ function render.markdown(sections, width)
     local title = section.title or i == 1 and "Plan" or section.is_prose and "Summary" or "Other"
     blocks[#blocks + 1] = (i == 1 and "# " or "## ") .. inline(title)
     local lines = {}
-    lay_out(section, section.is_prose and math.huge or width, function(line, row)
-      -- A viewer colours a diff by its first column.
+    lay_out(section, section.is_prose and math.huge or width, function(line, row, piece)
+      -- A viewer scrolls a diff, and colours it by its first column.
+      if row.sign and piece > 1 then return end
       lines[#lines + 1] = section.is_prose and "- " .. inline(line) or row.sign and row.sign .. "       " .. row.text
         or line
     end)

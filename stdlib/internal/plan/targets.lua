@@ -14,6 +14,10 @@ local function has_port(host, port)
   return false
 end
 
+---@param address string
+---@return boolean
+local function is_loopback(address) return address == "localhost" or text.starts(address, "127.") end
+
 ---@param hosts table<string, table>  of the inventory, by name
 ---@return fun(change: table): string, string?  the heading, and the machine if the target is on one
 return function(hosts)
@@ -27,8 +31,10 @@ return function(hosts)
     if change.host then return change.host, change.host end
     if not address or place == "" then return place, place == "this machine" and place or nil end
     local port = place:gsub(" via .*", ""):match(":(%d+)$")
+    -- Through ssh, the loopback address is that of the ssh host.
+    if is_loopback(address) then address = place:match(" via [^ ]*@([^ :]+)") or address end
     local candidates = by_address[address] or {}
-    if #candidates > 1 or address == "localhost" or text.starts(address, "127.") then
+    if #candidates > 1 or is_loopback(address) then
       candidates = text.map(candidates, function(host) return port and has_port(host, port) and host end)
     end
     if #candidates ~= 1 then return place, address end

@@ -28,7 +28,8 @@ function cleanup.register(name, fn, options)
     native.record("cleanup", { path = path, group = frame.path, state = "registered" })
   end
   frame.cleanups = frame.cleanups or {}
-  frame.cleanups[#frame.cleanups + 1] = { path = path, name = name, fn = fn, timeout = options.timeout }
+  frame.cleanups[#frame.cleanups + 1] = { path = path, name = name, fn = fn, timeout = options.timeout,
+    title = options.title }
 end
 
 local function after_deadline(id, ok, failure)
@@ -54,6 +55,7 @@ end
 -- A failed clean-up is owed, and the run continues, so the plan continues, too.
 local function plan_one(frame, entry)
   local step = "clean-up: " .. entry.path
+  native.internal("plan/notes").steps[step] = { title = entry.title and "clean-up: " .. entry.title }
   planned.describe_step(step, "clean-up: " .. entry.name, frame, false)
   local _, _, _, ok, failure = planned.watch({ step = { path = step, only_repeatable = true }, unguarded = true },
     function() return after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn)) end)

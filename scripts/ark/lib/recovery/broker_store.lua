@@ -90,8 +90,9 @@ function M.fetch(ctx, from, to, peer)
     for _, on in ipairs { from, to } do
       on.ssh:run({ "rm", "-f", file, file .. ".part" }, { as_user = site.docker.as_user, repeatable = true })
     end
-  end)
+  end, { title = "delete the archive of the message store" })
   ctx:step("copy the store of " .. peer, {
+    title = "archive the message store of " .. peer,
     done = function()
       return from.ssh:exists(file, { as_user = site.docker.as_user }) ~= nil, file
     end,
@@ -102,6 +103,7 @@ function M.fetch(ctx, from, to, peer)
   })
   if from.name == to.name then return file end
   ctx:step(("bring the copy from %s to %s"):format(from.name, to.name), {
+    title = ("copy the archive from %s to %s"):format(from.name, to.name),
     done = function()
       local there = to.ssh:exists(file, { as_user = site.docker.as_user })
       if not there then return false, "it is not there" end
@@ -124,6 +126,8 @@ end
 function M.restore(ctx, to, container, name, source)
   local into = settings.broker_store:match("^(.*)/")
   ctx:step("restore the store in " .. container, {
+    title = "restore the message store in " .. container,
+    impact = "messages that only the lost broker had are missing",
     run = function()
       local command = source.old
         and { "bash", "-c", 'set -o pipefail; docker cp "$0:$1" - | docker cp - "$2:$3"', source.old,
@@ -151,6 +155,7 @@ end
 --- nil: it is in the container, which has to run.
 function M.give_to(ctx, on, container, owner, on_host)
   ctx:step("set the owner of the store in " .. container, {
+    title = "set the owner of the message store in " .. container,
     run = function()
       local command = { "chown", "-R", owner, on_host or settings.broker_store }
       if on_host then

@@ -90,7 +90,7 @@ local function require_others(ctx, world, container)
     return volumes.has_data(world.machine, container) and {} or other_nodes.unwell(world, container)
   end)
   if #bad > 0 then
-    ctx:fail(("%s is not made anew while %s is not well: together they may have the only copy of some data")
+    ctx:fail(("%s is not recreated while %s is unhealthy: together they may have the only copy of some data")
       :format(container.name, table.concat(bad, ", ")))
   end
 end
@@ -127,7 +127,7 @@ local function recover_after_crash(ctx, world, container, about)
   end)
   if type(differs) == "table" then ctx:fail(("%s\n%s"):format(failure.message, differs.problem)) end
   local answer = ctx:choose("make it anew", {
-    text = ("%s on %s does not come back: %s\nMake it anew from its run script? The old one is kept beside it.%s")
+    text = ("%s on %s does not come back: %s\nRecreate it from its run script? The old one is kept beside it.%s")
       :format(container.name, world.machine.name, failure.message, differs == "" and ""
       or " It differs from the script: " .. differs .. "."),
     choices = { "make it anew", "leave it" },

@@ -20,9 +20,9 @@ local function aside(name, id) return ("%s.old-%s"):format(name, id:sub(1, 12)) 
 -- The spec has passwords, so it is read again in each session instead of being recorded.
 local function spec_of(ctx, world, container)
   local script, problem = run_scripts.find(world, container.name, world.machine.name)
-  if not script then ctx:fail(("%s cannot be made anew: %s"):format(container.name, problem)) end
+  if not script then ctx:fail(("%s cannot be recreated: %s"):format(container.name, problem)) end
   if not script.spec then
-    ctx:fail(("%s cannot be made anew: %s: %s"):format(container.name, script.path, script.problem))
+    ctx:fail(("%s cannot be recreated: %s: %s"):format(container.name, script.path, script.problem))
   end
   return script.spec
 end
@@ -59,6 +59,7 @@ function M.volumes(ctx, world, container) return spec_of(ctx, world, container).
 
 local function fetch_image(ctx, world, image)
   ctx:step("the image " .. image, {
+    title = "pull the image " .. image,
     done = function() return world.machine.engine:find_image(image) ~= nil, image end,
     run = function()
       world.machine.ssh:run({ "docker", "pull", image }, { as_user = site.docker.as_user, repeatable = true,
@@ -83,7 +84,7 @@ local function require_address(ctx, world, container, spec)
     return ""
   end)
   if taken ~= "" then
-    ctx:fail(("%s cannot be made anew: its address %s is taken by %s"):format(container.name, spec.ip, taken))
+    ctx:fail(("%s cannot be recreated: its address %s is taken by %s"):format(container.name, spec.ip, taken))
   end
 end
 
@@ -148,6 +149,7 @@ local function create(ctx, world, container, before, grace, has_data)
   -- Docker must not start it before it is finished.
   spec.name, spec.restart = name, "no"
   ctx:step("create " .. container.name, {
+    title = "recreate " .. container.name .. " from its run script",
     done = function()
       local id = find_new(world, container, before)
       return id ~= "", id == "" and "there is none" or id:sub(1, 12)
@@ -164,6 +166,7 @@ end
 local function finish(ctx, world, container)
   local spec = spec_of(ctx, world, container)
   ctx:step("name it " .. container.name, {
+    title = "rename the new container to " .. container.name,
     done = function() return world.machine.engine:find_container(container.name) ~= nil, container.name end,
     run = function() world.machine.engine:container(unfinished(container.name)):rename(container.name) end,
     repeatable = true,

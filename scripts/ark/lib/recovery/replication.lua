@@ -31,6 +31,7 @@ end
 local function start(ctx, server, alone)
   local is_started = false
   ctx:step("replicate in " .. server.name, {
+    title = "start replication in " .. server.name,
     done = function()
       local side = server.look()
       if not side.server_runs then return false, side.error or "its server does not run" end
@@ -54,6 +55,7 @@ local function catch_up(ctx, server, partner)
   local goal
   local _, late = ctx:try("catch up", function()
     ctx:step(server.name .. " has caught up", {
+      title = "wait until " .. server.name .. " is in sync",
       done = function()
         local replication = server.look().replication
         if not replication then return true, "it does not replicate" end
@@ -109,7 +111,7 @@ local function with_settings(ctx, server, body)
     server.set(before.workers.name, before.workers.value)
     server.set(before.mode.name, mode)
     server.start()
-  end)
+  end, { title = "restore the replication settings of " .. server.name })
   return body(before)
 end
 
@@ -121,6 +123,7 @@ local function apply_on_one_thread(ctx, server)
     -- Threads that stopped have left out changes between others. Fewer threads would not know which.
     if before.workers.name ~= MARIADB_WORKERS then
       ctx:step("close the gaps in " .. server.name, {
+        title = "close the gaps of parallel replication in " .. server.name,
         run = function()
           server.stop()
           server.close_gaps()
@@ -135,6 +138,7 @@ local function apply_on_one_thread(ctx, server)
     end
     local is_started = false
     return ctx:step("apply on one thread in " .. server.name, {
+      title = "replicate on one thread in " .. server.name,
       done = function()
         local replication = server.look().replication or {}
         if is_stuck(replication) then return is_started, error_of(replication) end
@@ -164,6 +168,8 @@ local function replace_row(ctx, server, refused, mode)
   return with_settings(ctx, server, function(before)
     local is_started = false
     return ctx:step(("apply the event at %s:%d in %s"):format(refused.log, refused.position, server.name), {
+      title = ("apply %s:%d in %s as IDEMPOTENT"):format(refused.log, refused.position, server.name),
+      irreversible = "the conflicting rows in " .. server.name .. " are overwritten",
       done = function()
         local replication = server.look().replication
         if has_applied(replication, refused.log, refused.position) then return true, "it has applied that" end
@@ -184,10 +190,10 @@ end
 local function repair_duplicate(ctx, server, partner, refused, rows)
   local answer = ctx:choose("the refused row", {
     text = ("%s stopped at a row whose key it has already: %s, key %s, value %s, in the event that ends at %s:%d of "
-      .. "the other side's binary log.\n  %s has: %s\n  %s has: %s\nReplace the first by the second (slave_exec_mode = "
+      .. "its source's binary log.\n  %s has: %s\n  %s has: %s\nReplace the first by the second (slave_exec_mode = "
       .. "%s)? That holds for all rows of the same transaction, and for no other.%s"):format(server.name, refused.table,
       refused.key, refused.entry, refused.log, refused.position, server.name, rows.here, partner.name, rows.there,
-      rows.mode, rows.is_writable and (" %s is the side that clients write to: they may have seen its row, and written "
+      rows.mode, rows.is_writable and (" %s is the primary: clients may have seen its row, and written "
         .. "it last."):format(server.name) or ""),
     choices = { "replace", "leave it" },
     assume = rows.is_writable and "leave it" or "replace",

@@ -61,6 +61,7 @@ end
 function M.await(ctx, world, container, look)
   local looks = 0
   ctx:step(container.name .. " is well", {
+    title = "wait until " .. container.name .. " is healthy",
     done = function()
       local state = (look or M.look)(world, container)
       looks = state.is == "stopped" and looks + 1 or 0

@@ -128,6 +128,7 @@ function M.make(ctx, world, new, current)
   local where, old = paths.of(new), find_old(ctx, world)
   local clear = where.plan_client .. "/template.yaml"
   ctx:step("take the files of the last installation over", {
+    title = "copy the files of the last installation",
     run = function()
       world.first:run({ "sh", "-euc", CARRY, "sh", where.plan_client, paths.last_plan_client(), where.saas, old },
         { repeatable = true })

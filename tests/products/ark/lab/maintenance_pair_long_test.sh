@@ -35,7 +35,7 @@ holds "both sides are on one host" grep -qx 'hitsdb-mysql_dbpaas: both sides are
 watch ark2 events.txt
 procedure run stop ark2 --writable-side outage
 exits 3 "nobody agreed to be without the database"
-holds "it asks" grep -qF "Both sides of hitsdb-mysql_dbpaas are on ark2: there will be no such database until it is back. Stop them?" "$TMPDIR/stderr"
+holds "it asks" grep -qF "Primary and replica of hitsdb-mysql_dbpaas are on ark2: the database is down until the host is back. Stop them?" "$TMPDIR/stderr"
 answer() {
   cat >answers.json <<END
 { "what the host is": "yes", "DRDS/capacity": "one less", "both sides of hitsdb-mysql_dbpaas are on the host": "$1" }
