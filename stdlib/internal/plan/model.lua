@@ -78,6 +78,7 @@ end
 ---@field stale table<string, true>  steps that have read what an earlier change may alter
 ---@field cited table<integer, true>  changes whose numbers appear in other lines
 ---@field groups table<string, string[]>  the path of a group -> itself and the groups around it
+---@field starts table<string, integer>  the path of a group -> `after` of its first change, also of a hidden one
 ---@field disturbed table<string, true>  machines with a change of unknown effect
 ---@field follows_stale_read boolean?
 ---@field has_failing_part boolean?  a part fails in the current state, which an earlier change may alter
@@ -112,7 +113,7 @@ function Builder:line_of(change, note)
   elseif note.label then
     line.label, line.detail = note.label, note.detail
     -- The diff says more than the checksums in the call, which differ if a file has the name of its host.
-    if diff:find("\n@@") then line.call = "" end
+    line.call = diff:find("\n@@") and "" or line.call:gsub('"from=[^"]*"', "")
   else
     local is_named = step.is_ready or mentions(change.text, step.name)
     line.label, line.detail = is_named and change.text or step.name, not is_named and change.text or nil
@@ -126,6 +127,9 @@ end
 ---@param change table
 function Builder:add_change(change)
   local note = self.notes.changes[change.number] or {}
+  for _, group in ipairs((self.plan.steps[change.path] or {}).groups or {}) do
+    self.starts[group] = self.starts[group] or change.after
+  end
   if note.is_transfer then return end
   local line, last = self:line_of(change, note), self.lines[#self.lines]
   local step, machine = line.step or {}, line.machine or line.target or ""
@@ -180,7 +184,7 @@ end
 return function(plan, notes, hosts)
   local self = setmetatable({ plan = plan, notes = notes, target_of = native.internal("plan/targets")(hosts),
     lines = {},
-    unchanged = {}, assumed = {}, stale = {}, cited = {}, groups = {}, disturbed = {} }, Builder)
+    unchanged = {}, assumed = {}, stale = {}, cited = {}, groups = {}, disturbed = {}, starts = {} }, Builder)
   for path, step in pairs(plan.steps) do
     for name, value in pairs(notes.steps[path] or {}) do step[name] = value end
     for depth, group in ipairs(step.groups) do self.groups[group] = text.append({}, step.groups, depth) end

@@ -16,6 +16,9 @@ local text = native.internal("front/text")
 -- Longer keys of --answers are only in --details. More stops and restarts are not repeated at the end.
 local LONGEST_KEY, MOST_DISRUPTIONS = 50, 5
 
+-- A longer parameter gets ranges for its numbered names.
+local LONGEST_LIST = 60
+
 local STYLES = { ["+"] = "good", ["-"] = "bad", ["!"] = "strong", ["?"] = "warning" }
 
 ---@param plan table
@@ -24,7 +27,11 @@ local function head(plan)
   local name, folder = plan.procedure or "", (native.real_path(".") or "") .. "/"
   local words = { text.starts(name, folder) and name:sub(#folder + 1) or name }
   for _, pair in ipairs(plan.parameters) do
-    words[#words + 1] = text.join(" ", not plan.is_script and pair[1], pair[2] ~= "" and native.shell_word(pair[2]))
+    local value = pair[2]
+    if #value > LONGEST_LIST and not value:find("[%s%[]") then
+      value = sharing.names(text.words(value .. ",", "(.-),")):gsub(", ", ",")
+    end
+    words[#words + 1] = text.join(" ", not plan.is_script and pair[1], value ~= "" and native.shell_word(value))
   end
   return { title = plan.summary, { text = table.concat(words, " ") },
     plan.source and { text = "Source: " .. plan.source } }
@@ -50,7 +57,7 @@ end
 ---@param is_kept boolean?
 ---@return plan.Section[]
 local function changes(lines, is_kept)
-  return text.map(sharing.runs(sharing.fold(lines, 1), function(line) return line.target end), function(run)
+  return text.map(sharing.runs(lines, function(line) return line.target end), function(run)
     local section = { title = run.key ~= "" and run.key or nil, is_target = true }
     for _, line in ipairs(run.lines) do add_line(section, line, is_kept) end
     return section
@@ -161,7 +168,7 @@ return function(model, options)
   if not (model.plan.is_script or options.is_rollback) then rollback, remaining = rollback_of(lines) end
   local function label(line) return line.label end
   local disruptions = text.unique(text.map(lines, function(line) return line.disrupts and line.label end))
-  local sections = text.append({ head(model.plan) }, changes(lines, options.is_kept))
+  local sections = text.append({ head(model.plan) }, changes(sharing.fold(lines, 1, model.starts), options.is_kept))
   text.append(sections, {
     listing("Unchanged, unless an earlier change alters it", model.unchanged, label),
     questions(model.plan),

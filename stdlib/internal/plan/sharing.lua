@@ -8,6 +8,7 @@ local sharing = {}
 ---@class plan.Item
 ---@field name string
 ---@field lines plan.Line[]
+---@field after integer?  equal for items that begin together
 ---@field general plan.Line[]?  its lines with the placeholder; nil: they cannot be shared
 ---@field placeholder string?  stands for the name in shared lines
 
@@ -100,7 +101,7 @@ end
 local function pace_of(items)
   local sizes, largest = {}, 0
   for _, item in ipairs(items) do
-    local after = text.map(item.lines, function(line) return line.after end)[1] or item
+    local after = item.after or item
     sizes[after] = (sizes[after] or 0) + 1
     largest = math.max(largest, sizes[after])
   end
@@ -159,11 +160,12 @@ end
 --- Shares the lines of the groups at this depth, and those of a step that works on several targets.
 ---@param lines plan.Line[]
 ---@param depth integer
+---@param starts table<string, integer>  see plan.Builder
 ---@return plan.Line[]
-function sharing.fold(lines, depth)
+function sharing.fold(lines, depth, starts)
   local function by_target(step)
     return share(text.map(sharing.runs(step, function(line) return line.target end), function(run)
-      return { name = run.key or "", lines = run.lines }
+      return { name = run.key or "", lines = run.lines, after = run.lines[1].after }
     end))
   end
   local runs = sharing.runs(lines, function(line) return line.groups[depth] or "\0" .. line.path end)
@@ -171,7 +173,7 @@ function sharing.fold(lines, depth)
     local groups = run.lines[1].groups
     if not groups[depth] then return { name = "", lines = by_target(run.lines) } end
     return { name = groups[depth]:sub(depth > 1 and #groups[depth - 1] + 2 or 1),
-      lines = sharing.fold(run.lines, depth + 1) }
+      lines = sharing.fold(run.lines, depth + 1, starts), after = starts[groups[depth]] }
   end))
 end
 

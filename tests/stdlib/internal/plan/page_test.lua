@@ -26,9 +26,9 @@ end
 test("200 hosts share their lines, and one has a further change", function()
   local plan = draft()
   for i = 1, 200 do
-    local host, after = "web" .. i, math.ceil(i / 2)
+    local host, after = "web" .. i, -math.ceil(i / 2)
     plan.add(host, "create the user shop", { is_ready = true, unless_so = i ~= 5, after = after })
-    plan.add(host, "write /etc/shop", { after = after, diff = "--- a\n+++ b\n@@ -1 +1 @@\n--- old\n+name=" .. host })
+    plan.add(host, "write /etc/shop", { diff = "--- a\n+++ b\n@@ -1 +1 @@\n--- old\n+name=" .. host })
     plan.add(host, "restart shop")
   end
   t.equal(plan.page(), [[
