@@ -135,12 +135,13 @@ function Contents:add_inventory(name, variables)
         native.printable(table.concat(left[1], ",")))
     end
   end
-  return to:match("^site/(.*)") or "../" .. to
+  return to:match("^site/(.*)") or ("../" .. to)
 end
 
 --- A script is never left out: a built-in one of the same name would run instead.
 ---@param file string
 ---@param to string
+---@return nil
 function Contents:add_script(file, to)
   if self.named[file] ~= nil then return self:add(to, { source = file, mode = mode_like(file) }) end
   local source = native.script_file_text(file)

@@ -109,7 +109,8 @@ return function(arguments, options)
   if arguments[3] then
     text.fail("usage.argument", 'bundle takes a folder and its target, got "%s", too', arguments[3])
   end
-  local to = native.absolute_path(arguments[2] or "opshost-" .. site:match("[^/]*$") .. ".tar.gz"):gsub("(.)/$", "%1")
+  local default = "opshost-" .. site:match("[^/]*$") .. ".tar.gz"
+  local to = native.absolute_path(arguments[2] or default):gsub("(.)/$", "%1")
   local function status() return machine.stat(to, { follow = false }) end
   if native.internal("waiting").try(status, { "local.not_found" }) then
     text.fail("usage.argument", "%s exists already; delete it, or name another target", to)

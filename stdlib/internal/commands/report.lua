@@ -7,6 +7,7 @@ local text = native.internal("front/text")
 local BEGINNING = "<!DOCTYPE html>\n<!-- report of opshost -->\n"
 
 ---@param arguments string[]
+---@return nil
 return function(arguments)
   if arguments[3] then text.fail("usage.argument", 'report takes a run and a file, got "%s"', arguments[3]) end
   local run = Run.read(native.find_run(arguments[1]))
@@ -14,7 +15,7 @@ return function(arguments)
     text.fail("usage.run", "the run %s was cut off before it began; there is nothing to report", run.id)
   end
   local page = BEGINNING .. native.internal("history/report/page")(run)
-  local path = arguments[2] or "opshost-" .. run.id .. ".html"
+  local path = arguments[2] or ("opshost-" .. run.id .. ".html")
   -- Each text in the page is redacted. A second pass could remove markup.
   if path == "-" then return native.write_verbatim(page) end
   -- A report may be replaced, because its run may have continued.

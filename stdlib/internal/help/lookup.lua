@@ -27,6 +27,7 @@ end
 ---@param page help.Page
 ---@param catalog help.Catalog
 ---@param name string
+---@return nil
 local function add_named(page, catalog, name)
   if catalog:module(name) then return pages.module(page, catalog:module(name)) end
   if catalog:callable(name) then return pages.callable(page, catalog:callable(name), catalog) end
@@ -47,6 +48,7 @@ end
 ---@param page help.Page
 ---@param catalog help.Catalog
 ---@param code string?  also the first part of codes; nil: all
+---@return nil
 local function add_errors(page, catalog, code)
   if catalog.error[code] then return pages.error(page, catalog.error[code], catalog) end
   local prefix = code and code .. "." or ""

@@ -20,6 +20,8 @@ local text = native.internal("front/text")
 ---@field step table?  name, has_undo, is_cleanup, and its entry in notes.lua
 ---@field destroys boolean?
 ---@field disrupts boolean?
+---@field slot string?  these two are set by sharing.lua
+---@field key string?
 
 local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "drain" }
 
@@ -125,6 +127,7 @@ function Builder:line_of(change, note)
 end
 
 ---@param change table
+---@return nil
 function Builder:add_change(change)
   local note = self.notes.changes[change.number] or {}
   for _, group in ipairs((self.plan.steps[change.path] or {}).groups or {}) do

@@ -16,7 +16,7 @@ local function pieces(line, width)
   if text.width(line) <= width then return { line } end
   local indent = line:match("^ *"):sub(1, 12) .. "  "
   local parts, from = {}, 1
-  while from do
+  while from <= #line do
     local used, at, blank, slash = #parts > 0 and #indent or 0, from, nil, nil
     while at <= #line do
       local character = line:match("^.[\128-\191]*", at)
@@ -28,7 +28,7 @@ local function pieces(line, width)
     end
     local stop = at > #line and at or blank or slash or at
     parts[#parts + 1] = (#parts > 0 and indent or "") .. line:sub(from, stop - 1):gsub(" +$", "")
-    from = line:find("[^ ]", stop)
+    from = line:find("[^ ]", stop) or #line + 1
   end
   return parts
 end
@@ -42,7 +42,7 @@ local function continued(line, width)
   local parts, from, used = {}, 1, 0
   for at, character in line:gmatch("()(.[\128-\191]*)") do
     if used + text.width(character) >= width then
-      parts[#parts + 1], from, used = line:sub(from, at - 1) .. "\\", at, 0
+      parts[#parts + 1], from, used = line:sub(from, at - 1) .. "\\", at --[[@as integer]], 0
     end
     used = used + text.width(character)
   end

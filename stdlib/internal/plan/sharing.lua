@@ -168,7 +168,7 @@ function sharing.fold(lines, depth, starts)
       return { name = run.key or "", lines = run.lines, after = run.lines[1].after }
     end))
   end
-  local runs = sharing.runs(lines, function(line) return line.groups[depth] or "\0" .. line.path end)
+  local runs = sharing.runs(lines, function(line) return line.groups[depth] or ("\0" .. line.path) end)
   return share(text.map(runs, function(run)
     local groups = run.lines[1].groups
     if not groups[depth] then return { name = "", lines = by_target(run.lines) } end

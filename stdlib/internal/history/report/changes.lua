@@ -11,7 +11,7 @@ local DIFF_LINES = { ["+"] = "<ins>%s</ins>", ["-"] = "<del>%s</del>" }
 ---@param diff string
 local function add_diff(page, diff)
   page:add('<pre class="diff">')
-  local in_header = diff:find("^%-%-%-")
+  local in_header = diff:sub(1, 3) == "---"
   for line in page:shortened(diff):gmatch("[^\n]*\n?") do
     in_header = in_header and not line:find("^@@")
     page:add(not in_header and DIFF_LINES[line:sub(1, 1)] or "%s", { lines = line })
