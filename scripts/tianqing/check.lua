@@ -27,7 +27,7 @@ return procedure.define {
   api = 1,
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
-    current = param.string { optional = true, doc = "the version that runs; default is what the site tells" },
+    current = param.string { optional = true, doc = "the running version; default: read from the site" },
     old_folder = param.string {
       optional = true, doc = "where the package of the version that runs is unpacked; default: its usual folder",
     },

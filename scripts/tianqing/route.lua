@@ -116,7 +116,7 @@ return procedure.define {
   api = 1,
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
-    current = param.string { optional = true, doc = "the version that runs; default is what the site tells" },
+    current = param.string { optional = true, doc = "the running version; default: read from the site" },
     first = param.string { optional = true, doc = "the version that was installed first; default: it is asked" },
   },
   uses = { ssh = "observe", k8s = "observe", ["local"] = "observe" },

@@ -180,7 +180,7 @@ return procedure.define {
     password = param.string { doc = "where its password is: env:NAME, file:PATH, command:PROGRAM or input" },
     port = param.integer { default = 22, doc = "the ssh port of all machines" },
     backup = param.string { default = site.data, doc = "the folder for the installer's backup" },
-    current = param.string { optional = true, doc = "the version that runs; default is what the site tells" },
+    current = param.string { optional = true, doc = "the running version; default: read from the site" },
     old_folder = param.string {
       optional = true, doc = "where the package of the version that runs is unpacked; default: its usual folder",
     },

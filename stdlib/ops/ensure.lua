@@ -73,6 +73,25 @@ local PATH = { "path", "string", "the path on the target" }
 local SOURCE = { "source", "string", "a file of this machine" }
 local NAME = { "name", "string", "its name" }
 
+local EXAMPLES = {
+  file = [[on:file("/etc/motd", "Managed by opshost\n", { mode = "0644" })]],
+  copy = [[on:copy("files/backup.sh", "/opt/backup.sh", { mode = "0755" })]],
+  template = [[on:template("shop.conf.j2", "/etc/shop.conf", { vars = { port = 8080 } })]],
+  directory = [[on:directory("/opt/shop", { mode = "0750" })]],
+  link = [[on:link("/opt/shop/current", "/opt/shop/1.1")]],
+  absent = [[on:absent("/opt/shop/0.9", { recursive = true })]],
+  line = [[on:line("/etc/default/shop", "RELEASE=1.1", { match = "^RELEASE=" })]],
+  block = [[on:block("/etc/hosts", "192.0.2.11 web1\n192.0.2.12 web2\n")]],
+  setting = [[on:setting("/etc/my.cnf", "mysqld.max_connections", 500)]],
+  archive = [[on:archive("shop-1.1.tar.gz", "/opt/shop/1.1")]],
+  user = [[on:user("shop", { system = true, shell = "/usr/sbin/nologin" })]],
+  group = [[on:group("dba", { gid = 2000 })]],
+  package = [[on:package({ "nginx", "curl" }, { update = true })]],
+  service = [[on:service("nginx", { state = "running", enabled = true })]],
+  sysctl = [[on:sysctl("vm.swappiness", 10)]],
+  rebooted = [[on:rebooted { if_exists = "/run/reboot-required" }]],
+}
+
 local handle = module.handle("Ensure", "The ready steps for one target")
 
 ---@param kind string
@@ -90,7 +109,7 @@ local function declare_step(kind, doc, params, timeout, ...)
   module.record(record, "Options of Ensure:" .. kind, fields)
   params[#params + 1] = { "options", record .. "?", "options of the step" }
   handle.method { kind, params = params, doc = doc, returns = "any", returns_doc = "a StepResult, with `changed`",
-    effect = "change", repeatable = true, waits = true, touches = "the target",
+    effect = "change", repeatable = true, waits = true, touches = "the target", example = EXAMPLES[kind],
     raises = { "ensure.refused", "ensure.failed", "ensure.changed", "ensure.no_space" },
     run = function(...) return native.internal("ensure/steps/" .. kind)(...) end }
 end

@@ -377,7 +377,7 @@ method { "cleanup",
     .. " repeatable" },
     { "options", "CleanupOptions?", "how long it may take" } },
   waits = true, raises = { "procedure.path_used" },
-  doc = "Register a clean-up for the end of the group, also after a failure; owed until it succeeded",
+  doc = "Register a clean-up for the end of the group, also after a failure; pending until it succeeds",
   run = cleanup.register }
 method { "confirm",
   params = { { "name", "string", "its name" }, { "options", "ConfirmOptions", "the question" } },

@@ -75,7 +75,7 @@ method { "can",
   },
   returns = "Permission",
   raises = raises("k8s.no_kind"),
-  doc = "Ask whether the user of the connection may do something",
+  doc = "Check whether the connection's user has a permission",
   run = function(cluster, verb, name, options)
     local whole, part = name:match("^([^/]+)/(.+)$")
     local kind = kinds.named(cluster, whole or name)
@@ -130,7 +130,7 @@ method { "walk",
   returns = "function",
   returns_doc = "an iterator of the server's documents",
   raises = raises("k8s.no_kind", "k8s.expired"),
-  doc = "Visit any number of objects one after the other, in constant memory",
+  doc = "Iterate over any number of objects, in constant memory",
   run = function(cluster, name, options)
     local kind = kinds.named(cluster, name)
     local iterator, is_begun = objects.walk(cluster, kind, options), false
@@ -212,21 +212,21 @@ method { "pods",
   params = { LIST },
   returns = "PodStatus[]",
   raises = raises(),
-  doc = "List pods, with what is wrong",
+  doc = "List pods, with their problems",
   run = function(cluster, options) return summarize(cluster, "pods", options, pod_status.of, {}) end,
 }
 method { "nodes",
   params = { LIST },
   returns = "NodeStatus[]",
   raises = raises(),
-  doc = "List the machines of the cluster",
+  doc = "List the nodes of the cluster",
   run = function(cluster, options) return summarize(cluster, "nodes", options, node_status.of, {}) end,
 }
 method { "workloads",
   params = { LIST },
   returns = "WorkloadStatus[]",
   raises = raises(),
-  doc = "List Deployments, StatefulSets and DaemonSets, with what is wrong",
+  doc = "List Deployments, StatefulSets and DaemonSets, with their problems",
   run = function(cluster, options)
     local list = {}
     for _, kind in ipairs(WORKLOADS) do summarize(cluster, kind, options, workload_status.of, list) end
@@ -247,7 +247,7 @@ method { "events",
   returns = "function",
   returns_doc = "an iterator of events, oldest first: time, type, reason, about, text, count",
   raises = raises("k8s.no_kind"),
-  doc = "Read the events that the cluster remembers; it keeps them for an hour",
+  doc = "Read recent events; the cluster keeps them for an hour",
   run = events.of,
 }
 
@@ -278,7 +278,7 @@ for _, entry in ipairs {
     waits = true,
     timeout = "60s",
     raises = raises("k8s.not_found"),
-    doc = "Read its state in a few words",
+    doc = "Read a summary of its status",
     run = function(self) return summary(objects.document(self)) end,
   })
 end

@@ -179,7 +179,7 @@ module.method("Node", { "drain_preview",
   returns = "PodFate[]",
   waits = true,
   raises = module.raises("k8s.no_kind"),
-  doc = "Show what `drain` would do to each pod, and what keeps it from beginning",
+  doc = "Show what `drain` would do to each pod, and what blocks it",
   run = function(self, options)
     local list = {}
     for i, one in ipairs(fates(self, options)) do list[i] = one.told end
@@ -310,7 +310,7 @@ module.method("Node", { "drain",
   waits = true,
   raises = module.raises("k8s.not_evictable", "k8s.budget", "wait.timeout", "k8s.no_context", "k8s.other_cluster"),
   doc = "Cordon it and evict its pods, all at once and as their budgets allow, until they are gone. Refuses to begin "
-    .. "where a pod cannot go",
+    .. "if a pod cannot be evicted",
   run = drain,
 })
 

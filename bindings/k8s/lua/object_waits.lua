@@ -35,7 +35,7 @@ module.method("Cluster", { "watch",
     .. "missing, and a deleted object has only its name",
   waits = true,
   raises = module.raises("k8s.no_kind", "k8s.timeout"),
-  doc = "Watch objects: those that are there, then each change, also when the server restarts",
+  doc = "Watch objects: first the existing ones, then each change, also when the server restarts",
   run = function(self, name, options)
     local cluster = handles.state_of(self)
     local reader = watch.open(cluster, kinds.named(cluster, name), options)
@@ -155,7 +155,7 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
     returns_doc = "the condition: type, status, reason, message",
     waits = true,
     raises = module.raises("wait.timeout"),
-    doc = "Wait until it has a condition, told of its newest version",
+    doc = "Wait until it reports a condition for its latest generation",
     run = wait_condition,
   })
   module.method(type_name, { "wait_gone",
@@ -176,7 +176,7 @@ module.method("Pod", { "wait_ready",
   returns = "PodStatus",
   waits = true,
   raises = module.raises("wait.timeout", "k8s.not_running"),
-  doc = "Wait until the pod serves",
+  doc = "Wait until the pod is ready",
   run = function(self, options)
     local object = handles.state_of(self)
     return waits.object(self, options, "to be ready", function(document)
@@ -211,7 +211,7 @@ module.method("Node", { "wait_ready",
   returns = "NodeStatus",
   waits = true,
   raises = module.raises("wait.timeout"),
-  doc = "Wait until the machine is ready, and has told so since the call began, which takes up to 10 s. So a machine "
+  doc = "Wait until the node is ready and has sent a new heartbeat, which takes up to 10 s. So a node "
     .. "that reboots does not count",
   run = function(self, options)
     if waits.is_in_vain() then return native.unknown("the status of " .. handles.name_of(handles.state_of(self))) end

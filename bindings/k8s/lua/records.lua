@@ -69,7 +69,7 @@ for _, entry in ipairs {
   { "connection_lost", "the connection was lost before the answer was complete",
     "retry a read; for a change check err.maybe_applied first" },
   { "permission", "the operating system does not allow the connection", "run opshost as a user that is allowed to" },
-  { "tls_file", "a certificate or key cannot be used", "correct it where the message says" },
+  { "tls_file", "a certificate or key cannot be used", "replace the certificate or key that the message names" },
   { "protocol", "the answer is not that of an API server", "check which program listens there" },
   { "local_port", "the local port is not available", "use another one, or leave out local_port to get a free one" },
   { "too_large", "the answer is too large to be held in memory", "ask for less" },

@@ -61,7 +61,7 @@ node.method { "announce",
   timeout = "30s",
   raises = { "keepalived.not_holder", "keepalived.no_arping" },
   says = "tell the neighbours where the address {address} is",
-  doc = "Tell the neighbours which hardware address the virtual address has now (gratuitous ARP)",
+  doc = "Announce the current MAC address of the virtual address (gratuitous ARP)",
   run = address_change.announce,
 }
 
@@ -116,7 +116,7 @@ node.method { "delete_address",
   timeout = "30s",
   raises = { "keepalived.in_use", "keepalived.not_virtual", "keepalived.conf_missing", "keepalived.syntax" },
   says = "take away the stale address {address}",
-  doc = "Take away a virtual address that a dead keepalived left behind",
+  doc = "Remove a virtual address that a dead keepalived left behind",
   run = function(state, address)
     address = addresses.normal(address)
     local seen = look.at(state, "conf")

@@ -211,7 +211,7 @@ node.method { "reload",
   raises = { "keepalived.conf", "keepalived.not_running", "keepalived.needs_restart", "keepalived.not_applied",
     "keepalived.no_answer", "keepalived.address_lost" },
   says = "have keepalived read its configuration again",
-  doc = "Have the daemon read its configuration again: tested before, and compared with what runs after it. After "
+  doc = "Test the configuration, reload the daemon, and verify that it uses the new settings. After "
     .. "a change of a script without a weight it waits until the script could have failed",
   run = function(state, options) return change.reload(state, options) end,
 }

@@ -273,7 +273,7 @@ cluster.method { "status",
   returns = "ClusterStatus",
   waits = true,
   timeout = "60s",
-  doc = "Look at all hosts at once: who has the addresses, and what is wrong or will go wrong",
+  doc = "Read the status of all hosts: who has the addresses, and current or expected problems",
   run = function(state, options) return (clusters.status(state, options)) end,
 }
 
@@ -322,7 +322,7 @@ cluster.method { "wait_held_by",
   returns = "ClusterStatus",
   waits = true,
   raises = { "wait.timeout" },
-  doc = "Wait until one host alone has the virtual address, and clients get there",
+  doc = "Wait until only this host has the virtual address, and clients reach it",
   run = clusters.wait_held_by,
 }
 
@@ -342,7 +342,7 @@ module.fn { "cluster",
   },
   returns = "Cluster",
   returns_doc = "the hosts; `cluster.NAME` is the Node of one of them",
-  doc = "Take the hosts that share virtual addresses",
+  doc = "Create a handle for the hosts that share virtual addresses",
   example = [[
 local keepalived = require "keepalived"
 local pair = keepalived.cluster({ here = require "local" })

@@ -259,7 +259,7 @@ cluster.method { "edit",
   waits = true,
   raises = { "keepalived.conf", "keepalived.edit", "keepalived.unknown", "keepalived.split_brain",
     "keepalived.not_applied", "keepalived.address_lost" },
-  doc = "Change what all hosts need to have equal, such as the password: the others are stopped while the holder "
+  doc = "Edit a setting that all hosts share, such as the password: the others are stopped while the holder "
     .. "changes. It returns when each address has one holder; if one is lost or split, or an instance goes to FAULT, "
     .. "the old files are restored. An edit that changes nothing stops nothing",
   run = edit_all,

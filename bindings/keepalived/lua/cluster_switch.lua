@@ -222,7 +222,7 @@ cluster.method { "switch",
   waits = true,
   raises = { "keepalived.conf", "keepalived.would_return", "keepalived.never_takes_over", "keepalived.not_ready",
     "keepalived.unknown", "keepalived.split_brain", "keepalived.address_lost", "wait.timeout" },
-  doc = "Give the virtual address to another host: keepalived is stopped on the holder, and started again. It returns "
+  doc = "Move the virtual address to another host: keepalived is stopped on the holder, and started again. It returns "
     .. "when each address has one holder",
   run = switch,
 }

@@ -37,7 +37,7 @@ node.method { "status",
   waits = true,
   timeout = "60s",
   raises = LOOK,
-  doc = "Look at the daemon, its instances, scripts and addresses, and at what is wrong",
+  doc = "Read the status of the daemon: instances, scripts, addresses and problems",
   run = function(state, options) return (status.of(state, options.details)) end,
 }
 
@@ -47,7 +47,7 @@ node.method { "counters",
   waits = true,
   timeout = "60s",
   raises = { "keepalived.not_installed", "keepalived.no_answer", "keepalived.not_running", "keepalived.too_old" },
-  doc = "Read what the instances counted: adverts, and errors by kind",
+  doc = "Read the counters of the instances: adverts, and errors by kind",
   run = function(state)
     local _, more = status.of(state, true)
     if more.counters then return more.counters end
@@ -161,7 +161,7 @@ module.fn { "node",
     { "options", "NodeOptions?", "user, configuration file, service" },
   },
   returns = "Node",
-  doc = "Take keepalived on one host",
+  doc = "Create a handle for keepalived on one host",
   example = [[
 local keepalived = require "keepalived"
 local node = keepalived.node(require "local")

@@ -141,7 +141,7 @@ return procedure.define {
     products = param.strings { optional = true, doc = "only what these products need; default is all" },
     version = param.string { optional = true, doc = "version of Aliware, such as 3.1.0; default is the newest" },
     fix = param.boolean { default = false, doc = "correct what opshost can; asks before it stops a protection" },
-    ask = param.boolean { default = false, doc = "ask a person what no machine can tell" },
+    ask = param.boolean { default = false, doc = "ask a person about what cannot be checked automatically" },
     ntp = param.string { optional = true, doc = "the NTP server" },
     subnet = param.string { optional = true, doc = "subnet of the containers, such as 10.0.1.0/24" },
     gateway = param.string { optional = true, doc = "gateway of the containers" },

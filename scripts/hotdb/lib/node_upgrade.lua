@@ -25,7 +25,7 @@ function M.params()
   return {
     package = param.string { doc = "the vendor's package of the new version, on this machine" },
     old_package = param.string {
-      optional = true, doc = "the untouched package of the old version; default: looked for beside the new one",
+      optional = true, doc = "the untouched package of the old version; default: found beside the new one",
     },
     licence = param.strings {
       default = {}, doc = "files of the vendor's licence for the new version's folder keys",

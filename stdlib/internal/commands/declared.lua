@@ -85,7 +85,7 @@ return {
     },
   },
   {
-    name = "bundle", after = "scripts", summary = "pack a site's scripts and opshost for a machine that has nothing",
+    name = "bundle", after = "scripts", summary = "pack a site's scripts and opshost for another machine",
     arguments = "FOLDER [FILE]", required_arguments = 1,
     options = {
       { name = "--inventory", value = "FILE", repeated = true, doc = "take this inventory, without its secrets" },

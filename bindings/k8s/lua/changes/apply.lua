@@ -182,8 +182,8 @@ module.method("Cluster", { "apply",
   timeout = "60s",
   raises = module.raises("k8s.no_kind", "k8s.invalid", "k8s.conflict", "k8s.no_context", "k8s.no_namespace",
     "k8s.other_cluster"),
-  doc = "Make objects as a manifest says (server-side apply): fields that it left out since the last time go, those of "
-    .. "other owners stay. Sends only what the server says is different",
+  doc = "Apply a manifest (server-side apply). Fields dropped from it since the last apply are removed; those of "
+    .. "other owners stay. Sends only objects that differ",
   run = function(self, manifest, options)
     local cluster = handles.state_of(self)
     local results, coming = each(cluster, manifest, options, function(item)
@@ -203,7 +203,7 @@ module.method("Cluster", { "diff",
   waits = true,
   timeout = "60s",
   raises = module.raises("k8s.no_kind", "k8s.invalid", "k8s.conflict", "k8s.no_namespace"),
-  doc = "Show what `apply` would do, by a dry run of the server",
+  doc = "Show what `apply` would do, with a server-side dry run",
   run = function(self, manifest, options)
     return (each(handles.state_of(self), manifest, options, function(item)
       local function look()

@@ -157,15 +157,15 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
     params = { { "change", "function", "called as change(document), returns the new document" } },
     returns = "EditResult",
     effect = "change",
-    doc = "Edit its document with a function; written only if nobody changed the object meanwhile, else read again and "
-      .. "edited anew. A null of a custom resource looks like an absent field, and stays unless that is assigned",
+    doc = "Edit its document with a function; after a conflicting update, the object is read and "
+      .. "edited again. A null of a custom resource looks like an absent field, and stays unless that is assigned",
     run = edit,
   }
   method { "delete",
     params = { { "options", "DeleteOptions?", "what happens to its dependents" } },
     effect = "destroy",
     repeatable = true,
-    doc = "Delete it, and never another object that has its name by then; wait_gone waits for the end",
+    doc = "Delete it, but never a newer object with the same name; wait_gone waits until it is gone",
     run = object_changes.delete,
   }
 end

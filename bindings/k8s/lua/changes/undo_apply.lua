@@ -152,8 +152,8 @@ module.method("Cluster", { "undo_apply",
   waits = true,
   timeout = "60s",
   raises = module.raises("k8s.conflict", "k8s.invalid", "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
-  doc = "For the `undo` of a step: give objects the state before its `apply`, and delete those that it has created, "
-    .. "but no namespaces, definitions of kinds, or volumes. Refuses if somebody has changed the same fields since",
+  doc = "For the `undo` of a step: restore objects to the state before its `apply`, and delete those that it created, "
+    .. "but no namespaces, CRDs or volumes. Refuses if somebody has changed the same fields since",
   run = function(self, manifest, options)
     local cluster, items = handles.state_of(self), {}
     for _, document in ipairs(manifests.read(manifest)) do

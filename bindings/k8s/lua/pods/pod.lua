@@ -72,7 +72,7 @@ module.method("Pod", { "evict",
   waits = true,
   timeout = "60s",
   raises = module.raises("k8s.budget", "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
-  doc = "End the pod if its disruption budget allows that now; its owner makes a new one",
+  doc = "Evict the pod if its disruption budget allows it; its controller creates a new one",
   run = function(self, options)
     local object = handles.state_of(self)
     change.admit(object)

@@ -143,7 +143,7 @@ module.method("Workload", { "wait_rolled_out",
   returns = "WorkloadStatus",
   waits = true,
   raises = module.raises("wait.timeout", "k8s.rollout_failed", "k8s.paused", "k8s.not_found"),
-  doc = "Wait until the newest template serves in all pods. Ends early when that is known to fail. Without the right "
+  doc = "Wait until all pods are updated and ready. Ends early if the rollout has failed. Without the right "
     .. "to list and watch its pods and revisions, only the workload's own counts are checked, with a warning",
   run = function(self, options)
     local object, lasts = handles.state_of(self), new_patience(options.patience)

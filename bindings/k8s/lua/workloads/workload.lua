@@ -48,7 +48,7 @@ method { "pods",
   params = {},
   returns = "PodStatus[]",
   raises = module.raises("k8s.not_found"),
-  doc = "List its pods, also those that are ending",
+  doc = "List its pods, including terminating ones",
   run = function(self)
     local list = {}
     for i, document in ipairs(its_pods(self)) do list[i] = pod_status.of(document) end
@@ -158,7 +158,7 @@ for _, entry in ipairs { { "pause", true }, { "unpause", false } } do
     params = {},
     effect = "change",
     says = name .. " the {kind} {self}",
-    doc = is_paused and "Let changes of the template wait; for Deployments" or "Go on with changes that wait",
+    doc = is_paused and "Pause the rollout of a Deployment" or "Continue a paused rollout",
     run = function(self)
       local object = handles.state_of(self)
       if object.kind.name ~= "deployments" then
@@ -217,7 +217,7 @@ method { "revisions",
   params = {},
   returns = "Revision[]",
   raises = module.raises("k8s.not_found"),
-  doc = "List the templates that it had, oldest first",
+  doc = "List its revisions, oldest first",
   run = function(self)
     local document, list = objects.document(self), {}
     local known = revisions.of(handles.state_of(self).cluster, document)
@@ -287,7 +287,7 @@ method { "roll_back",
   raises = module.raises("k8s.not_found", "k8s.paused", "k8s.budget", "k8s.no_context", "k8s.no_namespace",
     "k8s.other_cluster", "wait.timeout"),
   says = "roll the {kind} {self} back[ to revision {revision}]",
-  doc = "Give it the template of an earlier revision. Pods that keep a StatefulSet from going on are replaced",
+  doc = "Roll back to an earlier revision. Pods that block a StatefulSet's rollout are replaced",
   run = function(self, options)
     local object, document, may_fit = handles.state_of(self), unpaused(self, "rolled back")
     change.admit(object)

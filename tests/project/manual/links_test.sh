@@ -1,0 +1,4 @@
+#!/usr/bin/env bash
+# Relative links and their anchors exist, the index reaches every page, and command lines name real commands and flags.
+set -euo pipefail
+exec python3 "$OPSHOST_SOURCE/tests/project/manual/links.py"
