@@ -49,7 +49,7 @@ tracked() {
   exits 137 "a second run is killed"
   long resume last
   prints $'once\nonce'
-  echo "local t = require 'ops.test'
+  printf '%s\n' "local t = require 'ops.test'
     t.crash_test('tracked', function(site)
       require 'model'(site, '$1')
       site:run 'append.lua'
