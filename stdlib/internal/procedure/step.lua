@@ -412,14 +412,20 @@ function steps.without_hooks(name, options)
   return try.uncaught_in_replay(begin, step, record)
 end
 
+-- A resumed run may have had a hook that site.lua no longer has.
+local function may_have_hooks(name, options)
+  return run.site.steps or run.resuming and run.mode == "run"
+    and native.group_ended(frames.path("site: instead of " .. (options.key or name)))
+end
+
 function steps.step(name, options)
-  if not run.site.steps then return steps.without_hooks(name, options) end
+  if not may_have_hooks(name, options) then return steps.without_hooks(name, options) end
   return steps.hooked(name, options, function(own) return steps.without_hooks(name, own) end)
 end
 
 --- Calls original(options), with the site's hooks for that step around it.
 function steps.hooked(name, options, original)
-  if not run.site.steps then return original(options) end
+  if not may_have_hooks(name, options) then return original(options) end
   return native.internal("procedure/step_hooks").around(name, options, original)
 end
 

@@ -35,7 +35,8 @@ function step_hooks.entries_for(procedure)
   end
   local path, entries = path_of(procedure), {}
   for _, name in ipairs(names.sorted(run.site.steps)) do
-    if path_of(name) == path or path:sub(-#name - 1) == "/" .. name then
+    local ending = "/" .. name:gsub("^%./", "")
+    if path_of(name) == path or path:sub(-#ending) == ending then
       entries[#entries + 1], matched[name] = name, matched[name] or {}
     end
   end
@@ -132,6 +133,35 @@ local function group_name(step, kind, index)
     index > 1 and (" (%d)"):format(index) or "")
 end
 
+--- Records which hooks the step has, and drops those that were added after it or its replacement did the work.
+---@param step procedure.HookedStep
+local function drop_late_hooks(step)
+  local record = native.step_state(step.path) or {}
+  local is_late = run.mode ~= "run" or record.settled or record.changed or native.answer(step.path)
+    or native.group_ended(frames.path(group_name(step, "replace", 1)))
+  for _, kind in ipairs { "before", "replace", "after" } do
+    local fact = ("%s/site hook %s"):format(step.path, kind)
+    if step.hooks[kind][1] and not native.recorded("fact", fact) then
+      if is_late then step.hooks[kind] = {} else native.record_value("fact", { path = fact }, true) end
+      if is_late and run.mode == "run" then
+        native.warn(("the step %q ran before %s had `%s` for it, so that hook is skipped")
+          :format(step.path, file.path, kind))
+      end
+    end
+  end
+end
+
+--- Refuses a step whose work was done by a `replace` that site.lua no longer has.
+---@param key string
+local function refuse_if_replaced(key)
+  if not run.resuming or run.mode ~= "run" then return end
+  local path = frames.path(key)
+  if not native.group_ended(frames.path("site: instead of " .. key)) then return end
+  if native.step_state(path) or native.answer(path) then return end
+  frames.fail("procedure.refused", ("the step %q was replaced in this run, but site.lua no longer replaces it, so its"
+    .. " work would be done twice; restore the `replace` function, then resume"):format(path))
+end
+
 --- True if the run is past a hook, so that a resume does not ask its questions again.
 ---@param step procedure.HookedStep
 ---@param kind string
@@ -219,10 +249,13 @@ end
 function step_hooks.around(name, options, original)
   local key = options.key or name
   local hooks = not native.step_path() and not native.is_read_only() and hooks_for(name, key)
+  local try = native.internal("procedure/try")
+  if not (hooks and hooks.replace[1]) then try.uncaught_in_replay(refuse_if_replaced, key) end
   if not hooks then return original(options) end
   local step = { name = key, path = frames.path(key), options = options, hooks = hooks, frame = native.frame() }
   local decide = run.mode == "plan" and has_planned_work or has_work
-  if not native.internal("procedure/try").uncaught_in_replay(decide, step) then return original(step.options) end
+  if not try.uncaught_in_replay(decide, step) then return original(step.options) end
+  if run.mode ~= "plan" then drop_late_hooks(step) end
   for index in ipairs(hooks.before) do call(step, "before", index) end
   local result = replaced(step, 1, original)
   for index in ipairs(hooks.after) do call(step, "after", index, result) end

@@ -47,6 +47,29 @@ HH:MM:SS warning: $PWD/site.lua: "nothing" matched no step of p.lua in this run
 END
 
 fresh
+touch fail.c
+site 'steps = { ["./p.lua"] = { b = { replace = function(ctx) return mark(ctx, "y") end } } }'
+run run p.lua
+site ''
+run resume last --edited
+exits 5 "a step does not run after its replacement"
+said "site.lua no longer replaces it"
+traced "+a +y"
+
+fresh
+touch fail.c
+after='after = function(ctx) mark(ctx, "z") end'
+hooks "b = { $after }"
+run run p.lua
+rm fail.c
+hooks "b = { $after, before = function(ctx) mark(ctx, 'x') end, replace = function(ctx) return mark(ctx, 'y') end }"
+run resume last --edited
+exits 0 "nor a replacement after its step"
+said "so that hook is skipped"
+run resume last --rollback
+traced "+a +b +z +c -c -z -b -a"
+
+fresh
 hooks 'b = { replace = function(_, _, original) original() original() end }'
 run run p.lua
 exits 1 "the original runs once"
