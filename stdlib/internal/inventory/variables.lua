@@ -57,6 +57,20 @@ local function source_of(inventory)
   end }
 end
 
+--- True for a connection detail that seems to hold a password or a key. `key` is also a common name for an API key.
+---@param name string
+---@param value any
+---@return boolean
+local function has_credential(name, value)
+  for _, text in ipairs(type(value) == "table" and value or { value }) do
+    if type(text) == "string" and (text:find("sshpass") or text:find("proxy%-?auth") or text:find("PRIVATE KEY")
+      or name == "key" and not text:find("^[/~.]")) then
+      return true
+    end
+  end
+  return false
+end
+
 --- Call it before the inventory returns this host. A template that cannot be rendered stays text.
 ---@param inventory table
 ---@param host any its name
@@ -69,6 +83,15 @@ function variables.fill(inventory, host)
     local has_template, has_mark = inspect(written.vars[name])
     if has_template or has_mark then
       local value, problem = evaluate(source, host, name, IS_PUBLIC[name] and "reveal" or "detect")
+      if IS_PUBLIC[name] and has_credential(name, value) then
+        -- With a vault value in it, a template stays text, so a connection that needs it is refused.
+        value = evaluate(source, host, name, "detect")
+        if value == nil and has_mark then
+          error(native.new_error("inventory.value", ("%s of %q is from a vault and seems to hold a secret, but journals"
+            .. " show connection details; %s"):format(name, host, name:find("key")
+            and "give the absolute path of an SSH key, or rename the variable" or "use a jump host with `via`")), 0)
+        end
+      end
       if not IS_PUBLIC[name] and (problem == "secret" or value and native.is_secret_field(name, value)) then
         filled.secret[name], value = true, { __ansible_vault = "" }
       end

@@ -40,6 +40,19 @@ exits 0 "a resume decrypts again"
 same "the file" "s3cret-of-file s3cret-inline db?p=s3cret-of-file /own/logs" "$(cat conf)"
 same "secrets in the journal" "" "$(grep -r s3cret state)"
 
+cat >proxy.ini <<'END'
+[web:vars]
+ansible_ssh_common_args=-o ProxyCommand="sshpass -p {{ vault_db }} ssh -W %h:%p gate"
+END
+run run p.lua "${given[@]}" --inventory proxy.ini
+exits 0 "a vault value in a proxy command"
+same "secrets in the journal" "" "$(grep -r s3cret state)"
+mkdir inventory/host_vars
+sed -n '/^inline:/,$ { s/^inline/key/; p }' inventory/group_vars/all/vars.yml >inventory/host_vars/web1.yml
+run run p.lua "${given[@]}"
+said 'key of "web1" is from a vault and seems to hold a secret'
+rm -r inventory/host_vars
+
 mkdir north
 mv inventory p.lua marks.lua north
 ANSIBLE_VAULT_PASSWORD_FILE=program run bundle --program "$OPSHOST" --inventory north/inventory/ north bundle
