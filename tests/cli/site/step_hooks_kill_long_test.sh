@@ -7,11 +7,14 @@ source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"
 steps 'mark(ctx, "a") ctx:try("t", function() mark(ctx, "b") end, {}) mark(ctx, "c")'
 site 'steps = { p = { b = { before = function(ctx) mark(ctx, "x") end, after = function(ctx) mark(ctx, "z") end,
   replace = function(ctx, _, original) mark(ctx, "y") original() end } } }'
+# A command of the killed process may still be about to write its line.
+no_command_runs() { ! pgrep -f '^sh -c echo .* >>trace [+]' >/dev/null; }
 for ((point = 1; ; point++)); do
   for how in resume rollback; do
     fresh
     { OPSHOST_KILL_AT=$point run run p.lua; } 2>/dev/null
     ((status != 0)) || break 2
+    wait_until no_command_runs
     [[ -e trace ]] || continue
     if [[ $how == resume ]]; then
       run resume last --in-doubt retry
