@@ -27,15 +27,16 @@ begin_old() {
 }
 resume_new() { long resume --scripts "$OPSHOST_SOURCE/scripts" --edited --yes last "$@"; }
 
-# resumes STATE [FIRST STRIDE]: a run that was cut in each step ends in this state.
+# resumes STATE [FIRST STRIDE]: a run that was cut in each step ends in this state. The site stays upgraded.
 resumes() {
-  local number
+  local number needs_reset=
   for number in ${CUT_STEPS:-$(seq "${2:-1}" "${3:-1}" 99)}; do
+    [[ -z $needs_reset ]] || reset
+    needs_reset=1
     begin_old "$number" || break
     resume_new
     exits 0 "resumed"
     same "the site" "$1" "$(state)"
-    reset
   done
 }
 
