@@ -18,6 +18,7 @@ local text = native.internal("front/text")
 ---@field is_uncertain boolean?
 ---@field is_partial boolean?  --details has more arguments
 ---@field step table?  name, has_undo, is_cleanup, and its entry in notes.lua
+---@field unplanned table?  the step whose plan ends at this line
 ---@field destroys boolean?
 ---@field disrupts boolean?
 ---@field slot string?  these two are set by sharing.lua
@@ -158,7 +159,11 @@ function Builder:add_remark(entry)
   local path, said = entry.path or "", entry.text or ""
   local groups, name = self:locate(path)
   local function add(mark, label, more)
+    -- These lines are not below the name of a host.
+    local group = (entry.kind == "unknown" or entry.kind == "manual") and name ~= path and groups[#groups]
     table.insert(self.lines, { mark = mark, label = label, path = path, groups = groups, count = 0, call = "",
+      detail = group and "(in " .. group .. ")" or nil,
+      unplanned = entry.kind == "unknown" and self.plan.steps[path] or nil,
       below = text.map(text.lines(more or ""), function(line) return " " .. line end) })
   end
   if entry.kind == "unknown" and name ~= "" and text.starts(said, "it fails in the current state") then

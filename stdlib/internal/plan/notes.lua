@@ -14,6 +14,8 @@ local notes = {
   steps = {},
   ---@type table<integer, plan.ChangeNote>
   changes = {},
+  ---@type table<string, integer>  by the path of an item of ctx:each: how many items run at the same time
+  limits = {},
 }
 
 --- Describes the change that was planned last.

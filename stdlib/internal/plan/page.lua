@@ -106,29 +106,34 @@ end
 ---@param line plan.Line
 ---@return string|false|nil
 local function irreversible(line)
-  local step = line.step or {}
+  local step = line.step or line.unplanned or {}
   return step.irreversible or line.destroys
     and (not step.title and line.detail and line.label .. ": " .. line.detail or line.label)
+    .. (step.has_undo and " (unless the undo of its step restores it)" or "")
 end
 
 --- Clean-ups restore things themselves.
 ---@param lines plan.Line[]
+---@param is_partial boolean  the run may make further changes
 ---@return string? sentence
 ---@return plan.Line[] remaining  changes without an undo, if others have one
-local function rollback_of(lines)
-  local undone, remaining, is_complete = 0, {}, true
+local function rollback_of(lines, is_partial)
+  local undone, remaining, is_complete, may_restore = 0, {}, true, false
   for _, line in ipairs(lines) do
     if line.mark == "!" or line.step and not line.step.is_cleanup then
       local has_undo = line.step and line.step.has_undo and not irreversible(line)
+      may_restore = may_restore or line.destroys and line.step.has_undo and not line.step.irreversible or false
       if has_undo then undone = undone + line.count else is_complete = false end
       if not has_undo and not irreversible(line) then remaining[#remaining + 1] = line end
     end
   end
-  if undone == 0 then return not is_complete and "A rollback undoes none of them." or nil, {} end
+  if undone == 0 and not may_restore then return not is_complete and "A rollback undoes none of them." or nil, {} end
   -- An irreversible step may also prevent the undos of earlier steps.
-  if text.map(lines, function(line) return line.step and line.step.irreversible end)[1] then
+  if text.map(lines, function(line) return (line.step or line.unplanned or {}).irreversible end)[1] then
     return "A rollback cannot undo all of them.", remaining
   end
+  if may_restore then return "A rollback may not undo all of them.", remaining end
+  if is_complete and is_partial then return "A rollback undoes these, but may not undo further changes.", remaining end
   return ("A rollback undoes %s of them."):format(is_complete and "all" or undone), remaining
 end
 
@@ -154,7 +159,8 @@ local function conclusion(model, rollback, failed)
   add(failed and "An error ended this plan: what would follow is missing."
     or text.find(model.plan.entries, "unknown", "kind")
     and "This plan is incomplete: the run may make further changes.", "bad")
-  add(count == 0 and "No changes." or text.join(" ", text.counted(count, "change")
+  local none = text.find(model.plan.entries, "unknown", "kind") and "No changes in the planned part." or "No changes."
+  add(count == 0 and none or text.join(" ", text.counted(count, "change")
     .. (targets > 1 and " on " .. text.counted(targets, is_everywhere and "target" or "host") or "") .. ".", rollback),
     "strong")
   return section
@@ -165,7 +171,9 @@ end
 ---@return plan.Section[]
 return function(model, options)
   local lines, rollback, remaining = model.lines, nil, {}
-  if not (model.plan.is_script or options.is_rollback) then rollback, remaining = rollback_of(lines) end
+  if not (model.plan.is_script or options.is_rollback) then
+    rollback, remaining = rollback_of(lines, text.find(model.plan.entries, "unknown", "kind") ~= nil)
+  end
   local function label(line) return line.label end
   local disruptions = text.unique(text.map(lines, function(line) return line.disrupts and line.label end))
   local sections = text.append({ head(model.plan) }, changes(sharing.fold(lines, 1, model.starts), options.is_kept))
@@ -173,7 +181,7 @@ return function(model, options)
     listing("Unchanged, unless an earlier change alters it", model.unchanged, label),
     questions(model.plan),
     listing("Clients may notice", lines, function(line)
-      local impact = line.step and line.step.impact
+      local impact = (line.step or line.unplanned or {}).impact
       return impact ~= "none" and (impact or line.disrupts
         and (#disruptions > MOST_DISRUPTIONS and "the stops and restarts above" or line.label))
     end),

@@ -9,6 +9,7 @@ local sharing = {}
 ---@field name string
 ---@field lines plan.Line[]
 ---@field after integer?  equal for items that begin together
+---@field limit integer?  at most this many items run at the same time
 ---@field general plan.Line[]?  its lines with the placeholder; nil: they cannot be shared
 ---@field placeholder string?  stands for the name in shared lines
 
@@ -34,17 +35,18 @@ local function generalize(item)
   local is_host = text.find(item.lines, item.name, "machine") or text.find(item.lines, item.name, "target")
   local placeholder, is_ambiguous, seen = is_host and "{host}" or "{name}", item.name == "", {}
   local pattern = "()" .. item.name:gsub("%p", "%%%0") .. "()"
-  local function general(value)
+  local function general(value, is_hidden)
     if not value then return nil end
     is_ambiguous = is_ambiguous or value:find(placeholder, 1, true) ~= nil
-    return (value:gsub(pattern, function(from, to)
+    -- A secret that contains the name would not be found afterwards.
+    return ((is_hidden and value or native.redact(value)):gsub(pattern, function(from, to)
       return not (from > 1 and value:find("^%w", from - 1) or value:find("^%w", to)) and placeholder
     end))
   end
   local lines = text.map(item.lines, function(line)
     local copy = setmetatable({ label = general(line.label), detail = general(line.detail),
-      target = general(line.target),
-      call = general(line.call), below = text.map(line.below, general) }, { __index = line })
+      target = general(line.target), call = general(line.call, true),
+      below = text.map(line.below, function(below) return general(below) end) }, { __index = line })
     seen[copy.label] = (seen[copy.label] or 0) + 1
     copy.slot = seen[copy.label] .. " " .. copy.label
     copy.key = table.concat({ copy.mark, copy.detail or "", copy.target or "", copy.call,
@@ -97,21 +99,23 @@ end
 
 --- How many of the items begin together.
 ---@param items plan.Item[]
+---@param sizes table<integer, integer>  `after` -> the size of that batch, with its items in other blocks
 ---@return string
-local function pace_of(items)
-  local sizes, largest = {}, 0
+local function pace_of(items, sizes)
+  local largest, is_one_batch = 1, true
   for _, item in ipairs(items) do
-    local after = item.after or item
-    sizes[after] = (sizes[after] or 0) + 1
-    largest = math.max(largest, sizes[after])
+    largest = math.max(largest, math.min(sizes[item.after] or 1, item.limit or math.huge))
+    is_one_batch = is_one_batch and item.after == items[1].after
   end
-  return largest == #items and " (in parallel)" or (" (%s at a time)"):format(largest == 1 and "one" or largest)
+  return is_one_batch and largest >= #items and " (in parallel)"
+    or (" (%s at a time)"):format(largest == 1 and "one" or largest)
 end
 
 ---@param block table
 ---@param lines plan.Line[]
-local function add_block(block, lines)
-  local placeholder, pace = block.items[1].placeholder, pace_of(block.items)
+---@param sizes table<integer, integer>
+local function add_block(block, lines, sizes)
+  local placeholder, pace = block.items[1].placeholder, pace_of(block.items, sizes)
   -- A few lines are easier to read than a placeholder.
   if #block.items == 1 or placeholder == "{name}" and (#block.items - 1) * #block < 6 then
     for _, item in ipairs(block.items) do text.append(lines, item.lines) end
@@ -145,15 +149,16 @@ end
 ---@return plan.Line[]
 local function share(items)
   if #items == 1 then return items[1].lines end
-  local blocks, lines = {}, {}
+  local blocks, lines, sizes = {}, {}, {}
   for _, item in ipairs(items) do
+    if item.after then sizes[item.after] = (sizes[item.after] or 0) + 1 end
     if item.name ~= "" then generalize(item) end
     if #blocks == 0 or not can_join(blocks[#blocks], item) then
       blocks[#blocks + 1] = { items = {}, slots = {}, names = {} }
     end
     join(blocks[#blocks], item)
   end
-  for _, block in ipairs(blocks) do add_block(block, lines) end
+  for _, block in ipairs(blocks) do add_block(block, lines, sizes) end
   return lines
 end
 
@@ -173,7 +178,8 @@ function sharing.fold(lines, depth, starts)
     local groups = run.lines[1].groups
     if not groups[depth] then return { name = "", lines = by_target(run.lines) } end
     return { name = groups[depth]:sub(depth > 1 and #groups[depth - 1] + 2 or 1),
-      lines = sharing.fold(run.lines, depth + 1, starts), after = starts[groups[depth]] }
+      lines = sharing.fold(run.lines, depth + 1, starts), after = starts[groups[depth]],
+      limit = native.internal("plan/notes").limits[groups[depth]] }
   end))
 end
 

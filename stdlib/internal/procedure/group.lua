@@ -105,6 +105,13 @@ end
 
 function group.each(list, options, fn)
   keep_hosts(list)
+  if run.mode == "plan" and #list > options.parallel then
+    local work = fn
+    fn = function(...)
+      native.internal("plan/notes").limits[frames.current().path] = options.parallel
+      return work(...)
+    end
+  end
   local frame = frames.current()
   if frame.settled and options.on_error ~= "collect" then fn = ending_alone(frame.settled, fn) end
   announce(frame, list)

@@ -238,4 +238,57 @@ END
 run plan --save kept.json kept.lua
 holds "a saved page counts the lines of files" grep -qF '(3 changed lines)' kept.json
 same "lines of files and passwords in it" 0 "$(grep -c hunter2 kept.json)"
+
+# Plans a procedure whose body is on stdin.
+page_of() {
+  cat >body.lua <<END
+local machine, items = require "local", { "h1", "h2", "h3", "h4", "h5", "h6", "h7", "h8" }
+return require("ops.procedure").define { summary = "s", api = 1, uses = { ["local"] = "destroy" }, run = function(ctx)
+$(cat)
+end }
+END
+  run plan --page body.lua
+  exits 10 "$1"
+}
+has_line() { holds "the line: $1" grep -qxF -- "$1" "$TMPDIR/stdout"; }
+
+page_of "a step that cannot be planned" <<'END'
+local value = ctx:step("x", { run = function() return machine.run({ "true" }).stdout end, undo = function() end }).value
+ctx:group("h2", function()
+  ctx:step("y", { impact = "an outage", irreversible = "data is lost",
+    run = function() if value == "a" then machine.delete("db.cnf") end end })
+end)
+END
+has_line '  ? y: not planned from here, because stdout of change 1 is not known before the run   (in h2)'
+has_line '  an outage'
+has_line '  data is lost'
+has_line '1 change. A rollback cannot undo all of them.'
+sed -i 's/irreversible = "data is lost",//' body.lua
+run plan --page body.lua
+has_line '1 change. A rollback undoes these, but may not undo further changes.'
+
+page_of "a deletion with an undo, and a task for one host" <<'END'
+ctx:group("h2", function()
+  ctx:manual("replace the disk", { text = "Pull it.", answer = "ok" })
+  ctx:step("x", { run = function() machine.delete("db.cnf") end, undo = function() end })
+end)
+END
+has_line '  ! by hand: replace the disk   (in h2)'
+has_line '  x: delete db.cnf (unless the undo of its step restores it)'
+has_line '1 change. A rollback may not undo all of them.'
+
+page_of "a fan-out with a limit" <<'END'
+ctx:each(items, { parallel = 2 }, function(name)
+  require("ops.ensure").on(ctx, machine):file(name .. ".conf", "a\n")
+end)
+END
+has_line 'this machine, for each {name} of h[1:8] (2 at a time)'
+
+page_of "secrets that contain the name of their item" <<'END'
+for _, name in ipairs(items) do require("ops").secret.command { "printf", name .. "-hunter2" } end
+ctx:each(items, {}, function(name)
+  ctx:step("x", { title = "use " .. name .. "-hunter2", run = function() machine.run { "true" } end })
+end)
+END
+has_line '  > use ***'
 finish

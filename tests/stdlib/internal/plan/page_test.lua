@@ -71,6 +71,14 @@ test("changes that differ only in hidden arguments are not shared", function()
   t.equal(plan.page():match("^.-\n\n"), "a\n  ~ write f\nb\n  ~ write f\n\n")
 end)
 
+test("a batch also counts its hosts with other changes", function()
+  local plan = draft()
+  for i, text in ipairs { "run x", "run y", "run y", "run z" } do
+    plan.add("h" .. i, text, { after = math.ceil(i / 2) })
+  end
+  t.equal(plan.page():match("h2[^\n]*"), "h2, h3 (2 at a time)")
+end)
+
 test("databases get the inventory's name only if it is unambiguous", function()
   local target_of = internal("plan/targets") {
     db1 = { name = "db1", address = "127.0.0.1", vars = { mysql_port = 3301 } },
