@@ -90,7 +90,8 @@ end
 
 calls.chmod = function(host, path, mode)
   local node, resolved = existing(host, path)
-  node.mode = checked_mode(mode)
+  checked_mode(mode)
+  node.mode = mode
   host.tree:set(resolved, node)
 end
 

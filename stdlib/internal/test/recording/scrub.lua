@@ -116,8 +116,8 @@ end
 
 --- The place of the value that follows a name.
 ---@param text string
----@param from integer the name's first byte
----@param position integer after the name
+---@param from any the position of the name
+---@param position any the one after it
 ---@return any first
 ---@return any stop
 local function value_after(text, from, position)
