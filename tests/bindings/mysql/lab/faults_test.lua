@@ -135,6 +135,19 @@ test("no further connection: max_connections", function()
   ops.retry({ times = 20, wait = "100ms" }, function() return db:one("SELECT 1 AS a") end)
 end)
 
+-- Runs fn while the server takes no further connection. Our own sessions exceed the limit, so the server stays full
+-- when the connections of earlier tests close. 10 is MariaDB's lowest limit. So far above it, the server refuses before
+-- the handshake, which has no SQLSTATE.
+local function while_full(fn)
+  local db = connect()
+  local function hold(more)
+    if more > 0 then return db:session(function() hold(more - 1) end) end
+    admin:set_global("max_connections", 10)
+    fn()
+  end
+  hold(12)
+end
+
 test("a statement that cannot be ended, for no further connection is to be had, is told to run on", function()
   local before = admin:variables("max_connections").max_connections
   local db = connect()
@@ -143,12 +156,10 @@ test("a statement that cannot be ended, for no further connection is to be had, 
       .. "id <> CONNECTION_ID()")
   end
   t.equal(db:one("SELECT 1 AS a").a, 1)
-  -- Below the two connections of this test, so the server stays full when other connections close.
-  admin:set_global("max_connections", 1)
-  local ok, failure = pcall(function()
+  local ok, failure = pcall(while_full, function()
     t.raises("mysql.timeout", "no answer within 500ms; last seen: the connection was closed, but the statement "
       .. "may still run on the server: KILL QUERY could not be sent: the server refused the connection: Too many "
-      .. "connections [1040 08004]", function()
+      .. "connections [1040 HY000]", function()
         db:query("SELECT BENCHMARK(100000000000, SHA2('run on', 256))", nil, { timeout = "500ms" })
       end)
     t.equal(runs(), 1)
