@@ -11,10 +11,13 @@ function(opshost_binding name)
   target_link_libraries(binding_${name} PUBLIC opshost_host)
   opshost_precompile(binding_${name})
   opshost_unite(binding_${name})
+  # Declarations are a fifth of our code, and most of it runs once.
+  list(FILTER sources INCLUDE REGEX "/module\\.cpp$")
   if(OPSHOST_STATIC)
-    # Declarations are a fifth of our code, and most of it runs once. The precompiled header is for -O2.
-    list(FILTER sources INCLUDE REGEX "/module\\.cpp$")
+    # The precompiled header is not valid with -Os.
     set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS -Os SKIP_PRECOMPILE_HEADERS ON)
+  else()
+    set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
   endif()
   if(EXISTS "${CMAKE_SOURCE_DIR}/bindings/${name}/dependencies.cmake")
     include("${CMAKE_SOURCE_DIR}/bindings/${name}/dependencies.cmake")

@@ -5,6 +5,13 @@
 
 namespace opshost {
 
+Error::Error(std::string code, std::string message) : code_(std::move(code)), message_(std::move(message)) {}
+Error::Error(const Error&) = default;
+Error::Error(Error&&) noexcept = default;
+Error& Error::operator=(const Error&) = default;
+Error& Error::operator=(Error&&) noexcept = default;
+Error::~Error() = default;
+
 namespace {
 
 // strerror_r: glibc returns the text, which may be outside of the buffer; musl and POSIX return a status and fill the

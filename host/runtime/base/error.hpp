@@ -14,7 +14,13 @@ namespace opshost {
 ///   throw Error("docker.not_found", "no container web-1; nearest: web-01").on("unix:///run/docker.sock");
 class Error : public std::exception {
  public:
-  Error(std::string code, std::string message) : code_(std::move(code)), message_(std::move(message)) {}
+  Error(std::string code, std::string message);
+  // Not inline: each `throw` would compile them again.
+  Error(const Error& other);
+  Error(Error&& other) noexcept;
+  Error& operator=(const Error& other);
+  Error& operator=(Error&& other) noexcept;
+  ~Error() override;
 
   /// The target of the operation: a host, an engine, a path.
   Error&& on(std::string target) && {

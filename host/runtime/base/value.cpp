@@ -130,6 +130,12 @@ class Describer {
 
 }  // namespace
 
+Value::Value(const Value&) = default;
+Value::Value(Value&&) noexcept = default;
+Value& Value::operator=(const Value&) = default;
+Value& Value::operator=(Value&&) noexcept = default;
+Value::~Value() = default;
+
 const Value* Value::field(std::string_view name) const {
   const auto* map = get_if<ValueMap>();
   if (map == nullptr) return nullptr;

@@ -41,6 +41,12 @@ class Value {
   Value(ValueList value) : data_(std::move(value)) {}
   Value(ValueMap value) : data_(std::move(value)) {}
   Value(Opaque value) : data_(std::move(value)) {}
+  // Not inline: nearly every file would compile the visitors of the variant again.
+  Value(const Value& other);
+  Value(Value&& other) noexcept;
+  Value& operator=(const Value& other);
+  Value& operator=(Value&& other) noexcept;
+  ~Value();
 
   [[nodiscard]] const Data& data() const { return data_; }
   [[nodiscard]] bool is_null() const { return std::holds_alternative<std::monostate>(data_); }

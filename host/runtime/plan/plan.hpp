@@ -153,7 +153,7 @@ class Plan {
   };
   [[nodiscard]] const std::vector<Line>& lines() const { return lines_; }
 
-  /// The plan with all calls, one line for each change. The last line is the conclusion. host/cli/plan/page.hpp has the
+  /// The plan with all calls, one line for each change. The last line is the conclusion. stdlib/internal/plan has the
   /// page for people.
   [[nodiscard]] std::string text() const;
   /// "2 changes; the plan is exact".
