@@ -16,6 +16,19 @@ namespace {
 
 bool is_encrypted(std::string_view text) { return text.starts_with("$ANSIBLE_VAULT;"); }
 
+/// A parser's message may quote the text, which in a vault is secret. Only the position is kept.
+Error without_vault_text(const Error& error, const std::string& file) {
+  const auto number = [&error](const char* name) {
+    const auto* field = error.detail().field(name);
+    return field == nullptr ? std::string() : ":" + describe(*field);
+  };
+  if (error.detail().field("line") == nullptr || error.code() == "data.limit") return error;
+  return Error(error.code(), file + number("line") + number("column") +
+                                 ": the decrypted text is not valid here, and is not shown; open it with "
+                                 "`ansible-vault edit`, and quote values that have spaces or start with * or !")
+      .with(error.detail());
+}
+
 std::string readable(std::string text, const std::string& file) {
   check_lines(text, file);
   if (const auto problem = decode_text(text)) {
@@ -55,7 +68,12 @@ Inventory::Inventory(std::vector<InventoryText> texts, const std::string& name)
     model_.begin_text(readable(std::move(text), file), file, is_vault);
     note_content(model_.text(), is_vault);
     const Format known = format == Format::automatic ? format_of(model_.text(), file) : format;
-    known == Format::yaml ? read_yaml(model_, file) : read_ini(model_);
+    try {
+      known == Format::yaml ? read_yaml(model_, file) : read_ini(model_);
+    } catch (const Error& error) {
+      if (is_vault) throw without_vault_text(error, file);
+      throw;
+    }
   }
   model_.finish();
 }
@@ -73,7 +91,10 @@ void Inventory::add_files(const std::vector<VariableFile>& files) {
     } else {
       note_content(text, file.is_vault);
       const auto before = variables.variables.size();
+      const auto problems = variables.problems.size();
       read_variables(model_.sources(), variables, std::move(text), file.path);
+      if (file.is_vault && variables.problems.size() > problems)
+        variables.problems.back() = without_vault_text(variables.problems.back(), file.path);
       for (auto& added : std::span(variables.variables).subspan(before)) {
         if (file.is_vault) added.value = decrypted_value(std::move(added.value));
       }

@@ -53,6 +53,33 @@ run run p.lua "${given[@]}"
 said 'key of "web1" is from a vault and seems to hold a secret'
 rm -r inventory/host_vars
 
+hex() { od -An -v -tx1 | tr -d ' \n'; }
+# encrypted TEXT: a vault, as ansible-vault writes it.
+encrypted() {
+  local keys padding=$((16 - ${#1} % 16))
+  keys=$(python3 -c 'import hashlib; print(hashlib.pbkdf2_hmac("sha256", b"example password", b"salt", 10000, 80).hex())')
+  { printf %s "$1" && head -c "$padding" /dev/zero | tr '\0' "\\$(printf %o "$padding")"; } |
+    openssl enc -aes-256-ctr -K "${keys:0:64}" -iv "${keys:128}" >cipher
+  echo "\$ANSIBLE_VAULT;1.1;AES256"
+  printf '%s\n%s\n%s' "$(printf salt | hex)" \
+    "$(openssl dgst -sha256 -binary -mac HMAC -macopt "hexkey:${keys:64:64}" cipher | hex)" "$(hex <cipher)" | hex
+}
+while read -r file text; do
+  mkdir -p broken/group_vars
+  echo web1 >broken/hosts
+  encrypted "$text" >"broken/$file"
+  run eval --json --inventory broken --vault-password-file password 'require("ops.inventory").hosts()'
+  said "$file:1:"
+  said "the decrypted text is not valid here, and is not shown; open it with \`ansible-vault edit\`"
+  same "secrets in the error" "" "$(grep s3cret "$TMPDIR/stdout" "$TMPDIR/stderr")"
+  rm -r broken
+done <<'END'
+group_vars/all.yml db: *s3cret
+group_vars/all.yml db: !s3cret
+more.yml all: {vars: {db: *s3cret}}
+more.ini web2 db=my s3cret
+END
+
 mkdir north
 mv inventory p.lua marks.lua north
 ANSIBLE_VAULT_PASSWORD_FILE=program run bundle --program "$OPSHOST" --inventory north/inventory/ north bundle
