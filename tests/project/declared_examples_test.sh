@@ -4,6 +4,8 @@ set -euo pipefail
 
 "$OPSHOST" types --reference reference >/dev/null
 
+rm reference/ops*.md  # manual/ops_examples_test.sh runs these
+
 # The Lua blocks that are programs (they require something), one file each: reference/NAME.N.lua
 for page in reference/*.md; do
   awk -v base="${page%.md}" '

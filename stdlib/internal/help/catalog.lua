@@ -78,7 +78,9 @@ end
 ---@return help.Catalog
 function Catalog.load()
   for _, name in ipairs(native.own_modules()) do native.globals.require(name) end
-  return Catalog.new(text.map(native.loaded_modules(), native.declarations))
+  local catalog = Catalog.new(text.map(native.loaded_modules(), native.declarations))
+  native.internal("help/examples")(catalog)
+  return catalog
 end
 
 ---@param name string
