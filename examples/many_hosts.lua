@@ -3,7 +3,7 @@ local ops = require "ops"
 local ssh = require "ssh"
 
 if #ops.args == 0 then
-  print("name the hosts behind the script, as ssh knows them")
+  print("usage: opshost run many_hosts.lua HOST...")
   return
 end
 ops.print(ssh.hosts(ops.args):read { "uname", "-sr" })

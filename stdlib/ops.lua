@@ -167,7 +167,7 @@ module.fn { "retry",
   returns = "any",
   returns_doc = "the results of the function",
   waits = true,
-  doc = "Retry after errors that may pass; never after a change that may have been made, unless it is repeatable",
+  doc = "Retry after transient errors; never after a change that may have been made, unless it is repeatable",
   run = waiting.retry,
 }
 
@@ -197,7 +197,7 @@ module.fn { "with",
   returns = "any",
   returns_doc = "the results of the function",
   waits = true,
-  doc = "Use a handle and close it in any case",
+  doc = "Use a handle, then close it, also after an error",
   run = waiting.with,
 }
 

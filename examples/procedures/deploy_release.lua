@@ -6,7 +6,7 @@ local param = procedure.param
 
 return procedure.define {
   summary = "Deploy a release of the shop", api = 1,
-  params = { hosts = param.hosts { doc = "the web servers" }, release = param.string { doc = "its version" } },
+  params = { hosts = param.hosts { doc = "the web servers" }, release = param.string { doc = "the version" } },
   uses = { ssh = "change", http = "observe" },
   run = function(ctx, p)
     ctx:rolling(p.hosts, { serial = 2 }, function(name)

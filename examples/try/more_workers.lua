@@ -1,5 +1,5 @@
--- Gives a web service more workers: changes its configuration, then has the service read it. `make try` plans this
--- procedure, kills it in its middle and resumes it.
+-- Gives a web service more workers: changes its configuration, then reloads the service. `make try` plans this
+-- procedure, kills it halfway and resumes it.
 local ensure, http, machine, procedure = require "ops.ensure", require "http", require "local", require "ops.procedure"
 
 return procedure.define {
@@ -12,7 +12,7 @@ return procedure.define {
 
     ensure.on(ctx, machine):line("service.conf", "workers = " .. p.workers,
       { match = "^workers =", name = "change the configuration" })
-    -- `done` asks the service itself. After an interruption this tells whether the reload still has to be sent.
+    -- `done` queries the service. After an interruption this shows whether the reload still has to be sent.
     ctx:step("reload the service", {
       done = function()
         local answer = http.get(service).body:match "[^\n]+"

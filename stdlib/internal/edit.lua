@@ -115,7 +115,7 @@ end
 --- `own_options`: fields that only this module's EditOptions has.
 function edit.declaration(module, more, own_options)
   local options = {
-    { "backup", "string", "ending of a backup copy beside the file, with the same permissions: \".bak\"" },
+    { "backup", "string", "suffix of a backup copy beside the file, with the same permissions: \".bak\"" },
     { "sensitive", "boolean", "true: plan, log, journal and result do not show the diff", default = false },
     { "repeatable", "boolean", "true: calling the function twice gives the same text, so a resume may repeat the edit",
       default = false },

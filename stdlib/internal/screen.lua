@@ -168,7 +168,7 @@ local function end_of(answer, view)
   if signal then parts[1] = "ended by " .. native.value_text(signal) end
   if code and code ~= 0 then parts[#parts + 1] = "exit code " .. native.value_text(code) end
   local is_failure = #parts > 0
-  if rawget(answer, "output_open") == true then parts[#parts + 1] = "a program that it started goes on" end
+  if rawget(answer, "output_open") == true then parts[#parts + 1] = "a child process is still running" end
   -- Times differ from host to host, so they would tell the items of a fan-out apart.
   if type(duration) == "number" and duration >= 1 and not view.is_part then
     parts[#parts + 1] = "took " .. native.field_text(answer, "duration")

@@ -30,7 +30,7 @@ module.record("ProbeResult", "The result of a probe", {
   { "exit_code", "integer", "its exit code", required = true },
   { "seen", "string", "its output", required = true },
 })
-module.record("ManyOptions", "How to start or stop many", {
+module.record("ManyOptions", "How to start or stop several containers", {
   { "parallel", "integer", "number of containers at the same time; 1 keeps their order", default = 1 },
   { "grace", "duration", "for a stop: time until SIGKILL; default: each container's own setting" },
   { "timeout", "duration", "time limit for all containers together", default = "10m" },
@@ -97,7 +97,9 @@ module.fn { "find",
   doc = "Find the container that matches; raises an error with a list if none or several do",
   run = function(source, which)
     local wanted = described(which)
-    if wanted == "" then raise("usage.argument", "ops.container.find: say which: name, pattern, ip or label") end
+    if wanted == "" then
+      raise("usage.argument", "ops.container.find: give at least one of name, pattern, ip or label")
+    end
     local all = waiting.deadline(which.timeout, function() return source:containers() end)
     local found = {}
     for _, summary in ipairs(all) do

@@ -149,7 +149,7 @@ declare_step("archive",
 declare_step("user", "Ensure an account. An undo removes a new one, but never its home directory", { NAME }, "60s", {
   { "uid", "integer", "its number" },
   { "group", "string", "its primary group; default for a new user: a group with its name" },
-  { "groups", "string[]", "supplementary groups; it stays in its others" },
+  { "groups", "string[]", "supplementary groups; other memberships are kept" },
   { "home", "string", "its home directory; an existing one is not moved" },
   { "shell", "string", "its login shell" },
   { "comment", "string", "its full name" },

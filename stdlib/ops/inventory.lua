@@ -9,7 +9,7 @@ local module = declare.module("ops.inventory", "Hosts and groups of a site, from
 
 module.error("inventory.not_chosen", "a script needs the hosts of an inventory, but none was given",
   "run it with --inventory FILE")
-module.error("inventory.not_trusted", "everybody may write to the inventory, so anybody could redirect connections",
+module.error("inventory.not_trusted", "the inventory is world-writable, so anybody could redirect connections",
   "chmod o-w the file")
 module.error("inventory.script", "an inventory script failed, timed out or printed no JSON",
   "run the script by hand and repair it")
@@ -17,7 +17,7 @@ module.error("inventory.vault", "a file or value of ansible-vault cannot be decr
   "try the password file with `ansible-vault view`")
 
 module.record("LoadOptions", "How to read an inventory file", {
-  { "format", '"auto"|"yaml"|"ini"', "\"auto\": by the file's ending, then by its first line", default = "auto" },
+  { "format", '"auto"|"yaml"|"ini"', "\"auto\": by the file's extension, then by its first line", default = "auto" },
 })
 
 local LOAD_RAISES = {

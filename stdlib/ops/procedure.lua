@@ -39,12 +39,12 @@ return procedure.define {
 -- Errors ------------------------------------------------------------------------------------------------------------
 
 for _, entry in ipairs {
-  { "procedure.definition", "a procedure is declared wrongly", "correct the field the message names" },
+  { "procedure.definition", "the definition of a procedure is invalid", "correct the field the message names" },
   { "procedure.outside", "a method of ctx was called outside of a running procedure",
     "call it from the procedure's `run`" },
   { "procedure.name", "a name that would differ in a resume", "build names only from values that stay the same" },
   { "procedure.path_used", "two names have the same path", "give one of them another name or key" },
-  { "procedure.step_in_step", "a step or group inside of a step", "put one after the other" },
+  { "procedure.step_in_step", "a step or group is nested in a step", "put one after the other" },
   { "procedure.step_in_look", "a step, clean-up or question inside a read-only function",
     "put it before or after the fact, guard or step" },
   { "procedure.not_boolean", "a function that must return a boolean returned something else",
@@ -52,9 +52,10 @@ for _, entry in ipairs {
   { "procedure.not_data", "a value that cannot be kept for a resume",
     "keep plain data, such as names and numbers; no handles or functions" },
   { "procedure.secret", "a value to be kept for a resume contains a secret",
-    "keep only what decides (a digest, a version, the place of a backup); ask a person with ops.secret.input" },
+    "keep only what later steps need (a digest, a version, the path of a backup); ask a person with ops.secret.input" },
   { "procedure.no_value", "a script read the value of a step that has none", "return it from `run`, or use a fact" },
-  { "procedure.value_too_long", "a value too long to be kept for a resume", "keep only the part that decides" },
+  { "procedure.value_too_long", "a value too long to be kept for a resume",
+    "keep only the part that later steps need" },
   { "procedure.goal", "a step's goal was not reached in time",
     "repair the cause, then resume: a step whose goal is not reached runs again, or you are asked" },
   { "procedure.require", "a precondition does not hold", "make it true, then resume or run again" },
@@ -69,12 +70,12 @@ for _, entry in ipairs {
   { "procedure.tolerated", "some hosts failed, not more than max_fail allows", "repair them, then resume" },
   { "procedure.unvisited", "a resumed run did not reach a step that is already done",
     "read values that decide which steps follow with ctx:fact; correct the script, then resume" },
-  { "procedure.unfinished", "the target has an unfinished run, or one that owes a clean-up",
+  { "procedure.unfinished", "the target has an unfinished run, or one that has a pending clean-up",
     "resume that run, run its clean-ups with `opshost cleanup`, or `opshost abandon` it" },
-  { "procedure.target_busy", "another run works on the target", "wait until it has ended" },
+  { "procedure.target_busy", "another run is using the target", "wait until it has ended" },
   { "procedure.unreachable", "the name of a host in the parameters cannot be resolved",
     "correct the name, then run it again" },
-  { "procedure.run_busy", "another process works on the run", "wait until it has ended" },
+  { "procedure.run_busy", "another process is using the run", "wait until it has ended" },
   { "procedure.nothing_to_do", "the run has nothing to resume", "`opshost show RUN` shows its state" },
   { "procedure.never_began", "a command from the interrupted run never started",
     "no action needed: it counts as not sent" },
@@ -85,30 +86,31 @@ for _, entry in ipairs {
   { "journal.not_writable", "the journal's folder cannot be used", "free disk space, or set another folder with"
     .. " OPSHOST_STATE" },
   { "journal.not_readable", "a run's journal cannot be read", "use the account that began the run, or root" },
-  { "journal.full", "the journal's disk is full; nothing was sent", "make room there, then resume" },
+  { "journal.full", "the journal's disk is full; nothing was sent", "free disk space there, then resume" },
   { "journal.broken", "the journal could not be written; no further change is sent", "repair the disk, then resume" },
   { "journal.no_copy", "the copy of the journal cannot be made; the run was not begun",
-    "check that `ssh MACHINE opshost version` works without a question" },
+    "check that `ssh MACHINE opshost version` works without a prompt" },
   { "journal.copy_lost", "the copy of the journal does not get its records; no further change is sent",
     "resume the run when that machine answers, or without the copy: --journal-copy none" },
-  { "journal.copy_taken", "the run has gone on from the copy of its journal; no further change is sent from here",
-    "go on with the run on that machine, and abandon it on this one" },
+  { "journal.copy_taken", "the run was continued from the copy of its journal; no further change is sent from here",
+    "continue the run on that machine, and abandon it on this one" },
   { "journal.damaged", "a journal was altered or damaged", "restore it, or abandon the run" },
   { "journal.newer", "a newer opshost wrote the journal", "resume the run with that version of opshost, or a newer"
     .. " one" },
   { "fleet.refused", "the user may not run a fleet in that namespace", "use another context or namespace, or ask for"
     .. " these rights" },
-  { "fleet.supplies", "a file or variable cannot be given to the pods of a fleet", "correct what the message names" },
+  { "fleet.supplies", "a file or variable cannot be given to the pods of a fleet",
+    "check the file or variable in the message, then run it again" },
   { "fleet.image", "the pods of a fleet cannot run this version of opshost",
     "resume with another --image or --pod-template; `opshost help fleets` says what it needs" },
   { "fleet.no_pod", "the cluster does not start a pod for a shard", "repair the cause in the message, then resume" },
   { "fleet.pod", "opshost cannot work in a pod of a fleet", "correct the pod's settings, then resume with"
     .. " --pod-template" },
-  { "fleet.lost", "a shard lost its pod or its connection again and again",
+  { "fleet.lost", "a shard lost its pod or its connection repeatedly",
     "check the nodes and the memory limit of the pods, then resume" },
   { "fleet.in_doubt", "a shard may still run in a pod that does not answer",
     "make sure that its node is off, delete the pod by force, then resume" },
-  { "fleet.protocol", "a pod of a fleet sent something else than opshost does",
+  { "fleet.protocol", "a pod of a fleet sent an invalid message",
     "check that the program in the image is opshost itself and prints nothing before it" },
   { "usage.parameter", "a procedure's parameter is missing or wrong", "`opshost describe PROCEDURE` lists the"
     .. " parameters" },
@@ -163,10 +165,11 @@ module.record("Procedure", "A procedure", {
   { "source", "string", "the manual and chapter that describe it" },
   { "api", "integer", "version of this interface: 1", required = true },
   { "params", "any", "name -> parameter: the flags on the command line" },
-  { "uses", "any", 'module -> "observe", "change" or "destroy": the most it may do; enforced', required = true },
+  { "uses", "any", 'module -> "observe", "change" or "destroy": the strongest effect that is allowed; enforced',
+    required = true },
   { "on_failure", '"stop"|"ask"|"rollback"',
     "after a failure: stop (it can be resumed), ask, or roll back", default = "stop" },
-  { "shardable", "boolean", "true: it treats each host by itself, so it may run as a fleet: `opshost help fleets`",
+  { "shardable", "boolean", "true: it handles each host independently, so it may run as a fleet: `opshost help fleets`",
     default = false },
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },
 })
@@ -278,7 +281,7 @@ module.record("EachOptions", "How a fan-out runs", {
     "stop: the first error ends the fan-out and is raised; collect: continue, see .failed", default = "stop" },
 })
 module.record("RollingOptions", "How to process hosts in batches", {
-  { "serial", "any", "hosts in a batch: a number, or a share such as \"25%\"", default = 1 },
+  { "serial", "any", "hosts in a batch: a number, or a percentage such as \"25%\"", default = 1 },
   { "max_fail", "integer", "number of hosts that may fail before the rest is stopped", default = 0 },
 })
 module.record("ConfirmOptions", "A yes-or-no question", { { "text", "string", "the question", required = true } })
@@ -406,7 +409,7 @@ method { "last",
   doc = "The state of the latest run that sent a change",
   run = function(name, options)
     local shardable = native.internal("procedure/run").shardable
-    if shardable then shardable.refuse_method("last", "a pod knows no earlier runs") end
+    if shardable then shardable.refuse_method("last", "a pod has no run history") end
     return native.last_run(name, options.target)
   end }
 method { "log",

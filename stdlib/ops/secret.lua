@@ -71,7 +71,7 @@ print(password)]],
     end
     if result.stdout_dropped > 0 then
       error(native.new_error("secret.too_large", shown(command) .. ": it printed more than " .. LONGEST
-        .. ", which no secret is", { target = shown(command) }), 0)
+        .. ", the limit for a secret", { target = shown(command) }), 0)
     end
     return native.new_secret(result.stdout, "command " .. shown(command))
   end,
@@ -80,7 +80,7 @@ print(password)]],
 module.fn { "hide",
   params = { { "text", "string", "a text with secrets that the script has read or made" } },
   returns = "secret",
-  doc = "Hide a text as a whole; its words are still shown elsewhere",
+  doc = "Make a whole text secret; its parts are not masked where they appear elsewhere",
   run = function(text) return native.hidden_text(text, "a hidden text") end,
 }
 

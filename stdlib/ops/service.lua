@@ -17,7 +17,7 @@ module.error("service.no_manager", "the machine has neither systemctl nor servic
 
 module.record("ServiceStatus", "The state of a service", {
   { "state", '"running"|"stopped"|"failed"|"changing"|"unknown"',
-    "its current state; unknown: its script does not report it, see `seen` (often only root may ask)",
+    "its current state; unknown: its script does not report it, see `seen` (the query often needs root)",
     required = true },
   { "manager", '"systemd"|"service"', "the service manager", required = true },
   { "seen", "string", "the answer of the manager: \"active (running)\"", required = true },
@@ -149,8 +149,8 @@ end
 verb("start", "Start a service if it is not running", "start the service {name}")
 verb("stop", "Stop a service if it is running", "stop the service {name}")
 verb("restart", "Stop and start a service", "restart the service {name}")
-verb("reload", "Have a running service read its configuration again",
-  "have the service {name} read its configuration again")
+verb("reload", "Reload the configuration of a running service",
+  "reload the service {name}")
 
 module.fn { "status",
   params = name_params,

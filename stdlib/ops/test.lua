@@ -30,7 +30,7 @@ end
 local TEST = { { "name", "string", "what the test shows" }, { "fn", "function", "called as fn(site)" } }
 module.fn { "test", params = TEST, doc = "Add a test", run = register(false) }
 module.fn { "crash_test", params = TEST, run = register(true),
-  doc = "Add a test that runs once as it is, and then once for each point at which its run can crash" }
+  doc = "Add a test that runs once without a crash, and then once for each point at which its run can crash" }
 
 --- Assertions take what any expression returns, and raise plain Lua errors, which ops.try and ops.retry do not catch.
 ---@param spec table

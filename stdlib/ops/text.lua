@@ -21,8 +21,8 @@ module.record("FieldsOptions", "How to split a line", {
 })
 module.record("ColumnsOptions", "How to read a table", {
   { "by", '"place"|"fields"',
-    "place: cells stand below their titles (docker, kubectl); fields: cells are separated by blanks, the last one gets"
-    .. " the rest (ps, df)", default = "place" },
+    "place: cells are aligned with their titles (docker, kubectl); fields: cells are separated by blanks, the last"
+    .. " one gets the rest (ps, df)", default = "place" },
   { "names", "string[]", "the titles in order, as in the header; default: the header is split at two or more blanks,"
     .. " with by = \"fields\" at every blank but that in df's \"Mounted on\"" },
 })
@@ -98,7 +98,7 @@ print(text.fields("tcp   0  127.0.0.1:22")[3], text.fields("root:x:0:0", { separ
   run = function(line, options)
     positive(options.most, "most")
     if options.separator == "" then
-      error(native.new_error("usage.argument", 'argument 2 "options.separator": an empty text separates nothing'), 0)
+      error(native.new_error("usage.argument", 'argument 2 "options.separator": must not be empty'), 0)
     end
     if options.separator then return split_at(line, options.separator, options.most) end
     return split_at_blanks(line, options.most)

@@ -16,7 +16,7 @@ local installed = version.parse("2.5.1-20240131")
 print(installed > version.parse("2.5.1"), version.compare("1.10", "1.9"), version.fits("8.0.36", ">= 5.7, < 9"))]],
 })
 
-module.error("version.syntax", "a text is not a version or a range", "write a version as numbers with points: 2.5.1")
+module.error("version.syntax", "a text is not a version or a range", "write a version as numbers with dots: 2.5.1")
 module.record("Version", "The parts of a version", {
   { "text", "string", "the original text", required = true },
   { "numbers", "integer[]", "the dotted numbers", required = true },
@@ -182,7 +182,7 @@ module.fn { "parse",
 module.fn { "find_version",
   params = { { "text", "string", "the output of a program" } },
   returns = "Version?",
-  returns_doc = "the first one with a point in it, or nil",
+  returns_doc = "the first version that contains a dot, or nil",
   doc = "Find the version in a program's output",
   example = [[
 local version = require "ops.version"

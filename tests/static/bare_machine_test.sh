@@ -69,7 +69,7 @@ exits 0 "without HOME"
 run run root/p.lua
 exits 1 "a procedure without HOME"
 says <<'END'
-opshost: there is no place for the journal: neither HOME nor XDG_STATE_HOME is set; set OPSHOST_STATE to a private folder [journal.not_writable]
+opshost: there is no directory for the journal: neither HOME nor XDG_STATE_HOME is set; set OPSHOST_STATE to a private folder [journal.not_writable]
 What to do: free disk space, or set another folder with OPSHOST_STATE.
 END
 finish

@@ -78,7 +78,7 @@ Command eval_command(const Modules& modules) {
                   .required_arguments = 1,
                   .arguments_are_the_scripts = true,
                   .options = session_options(options)};
-  command.options.push_back(json_option(options, "write results as JSON, one a line, and errors, too"));
+  command.options.push_back(json_option(options, "print results and errors as JSON, one per line"));
   command.run = [options, modules](const std::vector<std::string>& arguments) {
     const auto runtime = open_session(*options, modules);
     if (const auto failed = read_inventory(*options, *runtime)) return *failed;

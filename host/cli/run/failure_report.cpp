@@ -221,27 +221,27 @@ std::string run_text(RunJournal& run, const Error& error) {
   if (const auto list = undone(history); !list.empty()) text += "Undone: " + names(list) + "\n";
   if (const auto list = not_taken_back(history); !list.empty()) text += "No `undo` ran for: " + names(list) + "\n";
   if (const auto list = owed(history); !list.empty())
-    text += "Owed: the clean-up " + names(list) + "\n" + owed_text(history);
+    text += "Pending: the clean-up " + names(list) + "\n" + owed_text(history);
   if (const auto list = by_hand(history); !list.empty()) text += "Done by hand: " + names(list) + "\n";
   text += typed_remains(run);
   const auto named = "The run " + run.folder().id + targets_text(history);
   if (const auto lost = run.copy_failure(); lost && lost->code() == "journal.copy_taken")
-    return text + named + " goes on from its journal on " + run.copy_target() + ".\n";
+    return text + named + " continues from its journal on " + run.copy_target() + ".\n";
   const auto next = command(run);
   if (history.rolled_back()) {
     return text + named + " was rolled back" + (changes_remain(run) ? ", but the changes named above remain." : ".") +
-           (next.empty() ? "" : " Run what it owes: " + next) + "\n";
+           (next.empty() ? "" : " Run its pending clean-ups: " + next) + "\n";
   }
-  if (!history.unfinished()) return text + named + " has changed nothing; run it again when the cause is repaired.\n";
+  if (!history.unfinished()) return text + named + " has changed nothing; fix the cause, then run it again.\n";
   if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
     return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
-  text += named + " is not finished. Go on with: " + next + "\n";
+  text += named + " is not finished. To continue: " + next + "\n";
   // A journal that could not be written may not be readable either.
   const bool offers_rollback = is_terminal(STDERR_FILENO) && !error.code().starts_with("journal.");
   const auto back = offers_rollback ? rollback_command(run.folder(), history) : "";
   if (!back.empty()) text += "Or roll back with: " + back + "\n";
   if (const auto* plan = history.plan())
-    text += "It stays held to the plan " + text_field(*plan, "name") + "; --as-planned gives it a new one.\n";
+    text += "A resume must still match the plan " + text_field(*plan, "name") + "; --as-planned gives it a new one.\n";
   const auto unknown = unknown_target(history, error);
   if (unknown.empty()) return text;
   return text + "A resume keeps the hosts. If " + unknown + " is misspelt, abandon the run: opshost abandon " +
@@ -314,9 +314,9 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
     say(typed + "opshost: the run " + run.folder().id + " is rolled back, but the changes named above remain\n");
   // After a clean-up the run itself may wait for a resume. Pipes get what they always got.
   if (list.empty() && history.unfinished() && is_terminal(STDERR_FILENO))
-    say("The run " + run.folder().id + " is not finished. Go on with: " + command(run) + "\n");
+    say("The run " + run.folder().id + " is not finished. To continue: " + command(run) + "\n");
   if (list.empty()) return;
-  say("opshost: the run " + run.folder().id + " is " + state + ", but owes the clean-up " + names(list) +
+  say("opshost: the run " + run.folder().id + " is " + state + ", but has the pending clean-up " + names(list) +
       ". Run it with: " + program_for_runs() + " cleanup " + run.folder().id + "\n" + owed_text(history));
 }
 
@@ -337,7 +337,7 @@ std::string doubts_text(const History& history, const Step* at_fault) {
   if (paths.empty()) return {};
   const auto count = paths.size();
   paths.resize(std::min(count, kMost));
-  return "In doubt, too: " + names(paths) + (count > kMost ? " and " + std::to_string(count - kMost) + " more" : "") +
+  return "Also in doubt: " + names(paths) + (count > kMost ? " and " + std::to_string(count - kMost) + " more" : "") +
          "\n";
 }
 

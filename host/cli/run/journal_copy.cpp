@@ -20,7 +20,7 @@ void ask_for_take_over(const std::string& text, const RunOptions& options) {
   if (options.take_over) return;
   const auto answer = confirm(text + "\nIs that so?");
   if (!answer)
-    throw Error("answer.needed", text + "\nThere is no terminal to confirm this; if it is so, add --take-over");
+    throw Error("answer.needed", text + "\nThere is no terminal to confirm this; if you are sure, add --take-over");
   if (!*answer) throw Error("procedure.refused", "the run is not taken over; nothing was changed");
 }
 
@@ -37,7 +37,7 @@ void take_over_copy(RunJournal& run, const RunOptions& options) {
   ask_for_take_over("This is a copy of the journal of the run " + run.folder().id + ", last written at " +
                         history.last_time() + " by opshost on " + history.machine() + ".\n" +
                         (uses_local ? "The procedure uses `local`, which is this machine from now on.\n" : "") +
-                        "Changes could be made twice, unless that opshost has ended and the run has not gone on "
+                        "Changes could be made twice, unless that opshost has ended and the run has not continued "
                         "there without this copy.",
                     options);
   record_end_of_copy(run, "taken over");
@@ -49,7 +49,7 @@ void give_up_copy(RunJournal& run, const RunOptions& options) {
     CopySender(target, run.folder(), CopySender::Expect::existing).remove();
   } catch (const Error& error) {
     if (error.code() != "journal.copy_lost") throw;
-    ask_for_take_over(error.message() + "\nChanges could be made twice, unless nobody has resumed the run " +
+    ask_for_take_over(error.message() + "\nChanges could be made twice. Make sure that nobody has resumed the run " +
                           run.folder().id + " there, and nobody will.",
                       options);
     log(Level::warn, "a copy of the journal on " + target + " is out of date from now on; abandon the run " +
@@ -73,8 +73,8 @@ std::unique_ptr<CopySender> connect_new_copy(const RunJournal& run, const std::s
 void warn_of_copy(const RunJournal& run, const Error& error) {
   // Such a run is another one's to finish.
   if (error.code() == "journal.copy_taken") return log(Level::warn, error.message());
-  log(Level::warn,
-      "the copy lacks the end of the run " + run.folder().id + ", so abandon the run there: " + error.message());
+  log(Level::warn, "the copy is missing the last records of the run " + run.folder().id +
+                       ", so abandon the run there: " + error.message());
 }
 
 }  // namespace
@@ -82,13 +82,14 @@ void warn_of_copy(const RunJournal& run, const Error& error) {
 Option journal_copy_option(RunOptions& options) {
   return {.name = "--journal-copy",
           .value_name = "MACHINE",
-          .doc = "keep a second journal there, to resume from; none: no longer",
+          .doc = "keep a second journal there, to resume from; none stops copying",
           .set =
               [&options](const std::string& target) {
                 if (target.empty() || target.starts_with('-') || target.starts_with(':')) {
-                  throw Error("usage.option",
-                              "--journal-copy takes MACHINE as ssh knows it, MACHINE:/path/of/opshost or none, got \"" +
-                                  target + "\"");
+                  throw Error(
+                      "usage.option",
+                      "--journal-copy takes MACHINE (an ssh destination), MACHINE:/path/of/opshost or none, got \"" +
+                          target + "\"");
                 }
                 options.journal_copy = target == "none" ? "" : target;
               },
@@ -98,7 +99,7 @@ Option journal_copy_option(RunOptions& options) {
 Option take_over_option(RunOptions& options) {
   return {.name = "--take-over",
           .value_name = "",
-          .doc = "confirm that the run does not go on from its other journal",
+          .doc = "confirm that the run will not continue from its other journal",
           .set = [&options](const std::string&) { options.take_over = true; }};
 }
 
@@ -107,9 +108,10 @@ std::shared_ptr<RunJournal> reopen_run(asio::io_context& io, const journal::RunF
     return RunJournal::reopen(io, folder);
   } catch (const Error& error) {
     if (error.code() != "procedure.run_busy" || !journal::is_marked_as_copy(folder)) throw;
-    throw Error("procedure.run_busy", "this is a copy of the journal of the run " + folder.id +
-                                          ", and it is in use; if the run's machine is lost, the copy is free after a "
-                                          "minute");
+    throw Error("procedure.run_busy",
+                "this is a copy of the journal of the run " + folder.id +
+                    ", and it is in use; if the run's machine is lost, the copy is unlocked after a "
+                    "minute");
   }
 }
 

@@ -159,11 +159,11 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
       {
           {.name = "--until",
            .value_name = "HH:MM",
-           .doc = "begin no step after that time, and end by then",
+           .doc = "deadline: start no step after this time, and end by then",
            .set = [options](const std::string& time) { options->until = time; }},
           {.name = "--yes",
            .value_name = "",
-           .doc = "answer every confirm with yes",
+           .doc = "answer yes to every confirmation",
            .set = [options](const std::string&) { options->yes = true; }},
           {.name = "--answers",
            .value_name = "FILE",
@@ -214,7 +214,7 @@ std::vector<Option> watching_options(RunOptions& options) {
                }},
           {.name = "--no-live",
            .value_name = "",
-           .doc = "at a terminal: a line for each event, no live picture",
+           .doc = "at a terminal: one line per event instead of live progress",
            .set = [&options](const std::string&) { options.live = false; }},
       });
 }

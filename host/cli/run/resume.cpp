@@ -69,12 +69,13 @@ Error nothing_to_resume(const journal::RunFolder& folder, const std::string& sta
 
 void check_can_be_taken_on(const History& history, const journal::RunFolder& folder, const std::string& mode) {
   if (history.start() == nullptr) {
-    throw Error("procedure.nothing_to_do",
-                "the run " + folder.id + " was cut off before it began; nothing was done. Run the procedure again");
+    throw Error(
+        "procedure.nothing_to_do",
+        "the run " + folder.id + " was interrupted before it started; nothing was done. Run the procedure again");
   }
   if (history.start()->flag("script")) {
     throw Error("procedure.nothing_to_do", "the run " + folder.id +
-                                               " is of a plain script, which cannot be resumed. Run it again, "
+                                               " belongs to a plain script, which cannot be resumed. Run it again, "
                                                "or make it a procedure (`opshost help procedures`)");
   }
   if (mode == "rollback" && history.state() == "done") return check_is_latest_of_its_targets(history, folder);
@@ -83,8 +84,8 @@ void check_can_be_taken_on(const History& history, const journal::RunFolder& fol
     throw nothing_to_resume(folder, history.state());
   if (over && mode != "cleanup") {
     throw Error("procedure.nothing_to_do", "the run " + folder.id + " is " + history.state() +
-                                               ", but owes a clean-up; run it with `opshost cleanup " + folder.id +
-                                               "`");
+                                               ", but has a pending clean-up; run it with `opshost cleanup " +
+                                               folder.id + "`");
   }
 }
 
@@ -124,6 +125,8 @@ void confirm_rollback_of_success(journal::RunJournal& run, const RunOptions& opt
   const auto& history = run.history();
   const auto text = "The run " + run.folder().id + " of " + printable(redact(history.start()->text("procedure"))) +
                     " succeeded " + took(history.last_time(), journal::utc_now()) + " ago.";
+  if (const auto hint = history.has_acted() ? "" : journal::open_run_hint(); !hint.empty())
+    log(Level::warn, "the run " + run.folder().id + " made no changes, so there is nothing to undo" + hint);
   const auto answer = options.yes ? std::nullopt : confirm(text + "\nUndo its changes?");
   if (!answer) return say(text + " Rolling it back.\n");
   if (!*answer)
@@ -278,7 +281,7 @@ Command resume_command(const Modules& modules) {
   command.options.push_back(take_over_option(*options));
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
   for (auto& option : resumed_fleet_options(*options)) command.options.push_back(std::move(option));
-  command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
+  command.options.push_back(json_option(session, "also print the result and errors as JSON on stdout"));
   command.run = [=](const std::vector<std::string>& arguments) {
     return continue_run(arguments.front(), *rollback ? "rollback" : "resume", *session, *options, modules);
   };
@@ -289,7 +292,7 @@ Command cleanup_command(const Modules& modules) {
   auto session = std::make_shared<SessionOptions>();
   auto options = std::make_shared<RunOptions>();
   Command command{.name = "cleanup",
-                  .summary = "run only the owed clean-ups of a run",
+                  .summary = "run only the pending clean-ups of a run",
                   .arguments = "RUN",
                   .required_arguments = 1,
                   .options = session_options(session)};
@@ -303,7 +306,7 @@ Command cleanup_command(const Modules& modules) {
   for (auto& option : watching_options(*options)) {
     if (option.name != "--on-failure") command.options.push_back(std::move(option));
   }
-  command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
+  command.options.push_back(json_option(session, "also print the result and errors as JSON on stdout"));
   command.run = [=](const std::vector<std::string>& arguments) {
     return continue_run(arguments.front(), "cleanup", *session, *options, modules);
   };

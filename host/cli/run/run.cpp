@@ -76,11 +76,11 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   if (!options.journal_copy.value_or("").empty()) {
     journal->refuse_changes(
         Error("usage.option", "--journal-copy is for the steps of a procedure, and this change of " + name +
-                                  " is in none; nothing was sent"));
+                                  " is not in a step; nothing was sent"));
   }
   if (!options.fleet.empty()) {
     journal->refuse_changes(Error("usage.option", std::string(kOnlyProcedures) + ", and this change of " + name +
-                                                      " is in none; nothing was sent"));
+                                                      " is not in a step; nothing was sent"));
   }
   runtime->gate().journal = journal;
   hold_to_plan(options, *runtime);
@@ -130,7 +130,7 @@ Command run_command(const Modules& modules) {
   command.options.push_back(journal_copy_option(*options));
   for (auto& option : fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(unchecked_option(session));
-  command.options.push_back(json_option(session, "say how it ended, and errors, as JSON on stdout too"));
+  command.options.push_back(json_option(session, "also print the result and errors as JSON on stdout"));
   command.run = [session, options, modules, ours = command.options](const std::vector<std::string>& arguments) {
     return run_script(*session, *options, modules, ours, arguments);
   };

@@ -36,10 +36,10 @@ inline constexpr std::array kExitCodes{
     ExitCodeInfo{ExitCode::unreachable, "a target is unreachable", "check the target, its address and the network"},
     ExitCodeInfo{ExitCode::refused, "refused by a guard, a precondition or a person",
                  "fix what the message names, then run it again"},
-    ExitCodeInfo{ExitCode::cleanup_owed, "done, but a clean-up is owed", "run `opshost cleanup RUN`"},
+    ExitCodeInfo{ExitCode::cleanup_owed, "done, but a clean-up is pending", "run `opshost cleanup RUN`"},
     ExitCodeInfo{ExitCode::plan_has_changes, "the plan has changes or unknowns", "read the plan, then run it"},
     ExitCodeInfo{ExitCode::deadline, "the run's deadline was reached", "resume the run, with more time"},
-    ExitCodeInfo{ExitCode::hung_up, "interrupted because the terminal went away (SIGHUP)", "resume the run"},
+    ExitCodeInfo{ExitCode::hung_up, "interrupted because the terminal was closed (SIGHUP)", "resume the run"},
     ExitCodeInfo{ExitCode::interrupted, "interrupted by Ctrl-C (SIGINT)", "resume the run"},
     ExitCodeInfo{ExitCode::terminated, "interrupted by SIGTERM", "resume the run"},
 };

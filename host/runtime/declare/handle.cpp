@@ -163,7 +163,7 @@ std::shared_ptr<void> read_handle(lua_State* state, int index, const HandleClass
     return nullptr;
   }
   if (!box->object) {
-    throw Error("closed", handle_subject(*box) + " was closed by this script; open it again to go on");
+    throw Error("closed", handle_subject(*box) + " was closed by this script; open it again to use it");
   }
   return same ? box->object : box->handle_class->also.at(&wanted)(box->object);
 }

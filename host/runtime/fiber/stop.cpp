@@ -55,7 +55,7 @@ void check_may_wait(lua_State* state) {
   if (context.scheduler->current() != nullptr && lua_isyieldable(state) != 0) return;
   throw Error("script.cannot_wait",
               "a waiting call is not possible inside a table.sort comparator, a string.gsub callback or a metamethod: "
-              "collect the answers before, then sort or replace");
+              "collect the results first, then sort or replace");
 }
 
 }  // namespace opshost::lua

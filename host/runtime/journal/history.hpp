@@ -69,7 +69,7 @@ struct Step {
   std::uint64_t kept = 0;   ///< record at which its group ended while it was reopened: it counts as begun there
   bool reopened = false;    ///< a clean-up may have undone it
   bool was_done = false;    ///< it was finished when it was reopened, and has not been attempted since
-  bool given_up = false;    ///< it was unfinished when a `try` around it ended, so the run went on without it
+  bool given_up = false;    ///< it was unfinished when a `try` around it ended, so the run continued without it
   bool visited = false;     ///< reached in this process
 
   [[nodiscard]] bool finished() const { return state == "done" || state == "already" || state == "skipped"; }

@@ -134,14 +134,15 @@ std::shared_ptr<RunJournal> RunJournal::create(asio::io_context& io) {
 std::shared_ptr<RunJournal> RunJournal::reopen(asio::io_context& io, const RunFolder& folder) {
   auto lock = lock_run(folder);
   if (!lock) {
-    throw Error("procedure.run_busy", "another process works on the run " + folder.id + "; wait until it has ended");
+    throw Error("procedure.run_busy", "another process is using the run " + folder.id + "; wait until it has ended");
   }
   (void)::unlink((folder.path + "/pause").c_str());  // the request was for the process before
   auto read = read_run(folder);
   auto file = open_journal(folder);
   if (read.torn && ::ftruncate(file.get(), static_cast<off_t>(read.good_bytes)) != 0) {
-    throw Error("journal.not_writable", "the torn last line of " + folder.path + "/journal.jsonl cannot be cut off (" +
-                                            errno_text(errno) + "); repair the disk");
+    throw Error("journal.not_writable", "the incomplete last line of " + folder.path +
+                                            "/journal.jsonl cannot be removed (" + errno_text(errno) +
+                                            "); repair the disk");
   }
   return std::shared_ptr<RunJournal>(new RunJournal(io, folder, std::move(*lock), std::move(file), std::move(read)));
 }
@@ -193,7 +194,7 @@ Value RunJournal::keep(const Value& value, std::size_t most) {
     throw Error("procedure.value_too_long",
                 "a value of " + std::to_string(text.size()) +
                     " bytes is too long to be kept for a resume; the limit is 16MiB. Keep only "
-                    "the part that decides");
+                    "the part that later steps need");
   }
   auto name = "values/" + std::to_string(++last_value_file_) + ".json";
   ValueMap reference{{"$file", name}, {"bytes", static_cast<std::int64_t>(text.size())}, {"sha256", sha256_hex(text)}};

@@ -187,7 +187,7 @@ std::optional<Error> Writer::write_line(const Queued& line) {
   const auto text = numbered(last_number_ + 1, line.text);
   if (!has_room(line, text.size())) {
     return Error("journal.full",
-                 "the disk of the journal in " + folder_ + " is full, so nothing was sent; make room there");
+                 "the disk of the journal in " + folder_ + " is full, so nothing was sent; free disk space there");
   }
   for (const auto& value : line.files) {
     if (auto failure = write_value(value)) return failure;
@@ -243,7 +243,7 @@ std::optional<Error> Writer::write_value(const ValueFile& value) {
   if (failure == 0) failure = sync_folder(std::filesystem::path(path).parent_path().string());
   if (failure == 0) return std::nullopt;
   return Error("journal.full", "the value file " + path + " cannot be written (" + errno_text(failure) +
-                                   "), so the run stops; make room there");
+                                   "), so the run stops; free disk space there");
 }
 
 Error Writer::broken(const std::string& what, int number) {

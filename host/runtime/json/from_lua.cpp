@@ -189,7 +189,7 @@ class Writer {
       return;
     }
     const std::string shown = lua::describe_value(state_, key);
-    refuse("its key is the " + shown + "; JSON's names are texts, and a list begins at 1 and has no holes");
+    refuse("its key is the " + shown + "; JSON's keys are strings, and a list begins at 1 and has no holes");
   }
 
   void refuse_mixture(std::size_t first) {

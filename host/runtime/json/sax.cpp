@@ -27,7 +27,7 @@ std::string problem_text(rapidjson::ParseErrorCode code) {
     case rapidjson::kParseErrorStringUnicodeEscapeInvalidHex:
       return "\\u needs four hexadecimal digits";
     case rapidjson::kParseErrorStringUnicodeSurrogateInvalid:
-      return "half of a surrogate pair stands alone";
+      return "unpaired UTF-16 surrogate";
     case rapidjson::kParseErrorStringEscapeInvalid:
       return "JSON has no such escape";
     case rapidjson::kParseErrorStringMissQuotationMark:

@@ -63,7 +63,8 @@ void ErrorOutput::bring() {
     lock.lock();
     // After the buffered text, which came first.
     if (lost_ > 0) {
-      kept_ += "opshost: " + std::to_string(std::exchange(lost_, 0)) + " messages are lost: nobody read them\n";
+      kept_ +=
+          "opshost: " + std::to_string(std::exchange(lost_, 0)) + " messages were dropped: stderr was not being read\n";
     }
   }
   bringing_ = false;

@@ -13,7 +13,7 @@ std::shared_ptr<ShellLine> shell(std::string line) { return std::make_shared<She
 
 void declare_ops(Module& module) {
   module.subject(gate::kTouchesNothing);
-  module.type<ShellLine>("ShellLine", "A line a shell reads, accepted wherever a command is", &ShellLine::subject);
+  module.type<ShellLine>("ShellLine", "A shell command line, accepted wherever a command is", &ShellLine::subject);
   module.type<Secret>("Secret", "A value that only bindings can read; printed and logged as ***", &Secret::shown);
   module.observe("shell", shell, {{"line", "the line as typed in a shell; /bin/sh -c runs it"}},
                  "A command that needs a shell: pipes, globs, redirections",
@@ -22,13 +22,15 @@ void declare_ops(Module& module) {
                          "local ops = require \"ops\"\n"
                          "print(local_.read(ops.shell \"printf 'b\\\\na\\\\n' | sort\").stdout)"});
   module.error("closed", "the handle was closed by this script", "open it again, or close it later");
-  module.error("cancelled", "a sibling failed, or the group was left", "read the first error of the group");
+  module.error("cancelled", "another fiber of the group failed, or the group ended",
+               "read the first error of the group");
   module.error("interrupted", "Ctrl-C, SIGTERM or SIGHUP", "run it again, or resume it");
   module.error("deadline.exceeded", "an enclosing ops.deadline, or the run's own limit, was reached",
                "set a longer deadline, or check what it waited for");
   module.error("plan.unknown", "a plan needed a value that only the run will have",
                "no action needed; the plan shows where it ends");
-  module.error("usage.argument", "an argument has the wrong type or an unknown field", "correct the call");
+  module.error("usage.argument", "an argument has the wrong type or an unknown field",
+               "check the arguments against the help page of the function");
   module.error("usage.unknown_name", "a module or record has no such name",
                "use the name the message suggests, or find it with: opshost help");
   module.error("usage.unknown_method", "a handle has no such method",
@@ -47,7 +49,7 @@ void declare_ops(Module& module) {
                "use the name the message suggests, or find it with: opshost help");
   module.error("script.not_readable", "the file cannot be run",
                "correct its name, type or permissions, as the message says");
-  module.error("script.require_loop", "modules require each other in a circle",
+  module.error("script.require_loop", "modules have a circular dependency",
                "move the code that both need into a third module");
   module.error("script.cannot_yield", "a coroutine yields inside a deadline, a clean-up or a step",
                "end the block before the yield, or use ops.group, whose fibers wait by themselves");
@@ -64,9 +66,10 @@ void declare_ops(Module& module) {
                "use a step for each of them");
   module.error("gate.not_repeatable", "a clean-up made a change that is not repeatable",
                "set repeatable = true if sending it twice ends in the same state, or use another change");
-  module.error("gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",
-               "compare the change with the plan; to go on, save a new plan, and resume the run with --as-planned and "
-               "that one");
+  module.error(
+      "gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",
+      "compare the change with the plan; to continue, save a new plan and resume the run with --as-planned FILE"
+      "");
   module.error("gate.not_confirmed", "the answer to the confirmation was no, so nothing was sent",
                "run it again and answer yes");
   module.error("answer.needed", "a question needs an answer, and there is no terminal",

@@ -64,7 +64,7 @@ class Check {
         problem =
             " has the key " + describe_value(state_, top - 1) + ", which is neither a name nor in a list without holes";
       } else if (names > 0 && positions > 0) {
-        problem = " is list and map at once";
+        problem = " mixes list items and named fields";
       } else {
         problem = problem_of(top);
         if (!problem.empty()) problem = key_text(top - 1) + problem;

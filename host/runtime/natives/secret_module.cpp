@@ -9,7 +9,8 @@ void declare_secret(Module& module) {
   module.subject(gate::kTouchesNothing);
   module.doc(
       "A secret is opaque: scripts pass it to a binding, and only bindings can read it. Output, log, errors, plans and "
-      "the journal show `***` instead of the secret, of its value from 6 characters on (also base64, URL- or "
+      "the journal show `***` instead of the secret, of its value if that has 6 or more characters (also base64, URL- "
+      "or "
       "JSON-escaped), and of the text after `IDENTIFIED BY` or a name like `DB_PASSWORD`.");
   module.observe("env", secret_from_environment, {{"name", "the variable"}}, "Take a secret from the environment",
                  Raises{"secret.not_found"});

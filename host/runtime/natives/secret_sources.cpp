@@ -62,7 +62,7 @@ std::string read_all(int descriptor, const std::string& path) {
     if (got == 0) return text;
     text.append(part.data(), static_cast<std::size_t>(got));
     if (text.size() > kLargest) {
-      throw Error("secret.too_large", printable(path) + ": it is longer than 1MiB, which no secret is").on(path);
+      throw Error("secret.too_large", printable(path) + ": it is longer than 1MiB, the limit for a secret").on(path);
     }
   }
 }

@@ -65,7 +65,7 @@ function output.write(files, to)
   local stage = parent .. "/.opshost-bundle-" .. native.sha256(to .. native.random() .. native.now()):sub(1, 12)
   local ok, failure = native.pcall(machine.mkdir, stage, { mode = "0700" })
   if not ok and not native.is_stop(failure) then
-    text.fail("bundle.failed", "cannot write in %s (%s); name another place for the bundle", parent, failure.message)
+    text.fail("bundle.failed", "cannot write in %s (%s); give another path for the bundle", parent, failure.message)
   end
   if ok then ok, failure = native.pcall(build, files, to, stage) end
   local remains = native.remove_tree(stage)

@@ -17,6 +17,7 @@ local function check(copies)
   for _, message in ipairs(misspelt) do native.say(message .. "\n") end
   for _, module in ipairs(copies) do native.globals.require(module) end
   validation.settings()
+  validation.warn_of_missing_files(site)
   for _, match in ipairs(validation.step_keys(site)) do
     native.write(native.printable(("%s: %q %s"):format(match.procedure, match.key,
       match.steps[1] and "matches" or "is checked only by a plan")) .. "\n")

@@ -30,7 +30,7 @@ esac
 ---@param name string
 ---@return string
 local function existing_folder(name)
-  if Contents.type_of(name) ~= "directory" then text.fail("usage.argument", "%s is no folder", name) end
+  if Contents.type_of(name) ~= "directory" then text.fail("usage.argument", "%s is not a folder", name) end
   return native.real_path(name)
 end
 
@@ -47,7 +47,7 @@ local function needs_libraries(program)
   local header, found = native.file_bytes(program, 0, 64), false
   if not header then text.fail("bundle.failed", "no bundle was made: %s is not a readable file", program) end
   if #header < 64 or not text.starts(header, "\127ELF\2") then
-    text.fail("bundle.failed", "%s is no program for 64-bit Linux", program)
+    text.fail("bundle.failed", "%s is not a 64-bit Linux executable", program)
   end
   local first, size, count = number(32, 8), number(54, 2), number(56, 2)
   for i = 0, count - 1 do found = found or number(first + i * size, 4) == PT_INTERP end
@@ -60,7 +60,7 @@ local function program_for(named)
   local program = named and (native.real_path(named) or named) or native.own_program()
   if not needs_libraries(program) then return program end
   if not named then
-    text.fail("bundle.failed", "this opshost needs shared libraries, which a bare machine does not have; name"
+    text.fail("bundle.failed", "this opshost needs shared libraries, which the target machine may not have; name"
       .. " the static one of `make package` with --program FILE")
   end
   native.warn(native.printable(named) .. " needs shared libraries, and runs only where they are installed")

@@ -26,18 +26,18 @@ return {
     name = "runs", after = "abandon", summary = "list the runs, latest first; --prune: delete old ones",
     options = {
       { name = "--procedure", value = "NAME", doc = "of this procedure: ark.maintenance.stop, 'ark.*', restart.lua" },
-      { name = "--host", value = "NAME", doc = "that changed this host, or was to: web1, 'web*', 10.0.0.7" },
+      { name = "--host", value = "NAME", doc = "that changed or targeted this host: web1, 'web*', 10.0.0.7" },
       { name = "--state", value = "STATE", doc = "in this state: done, failed, unfinished" },
-      { name = "--since", value = "TIME", doc = "begun since then: 2h, 7d, 2026-03-01, '2026-03-01 05:00' (UTC)" },
-      { name = "--before", value = "TIME", doc = "begun before then" },
+      { name = "--since", value = "TIME", doc = "started after TIME: 2h, 7d, 2026-03-01, '2026-03-01 05:00' (UTC)" },
+      { name = "--before", value = "TIME", doc = "started before TIME" },
       { name = "--json", doc = "as JSON" },
-      { name = "--prune", value = "TIME", doc = "delete finished runs that ended before then: 90d, 2026-03-01" },
+      { name = "--prune", value = "TIME", doc = "delete finished runs that ended before TIME: 90d, 2026-03-01" },
       { name = "--plan", doc = "with --prune: show what it would delete, and delete nothing" },
       { name = "--yes", doc = "with --prune: do not ask" },
     },
   },
   {
-    name = "show", after = "runs", summary = "show a run: steps, changes, answers, owed clean-ups",
+    name = "show", after = "runs", summary = "show a run: steps, changes, answers, pending clean-ups",
     arguments = "RUN", required_arguments = 1, options = { { name = "--json", doc = "every record, as JSON" } },
   },
   {
@@ -53,7 +53,7 @@ return {
     arguments = "RUN", required_arguments = 1,
   },
   {
-    name = "check", after = "repl", summary = "look for mistakes in scripts, directories and site.lua",
+    name = "check", after = "repl", summary = "find errors in scripts, directories and site.lua",
     arguments = "SCRIPT...", required_arguments = 1,
     options = {
       { name = "--memory", shared = true }, { name = "--scripts", shared = true }, { name = "--log", shared = true },
@@ -88,15 +88,15 @@ return {
     name = "bundle", after = "scripts", summary = "pack a site's scripts and opshost for another machine",
     arguments = "FOLDER [FILE]", required_arguments = 1,
     options = {
-      { name = "--inventory", value = "FILE", repeated = true, doc = "take this inventory, without its secrets" },
-      { name = "--variables", value = "NAMES", repeated = true, doc = "variables of it that are no secrets: a,b,c" },
-      { name = "--with", value = "FILE", repeated = true, doc = "take this file of the site as it is" },
-      { name = "--scripts", value = "FOLDER", repeated = true, doc = "take these script libraries, too" },
-      { name = "--program", value = "FILE", doc = "the opshost to pack, if not this one" },
+      { name = "--inventory", value = "FILE", repeated = true, doc = "include this inventory, without its secrets" },
+      { name = "--variables", value = "NAMES", repeated = true, doc = "non-secret variables to include: a,b,c" },
+      { name = "--with", value = "FILE", repeated = true, doc = "include this file of the site, unchanged" },
+      { name = "--scripts", value = "FOLDER", repeated = true, doc = "also include these script libraries" },
+      { name = "--program", value = "FILE", doc = "the opshost executable to pack; default: this one" },
     },
   },
   {
-    name = "new", after = "preflight", summary = "write a procedure to begin with, which runs as it is",
+    name = "new", after = "preflight", summary = "create a working starter procedure and its test",
     arguments = "NAME", required_arguments = 1,
   },
   {

@@ -11,7 +11,7 @@ return procedure.define {
   summary = "Put a notice into a file", api = 1, uses = { ["local"] = "change" },
   params = {
     file = procedure.param.string { default = "NAME.txt", doc = "the file" },
-    notice = procedure.param.string { default = "under maintenance", doc = "what it is to say" },
+    notice = procedure.param.string { default = "under maintenance", doc = "the text to write" },
   },
   run = function(ctx, p)
     -- For a server: ensure.on(ctx, ssh.connect { host = "web1", as_user = "root" }), with ssh = "change" in `uses`.

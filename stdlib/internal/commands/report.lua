@@ -12,7 +12,7 @@ return function(arguments)
   if arguments[3] then text.fail("usage.argument", 'report takes a run and a file, got "%s"', arguments[3]) end
   local run = Run.read(native.find_run(arguments[1]))
   if not run.start then
-    text.fail("usage.run", "the run %s was cut off before it began; there is nothing to report", run.id)
+    text.fail("usage.run", "the run %s was interrupted before it started; there is nothing to report", run.id)
   end
   local page = BEGINNING .. native.internal("history/report/page")(run)
   local path = arguments[2] or ("opshost-" .. run.id .. ".html")
@@ -23,7 +23,7 @@ return function(arguments)
   -- The file is private like the journal: it has the output of servers.
   local failure = native.put_file(path, page, tonumber("600", 8), is_report)
   if failure == "File exists" then
-    text.fail("usage.argument", "%s exists already and is no report; name another file", path)
+    text.fail("usage.argument", "%s already exists and is not a report; name another file", path)
   end
   if failure then text.fail("report.not_writable", "cannot write %s: %s", path, failure) end
   native.write("wrote " .. native.printable(path) .. "\n")

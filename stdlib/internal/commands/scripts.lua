@@ -23,7 +23,7 @@ local function folders_of(options)
     folders[#folders + 1], named_by[folder] = folder, named_by[folder] or source
     local ok, info = pcall(machine.exists, folder)
     if source and not (ok and info and info.type == "directory") then
-      native.warn(("%s names %s, which is no folder"):format(source, folder))
+      native.warn(("%s names %s, which is not a folder"):format(source, folder))
     end
   end
   for _, folder in ipairs(options.scripts) do add(folder, "--scripts") end
@@ -115,6 +115,11 @@ function actions.diff(wanted, options)
   for _, script in ipairs(native.script_listings((folders_of(options)))) do
     paths[script.name] = script.hides_built_in and script.path or nil
   end
+  if not next(paths) and not wanted[1] then
+    native.say("no script folder has a copy of a built-in file; name yours with --scripts FOLDER\n")
+  end
+  local is_settings = {}
+  for _, module in pairs(native.settings_modules) do is_settings[module] = true end
   local function show(before, after, before_name, after_name)
     native.write(native.internal("plain_text").for_terminal(native.globals.require("ops.text").diff(before, after,
       { before_name = before_name, after_name = after_name })))
@@ -124,6 +129,10 @@ function actions.diff(wanted, options)
     local base = overrides.base_of(path) or built_in
     local base_name = base == built_in and "built in" or "built in, when it was copied"
     show(base, overrides.normalized(native.text_if_exists(path)), base_name, path)
+    if is_settings[name] and not overrides.base_of(path) then
+      native.say(("%s is merged over the defaults, so settings that it omits still apply. `opshost scripts settings"
+        .. " LIBRARY` shows the values in use.\n"):format(native.printable(path)))
+    end
     if base ~= built_in then
       show(base, built_in, base_name, "built in, now")
       native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.\n"):format(path, name))

@@ -21,7 +21,7 @@ local function head(run)
   for _, session in ipairs(run:records_of("session")) do
     add("continued", ("%s by %s at %s"):format(session.mode, session.who_text, session.t))
   end
-  add("journal", run.is_copy and "a copy of that on " .. (run.machine or "")
+  add("journal", run.is_copy and "a copy of the journal on " .. (run.machine or "")
     or run.journal_copy and "copied to " .. run.journal_copy)
   add("fleet", start.fleet and run:value_text(start.fleet))
   add("began", start.t)
@@ -94,12 +94,12 @@ local function lines_of(run)
     end))
   end
   section("answers", answers(run))
-  section("owed clean-ups", text.map(run.owed, function(cleanup)
+  section("pending clean-ups", text.map(run.owed, function(cleanup)
     return text.join(": ", cleanup.path, cleanup.error and Run.error_text(cleanup.error))
   end))
   if run.next_command and not run.is_running then
     local only_cleanups = run.state == "done" or run.state == "rolled_back"
-    lines[#lines + 1] = (only_cleanups and "run the owed clean-ups: " or "go on with: ") .. run.next_command
+    lines[#lines + 1] = (only_cleanups and "run the pending clean-ups: " or "to continue: ") .. run.next_command
     lines[#lines + 1] = run.rollback_command and "or roll back with: " .. run.rollback_command
   end
   return lines
@@ -114,6 +114,6 @@ return function(arguments, options)
     return
   end
   local run = Run.read(folder, LAST_CHANGES)
-  local lines = run.start and lines_of(run) or { "The run " .. run.id .. " was cut off before it began." }
+  local lines = run.start and lines_of(run) or { "The run " .. run.id .. " was interrupted before it started." }
   native.write(table.concat(text.map(lines, function(line) return native.printable(line) end), "\n") .. "\n")
 end

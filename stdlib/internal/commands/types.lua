@@ -18,19 +18,19 @@ local SHARED_TYPES = [[
 --- A value only a binding can open; printed as ***.
 --- @class ops.Secret
 
---- A line a shell reads, from `ops.shell`.
+--- A shell command line, from `ops.shell`.
 --- @class ops.ShellLine
 
 --- What a failed call raises. Compare `code`, never the text.
 --- @class ops.Error
 --- @field code string # "local.timeout"; `opshost help error local.timeout` explains it
 --- @field message string # what was seen and what to do
---- @field target? string # what was spoken to: a host, an engine, a path
+--- @field target? string # the target of the call: a host, an engine, a path
 --- @field op? string # the operation that failed: "local.run"
---- @field retryable boolean # the same call may well succeed later
+--- @field retryable boolean # a retry may succeed
 --- @field maybe_applied boolean # a change whose answer was lost: it may have happened
---- @field detail? table # the facts of this code
---- @field cause? ops.Error # the error underneath
+--- @field detail? table # details, which depend on the code
+--- @field cause? ops.Error # the underlying error
 ]]
 
 local LUARC = [[

@@ -37,11 +37,17 @@ function content.goal(target, path, options, make, limit)
   if options.validate and not table.concat(options.validate, " "):find("%s", 1, true) then
     target:fail("usage.argument", "write " .. path, '`validate` needs "%s" for the new file: { "visudo", "-cf", "%s" }')
   end
+  local has_warned = false
   return path_goal(target, path, options, { what = "write " .. path, script = scripts.FILE, follow = true,
     limit = limit or states.SMALL,
     want = function(state, refuse)
       if state.type ~= "file" and state.type ~= "absent" then refuse("it is " .. states.text(state)) end
       local wanted = make(state, refuse)
+      local is_exposed = wanted.is_secret and not options.mode and tonumber(state.mode or 0) % 10 >= 4
+      if is_exposed and wanted.detail ~= state.detail and not has_warned then
+        has_warned = true
+        native.warn(path .. ' gets a secret and stays world-readable; set `mode`, such as "0600"')
+      end
       wanted.args = wanted.args or {}
       for _, word in ipairs(options.validate and { "validate", unpack(options.validate) } or {}) do
         table.insert(wanted.args, word)

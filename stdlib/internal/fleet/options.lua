@@ -14,9 +14,11 @@ local NOT_FOR_FLEETS = {
 
 local function check_others(given)
   for _, entry in ipairs(NOT_FOR_FLEETS) do
-    if given[entry[1]] then refuse(entry[2] .. " is not for a fleet, because " .. entry[3]) end
+    if given[entry[1]] then refuse(entry[2] .. " does not work with a fleet, because " .. entry[3]) end
   end
-  if given.on_failure == "repl" then refuse("--on-failure repl is not for a fleet, because a pod has no terminal") end
+  if given.on_failure == "repl" then
+    refuse("--on-failure repl does not work with a fleet, because a pod has no terminal")
+  end
 end
 
 local function check_hosts(definition, p, shards)
@@ -56,7 +58,7 @@ end
 function options.of(definition, p, request, kept)
   local given, fleet = request.options.fleet or {}, {}
   if not kept and request.mode ~= "run" and request.mode ~= "plan" then
-    refuse("--" .. next(given):gsub("_", "-") .. " is an option of a fleet, and this run is none")
+    refuse("--" .. next(given):gsub("_", "-") .. " is an option of a fleet, and this run is not a fleet")
   end
   for name, value in pairs(kept or {}) do fleet[name] = value end
   for name, value in pairs(given) do fleet[name] = value end

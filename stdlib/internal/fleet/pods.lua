@@ -31,7 +31,7 @@ function pods.connect(options, folders)
   local context = options.on:match("^k8s:(.+)$")
   local cluster = native.globals.require("k8s").connect { context = context, namespace = options.namespace }
   options.namespace = handles.state_of(cluster).namespace
-    or fail("usage.option", ("the context %s has no namespace; name that of the pods with --namespace"):format(context))
+    or fail("usage.option", ("the context %s has no namespace; choose one with --namespace"):format(context))
   local self = setmetatable({ cluster = cluster, places = {}, listed = {}, listed_at = -math.huge, removed = {} },
     Pods)
   self.template, self.container = job.pod(options, folders)
@@ -176,12 +176,12 @@ function Pods:has_ended(run_id, pod, last_word)
       end)
       if is_idle then return true end
       if not pods.may_pass(failure) and failure.code ~= "k8s.exit" then raw_error(failure, 0) end
-      return false, ("the shard may still run in the pod %s, which cannot be asked: %s"):format(pod.name,
+      return false, ("the shard may still run in the pod %s, which does not respond: %s"):format(pod.name,
         failure.message)
     end
   end
   -- A pod that is deleted by force is gone from the list before its programs have ended.
-  return native.now() > last_word + LEASE * 1.25, ("the pod %s is gone, and its lease has not run out"):format(pod.name)
+  return native.now() > last_word + LEASE * 1.25, ("the pod %s is gone, and its lease has not expired"):format(pod.name)
 end
 
 --- Runs the process of a shard in the pod, and returns how it ended: bindings/k8s/shard.hpp.

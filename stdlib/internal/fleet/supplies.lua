@@ -80,7 +80,7 @@ function Collector:add_named(into, what)
   elseif is_reference(what) then
     add_secret(into, what)
   elseif not self:add_file(into, what) then
-    fail("--with " .. what .. ": that is no file; name each file by itself")
+    fail("--with " .. what .. ": that is not a file; name each file separately")
   end
 end
 

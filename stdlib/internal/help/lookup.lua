@@ -74,7 +74,7 @@ local function add_mentions(page, recipes, mentions, name)
   local shown = text.append({}, mentions, recipes[1] and MOST_BESIDE_RECIPES or MOST_MENTIONS)
   page:rows(shown)
   if text.find(shown, "procedure", "type") then
-    page:paragraph("`opshost describe NAME` tells about a procedure, `opshost plan NAME` plans it")
+    page:paragraph("`opshost describe NAME` describes a procedure, `opshost plan NAME` plans it")
   end
   if #shown < #mentions then page:paragraph("and " .. #mentions - #shown .. " more; add words to narrow the search") end
 end

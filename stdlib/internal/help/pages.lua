@@ -69,7 +69,7 @@ function pages.start(page, catalog)
     { "opshost help local", "a module, and what it can do" },
     { "opshost help local.read", "one function: parameters, result, errors" },
     { "opshost help error CODE", "what an error means, and what to do" },
-    { "opshost new NAME", "write a procedure to begin with" },
+    { "opshost new NAME", "create a starter procedure" },
     { "opshost --help", "the commands and their options" },
   })
 end

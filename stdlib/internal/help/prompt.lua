@@ -7,7 +7,7 @@ local text = native.internal("front/text")
 ---@return string
 local function first_page()
   local page = native.internal("help/layout").new()
-  page:paragraph("Type Lua, and see what it gives. Modules need no `require`.")
+  page:paragraph("Type Lua to see its result. Modules need no `require`.")
   page:code('\nlocal.read{"uptime"}\nengine = docker.connect()\nengine:containers()\n\n')
   page:rows {
     { "help X", "module, function, error, field, variable; or a task: copy a file" },

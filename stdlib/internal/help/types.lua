@@ -112,7 +112,11 @@ end
 ---@param fn table
 ---@return string
 function types.effect(fn)
-  if fn.effect == "observe" then return "only reads" end
+  if fn.effect == "observe" then
+    -- These run functions or procedures of the script, which may make changes.
+    local runs_script = fn.module == "ops.procedure" or fn.module == "ops" and text.find(fn.params, "fn", "name")
+    return runs_script and "makes no change by itself" or "only reads"
+  end
   local subject = fn.touches or fn.owner
   if subject and not text.find({ "this", "the", "a", "an", "what" }, subject:match("^(%l+) ")) then
     subject = "the " .. subject
@@ -127,10 +131,10 @@ end
 function types.waiting(fn)
   if not fn.waits then return nil end
   local option = types.option(fn, "timeout")
-  if not fn.timeout then return option and "waits as long as `timeout` says" or "waits for its answer" end
+  if not fn.timeout then return option and "waits at most `timeout`" or "waits for its answer" end
   local default = option and option.default_text and option.default_text:match('^"(.+)"$')
   return "waits at most " .. (default or native.duration_text(fn.timeout))
-    .. (types.option(fn, "grace") and " and the `grace`" or "") .. (option and ", or as long as `timeout` says" or "")
+    .. (types.option(fn, "grace") and " and the `grace`" or "") .. (option and ", unless `timeout` is set" or "")
 end
 
 return types

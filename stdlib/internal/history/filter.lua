@@ -18,7 +18,7 @@ function filter.time(option, given)
   local seconds = rest and native.parse_timestamp(time .. rest .. "Z")
   if not seconds or utc(seconds) ~= time .. rest then
     text.fail("usage.option",
-      '%s takes a time ago (2h, 7d) or a time in UTC (2026-03-01, "2026-03-01 05:00"), got "%s"', option, given)
+      '%s takes an age (2h, 7d) or a time in UTC (2026-03-01, "2026-03-01 05:00"), got "%s"', option, given)
   end
   return time
 end
@@ -53,7 +53,7 @@ function filter.new(options)
     return all
   end
   local function explain()
-    return "no runs fit" .. table.concat(text.map(wanted, function(one)
+    return "no runs match" .. table.concat(text.map(wanted, function(one)
       return not one.was_found
         and ('; none has the %s "%s"%s'):format(one.noun, one.glob, native.nearest(one.glob, text.keys(one.seen)))
     end))

@@ -11,10 +11,10 @@ local ANSWER_NEEDED, REFUSED, PLAN_HAS_CHANGES = 3, 5, 10
 --- Why a run stays, for one run and for several.
 local REASONS = {
   { "unfinished", "is not finished", "are not finished" },
-  { "cleanup", "owes a clean-up", "owe a clean-up" },
+  { "cleanup", "has a pending clean-up", "have a pending clean-up" },
   { "busy", "is in progress", "are in progress" },
-  { "latest", "is the latest of its procedure on a host, which others may ask for",
-    "are the latest of their procedure on a host, which others may ask for" },
+  { "latest", "is the latest of its procedure on a host, which ctx:last may need",
+    "are the latest of their procedure on a host, which ctx:last may need" },
   { "damaged", "cannot be read", "cannot be read" },
 }
 
@@ -40,7 +40,7 @@ local function delete(runs, backups, is_quiet)
   local stayed, unused = native.remove_runs(text.map(runs, function(run)
     return { id = run.folder.id, path = run.folder.path, last_time = run.last_time }
   end)), {}
-  for _, id in ipairs(stayed) do native.warn("the run " .. id .. " was taken on in the meantime, and stays") end
+  for _, id in ipairs(stayed) do native.warn("the run " .. id .. " was resumed in the meantime, and is kept") end
   if not is_quiet then native.write("deleted " .. text.counted(#runs - #stayed, "run") .. "\n") end
   for i = #runs, 1, -1 do
     if not text.find(stayed, runs[i].folder.id) then text.append(unused, backups[runs[i]]) end
@@ -67,7 +67,7 @@ return function(options, matches)
     return count > 0 and count .. " " .. reason[count == 1 and 2 or 3]
   end)
   native.write(options.json and list.json(runs) or (#runs > 0 and list.table(runs) or "no runs to delete\n")
-    .. (#reasons > 0 and "Others as old stay: " .. table.concat(reasons, ", ") .. ".\n" or ""))
+    .. (#reasons > 0 and "Other old runs are kept: " .. table.concat(reasons, ", ") .. ".\n" or ""))
   if #runs == 0 then return 0 end
   if options.plan then return PLAN_HAS_CHANGES end
   local what = text.counted(#runs, "run")

@@ -14,7 +14,7 @@ local MOST_NAMED = 10
 local CUT_OFF = {
   option = "--in-doubt",
   key = "in_doubt",
-  state = "did not come to its end, and what it sent may have been applied",
+  state = "did not finish, and what it sent may have been applied",
   skip = "treat it as done",
 }
 local REOPENED = {
@@ -26,9 +26,9 @@ local REOPENED = {
 local GIVEN_UP = {
   option = "--in-try",
   key = "in_try",
-  state = "did not succeed, and the run went on without it. A clean-up ran since; it or a repeated step may have undone"
-    .. " what the step sent. If the step succeeds now, the run still goes on as after its failure. It sent",
-  skip = "leave it, and the steps behind it in the `try`, as they are",
+  state = "did not succeed, and the run continued without it. A clean-up ran since; it or a repeated step may have"
+    .. " undone what the step sent. If the step succeeds now, the run still takes the branch for its failure. It sent",
+  skip = "leave it, and the steps after it in the `try`, as they are",
 }
 local UNREACHED = {
   option = GIVEN_UP.option,
@@ -49,8 +49,8 @@ local function others_text(step)
   if #others == 0 then return "" end
   local names = {}
   for i = 1, math.min(#others, MOST_NAMED) do names[i] = '"' .. others[i] .. '"' end
-  local unless = step.also_unreached and "" or ", if their `done` does not tell"
-  return "The answer also holds for these steps" .. unless .. ": " .. table.concat(names, ", ")
+  local unless = step.also_unreached and "" or ", if their `done` cannot decide"
+  return "The answer also applies to these steps" .. unless .. ": " .. table.concat(names, ", ")
     .. (#others > MOST_NAMED and " and " .. #others - MOST_NAMED .. " more" or "") .. ".\n"
 end
 

@@ -184,7 +184,7 @@ function frames.within(segment, body, scope, ...)
   local parent = frames.current()
   if native.step_path() then
     fail("procedure.step_in_step", 'the step "' .. native.step_path()
-      .. '" holds a group; a step is one unit, so groups hold steps. For many things at once in a step use ops.each')
+      .. '" contains a group; put steps inside groups instead. For parallel work in a step use ops.each')
   end
   local path = frames.path(segment)
   frames.claim("group", path)

@@ -144,7 +144,7 @@ local function batch_size(serial, count)
   if type(serial) == "number" and serial >= 1 and serial % 1 == 0 then return serial end
   local share = type(serial) == "string" and tonumber(serial:match("^(%d+)%%$"))
   if share and share >= 1 and share <= 100 then return math.max(1, math.floor(count * share / 100)) end
-  refuse_option("serial", 'a number of hosts from 1 on, or from "1%" to "100%" of them', serial)
+  refuse_option("serial", 'a positive number of hosts, or from "1%" to "100%" of them', serial)
 end
 
 local function add_batch(all, batch)

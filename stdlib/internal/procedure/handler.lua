@@ -96,13 +96,15 @@ local function read_running(name, options)
   if (options.running == nil) ~= (options.stop == nil) then
     frames.fail("usage.argument", ('the handler "%s" has only one of `running` and `stop`; give both'):format(name))
   end
-  return options.running and recorded.fact(name .. ": running before", function()
+  -- Without a record, `running` was added after the run began: the rollback continues as it would without it.
+  local was_running = options.running and recorded.fact(name .. ": running before", function()
     local running = options.running()
     if type(running) == "boolean" then return running end
     frames.fail("procedure.not_boolean",
       ('`running` of the handler "%s" returned %s, not a boolean (a missing return?)')
       :format(name, type(running)))
-  end, {})
+  end, { if_unrecorded = "unknown" })
+  if was_running ~= "unknown" then return was_running end
 end
 
 ---@param name string
@@ -124,7 +126,9 @@ function handlers.run(name, options, body)
     planned.describe_step(path .. " (stop)", name, frame, true)
   end
   frames.with_view({ handler = handler }, body)
-  return (run.mode == "plan" and plan or follow_changes)(handler, name) or steps.new_result(path, false)
+  local result = (run.mode == "plan" and plan or follow_changes)(handler, name)
+  if not result then run.skipped_handler = path end
+  return result or steps.new_result(path, false)
 end
 
 --- False if the service never saw a change: the handler did not run, and the body's undos found nothing to restore.
@@ -151,7 +155,17 @@ local function undo_options(handler)
   return step_options(handler, {
     undo = function(value, s)
       if not applies() then return end
-      if options.undo then options.undo(value, s) else options.run(s) end
+      if options.undo then
+        options.undo(value, s)
+        return
+      end
+      local ok, failure = native.pcall(options.run, s)
+      if ok then return end
+      if handler.was_running == nil and not native.is_stop(failure) then
+        native.warn(('the rollback calls `run` of the handler "%s" again. If there is nothing to restart, as after a'
+          .. " first installation, give the handler an `undo` and resume with --edited"):format(handler.path))
+      end
+      error(failure, 0)
     end,
     verify_undo = function(value, s)
       if not applies() or services.left_stopped(handler) then return true end

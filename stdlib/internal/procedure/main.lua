@@ -25,7 +25,7 @@ end
 --- The definition of the procedure that a file returned; sets its name.
 function main.definition_of(procedure, name)
   if not native.is_procedure(procedure) then
-    frames.fail("usage.procedure", '"' .. tostring(name) .. '" is no procedure: its file returns '
+    frames.fail("usage.procedure", '"' .. tostring(name) .. '" is not a procedure: its file returns '
       .. (procedure == true and "nothing" or type(procedure)) .. ", not procedure.define{...}")
   end
   local definition = definitions[procedure]
@@ -138,6 +138,10 @@ local function report_unmatched_hooks()
   if run.site.steps and has_all_steps then native.internal("procedure/step_hooks").report_unmatched() end
 end
 
+local function check_earlier_run()
+  if run.is_unlocked and (run.skipped_handler or run.skipped_verify) then native.internal("procedure/earlier_run")() end
+end
+
 local function after(definition, ok, value)
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok and wants_rollback(definition, value) then
@@ -147,6 +151,7 @@ local function after(definition, ok, value)
   end
   if not ok then raw_error(value, 0) end
   report_unmatched_hooks()
+  check_earlier_run()
   local failed_hosts = tolerated.error()
   if failed_hosts then raw_error(failed_hosts, 0) end
   return { state = "done", value = data_or_nil(value) }
@@ -177,6 +182,7 @@ local function plan(definition, p)
   local ok, value = raw_pcall(frames.root, definition.uses, plan_all)
   if not ok then raw_error(planned.passing(value, native.change_behind()) or value, 0) end
   report_unmatched_hooks()
+  check_earlier_run()
   return { state = "planned" }
 end
 
@@ -196,7 +202,7 @@ local function read_site(definition, request)
     notifications = native.internal("site/notifications")
     notifications.prepare(definition, request.mode)
   end
-  native.internal("site/validation").before_run(run.site, request.mode)
+  native.internal("site/validation").before_run(run.site, request.mode, definition.name)
   local copy = not definition.name:find("/", 1, true) and native.find_script(definition.name)
   if copy and not copy.is_built_in then native.internal("overrides").warn_if_outdated(definition.name, copy.file) end
 end
@@ -272,6 +278,7 @@ function main.run(procedure, request)
   run.changes = not only_observes(definition)
   if run.changes and (request.mode == "run" or request.mode == "plan") then
     native.internal("procedure/host_names")(definition, p)
+    run.is_unlocked = #main.targets(definition, p) == 0
   end
   begin(definition, p, request, prepare_fleet(definition, p, request))
   local about = native.internal("procedure/about")(definition, p)

@@ -37,7 +37,7 @@ local function ask_until(text, prompt, read, path)
       if answer ~= nil then return answer end
       native.show("That is not a valid answer.\n")
     end
-    fail("procedure.refused", 'the question "' .. path .. '" was not answered; nothing was begun that depends on it')
+    fail("procedure.refused", 'the question "' .. path .. '" was not answered; nothing that depends on it was started')
   end)
 end
 
@@ -74,7 +74,7 @@ local function given_answer(path, kind, read)
     local answer = read(text)
     if answer == nil then
       fail("procedure.refused", 'the answer "' .. text .. '" given for "' .. path
-        .. '" is none; nothing was begun that depends on it')
+        .. '" is not valid; nothing that depends on it was started')
     end
     return answer, "--answers"
   end
@@ -134,7 +134,7 @@ function question.confirm(name, options)
     answer = answer_of(path, "confirm", options.text, "[y/N] ", yes_or_no) or "yes"
   end
   if answer == "yes" then return true end
-  fail("procedure.refused", 'the answer to "' .. path .. '" was no; nothing was begun that depends on it')
+  fail("procedure.refused", 'the answer to "' .. path .. '" was no; nothing that depends on it was started')
 end
 
 function question.choose(name, options)

@@ -78,7 +78,7 @@ end
 
 local function fail_precondition(path, seen)
   fail("procedure.require", 'the precondition "' .. path .. '" does not hold' .. seen_text(seen)
-    .. "; nothing was begun that depends on it. Make it true" .. way_on("resume or run again"))
+    .. "; nothing that depends on it was started. Make it true" .. way_on("resume or run again"))
 end
 
 function recorded.require(name, fn)

@@ -116,7 +116,7 @@ end
 
 local function decide(answer, value)
   if not open or open.answer or open.stopped then
-    frames.fail("usage.argument", "the decision is made; the run goes on")
+    frames.fail("usage.argument", "the decision is already made; the run continues")
   end
   open.answer, open.value = answer, value
   native.close_repair_prompt()
@@ -167,7 +167,7 @@ function repair.fill(environment)
   return 'The step "' .. open.step.path .. '" failed, and the run waits:\n  ' .. tostring(failure):gsub("\n", "\n  ")
     .. "\n" .. (sent == "" and "It sent no change.\n" or "It sent:\n" .. sent)
     .. "Values: " .. names_of(values) .. "\n"
-    .. "retry() checks its goal and runs it again, skip() takes it as done,\nabort() ends the run here.\n"
+    .. "retry() checks its goal and runs it again, skip() marks it as done,\nabort() ends the run here.\n"
 end
 
 return repair

@@ -23,7 +23,7 @@ local function check_reached(paths, after_failure)
   if #missing == 0 then return end
   local more = #missing > 1 and (" (and %d more)"):format(#missing - 1) or ""
   frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
-    .. " `undo` is unknown. Nothing was undone. "):format(missing[1], more)
+    .. " `undo` is unknown. Nothing %swas undone. "):format(missing[1], more, native.rolling_back() and "more " or "")
     .. (after_failure and "Roll back with `opshost resume RUN --rollback`"
       or "Use the files with which the run began. If they are unchanged, a value that decides which steps follow was"
       .. " not read with ctx:fact. Or undo the changes by hand, then abandon the run"))

@@ -23,7 +23,7 @@ function shardable.parameter(definition)
     refuse("a shardable procedure has one param.hosts, whose hosts the shards share; this one has " .. #names)
   end
   if (definition.uses["local"] or "observe") ~= "observe" then
-    refuse('a shardable procedure changes nothing with `local`, which is a pod in a fleet; use "observe"')
+    refuse('a shardable procedure cannot make changes with `local`, which is a pod in a fleet; use "observe"')
   end
   return names[1]
 end
@@ -40,7 +40,7 @@ end
 local function refuse_downloads()
   native.globals.require("ssh")
   native.methods("ssh", "Host").get = function()
-    refuse("a shardable procedure has no Host:get, because in a fleet the file would be lost with its pod")
+    refuse("a shardable procedure cannot use Host:get, because in a fleet the file would be lost with its pod")
   end
 end
 
@@ -61,20 +61,20 @@ end
 --- Raises unless the current fiber works for one host. `what`: "the step".
 function shardable.check_place(what, path)
   if frames.current().host then return end
-  refuse(('%s "%s" is for no single host, so each shard of a fleet would repeat it; in a shardable procedure put it '
-    .. "inside a ctx:each over the hosts of the parameter"):format(what, path))
+  refuse(('%s "%s" does not belong to one host, so each shard of a fleet would repeat it; in a shardable procedure '
+    .. "put it inside a ctx:each over the hosts of the parameter"):format(what, path))
 end
 
 --- Raises for a host that the run would lock now: a lock in a pod keeps nobody out.
 function shardable.check_target(name)
   if own_hosts[name] or named_hosts[name] then return end
-  refuse(("the host %s is in no parameter, so a fleet could not lock it; in a shardable procedure name it with a "
-    .. "param.host"):format(native.describe(name)))
+  refuse(("the host %s is not named by a parameter, so a fleet could not lock it; in a shardable procedure name it "
+    .. "with a param.host"):format(native.describe(name)))
 end
 
 --- Raises for a method of ctx that would mean something else in each shard.
 function shardable.refuse_method(name, why)
-  refuse(("a shardable procedure has no ctx:%s, because %s"):format(name, why))
+  refuse(("a shardable procedure cannot use ctx:%s, because %s"):format(name, why))
 end
 
 --- True if this fan-out is the one that gives each host its frame.
@@ -84,8 +84,8 @@ function shardable.is_over_hosts(list, options, frame)
     if not own_hosts[fan_out.item_name(item)] then return false end
   end
   if options.parallel == 1 then
-    refuse("a shardable procedure has no ctx:each over its hosts with `parallel = 1`, because each shard would work on "
-      .. "one at the same time")
+    refuse("a shardable procedure cannot use ctx:each over its hosts with `parallel = 1`, because each shard would "
+      .. "work on one at the same time")
   end
   return true
 end

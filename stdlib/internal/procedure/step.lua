@@ -219,6 +219,7 @@ local function run_from_start(step)
     local reached, seen, value = ask(step, "done")
     if reached then
       local record = native.step_state(step.path)
+      if step.options.verify then run.skipped_verify = step.path end
       return finish(step, record and record.changed and "done" or "already", seen, value)
     end
   end
@@ -288,7 +289,7 @@ end
 local function check_time(path)
   if run.until_at and native.now() >= run.until_at then
     raw_error(native.new_stop("deadline.exceeded", "--until " .. run.options["until"]
-      .. ' was reached before the step "' .. path .. '" began; it and what follows was not begun'), 0)
+      .. ' was reached before the step "' .. path .. '" began; it and later steps were not started'), 0)
   end
 end
 
@@ -381,7 +382,7 @@ local function check_place(path)
   local inside = native.step_path()
   if not inside then return end
   fail("procedure.step_in_step", 'the step "' .. path .. '" is inside the `run` of the step "' .. inside
-    .. '"; a step is the unit a resume repeats, so it holds no other. Put one after the other')
+    .. '"; steps cannot be nested, because a resume repeats a whole step. Put one after the other')
 end
 
 -- The result of a step that a replay skips. A script that needs its value cannot continue.

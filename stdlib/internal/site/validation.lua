@@ -21,6 +21,45 @@ local function check_procedure(procedure)
     native.nearest(procedure, known))
 end
 
+--- Searches the working directory, and the script folders with their subfolders.
+---@param name string a file name in `steps`
+---@param procedure string the path or module name of the procedure that runs
+---@return boolean is_found
+---@return string[] others names for a suggestion
+local function find_file(name, procedure)
+  local ending, others = "/" .. name:gsub("^%.?/", ""), { procedure:match("[^/]*%.lua$") }
+  local function exists(path)
+    local is_readable, text = native.pcall(native.text_if_exists, path)
+    return not is_readable or text ~= nil
+  end
+  if procedure:sub(-#ending) == ending or exists(name) then return true, others end
+  local folders = { native.absolute_path(file.path):match("^.*/"), unpack(native.surroundings(true).script_folders) }
+  folders[#folders + 1] = procedure:match("^.*/")
+  for _, folder in ipairs(folders) do
+    if exists(folder .. ending) then return true, others end
+  end
+  for _, script in ipairs(native.script_listings(folders)) do
+    if native.absolute_path(script.path):sub(-#ending) == ending then return true, others end
+    others[#others + 1] = script.path:match("[^/]*%.lua$")
+  end
+  return false, others
+end
+
+--- Only a warning, because a shared site.lua may name procedures of other directories.
+---@param site table
+---@param procedure string? the one that runs
+function validation.warn_of_missing_files(site, procedure)
+  for _, name in ipairs(names.sorted(site.steps)) do
+    if name:find("%.lua$") then
+      local is_found, others = find_file(name, procedure or "")
+      if not is_found then
+        native.warn(("%s: steps has hooks for %q, but no script folder has that file; correct the name, or give its"
+          .. " absolute path%s"):format(file.path, name, native.nearest(name, others)))
+      end
+    end
+  end
+end
+
 --- Raises for a key that matches no step of its shipped procedure.
 ---@param site table
 ---@return { procedure: string, key: string, steps: string[] }[]
@@ -56,9 +95,13 @@ end
 
 ---@param site table
 ---@param mode string of the request; an outdated key must not prevent a rollback
-function validation.before_run(site, mode)
+---@param procedure string
+function validation.before_run(site, mode, procedure)
   for _, message in ipairs(file.misspelt_keys(site)) do native.warn(message) end
-  if mode == "run" or mode == "plan" then validation.settings() end
+  if mode == "run" or mode == "plan" then
+    validation.settings()
+    validation.warn_of_missing_files(site, procedure)
+  end
   if mode == "run" or mode == "plan" or mode == "resume" then validation.step_keys(site) end
 end
 

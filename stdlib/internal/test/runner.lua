@@ -57,7 +57,7 @@ local function last_changes(site)
   end
   local read = site.unstable_read or site.last_read
   local about_read = not site.unstable_read and "The last read"
-    or "This read got another answer than in the run. If it decides which steps follow, put it in ctx:fact"
+    or "This read got a different result than in the run. If it decides which steps follow, put it in ctx:fact"
   return (lines[1] and "\nThe last changes:" .. table.concat(lines) or "")
     .. (read and ("\n%s:\n  %s"):format(about_read, line_of(read)) or "")
 end

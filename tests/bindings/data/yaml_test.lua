@@ -199,7 +199,7 @@ test("what YAML has no word for is refused with its place", function()
   unwritable({ a = { print } }, "the value.a[1] is function")
   unwritable({ [1] = 1, [3] = 3 },
     "the value has the key number 3, which is neither a name nor in a list without holes")
-  unwritable({ 1, a = 2 }, "the value is list and map at once")
+  unwritable({ 1, a = 2 }, "the value mixes list items and named fields")
   unwritable({ "\255" }, 'the text "\\xff" is no UTF-8, and YAML has nothing else')
   local loop = {}
   loop.a = { loop }

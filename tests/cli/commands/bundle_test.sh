@@ -149,7 +149,7 @@ refused() {
 usage=$'\n`opshost bundle --help` shows the usage.'
 refused "HERE/north.tar exists already; delete it, or name another target$usage" north north.tar
 refused '--variables names "rak", which no --inventory has'"$usage" --inventory north/hosts.ini --variables rak north out
-refused "--with takes a file, and north/keys is none; name each file by itself$usage" --with north/keys north out
+refused "--with takes a file, and north/keys is not one; name each file separately$usage" --with north/keys north out
 refused "--with takes a file of the site, and HERE/outside is outside of HERE/north; copy it there first$usage" \
   --with outside north out
 refused "two different files would be site/hosts.yml in the bundle; name only one of them with --inventory or --with" \
@@ -157,7 +157,7 @@ refused "two different files would be site/hosts.yml in the bundle; name only on
 ln -s ../libraries north/shared
 refused "shared is a link to a folder with scripts, so no bundle was made; put a copy of that folder in its place" north out
 rm north/shared
-as_it_is="so no bundle was made; correct the file, or take it as it is: --with HERE/north/lib/db.lua"
+as_it_is="so no bundle was made; correct the file, or include it unchanged: --with HERE/north/lib/db.lua"
 echo HUSH14 >north/lib/db.lua
 refused "lib/db.lua is not valid Lua, $as_it_is" north out
 printf 'return {\n  password = "HUSH15" }\n' >north/lib/db.lua
@@ -171,7 +171,7 @@ run bundle south own
 if readelf -l "$OPSHOST" | grep INTERP >/dev/null; then
   exits 1 "an opshost that needs libraries does not pack itself"
   says <<'END'
-opshost: this opshost needs shared libraries, which a bare machine does not have; name the static one of `make package` with --program FILE
+opshost: this opshost needs shared libraries, which the target machine may not have; name the static one of `make package` with --program FILE
 END
 else
   exits 0 "the static opshost packs itself"

@@ -61,11 +61,11 @@ habit 'unknown command "rollback"; `opshost resume RUN --rollback` undoes a run'
 plan='`opshost plan SCRIPT` shows what a run would change, and changes nothing'
 habit "unknown option \"--check\" of run; $plan" run --check restart_web.lua
 habit 'unknown option "-i" of run; `--inventory FILE` names the hosts of a site' run -i hosts restart_web.lua
-habit 'unknown option "-v" of plan; `--verbose` shows more; it stands right behind the command' plan -v restart_web.lua
-habit 'unknown option "-o" of runs; `--json` gives data; it stands right behind the command' runs -o json
+habit 'unknown option "-v" of plan; `--verbose` shows more; put it directly after the command' plan -v restart_web.lua
+habit 'unknown option "-o" of runs; `--json` prints JSON; put it directly after the command' runs -o json
 habit 'unknown option "-i" of runs' runs -i hosts
 habit 'unknown option "-t" of show' show -t last
-habit 'there is no parameter "--verbose"; `--verbose` shows more; it stands right behind the command [usage.parameter]' \
+habit 'there is no parameter "--verbose"; `--verbose` shows more; put it directly after the command [usage.parameter]' \
   run restart_web.lua --verbose
 habit "there is no parameter \"--dry-run\"; $plan [usage.parameter]" run restart_web.lua --dry-run
 habit "there is no parameter \"--check\"; $plan [usage.parameter]" run restart_web.lua --check

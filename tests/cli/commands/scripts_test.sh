@@ -33,6 +33,12 @@ END
 run scripts export one "$name"
 exits 0 "one alone"
 prints "1 file written to one"
+run scripts diff
+says <<<'no script folder has a copy of a built-in file; name yours with --scripts FOLDER'
+mkdir -p partial/hotdb
+echo 'return {}' >partial/hotdb/site.lua
+run scripts --scripts partial diff
+holds "omitted settings are explained" grep -qF 'so settings that it omits still apply' "$TMPDIR/stderr"
 
 run scripts --scripts out diff no.such
 exits 1 "no library of that name"
@@ -73,10 +79,10 @@ hello PWD/second/hello.lua Says hello (OPSHOST_SCRIPTS)
 http PWD/second/http.lua (OPSHOST_SCRIPTS; \`require\` takes the module http instead)
 linked.deep PWD/second/linked/deep.lua (OPSHOST_SCRIPTS; instead of PWD/second/linked/deep/init.lua)
 off PWD/second/off.lua Turn it off (OPSHOST_SCRIPTS; here \`opshost run\` takes ./off instead)
-open PWD/second/open.lua (OPSHOST_SCRIPTS; cannot run PWD/second/open.lua: everybody may write to it, so anybody could run code as you; chmod o-w PWD/second/open.lua)" \
+open PWD/second/open.lua (OPSHOST_SCRIPTS; cannot run PWD/second/open.lua: it is world-writable, so anybody could run code as you; chmod o-w PWD/second/open.lua)" \
   "$(grep -v ' built in' "$TMPDIR/stdout" | tr -s ' ' | sed "s|$PWD|PWD|g")"
 says <<END
-HH:MM:SS warning: OPSHOST_SCRIPTS names $PWD/thrid, which is no folder
+HH:MM:SS warning: OPSHOST_SCRIPTS names $PWD/thrid, which is not a folder
 HH:MM:SS warning: $PWD/second/http.lua is not used: http is part of opshost and cannot be replaced; rename the file
 END
 for name in deep linked.deep; do

@@ -143,21 +143,21 @@ run eval 'require("local").read(5)'
 exits 1 "a parameter of the wrong type"
 says <<'END'
 opshost: eval:1: local.read: argument 1 "command": expected a program and its arguments ({"ls", "-l"}) or ops.shell "a | b", got number 5 [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").read({"ls"}, {timout = 1})'
 exits 1 "an unknown field"
 says <<'END'
 opshost: eval:1: local.read: argument 2 "options": unknown field "timout"; did you mean "timeout"? [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").read({"ls"}, {timeout = {}})'
 exits 1 "a field of the wrong type"
 says <<'END'
 opshost: eval:1: local.read: argument 2 "options.timeout": expected duration ("30s", or seconds as a number), got table [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").raed({"ls"})'
@@ -171,7 +171,7 @@ run eval 'os.exit(300)'
 exits 1 "an exit code nobody could see"
 says <<'END'
 opshost: eval:1: os.exit: argument 1 "code": expected a boolean or an integer from 0 to 255, got 300 [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 finish

@@ -45,34 +45,34 @@ prints "--parallel"
 
 procedure "$shardable" "step(ctx)"
 for command in run plan; do
-  refused 1 $command p.lua --hosts a <<<'opshost: p.lua:2: the step "work" is for no single host, so each shard of a fleet would repeat it; in a shardable procedure put it inside a ctx:each over the hosts of the parameter [procedure.definition]'
+  refused 1 $command p.lua --hosts a <<<'opshost: p.lua:2: the step "work" does not belong to one host, so each shard of a fleet would repeat it; in a shardable procedure put it inside a ctx:each over the hosts of the parameter [procedure.definition]'
 done
 procedure "$shardable" "ctx:each({ 'a', 'balancer' }, {}, function() step(ctx) end)"
 run run p.lua --hosts a
 exits 1 "a fan-out over other hosts has no steps"
 prints ""
 procedure "$shardable" "ctx:cleanup('tidy', function() end)"
-refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: the clean-up "tidy" is for no single host, so each shard of a fleet would repeat it; in a shardable procedure put it inside a ctx:each over the hosts of the parameter [procedure.definition]'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: the clean-up "tidy" does not belong to one host, so each shard of a fleet would repeat it; in a shardable procedure put it inside a ctx:each over the hosts of the parameter [procedure.definition]'
 procedure "$shardable" "ctx:rolling(p.hosts, {}, function() step(ctx) end)"
-refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure has no ctx:rolling, because each shard would take a batch of its own at the same time [procedure.definition]'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure cannot use ctx:rolling, because each shard would take a batch of its own at the same time [procedure.definition]'
 procedure "$shardable" "ctx:each(p.hosts, { parallel = 1 }, function() step(ctx) end)"
 refused 1 run p.lua --hosts a <<'END'
-opshost: p.lua:4: a shardable procedure has no ctx:each over its hosts with `parallel = 1`, because each shard would work on one at the same time [procedure.definition]
+opshost: p.lua:4: a shardable procedure cannot use ctx:each over its hosts with `parallel = 1`, because each shard would work on one at the same time [procedure.definition]
 END
 procedure 'uses = { ssh = "observe" }, shardable = true' 'require("ssh").connect({ host = "a" }):get("/backup", "backup")'
-refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure has no Host:get, because in a fleet the file would be lost with its pod [procedure.definition]'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure cannot use Host:get, because in a fleet the file would be lost with its pod [procedure.definition]'
 cat >drain.lua <<'END'
 local procedure = require "ops.procedure"
 return procedure.define { summary = "s", api = 1, params = { host = procedure.param.host {} }, uses = { http = "change" },
   run = function() end }
 END
 procedure 'uses = { http = "change" }, shardable = true' 'ctx:call("drain", { host = "balancer" })'
-refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: the host "balancer" is in no parameter, so a fleet could not lock it; in a shardable procedure name it with a param.host [procedure.definition]'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: the host "balancer" is not named by a parameter, so a fleet could not lock it; in a shardable procedure name it with a param.host [procedure.definition]'
 procedure "$shardable" "print(ctx:last('other'))"
-refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure has no ctx:last, because a pod knows no earlier runs [procedure.definition]'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure cannot use ctx:last, because a pod has no run history [procedure.definition]'
 procedure 'uses = { ["local"] = "change" }, shardable = true' "$each"
 # shellcheck disable=SC2016  # the backquotes are part of what opshost says
-refused 1 run p.lua --hosts a <<<'opshost: p.lua: a shardable procedure changes nothing with `local`, which is a pod in a fleet; use "observe" [procedure.definition]'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua: a shardable procedure cannot make changes with `local`, which is a pod in a fleet; use "observe" [procedure.definition]'
 procedure "$shardable" "print(ctx)"
 sed -i 's/param.hosts/param.strings/' p.lua
 refused 1 run p.lua --hosts a <<<'opshost: p.lua: a shardable procedure has one param.hosts, whose hosts the shards share; this one has 0 [procedure.definition]'
@@ -94,11 +94,11 @@ opshost: --on needs --image IMAGE, an image with this version of opshost; see `o
 END
 refused 1 run p.lua --hosts a "${fleet[@]}" <<<'opshost: --shards is 2, and there is 1 host; a shard needs at least one [usage.option]'
 refused 1 run p.lua --hosts a,b,a "${fleet[@]}" <<<'opshost: --hosts names "a" twice, and two shards would both change it [usage.option]'
-refused 1 run p.lua --hosts a,b "${fleet[@]}" --journal-copy standby <<<'opshost: --journal-copy is not for a fleet, because the journals of its shards would not be copied [usage.option]'
+refused 1 run p.lua --hosts a,b "${fleet[@]}" --journal-copy standby <<<'opshost: --journal-copy does not work with a fleet, because the journals of its shards would not be copied [usage.option]'
 on_terminal run p.lua --hosts a,b "${fleet[@]}" --on-failure repl
 exits 1 "a prompt at a failed step"
-holds "is not for a fleet" grep -qF -- '--on-failure repl is not for a fleet, because a pod has no terminal' "$TMPDIR/stdout"
-refused 2 run p.lua --hosts a,b "${fleet[@]}" --with keys <<<'opshost: --with keys: that is no file; name each file by itself [fleet.supplies]'
+holds "is not for a fleet" grep -qF -- '--on-failure repl does not work with a fleet, because a pod has no terminal' "$TMPDIR/stdout"
+refused 2 run p.lua --hosts a,b "${fleet[@]}" --with keys <<<'opshost: --with keys: that is not a file; name each file separately [fleet.supplies]'
 refused 2 run p.lua --hosts a,b "${fleet[@]}" --with env:NOT_SET <<<'opshost: --with env:NOT_SET: that variable is not set [fleet.supplies]'
 refused 2 run p.lua --hosts a,b "${fleet[@]}" --with /etc/passwd <<<'opshost: the pods need /etc/passwd under that path, and cannot replace their /etc; move it to a folder of its own [fleet.supplies]'
 echo '{kind: Job, spec: {}}' >job.yml
@@ -115,7 +115,7 @@ holds "makes no change" test ! -e made
 
 procedure "$shardable" "ctx:fail('no')"
 run run p.lua --hosts a
-refused 1 resume last --image opshost <<<'opshost: --image is an option of a fleet, and this run is none [usage.option]'
+refused 1 resume last --image opshost <<<'opshost: --image is an option of a fleet, and this run is not a fleet [usage.option]'
 refused 1 shard serve <<'END'
 opshost: only `opshost run --on` starts this command, in its pods; see `opshost help fleets`
 END

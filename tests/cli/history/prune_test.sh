@@ -68,7 +68,7 @@ prints "no runs to delete"
 run runs --prune 2200-01-01 --plan
 exits 10 "the plan"
 same "what it would delete" "$plain $first" "$(sed -n '2,3s/ .*//p' "$TMPDIR/stdout" | paste -s -d ' ')"
-same "what stays" "Others as old stay: 3 are not finished, 1 owes a clean-up, 1 is the latest of its procedure on a host, which others may ask for." \
+same "what stays" "Other old runs are kept: 3 are not finished, 1 has a pending clean-up, 1 is the latest of its procedure on a host, which ctx:last may need." \
   "$(tail -n 1 "$TMPDIR/stdout")"
 holds "the damaged one is named" grep -qF "record 2 of $PWD/state/runs/$damaged/journal.jsonl is damaged" "$TMPDIR/stderr"
 run runs --prune 2200-01-01

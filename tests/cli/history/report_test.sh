@@ -70,7 +70,7 @@ exits 0 "a report is written anew"
 run report last app.cnf
 exits 1 "no other file is"
 says <<'END'
-opshost: app.cnf exists already and is no report; name another file
+opshost: app.cnf already exists and is not a report; name another file
 `opshost report --help` shows the usage.
 END
 same "it stays" "limit = <500>" "$(cat app.cnf)"

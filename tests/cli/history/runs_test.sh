@@ -75,11 +75,11 @@ holds "it is found" grep -qF each.lua "$TMPDIR/stdout"
 
 run runs --host web9 --state faild
 exits 0 "nothing fits"
-prints 'no runs fit; none has the host "web9"; did you mean "web1"?; none has the state "faild"; did you mean "failed"?'
+prints 'no runs match; none has the host "web9"; did you mean "web1"?; none has the state "faild"; did you mean "failed"?'
 run runs --since yesterday
 exits 1 "no time"
 says <<'END'
-opshost: --since takes a time ago (2h, 7d) or a time in UTC (2026-03-01, "2026-03-01 05:00"), got "yesterday"
+opshost: --since takes an age (2h, 7d) or a time in UTC (2026-03-01, "2026-03-01 05:00"), got "yesterday"
 `opshost runs --help` shows the usage.
 END
 run runs --before 2026-13-01

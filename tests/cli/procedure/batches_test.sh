@@ -38,7 +38,7 @@ The others are done; a resume runs it again [procedure.tolerated]
 What to do: repair them, then resume.
 Step: b/work  (p.lua:5)
   local.write_file("order", {bytes = 2, sha256 = "fb8e20fc2e4c3f248c60c39bd652f3c1347298bb977b8b4d5903b85055620603"}): sent
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 SAYS
 holds "the others went on, and what follows them" test "$(cat order after)" = 'abcd3 1'
 rm broken-b order
@@ -67,7 +67,7 @@ for serial in 0 1.5 -1 '"0%"' '"101%"' '"some"' '{}'; do
   rolling "serial = $serial"
   run plan p.lua
   exits 1 "serial = $serial"
-  holds "is no size of a batch" grep -qF 'opshost: p.lua:4: Context:rolling: argument 2 "options.serial": expected a number of hosts from 1 on, or from "1%" to "100%" of them, got ' "$TMPDIR/stderr"
+  holds "is no size of a batch" grep -qF 'opshost: p.lua:4: Context:rolling: argument 2 "options.serial": expected a positive number of hosts, or from "1%" to "100%" of them, got ' "$TMPDIR/stderr"
 done
 rolling 'max_fail = -1'
 run plan p.lua

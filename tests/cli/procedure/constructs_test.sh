@@ -42,7 +42,7 @@ holds "it ran once" test "$(wc -l <once)" = 1
 procedure 'local _ = ("a"):gsub("a", function() ctx:step("inside", { run = function() machine.mkdir("never") end }) end)'
 run run p.lua
 exits 1 "a step in a callback of string.gsub"
-holds "it says why" grep -qF "a string.gsub callback or a metamethod: collect the answers before, then sort or replace [script.cannot_wait]" "$TMPDIR/stderr"
+holds "it says why" grep -qF "a string.gsub callback or a metamethod: collect the results first, then sort or replace [script.cannot_wait]" "$TMPDIR/stderr"
 holds "it changed nothing" test ! -e never
 
 # In doubt --------------------------------------------------------------------------------------------------------------
@@ -136,7 +136,7 @@ run run p.lua
 exits 6 "a clean-up that takes too long is owed"
 hide_ids
 says <<'SAYS'
-opshost: the run RUN is done, but owes the clean-up "slow". Run it with: opshost cleanup RUN
+opshost: the run RUN is done, but has the pending clean-up "slow". Run it with: opshost cleanup RUN
   slow: the deadline of 50ms was reached while waiting for ops.sleep [deadline.exceeded]
 SAYS
 procedure 'ctx:cleanup("twice", function() machine.run({ "true" }) end)
@@ -145,7 +145,7 @@ run run p.lua
 exits 6 "one that could not be run again"
 hide_ids
 says <<'SAYS'
-opshost: the run RUN is done, but owes the clean-up "twice". Run it with: opshost cleanup RUN
+opshost: the run RUN is done, but has the pending clean-up "twice". Run it with: opshost cleanup RUN
   twice: local.run({"true"}) is not repeatable, and a clean-up may run again; set repeatable = true if sending it twice ends in the same state, or use another change [gate.not_repeatable]
 SAYS
 

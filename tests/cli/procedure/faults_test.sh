@@ -108,7 +108,7 @@ exits 0 "its target is free"
 again
 run run steps.lua --target a --fill
 exits 2 "a full disk"
-holds "it says so" grep -q 'so nothing was sent; make room there \[journal.full\]$' "$TMPDIR/stderr"
+holds "it says so" grep -q 'so nothing was sent; free disk space there \[journal.full\]$' "$TMPDIR/stderr"
 last=$(sed -n 's/^Step: pad \([0-9]*\) .*/\1/p' "$TMPDIR/stderr")
 holds "changes were sent as long as there was room" test -d "work/pad$((last - 1))"
 holds "and not without" test ! -e "work/pad$last"
@@ -244,7 +244,7 @@ opshost: hold.lua:12: interrupted while waiting for local.run({"sh", "-c", "touc
 What to do: run it again, or resume it.
 Step: hold  (hold.lua:11)
   local.run({"sh", "-c", "touch work/began; until [ -e work/go ]; do sleep 0.02; done; touch work/held"}): may have been applied: cancelled
-The run RUN on a is not finished. Go on with: opshost resume RUN
+The run RUN on a is not finished. To continue: opshost resume RUN
 SAYS
 holds "the clean-up ran" test -e work/back
 touch work/go
@@ -287,7 +287,7 @@ run run steps.lua --target a
 exits 5 "a new run on the host"
 hide_ids
 says <<'SAYS'
-opshost: the run RUN of /PWD/hold.lua on a is not finished (interrupted) and owes the clean-up "put back". Resume it: `opshost resume RUN`; run only its owed clean-ups: `opshost cleanup RUN`; or abandon it: `opshost abandon RUN --reason TEXT` [procedure.unfinished]
+opshost: the run RUN of /PWD/hold.lua on a is not finished (interrupted) and has the pending clean-up "put back". Resume it: `opshost resume RUN`; run only its pending clean-ups: `opshost cleanup RUN`; or abandon it: `opshost abandon RUN --reason TEXT` [procedure.unfinished]
 What to do: resume that run, run its clean-ups with `opshost cleanup`, or `opshost abandon` it.
 SAYS
 first=$(id)

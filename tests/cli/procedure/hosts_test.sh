@@ -48,12 +48,12 @@ LUA
 run run late.lua --host wbe3.invalid --asks wbe3.invalid
 exits 4 "a misspelt host, after a change"
 hide_ids
-same "the way out" 'The run RUN on wbe3.invalid is not finished. Go on with: opshost resume RUN
+same "the way out" 'The run RUN on wbe3.invalid is not finished. To continue: opshost resume RUN
 A resume keeps the hosts. If "wbe3.invalid" is misspelt, abandon the run: opshost abandon RUN --reason TEXT' "$(tail -n 2 "$TMPDIR/stderr")"
 run run late.lua --host web4 --asks wbe3.invalid
 exits 4 "a misspelt name that is no host of the run"
 hide_ids
-same "the way out" 'The run RUN on web4 is not finished. Go on with: opshost resume RUN' "$(tail -n 1 "$TMPDIR/stderr")"
+same "the way out" 'The run RUN on web4 is not finished. To continue: opshost resume RUN' "$(tail -n 1 "$TMPDIR/stderr")"
 
 # Of an inventory they are selected as --limit has it.
 printf '[web]\nweb[1-3]\n[db]\ndb1\n' >hosts.ini

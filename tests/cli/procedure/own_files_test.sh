@@ -27,7 +27,7 @@ failed_run() {
 has_own() { [[ $(cat "$top/$1") == '/opt/own!' ]]; }
 
 failed_run --scripts own
-read -ra printed < <(sed -n 's/.*Go on with: opshost //p' "$TMPDIR/stderr")
+read -ra printed < <(sed -n 's/.*To continue: opshost //p' "$TMPDIR/stderr")
 run "${printed[@]}"
 exits 0 "the printed command, in another directory"
 holds "has the site's settings and modules" has_own resumed
@@ -72,7 +72,7 @@ exits 0 "a resume has --unsafe-lua of its run"
 
 rm -rf state repaired
 OPSHOST_STATE=state run run --unsafe-lua p.lua
-advice=$(sed -n 's/.*Go on with: //p' "$TMPDIR/stderr")
+advice=$(sed -n 's/.*To continue: //p' "$TMPDIR/stderr")
 touch repaired
 cd elsewhere
 holds "the printed command finds a relative state folder" env OPSHOST_STATE=state PATH="${OPSHOST%/*}:$PATH" sh -c "${advice:-false}"

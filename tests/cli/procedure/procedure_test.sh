@@ -68,16 +68,16 @@ Step: file 2  (three_files.lua:20)
   local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit
   last output:
     oh no
-The run RUN on a is not finished. Go on with: opshost resume RUN
+The run RUN on a is not finished. To continue: opshost resume RUN
 SAYS
 run run three_files.lua --target a
 exits 5 "a new run on the host"
-first_line 'opshost: the run RUN of /PWD/three_files.lua on a is not finished (failed). Resume it: `opshost resume RUN`; run only its owed clean-ups: `opshost cleanup RUN`; or abandon it: `opshost abandon RUN --reason TEXT` [procedure.unfinished]'
+first_line 'opshost: the run RUN of /PWD/three_files.lua on a is not finished (failed). Resume it: `opshost resume RUN`; run only its pending clean-ups: `opshost cleanup RUN`; or abandon it: `opshost abandon RUN --reason TEXT` [procedure.unfinished]'
 run resume last
 exits 3 "a step in doubt, off a terminal"
 hide_ids
 says <<'SAYS'
-opshost: /PWD/three_files.lua:20: The step "file 2" did not come to its end, and what it sent may have been applied:
+opshost: /PWD/three_files.lua:20: The step "file 2" did not finish, and what it sent may have been applied:
   local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit, pid 1
 There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry (send it again), --in-doubt=skip (treat it as done) or --in-doubt=stop [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
@@ -85,7 +85,7 @@ Step: file 2  (/PWD/three_files.lua:20)
   local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit
   last output:
     oh no
-The run RUN on a is not finished. Go on with: opshost resume RUN
+The run RUN on a is not finished. To continue: opshost resume RUN
 SAYS
 run resume last --in-doubt maybe
 exits 1 "a wrong answer to it"
@@ -161,7 +161,7 @@ run run three_files.lua --target b
 exits 6 "done, but a clean-up is owed"
 hide_ids
 says <<'SAYS'
-opshost: the run RUN is done, but owes the clean-up "mark away". Run it with: opshost cleanup RUN
+opshost: the run RUN is done, but has the pending clean-up "mark away". Run it with: opshost cleanup RUN
   mark away: stuck; seen: "file" [procedure.failed]
 SAYS
 run run three_files.lua --target b
@@ -209,7 +209,7 @@ first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") changes something
 procedure 'ctx:step("a", { run = function() ctx:step("b", { run = function() end }) end })'
 run run p.lua
 exits 1 "a step in a step"
-first_line 'opshost: p.lua:4: the step "a/b" is inside the `run` of the step "a"; a step is the unit a resume repeats, so it holds no other. Put one after the other [procedure.step_in_step]'
+first_line 'opshost: p.lua:4: the step "a/b" is inside the `run` of the step "a"; steps cannot be nested, because a resume repeats a whole step. Put one after the other [procedure.step_in_step]'
 # Nor where it would be done as often as somebody looks, and by a plan.
 only_looks() {
   run run p.lua
@@ -329,9 +329,9 @@ run run p.lua
 exits 5 "a precondition"
 hide_ids
 says <<'SAYS'
-opshost: p.lua:4: the precondition "never" does not hold; seen: 3; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]
+opshost: p.lua:4: the precondition "never" does not hold; seen: 3; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
 What to do: make it true, then resume or run again.
-The run RUN has changed nothing; run it again when the cause is repaired.
+The run RUN has changed nothing; fix the cause, then run it again.
 SAYS
 procedure 'local asked = 0
 ctx:guard("once", function() asked = asked + 1 return asked < 2, asked end, function()
@@ -376,7 +376,7 @@ procedure 'ctx:fact("before", function() return { lines = { machine.read_file("a
 for verb in run plan; do
   run "$verb" p.lua
   exits 2 "$verb: a fact with a secret in it"
-  first_line 'opshost: p.lua:4: the value.lines[1] contains a secret, or looks like one, and the journal stores no secrets. Keep only what decides (a digest, a version, the place of a backup) and read the secret again where it is used [procedure.secret]'
+  first_line 'opshost: p.lua:4: the value.lines[1] contains a secret, or looks like one, and the journal stores no secrets. Keep only what later steps need (a digest, a version, the path of a backup) and read the secret again where it is used [procedure.secret]'
 done
 run run three_files.lua --target mysql://root:hunter2222@db1/
 exits 1 "a parameter with one"
@@ -465,11 +465,11 @@ exits 3 "--yes answers confirm alone"
 echo '{"sure": "yes", "way": "up"}' >answers.json
 run run --answers answers.json p.lua
 exits 5 "an answer that is none"
-first_line 'opshost: p.lua:5: the answer "up" given for "way" is none; nothing was begun that depends on it [procedure.refused]'
+first_line 'opshost: p.lua:5: the answer "up" given for "way" is not valid; nothing that depends on it was started [procedure.refused]'
 echo '{"sure": "no"}' >answers.json
 run run --answers answers.json p.lua
 exits 5 "a no"
-first_line 'opshost: p.lua:4: the answer to "sure" was no; nothing was begun that depends on it [procedure.refused]'
+first_line 'opshost: p.lua:4: the answer to "sure" was no; nothing that depends on it was started [procedure.refused]'
 echo '{"sure": "yes", "way": "right"}' >answers.json
 run run p.lua --answers answers.json
 exits 0 "all answered"
@@ -516,7 +516,7 @@ run run plain.lua
 exits 0 "a plain script"
 run resume last
 exits 5 "its resume"
-first_line 'opshost: the run RUN is of a plain script, which cannot be resumed. Run it again, or make it a procedure (`opshost help procedures`) [procedure.nothing_to_do]'
+first_line 'opshost: the run RUN belongs to a plain script, which cannot be resumed. Run it again, or make it a procedure (`opshost help procedures`) [procedure.nothing_to_do]'
 
 # state_is STATE UNFINISHED: of the latest run, as `runs` has it.
 state_is() {

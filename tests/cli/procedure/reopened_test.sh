@@ -32,12 +32,12 @@ hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:5: The step "first" was done, but a clean-up ran since and may have undone it. It sent:
   local.run({"sh", "-c", "echo first >>log"}): sent, pid 1
-The answer also holds for these steps, if their `done` does not tell: "second".
+The answer also applies to these steps, if their `done` cannot decide: "second".
 There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry (send it again), --reopened=skip (it is still done) or --reopened=stop [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 Step: first  (/PWD/p.lua:5)
   local.run({"sh", "-c", "echo first >>log"}): sent
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 SAYS
 log_is "first second third"
 run resume last --in-doubt=retry --reopened=skip

@@ -65,7 +65,7 @@ adding() {
 adding ''
 run resume last
 exits 3 "the edit would be made twice"
-first_line 'opshost: /PWD/p.lua:4: The step "add the host" did not come to its end, and what it sent may have been applied:'
+first_line 'opshost: /PWD/p.lua:4: The step "add the host" did not finish, and what it sent may have been applied:'
 holds "it was not" test "$(cat hosts)" = $'db1\ndb2'
 run resume last --in-doubt skip
 exits 0 "somebody said that it is done"

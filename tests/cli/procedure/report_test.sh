@@ -13,9 +13,9 @@ run run p.lua
 exits 5 "a precondition, after a step that a try took"
 hide_ids
 says <<'SAYS'
-opshost: p.lua:6: the precondition "power" does not hold; seen: "off"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]
+opshost: p.lua:6: the precondition "power" does not hold; seen: "off"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
 What to do: make it true, then resume or run again.
-The run RUN has changed nothing; run it again when the cause is repaired.
+The run RUN has changed nothing; fix the cause, then run it again.
 SAYS
 
 procedure 'ctx:step("first", { run = function() machine.mkdir("made") end })
@@ -32,7 +32,7 @@ What to do: look up the exit code in the program's manual; add the code to `acce
 Step: stop it  (p.lua:5)
   local.run({"sh", "-c", "exit $(cat code)"}): it ran and failed: local.exit (in an earlier attempt)
   local.run({"sh", "-c", "exit $(cat code)"}): it ran and failed: local.exit
-The run RUN on web1 is not finished. Go on with: opshost resume RUN
+The run RUN on web1 is not finished. To continue: opshost resume RUN
 SAYS
 run resume last --json
 exits 2 "as JSON"

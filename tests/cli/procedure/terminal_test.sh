@@ -44,12 +44,12 @@ what
 what
 END
 exits 5 "three that are none"
-shows 'the question "sure" was not answered; nothing was begun that depends on it [procedure.refused]'
+shows 'the question "sure" was not answered; nothing that depends on it was started [procedure.refused]'
 on_terminal resume last <<'END'
 
 END
 exits 5 "an empty line is a no"
-shows 'the answer to "sure" was no; nothing was begun that depends on it [procedure.refused]'
+shows 'the answer to "sure" was no; nothing that depends on it was started [procedure.refused]'
 holds "nothing was done" test ! -e went
 
 # An act of a person that a machine can look at.
@@ -76,7 +76,7 @@ again
 stop
 END
 exits 5 "stop"
-shows 'The step "send" did not come to its end, and what it sent may have been applied:'
+shows 'The step "send" did not finish, and what it sent may have been applied:'
 shows 'retry/skip/stop? '
 shows 'the step "send" is in doubt, and the answer was to stop; check what it changed, then resume'
 holds "nothing was sent again" test "$(wc -l <sent)" = 1

@@ -42,13 +42,13 @@ run resume last --reopened=retry --in-doubt=retry
 exits 3 "a step that failed after a change is neither repeated unasked, nor left undone in silence"
 hide_ids
 says <<'SAYS'
-opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run went on without it. A clean-up ran since; it or a repeated step may have undone what the step sent. If the step succeeds now, the run still goes on as after its failure. It sent:
+opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run continued without it. A clean-up ran since; it or a repeated step may have undone what the step sent. If the step succeeds now, the run still takes the branch for its failure. It sent:
   local.write_file("mode", {bytes = 4, sha256 = "a11ae06469c63740d7b0ecf802f282a0d46e94f31a654dfcd3c0dc6dc277f904"}): sent
-There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry and --in-try=retry (send it again), --in-try=skip (leave it, and the steps behind it in the `try`, as they are) or --in-try=stop [answer.needed]
+There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry and --in-try=retry (send it again), --in-try=skip (leave it, and the steps after it in the `try`, as they are) or --in-try=stop [answer.needed]
   /PWD/p.lua:7
   /PWD/p.lua:6
 What to do: run it on a terminal, or give the answer as the message says.
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 SAYS
 run resume last --in-try=stop
 exits 5 "stop"
@@ -141,7 +141,7 @@ opshost: /PWD/p.lua:6: The step "try/on" may have been undone by a clean-up. The
   local.write_file("mode", {bytes = 2, sha256 = "b8d31e852725afb1e26d53bab6095b2bff1749c9275be13ed1c05a56ed31ec09"}): sent
 There is no terminal to ask what to do. Check the state, then resume with --in-try=skip (its changes are still there, or you have made them again) or --in-try=stop [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 SAYS
 run resume last --in-try=stop
 exits 5 "stop"
@@ -163,7 +163,7 @@ exits 0 "answered again"
 in_try "$ignored $on $(sends behind)"
 run resume last
 exits 3 "two steps are not reached"
-holds "the question names both" grep -qxF 'The answer also holds for these steps: "try/on".' "$TMPDIR/stderr"
+holds "the question names both" grep -qxF 'The answer also applies to these steps: "try/on".' "$TMPDIR/stderr"
 run resume last --in-try=skip
 exits 0 "one answer is enough"
 log_is behind

@@ -82,7 +82,7 @@ procedure 'local long = ctx:fact("long", function() return ("x"):rep(17 * 1024 *
 ctx:step("never", { run = function() machine.mkdir("never") end })'
 run run p.lua
 exits 1 "more than 16 MiB"
-first_line 'opshost: p.lua:4: a value of 17825794 bytes is too long to be kept for a resume; the limit is 16MiB. Keep only the part that decides [procedure.value_too_long]'
+first_line 'opshost: p.lua:4: a value of 17825794 bytes is too long to be kept for a resume; the limit is 16MiB. Keep only the part that later steps need [procedure.value_too_long]'
 holds "nothing was done" test ! -e never
 
 # A run that was given up without anybody being able to read it is no last run, and hides none.

@@ -87,7 +87,7 @@ END
 run eval 'dofile "echo.lua\0b"'
 exits 1 "a NUL does not cut the name of a file short"
 says <<'END'
-opshost: eval:1: cannot run echo.lua\x00b: its name has a NUL byte, which no file's has [script.not_readable]
+opshost: eval:1: cannot run echo.lua\x00b: its name has a NUL byte, which is not allowed [script.not_readable]
 What to do: correct its name, type or permissions, as the message says.
 END
 
@@ -95,28 +95,28 @@ run eval 'require("local").read({"cat", "a\0b"})'
 exits 1 "an argument of a command"
 says <<'END'
 opshost: eval:1: local.read: word 2 of the command has a NUL byte, which cannot be passed to a program [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").read({"env"}, {env = {NAME = "a\0b"}})'
 exits 1 "a value of the environment"
 says <<'END'
 opshost: eval:1: local.read: env.NAME has a NUL byte, which cannot be passed to a program [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").read({"env"}, {env = {["A\0B"] = "x"}})'
 exits 1 "a name in the environment"
 says <<'END'
 opshost: eval:1: local.read: env: "A\x00B" is no name of a variable [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").read({"pwd"}, {cwd = "/\0"})'
 exits 1 "a folder to work in"
 says <<'END'
 opshost: eval:1: local.read: cwd is "/\x00", which is no path [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").read_file("a\0b")'

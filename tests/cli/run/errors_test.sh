@@ -123,7 +123,7 @@ run eval 'require("ops").each({1, 2}, print)'
 exits 1 "options left out"
 says <<'END'
 opshost: eval:1: ops.each: argument 2 "options": expected table (EachOptions), got function, which must be the last argument: ops.each(list, {}, fn) [usage.argument]
-What to do: correct the call.
+What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("ops").with({close = function() error("stuck") end}, function() error("boom") end)'

@@ -193,7 +193,7 @@ kill -TERM "$(pgrep -P "$(in_tmux display-message -p '#{pane_pid}')")"
 sees 'opshost: interrupted; changes in flight get 10 s to answer'
 touch end
 wait_until is_back
-holds "the next command is there" has 'is not finished. Go on'
+holds "the next command is there" has 'is not finished. To continue'
 holds "the cursor is visible" test "$(in_tmux display-message -p '#{cursor_flag}')" = 1
 
 procedure 'ctx:step("make", { run = function() machine.mkdir("made") end })'
@@ -210,12 +210,12 @@ procedure 'ctx:cleanup("unlock", function() if machine.exists("made") then ctx:f
 ctx:step("break", { run = function() machine.run({ "false" }) end })'
 open_shell 100 20
 enters 'opshost run --no-live p.lua'
-sees 'Owed: the clean-up "unlock"'
+sees 'Pending: the clean-up "unlock"'
 enters 'rmdir made; clear; opshost cleanup last'
 shows "a clean-up says what is left to do" <<'END'
 p.lua  cleaning up  RUN TIME
   clean-up: unlock  done TIME
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 $
 END
 open_shell 60 16

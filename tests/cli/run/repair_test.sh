@@ -121,7 +121,7 @@ keys C-c
 sees $'repair>\nrepair>'
 enters 'abort()'
 ends
-holds "the failure is reported" has 'Go on with: opshost resume '
+holds "the failure is reported" has 'To continue: opshost resume '
 holds "nothing follows" test ! -e value
 
 rm -r state made sent
@@ -332,6 +332,6 @@ Step: break  (p.lua:6)
   it sent no change
 Step: undo: make
   it sent no change
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 SAYS
 finish

@@ -41,13 +41,13 @@ printf '\033LJ\002\000' >bytecode.lua
 run run bytecode.lua
 exits 1 "bytecode"
 says <<'END'
-opshost: cannot run bytecode.lua: it is bytecode; opshost runs Lua text only, so that what runs can be read
+opshost: cannot run bytecode.lua: it is bytecode; opshost runs Lua source only, which can be reviewed
 END
 
 run run - <bytecode.lua
 exits 1 "bytecode from standard input"
 says <<'END'
-opshost: cannot run standard input: it is bytecode; opshost runs Lua text only, so that what runs can be read
+opshost: cannot run standard input: it is bytecode; opshost runs Lua source only, which can be reviewed
 END
 
 echo 'print "ran"' >open.lua
@@ -56,14 +56,14 @@ run run open.lua
 exits 1 "a script anyone may write"
 prints ""
 says <<'END'
-opshost: cannot run open.lua: everybody may write to it, so anybody could run code as you; chmod o-w open.lua
+opshost: cannot run open.lua: it is world-writable, so anybody could run code as you; chmod o-w open.lua
 END
 
 echo 'require "open"' >uses_open.lua
 run run uses_open.lua
 exits 1 "a module anyone may write"
 says <<'END'
-opshost: uses_open.lua:1: cannot run ./open.lua: everybody may write to it, so anybody could run code as you; chmod o-w ./open.lua [script.not_readable]
+opshost: uses_open.lua:1: cannot run ./open.lua: it is world-writable, so anybody could run code as you; chmod o-w ./open.lua [script.not_readable]
 What to do: correct its name, type or permissions, as the message says.
 END
 
@@ -73,7 +73,7 @@ echo 'print "ran"' >shared/a.lua
 run run shared/a.lua
 exits 1 "a script in a folder anyone may write"
 says <<'END'
-opshost: cannot run shared/a.lua: everybody may write to its folder, so anybody could run code as you; chmod o-w shared
+opshost: cannot run shared/a.lua: its folder is world-writable, so anybody could run code as you; chmod o-w shared
 END
 
 chmod 1777 shared
@@ -85,7 +85,7 @@ head -c 17000000 /dev/zero >large.lua
 run run large.lua
 exits 1 "a file no script is as long as"
 says <<'END'
-opshost: cannot run large.lua: it is longer than 16MiB, which no script is
+opshost: cannot run large.lua: it is longer than 16MiB, the limit for a script
 END
 
 ln -s loop.lua loop.lua

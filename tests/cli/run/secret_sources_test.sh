@@ -56,7 +56,7 @@ refused "no file" 'ops.secret.file: nothing: No such file or directory [secret.n
 secret 'file("empty")'
 refused "an empty file" 'ops.secret.file: file empty gave an empty secret [secret.empty]' "store the secret there"
 secret 'file("huge")'
-refused "a huge file" 'ops.secret.file: huge: it is longer than 1MiB, which no secret is [secret.too_large]' \
+refused "a huge file" 'ops.secret.file: huge: it is longer than 1MiB, the limit for a secret [secret.too_large]' \
   "use a source that contains only the secret"
 mkdir -m 0700 folder
 secret 'file("folder")'
@@ -68,7 +68,7 @@ refused "a fifo nobody writes to" 'ops.secret.file: fifo: it is not a regular fi
   "set the file's mode to 0600 and its owner to your user"
 secret 'file("")'
 status_of_refusal=1 refused "no path" 'ops.secret.file: argument 1 "path": "" is not a path [usage.argument]' \
-  "correct the call"
+  "check the arguments against the help page of the function"
 
 # As Notepad and PowerShell save it: the mark and the NULs between the letters are no part of the secret, which is what
 # stays out of the output.
@@ -97,7 +97,7 @@ exits 2 "a command that is not there"
 secret 'command({ "sh", "-c", "echo HEAD; head -c 2000000 /dev/zero | tr \"\\\\0\" x" })'
 exits 2 "a command that prints without end"
 holds "its end is no secret" test "$(head -n 1 "$TMPDIR/stderr" | sed 's/.*}: //')" = \
-  'it printed more than 1MiB, which no secret is [secret.too_large]'
+  'it printed more than 1MiB, the limit for a secret [secret.too_large]'
 
 secret 'input("Password of admin")'
 exits 3 "nobody to ask"

@@ -120,4 +120,16 @@ hooks = require("no_" .. "such")|there is no module "no_such"
 hooks = error("broken")|site.lua:2: broken
 END
 traced ""
+
+mkdir runbooks
+cp p.lua deploy.lua
+cp p.lua runbooks/other.lua
+cp p.lua with-dash.lua
+site "steps = { ['depoly.lua'] = {}, ['other.lua'] = {}, ['./with-dash.lua'] = {}, ['$PWD/p.lua'] = {} }"
+for command in check run plan; do
+  run "$command" deploy.lua
+  exits 0 "$command with a misspelt file name"
+  said 'steps has hooks for "depoly.lua", but no script folder has that file; correct the name, or give its absolute path; did you mean "deploy.lua"?'
+  same "the number of warnings" 1 "$(grep -c 'steps has hooks' "$TMPDIR/stderr")"
+done
 finish

@@ -18,7 +18,7 @@ test("fields", function()
   t.equal(text.fields("root:x::0", { separator = ":" }), { "root", "x", "", "0" })
   t.equal(text.fields("a=b=c", { separator = "=", most = 2 }), { "a", "b=c" })
   t.equal(text.fields("a.b", { separator = "." }), { "a", "b" })
-  t.raises("usage.argument", 'argument 2 "options.separator": an empty text separates nothing',
+  t.raises("usage.argument", 'argument 2 "options.separator": must not be empty',
     function() text.fields("a", { separator = "" }) end)
   t.raises("usage.argument", 'argument 2 "options.most": expected at least 1, got 0',
     function() text.fields("a", { most = 0 }) end)

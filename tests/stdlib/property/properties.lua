@@ -234,8 +234,8 @@ end
 -- that the question names, and the answer.
 local function operator_says(w, text)
   -- A step that a `try` gave up writes only words.
-  if text:find('The step "[^"]+" did not succeed, and the run went on') then return "--in-try", "retry" end
-  local path = text:match('The step "([^"]+)" did not come to its end')
+  if text:find('The step "[^"]+" did not succeed, and the run continued') then return "--in-try", "retry" end
+  local path = text:match('The step "([^"]+)" did not finish')
   local option = "--in-doubt"
   if not path then path, option = text:match('The step "([^"]+)" was done, but a clean%-up'), "--reopened" end
   if not path then return nil end

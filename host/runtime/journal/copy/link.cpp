@@ -135,7 +135,7 @@ void CopyLink::fail_with_ssh() {
 
 void CopyLink::send(std::string_view text) {
   while (!text.empty()) {
-    if (!is_ready(to_, POLLOUT, LinkClock::now() + kPatience)) fail("has taken nothing for 20s");
+    if (!is_ready(to_, POLLOUT, LinkClock::now() + kPatience)) fail("has accepted no data for 20s");
     if (write_available(to_.get(), text) != 0) fail_with_ssh();
   }
 }

@@ -117,8 +117,9 @@ void remove_copy(const RunFolder& folder) {
 }
 
 [[noreturn]] void not_understood(const std::string& line) {
-  throw Error("usage.argument", "journal-copy got \"" + one_line(line.substr(0, line.find('\n')), 80) +
-                                    "\", which is no request; only `opshost run --journal-copy` starts this command");
+  throw Error("usage.argument",
+              "journal-copy got \"" + one_line(line.substr(0, line.find('\n')), 80) +
+                  "\", which is not a valid request; only `opshost run --journal-copy` starts this command");
 }
 
 void serve(const RunFolder& folder, Requests& requests, std::optional<std::string> kept) {

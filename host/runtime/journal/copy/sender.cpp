@@ -58,7 +58,7 @@ void CopySender::connect(Expect expect) {
   if (answer == "busy") link->fail("is locked by another process there, such as a resume or an earlier connection");
   if (answer == "missing")
     link->fail(
-        "is not there any more; unless the run has gone on there and was pruned since, --take-over makes a new one");
+        "no longer exists; unless the run was continued there and was pruned since, --take-over makes a new one");
   std::istringstream words(answer);
   std::string word;
   std::uint64_t format = 0;

@@ -16,7 +16,7 @@ constexpr std::size_t kLongestMessage = 1UL << 30U;
 [[noreturn]] void no_message(const std::string& bytes) {
   throw Error("fleet.protocol",
               describe(Value(bytes.substr(0, std::min(bytes.find('\n'), kLongestHead))), kLongestHead) +
-                  " is no message between a shard and its coordinator");
+                  " is not a valid message between a shard and its coordinator");
 }
 
 }  // namespace

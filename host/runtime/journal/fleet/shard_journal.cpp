@@ -92,7 +92,7 @@ std::vector<Message> ShardJournal::open() {
 
 void ShardJournal::add_value(const Message& value) const {
   if (!is_value_name(value.name))
-    throw Error("fleet.protocol", describe(Value(value.name)) + " is no file of a shard's journal");
+    throw Error("fleet.protocol", describe(Value(value.name)) + " is not a file of a shard's journal");
   const auto path = folder_.path + "/" + value.name;
   check_kept(path, replace_state_file(path, value.text));
 }
@@ -104,7 +104,7 @@ std::vector<Record> ShardJournal::add_records(const std::string& lines) {
     auto record = end == std::string::npos ? std::nullopt : decode(std::string_view(lines).substr(at, end - at));
     const auto expected = last_number_ + records.size() + 1;
     if (!record || record->number != expected)
-      throw Error("fleet.protocol", "the shard sent something else than its record " + std::to_string(expected));
+      throw Error("fleet.protocol", "the shard sent unexpected data instead of its record " + std::to_string(expected));
     records.push_back(std::move(*record));
     at = end + 1;
   }

@@ -43,7 +43,7 @@ std::string wanted_state_folder() {
   if (const char* home = std::getenv("HOME"); home != nullptr && *home == '/')
     return std::string(home) + "/.local/state/opshost";
   throw Error("journal.not_writable",
-              "there is no place for the journal: neither HOME nor XDG_STATE_HOME is set; set "
+              "there is no directory for the journal: neither HOME nor XDG_STATE_HOME is set; set "
               "OPSHOST_STATE to a private folder");
 }
 
@@ -221,7 +221,7 @@ RunFolder find_run(const std::string& name) {
   if (fits.size() == 1) return fits.front();
   if (fits.size() > 1) {
     throw Error("usage.run", "\"" + name + "\" is the beginning of " + std::to_string(fits.size()) + " runs (" +
-                                 fits[0].id + ", " + fits[1].id + ", ...); write more of it");
+                                 fits[0].id + ", " + fits[1].id + ", ...); give more of the id");
   }
   throw Error("usage.run", "there is no run \"" + name + "\"" + did_you_mean(name, ids) +
                                "; `opshost runs` lists those in " + wanted_state_folder());

@@ -59,7 +59,7 @@ std::string holder_of(const Descriptor& file) {
 
 [[noreturn]] void throw_not_written(int number) {
   throw Error("journal.not_writable", "the lock of a target cannot be written (" + errno_text(number) +
-                                          "); make room on the disk of the journal");
+                                          "); free space on the disk of the journal");
 }
 
 void set_holder(const Descriptor& file, const std::string& id) {
@@ -106,13 +106,13 @@ std::string owed_text(const std::vector<const Cleanup*>& owed) {
   const bool only_owed = history.state() == "done" || history.state() == "rolled_back";
   // The caller holds the target's lock, so no process works on that run.
   const auto state = (history.result() == nullptr ? "killed while " : "") + history.state();
-  const auto what =
-      owed.empty() ? std::string("is not finished (" + state + ")")
-                   : (only_owed ? "owes the clean-up " : "is not finished (" + state + ") and owes the clean-up ") +
-                         owed_text(owed);
+  const auto what = owed.empty() ? std::string("is not finished (" + state + ")")
+                                 : (only_owed ? "has the pending clean-up "
+                                              : "is not finished (" + state + ") and has the pending clean-up ") +
+                                       owed_text(owed);
   throw Error("procedure.unfinished", "the run " + id + " of " + name_of(history) + " on " + target + " " + what +
                                           ". Resume it: `opshost resume " + id +
-                                          "`; run only its owed clean-ups: "
+                                          "`; run only its pending clean-ups: "
                                           "`opshost cleanup " +
                                           id + "`; or abandon it: `opshost abandon " + id + " --reason TEXT`")
       .on(target);

@@ -63,7 +63,7 @@ std::string similar_script(const std::string& path) {
 
 void check_writable_by_owner_only(const std::string& path, const struct stat& status) {
   if ((status.st_mode & S_IWOTH) == 0) return;
-  cannot_read(path, "everybody may write to it, so anybody could run code as you; chmod o-w " + path);
+  cannot_read(path, "it is world-writable, so anybody could run code as you; chmod o-w " + path);
 }
 
 /// Refuses a folder that everybody may write to, because anybody could replace the script. Sticky folders such as /tmp
@@ -74,7 +74,7 @@ void check_folder(const std::string& path) {
   struct stat status{};
   if (::stat(folder.c_str(), &status) != 0) return;
   if ((status.st_mode & S_IWOTH) == 0 || (status.st_mode & S_ISVTX) != 0) return;
-  cannot_read(path, "everybody may write to its folder, so anybody could run code as you; chmod o-w " + folder);
+  cannot_read(path, "its folder is world-writable, so anybody could run code as you; chmod o-w " + folder);
 }
 
 /// Reads at most `kLargestScript` bytes, in case the path is /dev/zero or a huge log.
@@ -83,7 +83,7 @@ std::string read_text(std::istream& file, const std::string& path) {
   std::array<char, 65536> part;  // NOLINT(cppcoreguidelines-pro-type-member-init): read fills it
   while (file.read(part.data(), part.size()), file.gcount() > 0) {
     text.append(part.data(), static_cast<std::size_t>(file.gcount()));
-    if (text.size() > kLargestScript) cannot_read(path, "it is longer than 16MiB, which no script is");
+    if (text.size() > kLargestScript) cannot_read(path, "it is longer than 16MiB, the limit for a script");
   }
   if (file.bad()) cannot_read(path, errno_text(errno));
   return text;
@@ -91,7 +91,7 @@ std::string read_text(std::istream& file, const std::string& path) {
 
 void check_is_text(const std::string& text, const std::string& path) {
   if (!text.starts_with('\x1b')) return;
-  cannot_read(path, "it is bytecode; opshost runs Lua text only, so that what runs can be read");
+  cannot_read(path, "it is bytecode; opshost runs Lua source only, which can be reviewed");
 }
 
 std::vector<std::string> candidates(const std::string& module) {
@@ -194,7 +194,7 @@ std::vector<std::string> stdlib_modules() {
 }
 
 ScriptSource read_script_file(const std::string& path) {
-  if (path.find('\0') != std::string::npos) cannot_read(path, "its name has a NUL byte, which no file's has");
+  if (path.find('\0') != std::string::npos) cannot_read(path, "its name has a NUL byte, which is not allowed");
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) {
     const int error = errno;

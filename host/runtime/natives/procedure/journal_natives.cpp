@@ -87,7 +87,7 @@ void refuse_secrets(const Value& value) {
   throw Error("procedure.secret",
               "the value" + *place +
                   " contains a secret, or looks like one, and the journal stores no secrets. "
-                  "Keep only what decides (a digest, a version, the place of a backup) and read the "
+                  "Keep only what later steps need (a digest, a version, the path of a backup) and read the "
                   "secret again where it is used");
 }
 

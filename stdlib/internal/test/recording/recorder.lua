@@ -170,7 +170,7 @@ local function recorded(real, info)
       local secret = real(source, ...)
       local text, origin = native.reveal(secret), info.name .. " " .. tostring(source)
       if text and #text < 6 and not header.secrets[origin] then
-        native.warn(("the secret from %s has fewer than 6 bytes, so the recording hides it only behind a label")
+        native.warn(("the secret from %s has fewer than 6 bytes, so the recording hides it only after a label")
           :format(origin))
       end
       header.secrets[origin] = text and scrubber:add(text)

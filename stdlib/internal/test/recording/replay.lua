@@ -270,9 +270,11 @@ end
 ---@return string
 function Replay:hint(call)
   local entry = self:entries(call)[1]
-  if call.change and self.header.mode == "plan" then return "\nThe recording is of a plan, so it serves site:plan." end
+  if call.change and self.header.mode == "plan" then
+    return "\nThis is a recording of a plan; use it with site:plan."
+  end
   if self.command == "plan" and self.header.mode ~= "plan" then
-    return "\nA plan reads other things than a run; record it with `opshost plan --record`."
+    return "\nA plan makes different reads than a run; record it with `opshost plan --record`."
   end
   if not entry then return "\nThe recording has no such call." .. self:nearest_change(call) end
   if entry.withheld then return "\nThe recording does not hold the answers of a sensitive step." end

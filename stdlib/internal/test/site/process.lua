@@ -68,7 +68,7 @@ local function serve(site, child, outcome)
     local ok, line = pcall(require("ops").deadline, SILENCE,
       function() return native.read_child(child) end)
     if not ok then
-      error(("the procedure has made no call for %d real seconds%s; look for a loop without an end"):format(SILENCE,
+      error(("the procedure has made no call for %d real seconds%s; look for an infinite loop"):format(SILENCE,
         last and " after " .. replies.place_of(last) or ""), 0)
     end
     if not line then return end

@@ -33,7 +33,7 @@ opshost: 1 host failed; 1 of 2 shards stopped early:
 What to do: repair the problem in the message, then resume.
 Step: h2/mark  (mark.lua:31)
   it sent no change
-The run RUN on h1, h2, h3, h4, h5, h6 is not finished. Go on with: opshost resume RUN
+The run RUN on h1, h2, h3, h4, h5, h6 is not finished. To continue: opshost resume RUN
 END
 are_marked "h1 h4"
 holds "the Jobs are gone" has_no_job
@@ -80,7 +80,7 @@ ends
 exits 6 "a clean-up of a shard fails"
 hide
 says <<'END'
-opshost: the run RUN is done, but owes the clean-up "fleet: the clean-ups of shard 2", "h2/tidy". Run it with: opshost cleanup RUN
+opshost: the run RUN is done, but has the pending clean-up "fleet: the clean-ups of shard 2", "h2/tidy". Run it with: opshost cleanup RUN
   h2/tidy: keyonly@127.9.0.3:12222: test '!' -e WORLD/stuck ended with exit code 1; it wrote nothing [ssh.exit]
 END
 rm "$world/stuck"
@@ -121,7 +121,7 @@ END
 run run "${mark[@]}" --shards 2 --on k8s:admin --image opshost
 exits 1 "nobody named the namespace"
 says <<'END'
-opshost: the context admin has no namespace; name that of the pods with --namespace [usage.option]
+opshost: the context admin has no namespace; choose one with --namespace [usage.option]
 What to do: `opshost COMMAND --help` lists the options.
 END
 holds "no run has begun" test ! -e "$OPSHOST_STATE/runs"
@@ -133,7 +133,7 @@ opshost: the fleet has not finished:
   shard 1: the pod POD does not run `/program/opshost shard wait`: shard: ImagePullBackOff: Back-off pulling image "lab/bad:1" [group.failed]
   because: the pod POD does not run `/program/opshost shard wait`: shard: ImagePullBackOff: Back-off pulling image "lab/bad:1" [fleet.image]
 What to do: resume with another --image or --pod-template; `opshost help fleets` says what it needs.
-The run RUN on h1, h2 is not finished. Go on with: opshost resume RUN
+The run RUN on h1, h2 is not finished. To continue: opshost resume RUN
 END
 holds "the Jobs are gone" has_no_job
 finish

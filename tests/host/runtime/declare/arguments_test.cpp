@@ -133,7 +133,7 @@ TEST_CASE("a method that takes a part of the handle's object") {
         "script.lua:1: Thing:open_lid: wrong self (call it with a colon, Thing:open_lid): expected Thing, got string "
         "\"a\" [usage.argument]");
   CHECK(test.run("local t = bench.open('a') t:close() t:open_lid()") ==
-        "script.lua:1: Thing:open_lid: thing a was closed by this script; open it again to go on [closed]");
+        "script.lua:1: Thing:open_lid: thing a was closed by this script; open it again to use it [closed]");
 }
 
 TEST_CASE("a closed handle says so, and closes once") {
@@ -141,11 +141,11 @@ TEST_CASE("a closed handle says so, and closes once") {
   CHECK(test.run("local t = bench.open('a') t:close() t:close() return tostring(t)") == R"("<thing a, closed>")");
   CHECK(test.log() == "close a");
   CHECK(test.run("local t = bench.open('a') t:close() t:name()") ==
-        "script.lua:1: Thing:name: thing a was closed by this script; open it again to go on [closed]");
+        "script.lua:1: Thing:name: thing a was closed by this script; open it again to use it [closed]");
   CHECK(test.run("local t = bench.open('a') t:close() t:work()") ==
-        "script.lua:1: Thing:work: thing a was closed by this script; open it again to go on [closed]");
+        "script.lua:1: Thing:work: thing a was closed by this script; open it again to use it [closed]");
   CHECK(test.run("local t = bench.open('a') t:close() bench.name_of(t)") ==
-        "script.lua:1: bench.name_of: thing a was closed by this script; open it again to go on [closed]");
+        "script.lua:1: bench.name_of: thing a was closed by this script; open it again to use it [closed]");
 }
 
 TEST_CASE("a close that fails is an error with its own words") {

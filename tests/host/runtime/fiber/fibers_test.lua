@@ -153,7 +153,7 @@ end)
 
 test("a call inside a sort comparator is a clear error", function()
   t.raises("script.cannot_wait", "a waiting call is not possible inside a table.sort comparator, a string.gsub "
-    .. "callback or a metamethod: collect the answers before, then sort or replace", function()
+    .. "callback or a metamethod: collect the results first, then sort or replace", function()
     table.sort({ 3, 1, 2 }, function(one, other)
       ops.sleep("1ms")
       return one < other

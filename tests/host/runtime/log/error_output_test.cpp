@@ -59,10 +59,10 @@ TEST_CASE("what is too much to keep is lost, and the reader is told how much") {
   ErrorOutput output(pipe.writer.get());
   const std::string block(ErrorOutput::kMostKept / 2, 'x');
   for (int i = 0; i < 8; ++i) output.write(block);
-  const std::string all = read_to(pipe.reader, "messages are lost: nobody read them\n");
+  const std::string all = read_to(pipe.reader, "messages were dropped: stderr was not being read\n");
   CHECK(all.find("\nopshost: ") == std::string::npos);
   CHECK(all.size() < 5 * block.size());
-  CHECK(all.ends_with(" messages are lost: nobody read them\n"));
+  CHECK(all.ends_with(" messages were dropped: stderr was not being read\n"));
   output.flush();
 }
 

@@ -49,7 +49,7 @@ refused() {
 }
 # unmet NAME SEEN: how it says that a precondition does not hold.
 unmet() {
-  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]"
+  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]"
 }
 # as_said_by plan | run MESSAGE: a plan leaves nothing to resume.
 as_said_by() {
@@ -237,7 +237,7 @@ exits 0 "a stop with a container whose probe fails"
 procedure run start ark1
 exits 2 "the start fails with it"
 holds "it names the container and what its probe said" grep -Eq "probe of $broken.*failing: no such luck" "$TMPDIR/stderr"
-holds "it says how to go on" grep -q 'Go on with: opshost resume' "$TMPDIR/stderr"
+holds "it says how to go on" grep -q 'To continue: opshost resume' "$TMPDIR/stderr"
 engine ark1 exec "$broken" sh -c 'cp -p /tmp/kept /home/admin/bin/check_service.sh'
 long resume last
 exits 0 "repaired and resumed"

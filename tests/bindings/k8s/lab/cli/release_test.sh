@@ -125,7 +125,7 @@ opshost: release.lua:27: admin (https://127.0.0.1:16443) is the cluster OTHER, a
 What to do: correct the context; if the cluster was made anew, give its new `uid`, or follow the message.
 Step: size  (release.lua:27)
   it sent no change
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 END
 holds "changes nothing there" unchanged
 

@@ -81,7 +81,7 @@ wait "$first" || status=$?
 kill -KILL "$stopped"
 exits 0 "a run ends although its copy hangs"
 says <<END
-HH:MM:SS warning: the copy lacks the end of the run $(run_id), so abandon the run there: the copy of the journal on $copy is locked by another process there, such as a resume or an earlier connection
+HH:MM:SS warning: the copy is missing the last records of the run $(run_id), so abandon the run there: the copy of the journal on $copy is locked by another process there, such as a resume or an earlier connection
 END
 resume_both there run
 

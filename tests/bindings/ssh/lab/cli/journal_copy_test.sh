@@ -65,11 +65,11 @@ begin
 there resume --take-over "$id"
 exits 5 "a copy that hears from its run is not resumed"
 tells <<'END'
-opshost: this is a copy of the journal of the run RUN, and it is in use; if the run's machine is lost, the copy is free after a minute [procedure.run_busy]
+opshost: this is a copy of the journal of the run RUN, and it is in use; if the run's machine is lost, the copy is unlocked after a minute [procedure.run_busy]
 What to do: wait until it has ended.
 END
 there show "$id"
-holds "it is shown as a copy" grep -qxF "journal    a copy of that on $(hostname)" "$TMPDIR/stdout"
+holds "it is shown as a copy" grep -qxF "journal    a copy of the journal on $(hostname)" "$TMPDIR/stdout"
 cut_connection
 rm "$standby/down"
 go_on
@@ -92,8 +92,8 @@ exits 3 "a person has to know that"
 tells <<'END'
 opshost: This is a copy of the journal of the run RUN, last written at TIME by opshost on FIRST.
 The procedure uses `local`, which is this machine from now on.
-Changes could be made twice, unless that opshost has ended and the run has not gone on there without this copy.
-There is no terminal to confirm this; if it is so, add --take-over [answer.needed]
+Changes could be made twice, unless that opshost has ended and the run has not continued there without this copy.
+There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 END
 holds "the question leaves the copy as it is" diff -r "$TMPDIR/before" "$standby/state"
@@ -104,7 +104,7 @@ for option in --yes --take-over --journal-copy=none; do
   exits 5 "the first machine is back, and does not resume it with $option"
   tells <<'END'
 opshost: the run RUN has a journal of its own on COPY: it was begun, resumed or abandoned there [journal.copy_taken]
-What to do: go on with the run on that machine, and abandon it on this one.
+What to do: continue the run on that machine, and abandon it on this one.
 END
 done
 run resume --journal-copy "standby:$standby/./opshost" "$id"
@@ -117,7 +117,7 @@ rm -r "$standby/state/runs/$id"
 run resume "$id"
 exits 2 "nor when the run is deleted there"
 tells <<'END'
-opshost: the copy of the journal on COPY is not there any more; unless the run has gone on there and was pruned since, --take-over makes a new one [journal.copy_lost]
+opshost: the copy of the journal on COPY no longer exists; unless the run was continued there and was pruned since, --take-over makes a new one [journal.copy_lost]
 What to do: resume the run when that machine answers, or without the copy: --journal-copy none.
 END
 made "one two"
@@ -134,10 +134,10 @@ opshost: steps.lua:2: local.run: the run RUN has a journal of its own on COPY: i
   steps.lua:2 in add
   steps.lua:10
   steps.lua:8
-What to do: go on with the run on that machine, and abandon it on this one.
+What to do: continue the run on that machine, and abandon it on this one.
 Step: two  (steps.lua:8)
   it sent no change
-The run RUN goes on from its journal on COPY.
+The run RUN continues from its journal on COPY.
 END
 made "one two"
 
@@ -151,7 +151,7 @@ opshost: steps.lua:2: local.run: the copy of the journal on COPY cannot be reach
 What to do: resume the run when that machine answers, or without the copy: --journal-copy none.
 Step: two  (steps.lua:8)
   it sent no change
-The run RUN is not finished. Go on with: opshost resume RUN
+The run RUN is not finished. To continue: opshost resume RUN
 END
 run resume "$id"
 exits 2 "nor by a resume"
@@ -167,8 +167,8 @@ run resume --yes --journal-copy none "$id"
 exits 3 "a copy that cannot be asked is given up only by a person"
 tells <<'END'
 opshost: the copy of the journal on COPY cannot be reached; stderr: out of order
-Changes could be made twice, unless nobody has resumed the run RUN there, and nobody will.
-There is no terminal to confirm this; if it is so, add --take-over [answer.needed]
+Changes could be made twice. Make sure that nobody has resumed the run RUN there, and nobody will.
+There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 END
 run resume --take-over --journal-copy none "$id"
@@ -219,20 +219,20 @@ run run steps.lua --journal-copy "$copy"
 exits 2 "no run begins without its copy"
 tells <<'END'
 opshost: the run was not begun: the copy of the journal on COPY cannot be reached; stderr: out of order [journal.no_copy]
-What to do: check that `ssh MACHINE opshost version` works without a question.
+What to do: check that `ssh MACHINE opshost version` works without a prompt.
 END
 holds "it leaves no run" test -z "$(ls "$OPSHOST_STATE/runs")"
 echo "require('local').run { 'touch', '$world/log' }" >plain.lua
 run run --journal-copy "$copy" plain.lua
 exits 1 "a plain script has no copy, so it changes nothing"
 tells <<'END'
-opshost: plain.lua:1: local.run: --journal-copy is for the steps of a procedure, and this change of plain.lua is in none; nothing was sent [usage.option]
+opshost: plain.lua:1: local.run: --journal-copy is for the steps of a procedure, and this change of plain.lua is not in a step; nothing was sent [usage.option]
 END
 holds "neither has made a change" test ! -e "$world/log"
 run run --journal-copy=-oProxyCommand=x steps.lua
 exits 1 "no option for ssh"
 tells <<'END'
-opshost: --journal-copy takes MACHINE as ssh knows it, MACHINE:/path/of/opshost or none, got "-oProxyCommand=x"
+opshost: --journal-copy takes MACHINE (an ssh destination), MACHINE:/path/of/opshost or none, got "-oProxyCommand=x"
 `opshost run --help` shows the usage.
 END
 

@@ -79,13 +79,13 @@ END
 on_machine ark2 docker rm -f "$writing" >/dev/null
 install run --steps middleware
 exits 5 "both are gone, and one has left its data"
-unequal="the precondition \"middleware/metadata databases/ark-metadb/both sides have the same databases\" does not hold; seen: \"$writing has information_schema, mysql, orders, performance_schema, sys; $reading has information_schema, mysql, performance_schema, sys\"; nothing was begun that depends on it. Make it true, then resume or run again"
+unequal="the precondition \"middleware/metadata databases/ark-metadb/both sides have the same databases\" does not hold; seen: \"$writing has information_schema, mysql, orders, performance_schema, sys; $reading has information_schema, mysql, performance_schema, sys\"; nothing that depends on it was started. Make it true, then resume or run again"
 tells <<END
 1 item of 5 failed:
   ark-metadb: $unequal [group.failed]
   because: $unequal [procedure.require]
 What to do: make it true, then resume or run again.
-The run RUN on ark1 is not finished. Go on with: opshost resume RUN
+The run RUN on ark1 is not finished. To continue: opshost resume RUN
 END
 same "the containers, which are where they were" "$(of_task)" "$(installed)"
 finish

@@ -57,7 +57,7 @@ set_property metadb_password "$LAB_BARE_DATABASE_PASSWORD"
 too_early() {
   install run --steps "$1"
   refused "$1 before $2" <<END
-the precondition "the step $2 was run before" does not hold; seen: "ark1: $3; ark2: $3; ark3: $3"; nothing was begun that depends on it. Make it true, then resume or run again [procedure.require]
+the precondition "the step $2 was run before" does not hold; seen: "ark1: $3; ark2: $3; ark3: $3"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
 What to do: make it true, then resume or run again.
 END
 }
@@ -88,7 +88,7 @@ tells <<'END'
 the question "base/settings/restart Docker" needs an answer: Docker has to be restarted for its new settings, which ends running containers: 1 on ark2. It keeps its data in /data/docker then, and no longer knows these containers: 2 in /var/lib/docker on ark2. Restart it?
 There is no terminal; give the answer in the file of --answers ({"base/settings/restart Docker": ...}), or use --yes, and resume [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
-The run RUN on ark1 has changed nothing; run it again when the cause is repaired.
+The run RUN on ark1 has changed nothing; fix the cause, then run it again.
 END
 same "changes" "" "$(changes_of last)"
 long run --yes --as-planned plan.json "${INSTALL[@]}" --steps base
@@ -118,7 +118,7 @@ the network of the containers does not work on 3 of 3 hosts:
   ark2: a container at 10.96.14.199 $advice
   ark3: a container at 10.96.14.198 $advice [procedure.failed]
 What to do: repair the problem in the message, then resume.
-The run RUN on ark1 is not finished. Go on with: opshost resume RUN
+The run RUN on ark1 is not finished. To continue: opshost resume RUN
 END
 long resume last
 exits 0 "they do"

@@ -18,7 +18,7 @@ tells() {
 # refused WHAT: the last run was refused with the text of stdin, before any change.
 refused() {
   exits 5 "$1"
-  tells < <(cat && echo "The run RUN on ark1 has changed nothing; run it again when the cause is repaired.")
+  tells < <(cat && echo "The run RUN on ark1 has changed nothing; fix the cause, then run it again.")
   same "changes" "" "$(changes_of last)"
 }
 

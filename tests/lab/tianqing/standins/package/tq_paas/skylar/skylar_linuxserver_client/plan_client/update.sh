@@ -23,7 +23,7 @@ log=$new/tq_saas/install_saas.log
 stop_with() { echo "update.sh: $1" | tee -a "$log" >&2 && exit "$2"; }
 
 [ "$(basename "$0")" = update.sh ] || stop_with "called as $0" 64
-[ -d "$old/tq_saas" ] || stop_with "$old is no folder of a version" 64
+[ -d "$old/tq_saas" ] || stop_with "$old is not a folder of a version" 64
 [ "$user:$port" = root:22 ] || stop_with "the machines refuse the login" 1
 [ "$(cat /opt/lab/tianqing/password)" = "$password" ] || stop_with "the machines refuse the login" 1
 echo "$version" >>/var/lib/tianqing-upgrades
