@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The Lua examples of the guides. Those of docs/bindings run: local and data for real, the others with stubs.
-# The complete tests in testing.md run too. All other blocks are fragments, which only have to pass `opshost check`.
+# The blocks of the other pages pass `opshost check`, and run here or in the test that the last check names.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state
@@ -42,4 +42,41 @@ holds "every block passes the check" "$OPSHOST" check blocks
 cp "$OPSHOST_SOURCE/examples/procedures/raise_limit.lua" .
 grep -lF '"raise_limit.lua"' blocks/testing_* | xargs cat >testing_test.lua
 holds "the tests of testing.md" "$OPSHOST" test testing_test.lua
+
+run run blocks/templates_*
+exits 0 "templates.md"
+prints $'server web1:80;\nserver web2:80;'
+
+mkdir files templates
+echo 'dba ALL=(mysql) ALL' >files/dba
+echo 'port {{ 8000 + 80 }}' >templates/shop.conf.j2
+mapfile -t fragments < <(printf '%s\n' blocks/writing-procedures_* | sort -V)
+cat >writing.lua <<LUA
+$prelude
+return require("ops.procedure").define { summary = "Examples", api = 1, uses = { ssh = "change", http = "observe", zk = "change" },
+  run = function(ctx)
+    z = require("zk").connect { hosts = "zk1:2181" }
+    $(tail -qn +2 "${fragments[@]}")
+  end }
+LUA
+cat >stubbed.lua <<'LUA'
+local mysql = require "mysql"
+print(require("ssh").connect { host = "web1" }:read({ "webctl", "status" }, { accept = "any" }).exit_code,
+  require("http").get("http://web1:8080/health").status, #mysql.connect { host = "db1" }:query("SELECT id FROM orders"),
+  mysql.connect { host = "db2" }:replica_status().applier)
+require("k8s").connect { context = "prod" }:node("n1"):drain()
+LUA
+echo "local t = require 'ops.test' return function(site) $(tail -n +2 "$(grep -l webctl blocks/testing_*)") end" >stubs.lua
+cp "$OPSHOST_SOURCE/tests/project/manual/fragments.lua" fragments_test.lua
+holds "writing-procedures.md, and the stubs of testing.md" "$OPSHOST" test fragments_test.lua
+
+# The repository has the recording of a run of this procedure, but not of its plan.
+cp -r "$OPSHOST_SOURCE/examples/libraries/ark" .
+mv ark/stop.rec ark/north.rec
+sed 's/site:plan/site:run/; s/target = "ark1"/&, writable_side = "outage"/' "$(grep -l north.rec blocks/testing_*)" >ark/replay_test.lua
+holds "the replay of testing.md" "$OPSHOST" test ark/replay_test.lua
+
+# tutorial_test.sh runs the tutorial, and cli/site/guide_long_test.sh customising.md. The libraries' hooks need a whole site.
+same "blocks that no test runs" "" "$(grep -LE 'raise_limit|webctl|north\.rec' blocks/* |
+  grep -vE '/(templates|writing-procedures|tutorial|customising|ark|hotdb|tianqing)[_-]')"
 finish

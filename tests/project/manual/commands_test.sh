@@ -1,0 +1,132 @@
+#!/usr/bin/env bash
+# Each command line of the README and the guides runs here or in lab/commands_test.sh, or is in commands_not_run.txt.
+# Transcripts with "$ commands" are in tutorial_test.sh and ../readme_test.sh.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/project/manual/guide.sh"
+here=$OPSHOST_SOURCE/tests/project/manual
+
+python3 "$here/guide_commands.py" >commands
+same "the commands of the guides, and those that the tests run" \
+  "$(grep -vE -e '^opshost help ' -f <(grep '^[^#]' "$here/commands_not_run.txt") commands | sort)" \
+  "$(sed -nE 's/^[0-9]+ //p' "$here"/{,lab/}commands_test.sh | sort -u)"
+guide < <(sed -n 's/^opshost help /0 &/p' commands)
+
+mkdir -p site/north
+cd site
+printf 'all:\n  hosts:\n    db1:\n' | tee production north/site.yml >site.yml
+
+# --- a first procedure, and its tests
+
+guide NAME rotate RUN last <<'END'
+0 opshost version
+0 source <(opshost completion bash)
+0 opshost man
+0 opshost new NAME
+0 opshost new deploy
+0 opshost check deploy.lua
+10 opshost plan deploy.lua
+0 opshost run deploy.lua
+0 opshost runs
+0 opshost runs --host db1 --since 7d
+0 opshost show last
+0 opshost show RUN
+0 opshost report last
+10 opshost plan --rollback last
+0 opshost resume last --rollback
+0 opshost repl --inventory north/site.yml
+0 opshost types .
+0 opshost check .
+0 opshost test
+0 opshost check . && opshost test
+0 opshost test --junit junit.xml --coverage lcov.info
+END
+holds "the rollback removed the file, and the test wrote its reports" test ! -e deploy.txt -a -s junit.xml -a -s lcov.info
+
+# --- saved plans, CI and cron
+
+guide 'PROCEDURE ...' 'deploy.lua --notice first' 05:00 "$(date -d '+6 hours' +%H:%M)" <<'END'
+10 opshost plan --save plan.json PROCEDURE ...
+0 opshost run --as-planned plan.json PROCEDURE ...
+10 opshost plan --save plan.json deploy.lua --inventory production
+0 opshost run deploy.lua --inventory production --as-planned plan.json --yes
+0 opshost run rotate.lua --inventory production --yes --until 05:00 --json >>rotate.log
+END
+holds "cron's log has the result" grep -qE '"state": ?"done"' rotate.log
+
+# --- a run that has stopped
+
+cat >steps.lua <<'LUA'
+local machine, ops = require "local", require "ops"
+return require("ops.procedure").define { summary = "Three files", api = 1, uses = { ["local"] = "change" }, run = function(ctx)
+  local on = require("ops.ensure").on(ctx, machine)
+  on:file("one", "")
+  ops.wait_until(function() return not machine.exists("hold") end, { every = "20ms" })
+  on:file("two", "")
+  if machine.exists("fail") then ctx:fail("it fails") end
+  on:file("three", "")
+end }
+LUA
+failed_run() {
+  rm -f one two three
+  touch fail
+  run run steps.lua
+  exits 2 "a run fails"
+  rm fail
+}
+failed_run
+guide <<'END'
+0 opshost resume last
+END
+failed_run
+echo '-- corrected' >>steps.lua
+guide <<'END'
+0 opshost resume last --edited
+END
+failed_run
+run plan --save new.json steps.lua
+guide RUN last <<'END'
+0 opshost resume RUN --as-planned new.json
+END
+holds "the run is complete" test -e three
+failed_run
+guide <<'END'
+0 opshost cleanup last
+0 opshost abandon last --reason TEXT
+0 opshost runs --prune 90d
+END
+
+rm one two
+touch hold
+"$OPSHOST" run steps.lua >/dev/null 2>&1 &
+wait_until test -e one
+guide RUN last <<'END'
+0 opshost pause RUN
+END
+rm hold
+wait $! || true  # `watch` has its exit code
+guide RUN last <<'END'
+5 opshost watch RUN
+0 opshost resume RUN
+END
+
+echo 'require("ops.test").crash_test("TEXT", function(site) site:host "local" site:run "steps.lua" site:resume() end)' >steps_test.lua
+guide <<'END'
+0 opshost test --filter TEXT --point 7 --verbose
+END
+
+# --- libraries and bundles; a build for tests is not static
+
+mkdir ../scripts
+export OPSHOST_SCRIPTS=../scripts
+guide DIRECTORY ../scripts /etc/opshost/scripts ../scripts NAME ark.maintenance.stop bundle "bundle --program $OPSHOST" <<'END'
+0 opshost scripts --all
+0 opshost scripts settings ark
+0 opshost scripts steps hotdb.upgrade.pair
+0 opshost scripts export DIRECTORY NAME
+0 opshost scripts diff
+0 opshost scripts merged NAME
+0 opshost check /etc/opshost/scripts
+0 opshost bundle --inventory site.yml . north.tar.gz
+END
+finish
