@@ -79,7 +79,7 @@ local function short_message(failure, journal)
     :gsub(" waited %S+ for its `%a+` to be true;", " waited;")
     :gsub(" was confirmed, but %S+ later its `done` is still false;", " waited;")
     :gsub("local%.run%(.*%); seen", function() return step .. "; seen" end)
-    :gsub('"; nothing was .*', '"'):gsub('seen: "(.*)"$', "seen: %1"))
+    :gsub('"; nothing was .*', '"'):gsub('"; nothing that .*', '"'):gsub('seen: "(.*)"$', "seen: %1"))
 end
 
 --- Runs `call`: { "MODULE.FUNCTION", its arguments after ctx }. Options:
