@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "host/cli/check/script_check.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/script_source.hpp"
-#include "host/cli/scripts/new_file.hpp"
+#include "host/cli/usage.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
@@ -23,7 +22,6 @@ struct LuaCommandLine {
   ValueList options;  ///< {name, value}, in the order of the command line
 };
 
-void create_file(const std::string& path, const std::string& text) { write_new_file(path, text); }
 std::string own_program() { return std::filesystem::read_symlink("/proc/self/exe").string(); }
 void set_script_folder(lua::RawString folder) { lua::Vm::of(folder.state).set_script_folder(std::string(folder.text)); }
 
@@ -32,36 +30,28 @@ lua::Fields named_script(const lua::RawString& name) {
   return {{"text", source.text}, {"is_file", source.chunk_name.substr(1) == name.text}};
 }
 
-std::vector<lua::Fields> script_findings(const lua::RawString& text, const std::string& name) {
-  std::vector<ModuleInfo> modules;
-  for (const auto* module : lua::context_of(text.state).modules->declared()) modules.push_back(*module);
-  std::vector<lua::Fields> all;
-  for (const auto& finding : findings_in({std::string(text.text), name}, name, lua::Vm::of(text.state), modules))
-    all.push_back({{"line", finding.located(name)}, {"is_mistake", finding.is_mistake}});
-  return all;
-}
-
 /// Natives that only commands have, so that a run does not pay for them.
 const lua::Module& command_natives() {
   static const lua::Module module = [] {
     lua::Module natives("", "");
-    natives.observe("say", say, {{"text"}}, "Write to stderr, without secrets and control characters");
-    natives.observe("create_file", create_file, {{"path"}, {"text"}}, "Write a file that does not exist yet");
     natives.observe("own_program", own_program, {}, "The path of this opshost");
     natives.observe("set_script_folder", set_script_folder, {{"folder"}}, "Make `require` search this folder first");
     natives.observe("named_script", named_script, {{"name"}}, "{text, is_file} of a file, a library or stdin");
-    natives.observe("script_findings", script_findings, {{"text"}, {"name"}}, "Check it against the loaded modules");
     return natives;
   }();
   return module;
 }
 
 int run_lua_command(const std::string& name, const LuaCommandLine& line, const std::vector<std::string>& arguments,
-                    const Modules& modules) {
+                    const Modules& modules, const std::vector<Command>& commands) {
   const auto runtime = open_session(*line.session, modules);
   runtime->vm().set_arguments(arguments);
-  const Value request =
-      ValueMap{{"name", name}, {"arguments", ValueList(arguments.begin(), arguments.end())}, {"options", line.options}};
+  // For `help COMMAND`.
+  const auto named = std::ranges::find(commands, arguments.size() == 1 ? arguments.front() : "", &Command::name);
+  const Value request = ValueMap{{"name", name},
+                                 {"arguments", ValueList(arguments.begin(), arguments.end())},
+                                 {"options", line.options},
+                                 {"usage", named == commands.end() ? "" : usage_of(*named)}};
   const auto prepare = [&](lua_State* state) {
     add_front_natives(state, *runtime);
     lua::push_natives(state);
@@ -117,7 +107,7 @@ Option read_option(lua_State* state, int index, const std::shared_ptr<LuaCommand
   return option;
 }
 
-Command read_command(lua_State* state, int index, const Modules& modules) {
+Command read_command(lua_State* state, int index, const Modules& modules, const std::vector<Command>& commands) {
   Command command{.name = lua::field_text(state, index, "name"),
                   .summary = lua::field_text(state, index, "summary"),
                   .arguments = lua::field_text(state, index, "arguments"),
@@ -127,8 +117,8 @@ Command read_command(lua_State* state, int index, const Modules& modules) {
   const auto line = std::make_shared<LuaCommandLine>();
   lua_getfield(state, index, "options");
   consume_list(state, [&](int option) { command.options.push_back(read_option(state, option, line)); });
-  command.run = [name = command.name, line, modules](const std::vector<std::string>& arguments) {
-    return run_lua_command(name, *line, arguments, modules);
+  command.run = [name = command.name, line, modules, &commands](const std::vector<std::string>& arguments) {
+    return run_lua_command(name, *line, arguments, modules, commands);
   };
   return command;
 }
@@ -145,7 +135,8 @@ void add_lua_commands(std::vector<Command>& commands, const Modules& modules) {
     throw Error("internal.declaration", lua_tostring(state.get(), -1));
   consume_list(state.get(), [&](int index) {
     const auto before = std::ranges::find(commands, lua::field_text(state.get(), index, "after"), &Command::name);
-    commands.insert(before == commands.end() ? before : before + 1, read_command(state.get(), index, modules));
+    commands.insert(before == commands.end() ? before : before + 1,
+                    read_command(state.get(), index, modules, commands));
   });
 }
 

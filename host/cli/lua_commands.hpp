@@ -4,7 +4,7 @@
 
 namespace opshost::cli {
 
-/// Inserts each of them at its place among `commands`.
+/// Inserts each of them at its place among `commands`, which must outlive them.
 void add_lua_commands(std::vector<Command>& commands, const Modules& modules);
 
 }  // namespace opshost::cli

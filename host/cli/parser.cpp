@@ -4,6 +4,7 @@
 
 #include "host/cli/command.hpp"
 #include "host/cli/session.hpp"
+#include "host/cli/usage.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/text/habits.hpp"
@@ -137,8 +138,7 @@ int parse_and_run(const Command& command, std::span<const char* const> words) {
   try {
     app.parse(ours);
   } catch (const CLI::CallForHelp&) {
-    standard_output().write("Usage: opshost " + command.name + " [OPTION...] " + command.arguments + "\n\n" +
-                            command.summary + "\n" + options_text(command));
+    standard_output().write(usage_of(command));
     return 0;
   } catch (const CLI::ArgumentMismatch&) {
     return usage_error(missing_value_text(command, last_word), command.name);
@@ -158,10 +158,6 @@ int parse_and_run(const Command& command, std::span<const char* const> words) {
   }
   return command.run(arguments);
 }
-
-}  // namespace
-
-namespace {
 
 int run_words(const std::vector<Command>& commands, int argc, const char* const* argv) {
   const std::span words(argv, static_cast<std::size_t>(argc));
@@ -196,6 +192,11 @@ int run_words(const std::vector<Command>& commands, int argc, const char* const*
 }
 
 }  // namespace
+
+std::string usage_of(const Command& command) {
+  return "Usage: opshost " + command.name + " [OPTION...] " + command.arguments + "\n\n" + command.summary + "\n" +
+         options_text(command);
+}
 
 int run_command_line(const std::vector<Command>& commands, int argc, const char* const* argv) {
   constexpr int kSignalled = 128;

@@ -12,9 +12,10 @@
 #include <lua.hpp>
 #include <string_view>
 
-#include "host/cli/check/version_check.hpp"
 #include "host/cli/commands.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/build_info.hpp"
+#include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/terminal/output.hpp"
 #include "host/runtime/terminal/table.hpp"
 
@@ -65,20 +66,33 @@ std::string libraries(const std::vector<Library>& of_bindings) {
     text += "  " + std::string(rest.substr(0, end)) + "\n";
     rest.remove_prefix(end == std::string_view::npos ? rest.size() : end + 2);
   }
-  text += "running with these, as they say themselves:\n";
+  text += "running with these versions:\n";
   auto all = host_libraries();
   all.insert(all.end(), of_bindings.begin(), of_bindings.end());
   for (const auto& library : all) text += "  " + std::string(library.name) + " " + library.version() + "\n";
   return text;
 }
 
-}  // namespace
-
+/// "opshost 0.1.0 (3c887c4)"
 std::string version_text() {
   const auto& build = build_info();
   const std::string commit = build.commit.empty() ? "" : " (" + std::string(build.commit) + ")";
   return "opshost " + std::string(build.version) + commit;
 }
+
+int check_version(const std::vector<std::string>& scripts, const Modules& modules) {
+  auto result = ExitCode::done;
+  for (const auto& name : scripts) {
+    const auto runtime = open_session({}, modules);
+    const auto script = find_named_script(name, *runtime);
+    if (call_front_end(*runtime, "check/version", {version_text(), name, script.built_in ? "" : script.text}) !=
+        Value(true))
+      result = ExitCode::refused;
+  }
+  return static_cast<int>(result);
+}
+
+}  // namespace
 
 Command version_command(const Modules& modules, const std::vector<Binding>& bindings) {
   auto with_libraries = std::make_shared<bool>(false);

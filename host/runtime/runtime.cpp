@@ -3,7 +3,6 @@
 #include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/interrupt.hpp"
-#include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/traceback.hpp"
 #include "host/runtime/natives/natives.hpp"
 #include "host/runtime/natives/test/test_natives.hpp"
@@ -106,30 +105,6 @@ Outcome Runtime::run_text(const std::string& text, const std::string& chunk_name
     return outcome;
   }
   return run_function(arguments, on_return);
-}
-
-std::set<std::string> Runtime::module_names() const {
-  std::set<std::string> names;
-  for (auto& name : modules_.names()) names.insert(std::move(name));
-  for (auto& name : lua::stdlib_modules()) names.insert(std::move(name));
-  return names;
-}
-
-std::vector<ModuleInfo> Runtime::declared_modules() {
-  const auto names = module_names();
-  return declared_modules({names.begin(), names.end()});
-}
-
-std::vector<ModuleInfo> Runtime::declared_modules(const std::vector<std::string>& names) {
-  const auto ours = module_names();
-  for (const auto& name : names) {
-    if (!ours.contains(name)) continue;
-    const auto outcome = run_text("require(...)", "=[opshost] declare", {name});
-    if (!outcome.returned) throw outcome.error;
-  }
-  std::vector<ModuleInfo> modules;
-  for (const auto* module : modules_.declared()) modules.push_back(*module);
-  return modules;
 }
 
 }  // namespace opshost

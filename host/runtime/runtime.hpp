@@ -52,14 +52,8 @@ class Runtime {
   Outcome run_text(const std::string& text, const std::string& chunk_name, const std::vector<std::string>& arguments,
                    const std::function<void(lua_State* thread, int results)>& on_return = nullptr);
 
-  /// Declarations of all modules, for help, types and check.
-  std::vector<ModuleInfo> declared_modules();
-  /// The same for these modules and those they load. Unknown names are ignored.
-  std::vector<ModuleInfo> declared_modules(const std::vector<std::string>& names);
-
  private:
   Outcome outcome_of(fiber::Fiber& fiber);
-  [[nodiscard]] std::set<std::string> module_names() const;
 
   lua::ModuleList modules_;  // must outlive the Lua state, whose functions use it
   lua::Vm vm_;

@@ -13,6 +13,9 @@ local raw_getmetatable, raw_getinfo = debug.getmetatable, debug.getinfo
 local select, setmetatable, rawget = select, setmetatable, rawget
 local is_stop, PARK = native.is_stop, native.park
 
+-- ops.args. The host fills it in later, possibly after the static check has loaded `ops`.
+native.args = {}
+
 -- Protected calls of our own -----------------------------------------------------------------------------------------
 
 -- For the prompt at a failed step. Scripts do not have these functions.
@@ -206,6 +209,11 @@ native.settings_modules = { ark = "ark.site", ["ark.recovery"] = "ark.recovery.s
 -- name -> true if a site's file replaces that built-in script
 local overridden = {}
 local has_checked_overrides = false
+
+function native.warn_of_unused_overrides()
+  local files = native.script_folder_files()
+  if files[1] then native.internal("site/unused_overrides")(files) end
+end
 
 local function load_module(name)
   if libraries[name] then return rawget(base, name) end

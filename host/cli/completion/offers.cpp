@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "host/cli/completion/sources.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/option_choices.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 
@@ -43,12 +44,7 @@ void offer_parameter(const Value& parameter, const Position& position, const Mod
   const auto kind = text_field(parameter, "kind");
   if (kind == "host" || kind == "hosts") return offer_hosts(position.inventory, modules, offers);
   if (kind == "string" || kind == "strings") return offers.add_files(":files");
-  const auto* choices = parameter.field("choices");
-  const auto* list = choices == nullptr ? nullptr : choices->get_if<ValueList>();
-  if (list == nullptr) return;
-  for (const auto& choice : *list) {
-    if (const auto* text = choice.get_if<std::string>()) offers.add(*text, "");
-  }
+  for (const auto& choice : text_list_field(parameter, "choices")) offers.add(choice, "");
 }
 
 /// Behind a procedure's name: its flags, and the command's own options.

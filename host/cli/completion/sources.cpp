@@ -72,15 +72,8 @@ void offer_hosts(const std::string& inventory, const Modules& modules, Offers& o
       "=[opshost] completion", {inventory},
       [&found](lua_State* thread, int results) { found = lua::value_from_lua(thread, results); });
   if (!outcome.returned) return;
-  const auto add_all = [&](const char* field, const std::string& mark, const char* about) {
-    const auto* list = found.field(field) == nullptr ? nullptr : found.field(field)->get_if<ValueList>();
-    if (list == nullptr) return;
-    for (const auto& name : *list) {
-      if (const auto* text = name.get_if<std::string>()) offers.add_to_list(mark + *text, about);
-    }
-  };
-  add_all("hosts", "", "host");
-  add_all("groups", "@", "group");
+  for (const auto& name : text_list_field(found, "hosts")) offers.add_to_list(name, "host");
+  for (const auto& name : text_list_field(found, "groups")) offers.add_to_list("@" + name, "group");
 }
 
 void offer_scripts(bool only_procedures, Offers& offers) {

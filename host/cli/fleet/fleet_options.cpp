@@ -39,7 +39,7 @@ Option count_option(ValueMap& fleet, const std::string& name, int least, const c
             const auto read = std::from_chars(text.data(), end, count);
             if (read.ec != std::errc() || read.ptr != end || count < least) {
               throw Error("usage.option",
-                          name + " takes a whole number from " + std::to_string(least) + " on, got \"" + text + "\"");
+                          name + " takes an integer of at least " + std::to_string(least) + ", got \"" + text + "\"");
             }
             fleet_field(fleet, name) = count;
           }};
@@ -54,7 +54,7 @@ std::vector<Option> resumed_fleet_options(RunOptions& options) {
                    text_option(fleet, "--pod-template", "FILE", "fleet: a Pod in YAML, for the settings of the pods"),
                    {.name = "--with",
                     .value_name = "WHAT",
-                    .doc = "fleet: give the pods this file, or env:NAME, too",
+                    .doc = "fleet: also send this file, or env:NAME, to the pods",
                     .set =
                         [&fleet](const std::string& what) {
                           auto& all = fleet_field(fleet, "--with");
@@ -67,10 +67,11 @@ std::vector<Option> resumed_fleet_options(RunOptions& options) {
 
 std::vector<Option> fleet_options(RunOptions& options) {
   auto& fleet = options.fleet;
-  auto all = standing(Behind::unless_flag,
-                      {text_option(fleet, "--on", "k8s:CONTEXT", "run as a fleet, in pods of that cluster"),
-                       count_option(fleet, "--shards", 1, "fleet: the number of pods that share the hosts"),
-                       text_option(fleet, "--namespace", "NAME", "fleet: that of the pods, if not the context's")});
+  auto all =
+      standing(Behind::unless_flag,
+               {text_option(fleet, "--on", "k8s:CONTEXT", "run as a fleet, in pods of that cluster"),
+                count_option(fleet, "--shards", 1, "fleet: the number of pods that share the hosts"),
+                text_option(fleet, "--namespace", "NAME", "fleet: the pods' namespace; default: the context's")});
   for (auto& option : resumed_fleet_options(options)) all.push_back(std::move(option));
   return all;
 }

@@ -21,7 +21,7 @@ int abandon_unread(const journal::RunFolder& folder, const std::string& reason) 
   journal::give_up(folder, ValueMap{{"reason", journal::to_journal_form(reason)}, {"who", journal::identity()}});
   standard_output().write(
       "The run " + folder.id +
-      " is abandoned. Its journal is damaged, so its owed clean-ups are unknown: repair its targets "
+      " is abandoned. Its journal is damaged, so its pending clean-ups are unknown: repair its targets "
       "by hand.\n");
   return 0;
 }
@@ -45,7 +45,7 @@ int abandon(const std::string& name, const std::string& reason) {
   if (!run->history().unfinished() && run->history().result() != nullptr)
     throw Error("usage.run", "the run " + folder.id + " is " + run->history().state() +
                                  "; there is nothing to abandon" + journal::open_run_hint());
-  if (run->history().abandoned() != nullptr) throw Error("usage.run", "the run " + folder.id + " is abandoned already");
+  if (run->history().abandoned() != nullptr) throw Error("usage.run", "the run " + folder.id + " is already abandoned");
   std::string owed;
   const auto whole = journal::is_fleet(run->history()) ? journal::history_with_shards(folder) : run->history();
   for (const auto* cleanup : whole.owed()) owed += (owed.empty() ? "\"" : ", \"") + cleanup->path + "\"";

@@ -21,7 +21,10 @@ Failure failure_of(std::error_code code) { return code ? Failure(code.message())
 Failure put_file(const std::string& path, const std::string& text, std::size_t mode, bool replaces) {
   const int flags = O_WRONLY | O_CLOEXEC | O_CREAT | (replaces ? O_TRUNC : O_EXCL);
   const Descriptor file(::open(path.c_str(), flags, static_cast<mode_t>(mode)));
-  return failure_of({file ? opshost::write_all(file.get(), text) : errno, std::generic_category()});
+  int failure = file ? opshost::write_all(file.get(), text) : errno;
+  // NFS reports a full disk only when a descriptor is closed.
+  if (failure == 0 && ::close(::fcntl(file.get(), F_DUPFD_CLOEXEC, 0)) != 0) failure = errno;
+  return failure_of({failure, std::generic_category()});
 }
 
 Failure copy_whole_file(const std::string& from, const std::string& to) {
@@ -63,6 +66,7 @@ std::optional<std::string> file_bytes(const std::string& path, std::int64_t offs
   return count < 0 ? std::nullopt : std::optional(bytes.substr(0, static_cast<std::size_t>(count)));
 }
 
+bool is_executable(const std::string& path) { return ::access(path.c_str(), X_OK) == 0; }
 std::string script_file_text(const std::string& path) { return lua::read_script_file(path).text; }
 
 }  // namespace
@@ -74,6 +78,7 @@ void declare_file_access(lua::Module& natives) {
   natives.observe("make_folders", make_folders, {{"path"}}, "Create a folder and its parents");
   natives.observe("remove_tree", remove_tree, {{"path"}}, "Delete a folder with its content");
   natives.observe("file_bytes", file_bytes, {{"path"}, {"offset"}, {"size"}}, "A part of a regular file, or nil");
+  natives.observe("is_executable", is_executable, {{"path"}}, "True if this user may run it");
   natives.observe("real_path", real_path, {{"path"}}, "The absolute path without links; nil: it does not exist");
   natives.observe("script_file_text", script_file_text, {{"path"}}, "Read a script; raises if `run` would refuse it");
   natives.observe("default_script_folders", lua::default_script_folders, {}, "The existing folders of libraries");

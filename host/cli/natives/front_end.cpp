@@ -1,8 +1,10 @@
 #include "host/cli/natives/front_end.hpp"
 
+#include <set>
+
 #include "host/cli/check/script_kind.hpp"
-#include "host/cli/check/source/calls.hpp"
 #include "host/cli/run/advice.hpp"
+#include "host/cli/session.hpp"
 #include "host/runtime/base/build_info.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -47,31 +49,45 @@ Any embedded_below(const std::string& prefix) {
   return files;
 }
 
-std::vector<std::string> own_modules(const lua::Context* context) {
-  auto names = context->modules->names();
-  for (auto& name : lua::stdlib_modules()) names.push_back(std::move(name));
-  std::ranges::sort(names);
-  names.erase(std::unique(names.begin(), names.end()), names.end());
-  return names;
-}
-
 Any loaded_modules(const lua::Context* context) {
   return {list_of(context->modules->declared(), [](const ModuleInfo* module) { return module->name; })};
+}
+
+void add_type_names(const Type* type, std::set<const Type*>& seen, std::set<std::string>& names) {
+  if (type == nullptr || !seen.insert(type).second) return;
+  const bool has_page = type->kind == Kind::record || type->kind == Kind::handle || type->kind == Kind::enumeration;
+  if (has_page && !type->name.starts_with('"')) names.insert(type->name);
+  add_type_names(type->element, seen, names);
+  for (const auto* alternative : type->alternatives) add_type_names(alternative, seen, names);
+  for (const auto& field : type->fields) add_type_names(field.type, seen, names);
+}
+
+/// For Tab: building the tables of all declarations would add a quarter to its time.
+Any declared_names(const lua::Context* context) {
+  std::set<const Type*> seen;
+  std::set<std::string> names;
+  for (const auto* module : context->modules->declared()) {
+    names.insert(module->name);
+    auto functions = module->functions;
+    for (const auto& handle : module->handles) {
+      add_type_names(handle.type, seen, names);
+      functions.insert(functions.end(), handle.methods.begin(), handle.methods.end());
+    }
+    for (const auto& function : functions) {
+      names.insert(function->qualified());
+      add_type_names(function->result, seen, names);
+      for (const auto& param : function->params) add_type_names(param.type, seen, names);
+    }
+    for (const auto* type : module->types) add_type_names(type, seen, names);
+    for (const auto& error : module->errors) add_type_names(error.detail, seen, names);
+  }
+  return {text_list(names)};
 }
 
 std::optional<std::string> procedure_summary(const std::string& name) {
   const auto script = lua::find_script(name, lua::default_script_folders());
   if (!script || kind_of(script->text) != ScriptKind::procedure) return std::nullopt;
   return summary_of(script->text);
-}
-
-Any calls_in_source(const std::string& text) {
-  return {list_of(lua::named_calls(text), [](const lua::NamedCall& call) {
-    return present_fields({{"method", call.method},
-                           {"name", call.name},
-                           {"pattern", call.pattern},
-                           {"line", static_cast<std::int64_t>(call.line)}});
-  })};
 }
 
 // advice_for(code, message) -> the advice for an error of a loaded module
@@ -92,20 +108,33 @@ Value present_fields(ValueMap fields) {
   return fields;
 }
 
+std::vector<std::string> text_list_field(const Value& table, const char* name) {
+  std::vector<std::string> texts;
+  const auto* field = table.field(name);
+  if (const auto* list = field == nullptr ? nullptr : field->get_if<ValueList>()) {
+    for (const auto& element : *list) {
+      if (const auto* text = element.get_if<std::string>()) texts.push_back(*text);
+    }
+  }
+  return texts;
+}
+
 void add_front_natives(lua_State* state, Runtime& runtime) {
   static const lua::Module module = [] {
     lua::Module natives("", "");
     natives.observe("program_facts", program_facts, {}, "{version, exit_codes, globals, removed}");
     natives.observe("embedded_below", embedded_below, {{"prefix"}}, "Embedded files as {path after the prefix, text}");
-    natives.observe("own_modules", own_modules, {}, "The sorted names of the bindings and of stdlib's modules");
     natives.observe("loaded_modules", loaded_modules, {}, "The names of the declared modules, in order");
+    natives.observe("declared_names", declared_names, {}, "Of the loaded modules, their functions and their types");
     natives.observe("procedure_summary", procedure_summary, {{"name"}}, "Of a library's procedure; nil: it is none");
-    natives.observe("named_calls", calls_in_source, {{"text"}}, "The steps and questions in Lua source");
-    for (const auto declare : {declare_file_access, declare_formatting, declare_plan_table, declare_run_tables})
+    natives.observe("say", say, {{"text"}}, "Write to stderr, without secrets and control characters");
+    for (const auto declare :
+         {declare_file_access, declare_formatting, declare_plan_table, declare_run_tables, declare_source_analysis})
       declare(natives);
     return natives;
   }();
   lua::push_natives(state);
+  if (lua::field_flag(state, -1, "advice_for")) return lua_pop(state, 1);
   for (const auto& function : module.functions()) {
     lua::push_callable(state, *function);
     lua_setfield(state, -2, function->name.c_str());

@@ -44,10 +44,10 @@ Awaitable<void> LineConsent::ask_person(Call& call) {
 
 std::string LineConsent::question() const {
   constexpr std::size_t kMostListed = 10;
-  std::string text = site_ + " is in production. This line begins to change it:\n";
+  std::string text = site_ + " is in production. This line starts with these changes:\n";
   for (std::size_t i = 0; i < std::min(changes_.size(), kMostListed); ++i) text += "  " + redact(changes_[i]) + "\n";
   if (changes_.size() > kMostListed) text += "  and " + std::to_string(changes_.size() - kMostListed) + " more\n";
-  return text + "Go on with the whole line?";
+  return text + "Run the whole line?";
 }
 
 }  // namespace opshost::cli

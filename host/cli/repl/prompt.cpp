@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "host/cli/ask.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/repl/lua.hpp"
 #include "host/cli/repl/prompt_source.hpp"
 #include "host/runtime/base/os/terminal.hpp"
@@ -17,6 +18,7 @@
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/natives/natives.hpp"
 #include "host/runtime/terminal/output.hpp"
+#include "host/runtime/terminal/prompt.hpp"
 
 namespace opshost::cli {
 
@@ -61,25 +63,18 @@ bool asks_about_name(std::string_view text) {
 
 }  // namespace
 
-std::vector<std::string> ReplPrompt::names_of_words() {
-  std::vector<std::string> names;
-  for (const auto& word : words()) names.emplace_back(word.name);
-  return names;
-}
-
 ReplPrompt::ReplPrompt(const SessionOptions& options, Runtime& runtime, const std::string& what)
     : options_(options),
       runtime_(runtime),
       site_(read_site(options, runtime_)),
       name_(site_.name + (site_.name.empty() || what.empty() ? "" : " ") + what),
-      consent_(site_.name),
-      completion_(runtime_, site_.hosts, names_of_words()) {
+      consent_(site_.name) {
   runtime_.vm().use_one_environment();
   prepare_variables();
   runtime_.gate().confirm_destroy = [this](Call& call, const std::string& destroyed) {
     if (!is_typed(call)) return agree();
     const std::string place = site_.is_production ? " on " + site_.name + ", which is in production" : "";
-    return confirm_in_loop(call, "About to destroy" + place + ": " + destroyed + ". Go on?");
+    return confirm_in_loop(call, "About to destroy" + place + ": " + destroyed + ". Continue?");
   };
   if (site_.is_production) {
     gate::ask_before_changes([this](Call& call, std::string change) {
@@ -109,7 +104,7 @@ void ReplPrompt::open_editor() {
       STDIN_FILENO, STDERR_FILENO,
       LineEditor::Hooks{
           .wait = [this] { return wait_at_terminal(); },
-          .complete = [this](std::string_view text) { return completion_.complete(text); },
+          .complete = [this](std::string_view text) { return complete(text); },
           .show = [](std::string_view text) { standard_error().write(text); },
           .enter = [this](std::string text, bool is_pasted) { return entered(std::move(text), is_pasted); },
           .paint = painted});
@@ -187,6 +182,25 @@ bool ReplPrompt::wait_at_terminal() {
   return !runtime_.scheduler().interrupted() && !is_interrupted();
 }
 
+Completion ReplPrompt::complete(std::string_view text) {
+  const NoQuestions no_questions;
+  // A request for Tab must end soon, even if its server does not react.
+  auto& unwind_within = runtime_.vm().context().unwind_within;
+  const auto usual = std::exchange(unwind_within, std::chrono::milliseconds(20));
+  const auto commands = list_of(words(), [](const Word& word) { return word.name; });
+  Value found;
+  try {
+    found = call_front_end(runtime_, "prompt/completion", {std::string(text), text_list(site_.hosts), commands});
+  } catch (const Error&) {
+    found = ValueMap();  // a module cannot be loaded, or Ctrl-C was pressed
+  }
+  unwind_within = usual;
+  return {.typed = text_field(found, "typed").size(),
+          .names = text_list_field(found, "names"),
+          .notes = text_list_field(found, "notes"),
+          .about = text_field(found, "about")};
+}
+
 LineEditor::Entered ReplPrompt::entered(std::string text, bool is_pasted) {
   if (!is_pasted) text = with_closing_line(std::move(text));
   if (!parts_of(text).needs_more) return {.text = std::move(text)};
@@ -220,7 +234,7 @@ void ReplPrompt::run_entry(const std::string& entry) {
     const auto left =
         static_cast<std::size_t>(std::count_if(parts.begin() + static_cast<std::ptrdiff_t>(i) + 1, parts.end(),
                                                [](const std::string& part) { return !trimmed(part).empty(); }));
-    if (left > 0) say("The rest was not run, because this failed: " + std::to_string(left) + " more.\n");
+    if (left > 0) say("Statements skipped after this error: " + std::to_string(left) + ".\n");
     return;
   }
 }
@@ -257,18 +271,6 @@ void ReplPrompt::keep_last(lua_State* thread, int count) {
   lua_xmove(thread, main, 1);
   lua_rawset(main, -3);
   lua_pop(main, 1);
-}
-
-std::set<std::string> ReplPrompt::variables() {
-  std::set<std::string> names;
-  lua_State* state = runtime_.vm().state();
-  lua::push_internal(state, "prompt/session");
-  lua_getfield(state, -1, "variables");
-  for (lua_pushnil(state); lua_next(state, -2) != 0; lua_pop(state, 1)) {
-    if (lua_type(state, -2) == LUA_TSTRING) names.emplace(lua_tostring(state, -2));
-  }
-  lua_pop(state, 2);
-  return names;
 }
 
 }  // namespace opshost::cli

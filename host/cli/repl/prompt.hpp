@@ -3,15 +3,12 @@
 // repair_prompt.cpp has the one in the middle of a run.
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "host/cli/repl/completion.hpp"
 #include "host/cli/repl/consent.hpp"
 #include "host/cli/repl/editor/line_editor.hpp"
 #include "host/cli/repl/history.hpp"
-#include "host/cli/repl/script.hpp"
 #include "host/cli/repl/site.hpp"
 
 namespace opshost::cli {
@@ -49,7 +46,6 @@ class ReplPrompt {
     bool (ReplPrompt::*run)(const std::string& argument);
   };
   static const std::vector<Word>& words();
-  static std::vector<std::string> names_of_words();
 
   void prepare_variables();
   void open_editor();
@@ -59,6 +55,7 @@ class ReplPrompt {
   std::optional<std::string> edit_entry();
   std::optional<std::string> read_plainly();
   bool wait_at_terminal();
+  Completion complete(std::string_view text);
   LineEditor::Entered entered(std::string text, bool is_pasted);
 
   /// The parts of an entry that run one after the other. The last one is unfinished if `needs_more`.
@@ -76,30 +73,26 @@ class ReplPrompt {
   bool confirm_shell_line(const std::string& line);
   bool run_word(const std::string& text);
   bool show_help(const std::string& words);
-  bool show_variable(const std::string& name);
   bool show_words(const std::string& argument);
   bool quit(const std::string& argument);
   bool save(const std::string& file);
 
   void keep_last(lua_State* thread, int count);
-  void tell_failure(const Outcome& outcome, const std::string& text);
-  void tell_meant_host(const Error& error);
-  void tell_meant(const std::string& text, const std::string& field);
+  /// Calls stdlib/internal/FILE.lua. Reports its error and returns null then, because the prompt must continue.
+  Value call_helper(const char* file, const ValueList& arguments);
   /// After Ctrl-C the session goes on; other signals and a second Ctrl-C end it.
   void end_unless_forgotten();
-  [[nodiscard]] std::set<std::string> variables();
 
   const SessionOptions& options_;
   Runtime& runtime_;
   Site site_;
   std::string name_;
   LineConsent consent_;
-  ReplCompletion completion_;
   std::unique_ptr<LineEditor> editor_;  ///< nullptr: stderr leads elsewhere
   ReplHistory history_;
-  ReplScript script_;
-  std::set<std::string> saved_;  ///< files that this session wrote
-  std::optional<int> end_;       ///< exit code of a line that ended the session
+  ValueList lines_;         ///< prompt.Line of stdlib/internal/prompt/script.lua
+  ValueList saved_;         ///< files that this session wrote
+  std::optional<int> end_;  ///< exit code of a line that ended the session
 };
 
 }  // namespace opshost::cli

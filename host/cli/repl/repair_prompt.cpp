@@ -45,7 +45,7 @@ class RepairPrompt::Lines final : public ReplPrompt {
 
   /// The failed step was stopped while the prompt was open.
   void leave() {
-    say("\nThe run was stopped meanwhile, so there is nothing to decide any more.\n");
+    say("\nThe run has stopped, so this prompt closes.\n");
     interrupted_ = true;
     close();
   }

@@ -15,7 +15,6 @@
 #include "host/cli/run/eval.hpp"
 #include "host/cli/run/print_values.hpp"
 #include "host/runtime/base/os/terminal.hpp"
-#include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
 
@@ -28,7 +27,7 @@ class PipedRepl {
       : options_(options), runtime_(open_session(options, modules)) {
     runtime_->vm().use_one_environment();
     runtime_->gate().confirm_destroy = [](Call& call, const std::string& destroyed) {
-      return confirm_in_loop(call, "About to destroy: " + destroyed + ". Go on?");
+      return confirm_in_loop(call, "About to destroy: " + destroyed + ". Continue?");
     };
   }
 
@@ -61,10 +60,7 @@ class PipedRepl {
   /// Loading all modules takes a moment, so Ctrl-C must work here, too.
   void try_help(const std::string& rest) {
     try {
-      auto words = words_of(rest);
-      const auto declared = runtime_->declared_modules();
-      if (words.size() == 1) words.front() = documented(*runtime_, declared, words.front());
-      standard_output().write(front_end_text(*runtime_, "help/lookup", {Value(text_list(words))}));
+      call_front_end(*runtime_, "help/prompt", {rest, false});
     } catch (const Error& error) {
       if (error.code() != "interrupted") throw;
       end_ = 128 + runtime_->watchdog().interrupted_by();

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/value.hpp"
 #include "host/runtime/natives/natives.hpp"
@@ -37,17 +38,13 @@ Site read_site(const SessionOptions& options, Runtime& runtime) {
   if (site.name.empty()) site.name = name_of_file(*options.inventory.file);
   if (!outcome.returned) {
     report(outcome, options, runtime);
-    say("The site is unknown, so changes ask first.\n");
+    say("The site is unknown, so changes need confirmation.\n");
     site.is_production = true;
     return site;
   }
   const auto* is_production = found.field("production");
   site.is_production = is_production != nullptr && *is_production == Value(true);
-  const auto* hosts = found.field("hosts");
-  const auto* list = hosts == nullptr ? nullptr : hosts->get_if<ValueList>();
-  for (const auto& host : list == nullptr ? ValueList() : *list) {
-    if (const auto* name = host.get_if<std::string>()) site.hosts.push_back(*name);
-  }
+  site.hosts = text_list_field(found, "hosts");
   return site;
 }
 

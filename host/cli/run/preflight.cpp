@@ -2,71 +2,26 @@
 #include <sys/statvfs.h>
 
 #include "host/cli/commands.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/cli/scripts/describe.hpp"
 #include "host/runtime/base/exit_codes.hpp"
-#include "host/runtime/base/size.hpp"
-#include "host/runtime/base/text/json_text.hpp"
-#include "host/runtime/declare/convert.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
-#include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
 
 namespace {
 
-struct Check {
-  std::string what;
-  bool fine;
-  std::string seen;
-};
-
-constexpr std::uint64_t kJournalSpace = (64_MiB).bytes;
-
-/// Rounds for display.
-Size rounded(std::uint64_t bytes) {
-  const std::uint64_t unit = bytes < (10_GiB).bytes ? (1_MiB).bytes : (1_GiB).bytes;
-  return Size{bytes - bytes % unit};
-}
-
-/// Checks the disk space for the journal.
-Check check_journal() {
+/// {folder, free}, or the error as a text.
+Value journal_disk() {
   try {
     const auto folder = journal::state_folder();
     struct statvfs space{};
-    if (::statvfs(folder.c_str(), &space) != 0) return {"journal space", false, folder + ": " + errno_text(errno)};
-    const auto free = static_cast<std::uint64_t>(space.f_bavail) * space.f_frsize;
-    return {"journal space", free >= kJournalSpace, format_size(rounded(free)) + " free in " + folder};
+    if (::statvfs(folder.c_str(), &space) != 0) return folder + ": " + errno_text(errno);
+    return ValueMap{{"folder", folder}, {"free", static_cast<double>(space.f_bavail * space.f_frsize)}};
   } catch (const Error& error) {
-    return {"journal space", false, error.message()};
+    return error.message();
   }
-}
-
-std::vector<Check> checks_of(const Value& returned) {
-  std::vector<Check> checks;
-  const auto* list = returned.get_if<ValueList>();
-  if (list == nullptr) return checks;
-  for (const auto& item : *list) {
-    const auto* what = item.field("what");
-    const auto* fine = item.field("fine");
-    const auto* seen = item.field("seen");
-    checks.push_back({what == nullptr ? "" : *what->get_if<std::string>(), fine != nullptr && *fine->get_if<bool>(),
-                      seen == nullptr ? "" : *seen->get_if<std::string>()});
-  }
-  return checks;
-}
-
-int show(const std::vector<Check>& checks, bool json) {
-  bool all_fine = true;
-  ValueList documents;
-  std::string text;
-  for (const auto& check : checks) {
-    all_fine = all_fine && check.fine;
-    documents.emplace_back(ValueMap{{"what", check.what}, {"fine", check.fine}, {"seen", check.seen}});
-    text += (check.fine ? "ok      " : "not ok  ") + check.what + ": " + check.seen + "\n";
-  }
-  standard_output().write(json ? json_text(documents) + "\n" : text);
-  return static_cast<int>(all_fine ? ExitCode::done : ExitCode::refused);
 }
 
 int preflight(const SessionOptions& session, const Modules& modules, const std::vector<Option>& ours,
@@ -94,9 +49,8 @@ int preflight(const SessionOptions& session, const Modules& modules, const std::
     report(outcome, session, *runtime);
     return outcome.exit_code;
   }
-  auto checks = checks_of(returned);
-  checks.insert(checks.begin(), check_journal());
-  return show(checks, session.json);
+  const auto all_fine = call_front_end(*runtime, "front/preflight", {journal_disk(), returned, session.json});
+  return static_cast<int>(all_fine == Value(true) ? ExitCode::done : ExitCode::refused);
 }
 
 }  // namespace

@@ -22,12 +22,12 @@ struct DeclarationWriter {
   template <class T>
   const DeclarationWriter& set(const char* name, const T& value) const {
     push(value);
-    lua_setfield(state, -2, name);
+    lua_isnil(state, -1) ? lua_pop(state, 1) : lua_setfield(state, -2, name);
     return *this;
   }
-  const DeclarationWriter& table() const {
+  const DeclarationWriter& table(int fields, std::size_t elements = 0) const {
     luaL_checkstack(state, 4, "declaration nested too deeply");
-    lua_newtable(state);
+    lua_createtable(state, static_cast<int>(elements), fields);
     return *this;
   }
 
@@ -44,7 +44,7 @@ struct DeclarationWriter {
   }
   template <class T>
   void push(const std::vector<T>& list) const {
-    table();
+    table(0, list.size());
     for (std::size_t i = 0; i < list.size(); ++i) {
       push(list[i]);
       lua_rawseti(state, -2, static_cast<int>(i) + 1);
@@ -57,9 +57,16 @@ struct DeclarationWriter {
     void* const key = const_cast<std::string*>(&type->name);
     lua_pushlightuserdata(state, key);
     lua_rawget(state, LUA_REGISTRYINDEX);
-    if (!lua_isnil(state, -1)) return;
+    if (!lua_isnil(state, -1)) {
+      // Another module can mention a handle before its own module has described it.
+      if (type->kind == Kind::handle) set("name", type->name).set("doc", type->doc).set("module", type->module);
+      return;
+    }
     lua_pop(state, 1);
-    table();
+    table(8);
+    lua_pushvalue(state, -1);
+    lua_pushlightuserdata(state, const_cast<Type*>(type));  // only declared_type_at reads it
+    lua_rawset(state, LUA_REGISTRYINDEX);
     lua_pushlightuserdata(state, key);
     lua_pushvalue(state, -2);
     lua_rawset(state, LUA_REGISTRYINDEX);
@@ -68,19 +75,19 @@ struct DeclarationWriter {
     set("alternatives", type->alternatives).set("parameters", type->parameters).set("module", type->module);
   }
   void push(const Field& field) const {
-    table().set("name", field.name).set("doc", field.doc).set("type", field.type).set("required", field.required);
+    table(8).set("name", field.name).set("doc", field.doc).set("type", field.type).set("required", field.required);
     set("default_text", field.default_text).set("replaced_by", field.replaced_by);
   }
   void push(const ParamInfo& param) const {
-    table().set("name", param.name).set("doc", param.doc).set("type", param.type);
+    table(4).set("name", param.name).set("doc", param.doc).set("type", param.type);
   }
   void push(const ErrorInfo& error) const {
-    table().set("code", error.code).set("meaning", error.meaning).set("advice", error.advice);
+    table(4).set("code", error.code).set("meaning", error.meaning).set("advice", error.advice);
     set("detail", error.detail);
   }
-  void push(const HandleInfo& handle) const { table().set("type", handle.type).set("methods", handle.methods); }
+  void push(const HandleInfo& handle) const { table(4).set("type", handle.type).set("methods", handle.methods); }
   void push(const FunctionInfo& info) const {
-    table().set("module", info.module).set("owner", info.owner).set("name", info.name).set("doc", info.doc);
+    table(32).set("module", info.module).set("owner", info.owner).set("name", info.name).set("doc", info.doc);
     set("qualified", info.qualified()).set("says", info.says).set("params", info.params).set("result", info.result);
     set("result_doc", info.result_doc).set("effect", effect_name(info.effect)).set("raises", info.raises);
     set("repeatable", info.repeatable).set("touches", info.touches).set("touches_argument", info.touches_argument);
@@ -91,25 +98,37 @@ struct DeclarationWriter {
   }
   void push(const Module& module) const {
     const auto& info = module.info();
-    table().set("name", info.name).set("summary", info.summary).set("doc", info.doc).set("example", info.example);
+    table(16).set("name", info.name).set("summary", info.summary).set("doc", info.doc).set("example", info.example);
     set("functions", info.functions).set("handles", info.handles).set("types", info.types).set("errors", info.errors);
-    set("native_functions", module.functions());
   }
 };
 
-// declarations(name) -> what the module has declared so far, so `require` it first; nil: no such module.
-// `native_functions` has its C++ functions, and its hidden functions and methods
+// declarations(name, with_natives) -> what the module has declared so far, so `require` it first; nil: no such module.
+// With `with_natives`, `native_functions` has its C++ functions, and its hidden functions and methods
 int declarations(lua_State* state) {
   return native_body(state, [state] {
     const auto* module = ModuleList::of(state).find(luaL_checkstring(state, 1));
-    if (module != nullptr) DeclarationWriter{state}.push(*module);
-    return module == nullptr ? 0 : 1;
+    if (module == nullptr) return 0;
+    const bool with_natives = lua_toboolean(state, 2) != 0;
+    DeclarationWriter{state}.push(*module);
+    if (with_natives) DeclarationWriter{state}.set("native_functions", module->functions());
+    return 1;
   });
 }
 
 }  // namespace
 
 void push_declaration(lua_State* state, const FunctionInfo& function) { DeclarationWriter{state}.push(function); }
+void push_declaration(lua_State* state, const Type* type) { DeclarationWriter{state}.push(type); }
+
+const Type& declared_type_at(lua_State* state, int index) {
+  lua_pushvalue(state, index);
+  lua_rawget(state, LUA_REGISTRYINDEX);
+  const auto* type = static_cast<const Type*>(lua_touserdata(state, -1));
+  lua_pop(state, 1);
+  if (type == nullptr) throw Error("internal.declaration", "expected the table of a declared type");
+  return *type;
+}
 
 void add_declaration_tables(lua_State* state) { set_native(state, "declarations", declarations); }
 

@@ -9,6 +9,10 @@ namespace opshost::lua {
 
 /// The table also has `qualified`: "Container:stop".
 void push_declaration(lua_State* state, const FunctionInfo& function);
+void push_declaration(lua_State* state, const Type* type);
+
+/// The type whose table is at `index`. Throws Error for any other value.
+const Type& declared_type_at(lua_State* state, int index);
 
 /// Adds `declarations` to the table of natives on top of the stack.
 void add_declaration_tables(lua_State* state);

@@ -4,14 +4,12 @@
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/module_list.hpp"
-#include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/memory/c_stack.hpp"
 #include "host/runtime/lua/sandbox/globals.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/syntax_help.hpp"
-#include "host/runtime/lua/source/unused_overrides.hpp"
 #include "host/runtime/lua/vm.hpp"
 #include "host/runtime/natives/natives.hpp"
 
@@ -127,16 +125,6 @@ int find_built_in(lua_State* state) {
                      [state] { return push_script(state, find_script(std::string(view_at(state, 1)), {}).value()); });
 }
 
-// warn_of_unused_overrides()
-int warn_of_unused_overrides(lua_State* state) {
-  return native_body(state, [state] {
-    auto fixed = stdlib_modules();
-    for (const auto& binding : ModuleList::of(state).names()) fixed.push_back(binding);
-    for (const auto& message : unused_overrides(Vm::of(state).options().script_path, fixed)) log(Level::warn, message);
-    return 0;
-  });
-}
-
 // read_script(path) -> text, or nil and an error object
 int read_script(lua_State* state) {
   try {
@@ -182,7 +170,6 @@ void add_loader_natives(lua_State* state) {
   set_native(state, "new_environment", new_environment);
   set_native(state, "find_module", find_module);
   set_native(state, "find_built_in", find_built_in);
-  set_native(state, "warn_of_unused_overrides", warn_of_unused_overrides);
   set_native(state, "read_script", read_script);
   lua_pushboolean(state, Vm::of(state).options().unsafe_lua ? 1 : 0);
   lua_setfield(state, -2, "unsafe_lua");

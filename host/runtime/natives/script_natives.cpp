@@ -2,7 +2,11 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <set>
 
+#include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/declare/module_list.hpp"
 #include "host/runtime/lua/source/old_names.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/source_lexer.hpp"
@@ -44,17 +48,61 @@ std::optional<std::string> text_if_exists(const std::string& path) {
   return std::filesystem::exists(path, missing) ? std::optional(read_script_file(path).text) : std::nullopt;
 }
 
-std::vector<Fields> source_tokens(const RawString& text) {
-  constexpr std::array kKinds{"end", "name", "keyword", "string", "number", "symbol"};
-  std::vector<Fields> tokens;
-  SourceLexer lexer(text.text);
-  for (auto token = lexer.next(); token.kind != Token::Kind::end && token.kind != Token::Kind::broken;
-       token = lexer.next()) {
-    tokens.push_back({{"kind", kKinds.at(static_cast<std::size_t>(token.kind))},
-                      {"text", std::string(token.text)},
-                      {"at", token.offset + 1}});
+std::vector<std::string> own_modules(const Context* context) {
+  auto names = context->modules->names();
+  for (auto& name : stdlib_modules()) names.push_back(std::move(name));
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
+}
+
+Fields built_in_paths() {
+  Fields paths;
+  for (const auto& script : built_in_scripts()) paths.emplace(script.name, std::string(script.path));
+  return paths;
+}
+
+/// Includes files that an editor saved as "site.lua.txt" or "SITE.LUA", but no hidden ones.
+std::vector<Fields> script_folder_files(RawValue caller) {
+  namespace fs = std::filesystem;
+  const auto& folders = Vm::of(caller.state).options().script_path;
+  std::vector<Fields> files;
+  std::error_code ignored;
+  for (const auto& folder : std::set(folders.begin(), folders.end())) {
+    for (fs::recursive_directory_iterator entry(folder, fs::directory_options::skip_permission_denied, ignored), end;
+         entry != end; entry.increment(ignored)) {
+      const auto& path = entry->path();
+      const auto name = lower_case(path.filename().string());
+      if (name.starts_with('.')) {
+        entry.disable_recursion_pending();
+      } else if ((name.ends_with(".lua") || name.ends_with(".lua.txt")) && entry->is_regular_file(ignored)) {
+        files.push_back({{"path", path.string()},
+                         {"shown", printable(path.string())},
+                         {"relative", path.lexically_relative(folder).string()}});
+      }
+    }
   }
-  return tokens;
+  return files;
+}
+
+// next_token(only_peek) -> kind, text, first byte, last byte. Upvalues: the lexer, and its source to keep it alive.
+int next_token(lua_State* state) {
+  static constexpr std::array kKinds{"end", "name", "keyword", "string", "number", "symbol", "broken"};
+  auto& lexer = *static_cast<SourceLexer*>(lua_touserdata(state, lua_upvalueindex(1)));
+  const auto token = lua_toboolean(state, 1) != 0 ? SourceLexer(lexer).next() : lexer.next();
+  lua_pushstring(state, kKinds.at(static_cast<std::size_t>(token.kind)));
+  lua_pushlstring(state, token.text.data(), token.text.size());
+  lua_pushnumber(state, static_cast<lua_Number>(token.offset + 1));
+  lua_pushnumber(state, static_cast<lua_Number>(token.offset + token.source.size()));
+  return 4;
+}
+
+OnStack source_lexer(const RawString& source) {
+  static_assert(std::is_trivially_destructible_v<SourceLexer>);
+  new (lua_newuserdata(source.state, sizeof(SourceLexer))) SourceLexer(source.text);
+  lua_pushvalue(source.state, 1);
+  lua_pushcclosure(source.state, next_token, 2);
+  return {};
 }
 
 }  // namespace
@@ -65,7 +113,10 @@ void declare_script_natives(Module& natives) {
                   "{text, file, is_built_in, is_main} of the file that `require` would load, or nil");
   natives.observe("script_listings", script_listings, {{"folders"}}, "Their modules and the built-in ones, by name");
   natives.observe("text_if_exists", text_if_exists, {{"path"}}, "Read a script that is no file of the run, or nil");
-  natives.observe("source_tokens", source_tokens, {{"text"}}, "The tokens of Lua source as {kind, text, at}");
+  natives.observe("own_modules", own_modules, {}, "The sorted names of the bindings and of stdlib's modules");
+  natives.observe("built_in_paths", built_in_paths, {}, "The path of each built-in module in a script folder");
+  natives.observe("script_folder_files", script_folder_files, {{"unused"}}, "Lua files as {path, shown, relative}");
+  natives.observe("source_lexer", source_lexer, {{"text"}}, "A function that returns the next token of Lua source");
 }
 
 }  // namespace opshost::lua

@@ -2,11 +2,12 @@
 local native = ...
 
 local machine = native.globals.require("local")
+local declarations = native.internal("source/declarations").load()
+local findings = native.internal("check/findings")
 local own_modules = native.internal("check/own_modules")
+local tokens = native.internal("source/tokens")
 
 local is_fine = true
---- The modules of opshost itself.
-local is_fixed = {}
 --- absolute path -> true
 local checked = {}
 
@@ -42,10 +43,10 @@ end
 local function with_modules(name, text, folders)
   local files, by_module = { { name = name, text = text } }, {}
   for _, file in ipairs(files) do
-    file.tokens, file.modules = native.source_tokens(file.text), {}
+    file.tokens, file.modules = tokens.list(file.text), {}
     for _, required in ipairs(own_modules.required(file.tokens)) do
       local module = required.module
-      local script = not is_fixed[module] and not by_module[module] and find(module, folders)
+      local script = not declarations.is_loaded[module] and not by_module[module] and find(module, folders)
       if script then
         by_module[module] = { name = script.file:gsub("^%./", ""), text = script.text }
         files[#files + 1] = by_module[module]
@@ -67,8 +68,8 @@ local function check_file(file, all)
     return false
   end
   local lines, has_mistake = "", false
-  for _, finding in ipairs(native.script_findings(file.text, file.name)) do
-    if not file.modules[finding.line:match('unknown module "(.-)"')] then
+  for _, finding in ipairs(findings(file.text, file.name, declarations)) do
+    if not file.modules[finding.module] then
       lines, has_mistake = lines .. finding.line .. "\n", has_mistake or finding.is_mistake
     end
   end
@@ -135,7 +136,6 @@ end
 ---@param arguments string[]
 ---@return integer
 return function(arguments)
-  for _, module in ipairs(native.own_modules()) do is_fixed[module] = native.globals.require(module) end
   for _, name in ipairs(arguments) do
     reporting(function()
       local ok, info = pcall(machine.exists, name)

@@ -2,8 +2,10 @@
 local native = ...
 
 ---@param words string[]
+---@param _ table
+---@param usage string of the command that the words name, or ""
 ---@return integer
-return function(words)
+return function(words, _, usage)
   for library, module in pairs(#words == 1 and native.settings_modules or {}) do
     if words[1] == library .. ".settings" or words[1] == module then
       native.write_verbatim(native.internal("site/settings_page").help(library))
@@ -16,7 +18,7 @@ return function(words)
       :format(words[1], summary, words[1]))
     return 0
   end
-  local page, found = native.internal("help/lookup")(words)
+  local page, found = native.internal("help/lookup")(words, usage ~= "" and usage or nil)
   -- Without redaction: "password = ..." is an example here.
   if found then native.write_verbatim(page) else native.say(page) end
   return found and 0 or 1

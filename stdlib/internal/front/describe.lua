@@ -43,10 +43,10 @@ end
 return function(about, files, as_json)
   local lines, documents = {}, {}
   for _, file in ipairs(files) do
-    for i, call in ipairs(native.named_calls(file.text)) do
+    for i, call in ipairs(native.internal("source/named_calls")(file.text)) do
       if i == 1 then lines[#lines + 1] = "in " .. (file.name or "its text") .. "\n" end
       lines[#lines + 1] = fitted(('%s "%s"  (line %d)'):format(call.method, call.pattern or call.name, call.line), 2)
-      call.file, call.name = file.name, call.name or ""
+      call.file = file.name
       documents[#documents + 1] = text.json_object(call, { "method", "name", "line", "pattern", "file" })
     end
   end

@@ -80,9 +80,10 @@ local function add_mentions(page, recipes, mentions, name)
 end
 
 ---@param asked string[]
+---@param usage string?  of the command with this name
 ---@return string text
 ---@return boolean found  false: the text suggests similar names
-return function(asked)
+return function(asked, usage)
   local catalog, page = native.internal("help/catalog").load(), Page.new()
   local words = text.words(table.concat(asked, " "))
   local name, codes = table.concat(words, " "), text.map(catalog.errors, function(one) return one.code end)
@@ -93,6 +94,13 @@ return function(asked)
       native.nearest(words[2], codes)), false
   end
   if #words == 0 then pages.start(page, catalog) else add_named(page, catalog, name) end
+  if usage and #page == 0 then
+    add_mentions(page, search.recipes(words), {}, name)
+    return text.join("\n", #page > 0 and page:text():match("^.*%S") .. "\n", usage), true
+  elseif usage then
+    page:blank()
+    page:paragraph(("`opshost %s --help` shows the command of this name."):format(name))
+  end
   if #page > 0 then return page:text(), true end
   local recipes, nearest = search.recipes(words), native.nearest(name, text.append(catalog:names(), codes))
   -- Several words that name a task are not a misspelt name.

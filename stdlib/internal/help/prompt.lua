@@ -12,7 +12,7 @@ local function first_page()
   page:rows {
     { "help X", "module, function, error, field, variable; or a task: copy a file" },
     { "Tab", "names, options after {, hosts, containers, files, tables" },
-    { "!df -h", "a line for the shell" },
+    { "!df -h", "a shell command" },
     { "_", "the last value" },
     { "Alt-Enter", "adds a line; Enter runs what is complete" },
     { "Ctrl-C", "ends a line and keeps connections; Ctrl-D ends opshost" },
@@ -27,10 +27,28 @@ end
 
 ---@param words string[]
 ---@return string  in which `opshost eval 'require("ssh").x'` is `ssh.x`
-return function(words)
+local function page_for_prompt(words)
   if #words == 0 then return first_page() end
   return (native.internal("help/lookup")(words):gsub("[^\n]+", function(line)
     local indent, code = line:match("^( *)opshost eval '(.*)'$")
     return code and indent .. code:gsub('require%("([^"]*)"%)%.', "%1.")
   end))
+end
+
+---@param about string  what follows `help`
+---@param is_terminal boolean  false: the lines come from a pipe
+---@return true
+return function(about, is_terminal)
+  local values, words = native.internal("prompt/values"), text.words(about, "%S+")
+  local declarations, asked = native.internal("source/declarations").load(), words[1]
+  if #words == 1 then words[1] = values.help_name(declarations, asked) end
+  if not is_terminal then
+    native.write((native.internal("help/lookup")(words)))
+  elseif words[1] == asked and native.internal("prompt/session").variables[asked] then
+    local fields = table.concat(values.fields(asked), ", ")
+    native.say(text.join(", with the fields ", asked .. " is your variable", fields) .. "\n")
+  else
+    native.write_verbatim(page_for_prompt(words))
+  end
+  return true
 end

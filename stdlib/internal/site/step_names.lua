@@ -74,7 +74,7 @@ end
 local function read_module(script)
   local module = { script = script, units = {}, aliases = {} }
   local key
-  for _, token in ipairs(native.source_tokens(script.text)) do
+  for _, token in ipairs((native.internal("source/tokens").list(script.text))) do
     if (token.at == 1 or script.text:byte(token.at - 1) == 10) and token.text ~= "end" then
       local line = script.text:match("[^\r\n]*", token.at)
       local alias, required = line:match('^local ([%w_]+) = require "([^"]+)"$')

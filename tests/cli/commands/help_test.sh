@@ -27,6 +27,11 @@ same "the columns of a page" 'Parameters
   options   StatOptions  options
     follow  boolean      for a link, return the status of its target (default
                          true)' "$(sed -n '/^Parameters/,/^$/p' "$TMPDIR/stdout")"
+run help test
+exits 0 "help on a command"
+same "has its usage" "$("$OPSHOST" test --help)" "$(sed -n '/^Usage:/,$p' "$TMPDIR/stdout")"
+run help run
+holds "a page with a command's name points to the command" grep -qF 'opshost run --help' "$TMPDIR/stdout"
 run help sandbox
 holds "a topic gets its list from the program" grep -q '^- .io.popen.: use' "$TMPDIR/stdout"
 finish

@@ -88,7 +88,7 @@ procedure "$shardable" "$each"
 refused 1 run p.lua --hosts a,b --shards 2 <<<'opshost: --shards is an option of a fleet; add --on k8s:CONTEXT, or leave it out [usage.option]'
 refused 1 run p.lua --hosts a,b --on ops <<<'opshost: --on takes k8s:CONTEXT, with a context of the kubeconfig, got "ops" [usage.option]'
 refused 1 run p.lua --hosts a,b --on k8s:ops <<<'opshost: --on needs --shards N, the number of pods that share the hosts [usage.option]'
-refused 1 run p.lua --hosts a,b --on k8s:ops --shards 0 <<<'opshost: --shards takes a whole number from 1 on, got "0"'
+refused 1 run p.lua --hosts a,b --on k8s:ops --shards 0 <<<'opshost: --shards takes an integer of at least 1, got "0"'
 refused 1 run p.lua --hosts a,b --on k8s:ops --shards 2 <<'END'
 opshost: --on needs --image IMAGE, an image with this version of opshost; see `opshost help fleets` [usage.option]
 END

@@ -89,7 +89,7 @@ exits 2 "a new run on its target"
 run abandon "$damaged" --reason "disk was broken"
 exits 0 "abandoned although nobody can read it"
 hide_ids
-prints "The run RUN is abandoned. Its journal is damaged, so its owed clean-ups are unknown: repair its targets by hand."
+prints "The run RUN is abandoned. Its journal is damaged, so its pending clean-ups are unknown: repair its targets by hand."
 run resume "$damaged"
 exits 5 "a resume of the abandoned run"
 hide_ids

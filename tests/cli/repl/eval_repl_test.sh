@@ -141,7 +141,7 @@ require("local").delete("gone")
 yes
 END
 exits 0 "a terminal"
-holds "it asks" grep -qF 'About to destroy: local.delete("kept"). Go on? [y/N]' "$TMPDIR/stdout"
+holds "it asks" grep -qF 'About to destroy: local.delete("kept"). Continue? [y/N]' "$TMPDIR/stdout"
 holds "and again until it understands" grep -qF 'Please type yes or no. [y/N]' "$TMPDIR/stdout"
 holds "a no is a no" test -e kept
 holds "and says so" grep -qF 'local.delete("kept") was not confirmed; nothing was sent [gate.not_confirmed]' "$TMPDIR/stdout"

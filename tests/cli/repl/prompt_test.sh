@@ -46,14 +46,14 @@ exits 0 "lines that are no Lua, and some that nearly are"
 answers shell-42
 shows "exit code 3"
 answers "a terminal"
-answers "There is no :sav here, but:"
+answers "Unknown command :sav. The commands are:"
 shows ':save FILE'
 answers "Lists begin at [1]."
 answers "row has no nmae, but name."
 answers 'there is no variable "rwo"; did you mean "row"?'
 shows '"is not" is written ~='
-shows '; a line for the shell begins with !: !uname -r'
-answers "row is a variable of yours, with the fields name"
+shows '; to run a shell command, start it with !: !uname -r'
+answers "row is your variable, with the fields name"
 
 # The session as a script: it does the same again.
 on_terminal repl <<'END'
@@ -120,8 +120,8 @@ END
 exits 0 "a site in production"
 shows "north is in production: each line asks before it changes something."
 shows $'\e[31mnorth> \e[0m'
-shows 'north is in production. This line begins to change it:'
-holds "one question for each line" test "$(grep -c 'Go on with the whole line? \[y/N\]' "$TMPDIR/stdout")" = 4
+shows 'north is in production. This line starts with these changes:'
+holds "one question for each line" test "$(grep -c 'Run the whole line? \[y/N\]' "$TMPDIR/stdout")" = 4
 holds "with what begins at the same time" grep -qF 'local.write_file("each3", "")' "$TMPDIR/stdout"
 holds "a yes is for the whole line" test -e file1 -a -e file2 -a -e each1 -a -e each2 -a -e each3
 holds "a no is a no" test ! -e refused
@@ -134,7 +134,7 @@ yes
 no
 END
 exits 0 "lines for the shell"
-same "ask, too" 'north is in production. A line for the shell may change it:
+same "ask, too" 'north is in production. A shell command may change it:
   !touch refused
 Run it? [y/N] The line was not confirmed; nothing was run.' "$(grep -B 1 -A 1 -x '  !touch refused' "$TMPDIR/stdout")"
 holds "and run after a yes alone" test -e by-shell -a ! -e refused
@@ -159,7 +159,7 @@ on_terminal repl --inventory nowhere.yml <<'END'
 local.write_file("unknown", "")
 no
 END
-shows "The site is unknown, so changes ask first."
+shows "The site is unknown, so changes need confirmation."
 holds "and so they do" test ! -e unknown
 
 TERM=dumb on_terminal repl <<<'40 + 2'

@@ -158,9 +158,9 @@ keys C-u C-l
 enters 'for i = 1, 2 do local.write_file("new" .. i, "") end'
 shows "a change asks" <<'END'
 north> for i = 1, 2 do local.write_file("new" .. i, "") end
-north is in production. This line begins to change it:
+north is in production. This line starts with these changes:
   local.write_file("new1", "")
-Go on with the whole line? [y/N]
+Run the whole line? [y/N]
 END
 enters y
 holds "once for the line" wait_until test -e new2
@@ -171,7 +171,7 @@ sees 'Run it? [y/N]'
 keys C-c
 shows "Ctrl-C at the question of a shell line is a no" <<'END'
 north> !touch new3
-north is in production. A line for the shell may change it:
+north is in production. A shell command may change it:
   !touch new3
 Run it? [y/N] ^C
 The line was not confirmed; nothing was run.

@@ -169,7 +169,7 @@ runs --on-failure repl p.lua
 sees 'repair>'
 touch go
 ends
-holds "the prompt ends with its step" has 'The run was stopped meanwhile, so there is nothing to decide any more.'
+holds "the prompt ends with its step" has 'The run has stopped, so this prompt closes.'
 holds "and the reason is told" has 'the other one'
 
 procedure 'ctx:group("both", function(group)

@@ -9,7 +9,7 @@ local known = {}
 return function(name)
   if not known[name] then
     require(name)
-    local module, found = native.declarations(name), {}
+    local module, found = native.declarations(name, true), {}
     local lists = { module.functions, module.native_functions }
     for _, handle in ipairs(module.handles) do lists[#lists + 1] = handle.methods end
     for _, list in ipairs(lists) do

@@ -3,9 +3,6 @@
 
 #include <doctest/doctest.h>
 
-#include "host/cli/check/complete/call_place.hpp"
-
-using opshost::call_place;
 using opshost::indentation;
 using opshost::painted_source;
 using opshost::prompt_source;
@@ -56,45 +53,4 @@ TEST_CASE("keywords, strings and comments are told apart by their style, and eve
   }
   CHECK(all == text);
   CHECK(styles == std::vector{Style::strong, Style::good, Style::warning});
-}
-
-namespace {
-
-/// "callee argument fields field", with what else is known.
-std::string around(std::string_view text) {
-  const auto place = call_place(text);
-  std::string shown = std::string(place.callee) + " " + std::to_string(place.argument);
-  for (const auto field : place.fields) shown += " {" + std::string(field);
-  if (!place.field.empty()) shown += " " + std::string(place.field) + "=";
-  if (place.expects_field) shown += " field";
-  if (place.text) shown += " '" + std::string(*place.text);
-  if (place.joint != '\0') shown += " <" + std::string(place.owner) + place.joint;
-  return shown + (place.name.empty() ? "" : " " + std::string(place.name));
-}
-
-}  // namespace
-
-TEST_CASE("the call around the cursor is found, with the way into its tables") {
-  CHECK(around("ssh.connect{") == "ssh.connect 0 field");
-  CHECK(around("ssh.connect{host = \"a\", ti") == "ssh.connect 0 field ti");
-  CHECK(around("ssh.connect{host = \"we") == "ssh.connect 0 host= 'we");
-  CHECK(around("ssh.connect({tls = {c") == "ssh.connect 0 {tls field c");
-  CHECK(around("web:run({\"ls\"}, {cwd = \"/e") == "web:run 1 cwd= '/e");
-  CHECK(around("engine:container(\"we") == "engine:container 0 'we");
-  CHECK(around("engine:container \"we") == "engine:container 0 'we");
-  CHECK(around("x = f(1, g(2), ") == "f 2");
-  CHECK(around("for _, c in ipairs(x) do c:stop{") == "c:stop 0 field");
-  CHECK(around("x = {a") == " 0 field a");
-  CHECK(around("print((1 + ") == " 0");
-}
-
-TEST_CASE("a name is found with the expression that it is a part of") {
-  CHECK(around("doc") == " 0 doc");
-  CHECK(around("1 + docker.con") == " 0 <docker. con");
-  CHECK(around("engine:container(\"web\"):st") == " 0 <engine:container(\"web\"): st");
-  CHECK(around("require \"docker\".con") == " 0 <require \"docker\". con");
-  CHECK(around("hosts[1].na") == " 0 <hosts[1]. na");
-  CHECK(around("local.re") == " 0 <local. re");
-  CHECK(around("print(engine:") == "print 0 <engine:");
-  CHECK(around("a .. b") == " 0 b");
 }

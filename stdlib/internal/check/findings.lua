@@ -1,0 +1,65 @@
+-- Static analysis of one file: misspelt modules, functions, options and globals.
+--
+-- It reports a mistake only if it is certain. It ignores names that it cannot follow (a parameter, a variable assigned
+-- twice, a computed key) and all globals of a file that changes its environment. A file with a syntax error gets no
+-- findings: the loader reports the error.
+local native = ...
+
+local Scope = native.internal("check/scope")
+local parse = native.internal("check/parser")
+local tokens = native.internal("source/tokens")
+
+---@class check.Finding
+---@field text string
+---@field at integer?
+---@field position string? "file:3:12"
+---@field line string? the position and the text, as it is printed
+---@field is_mistake boolean? false: only a suspicion
+---@field is_old_name boolean? a name that was replaced, and still works
+---@field is_missing boolean? no declaration has the name; a newer opshost may have it
+---@field may_be_caught boolean? it is in a function that is passed to pcall or to a function of the script
+---@field module string? the unknown module
+---@field field string? the finding is dropped if the script assigns such a field anywhere
+---@field via check.Origin? it is dropped if this variable is assigned again
+
+--- The names that a script may use.
+---@class check.Known
+---@field declarations source.Declarations
+---@field folders string[] searched for modules, before the script folders
+---@field globals table<string, source.Meaning?>
+---@field global_names string[]
+---@field removed { name: string, instead: string }[]
+
+local facts, globals, global_names = native.program_facts(), {}, {}
+if native.unsafe_lua then
+  for _, removed in ipairs(facts.removed) do
+    if not removed.name:find(".", 1, true) then table.insert(facts.globals, removed) end
+  end
+  facts.removed = {}
+end
+for i, global in ipairs(facts.globals) do
+  -- No list has the fields of the unrestricted libraries, so they are not checked.
+  if native.unsafe_lua then global.fields = {} end
+  globals[global.name], global_names[i] = { global = global }, global.name
+end
+
+---@param file string
+---@return string
+local function folder_of(file) return file:match("^.*/") or "." end
+
+---@param source string
+---@param file string its name in messages; modules are also searched beside it
+---@param declarations source.Declarations
+---@param script string? the file that requires it; modules are searched beside that too
+---@return check.Finding[] findings in source order
+return function(source, file, declarations, script)
+  local scope = Scope.new { declarations = declarations, folders = { folder_of(file), script and folder_of(script) },
+    globals = globals, global_names = global_names, removed = facts.removed }
+  local findings, locate = parse(source, scope) and scope:verdict() or {}, tokens.locator(source)
+  for _, finding in ipairs(findings) do
+    local is_certain = finding.is_mistake or finding.is_old_name
+    finding.position = ("%s:%d:%d"):format(file, locate(finding.at))
+    finding.line = finding.position .. (is_certain and ": " or ": perhaps a mistake: ") .. finding.text
+  end
+  return findings
+end

@@ -1,0 +1,171 @@
+-- The messages of the static check, one function for each kind of finding.
+local native = ...
+
+local text = native.internal("front/text")
+
+local MOST_LISTED_FIELDS = 12
+
+local problems = {}
+
+---@param list table[]
+---@return string[]
+local function names_of(list) return text.map(list, function(one) return one.name end) end
+
+---@param known check.Known
+---@param name string
+---@return check.Finding?
+---@return string? hint
+local function removed(known, name)
+  local entry = text.find(known.removed, name, "name")
+  if not entry then return nil end
+  return { text = ('there is no "%s" here; use %s'):format(name, entry.instead) }, "; use " .. entry.instead
+end
+
+---@param message string
+---@return check.Finding
+function problems.plain(message) return { text = message } end
+
+---@param declared table a function or field
+---@param owner string
+---@return check.Finding
+function problems.old_name(declared, owner)
+  return { is_mistake = false, is_old_name = true, text = ('"%s" of %s is an old name, which still works; '
+    .. 'new scripts use "%s"'):format(declared.name, owner, declared.replaced_by) }
+end
+
+---@param known check.Known
+---@param name string
+---@return check.Finding
+function problems.module(known, name)
+  return removed(known, name) or { is_missing = true, module = name,
+    text = ('unknown module "%s"%s'):format(name, native.nearest(name, known.declarations.names)) }
+end
+
+---@param module string
+---@param name string
+---@param names string[]
+---@return check.Finding
+function problems.member(module, name, names)
+  return { is_missing = true, text = ('"%s" has no function "%s"%s'):format(module, name, native.nearest(name, names)) }
+end
+
+---@param known check.Known
+---@param library { name: string, fields: string[] }
+---@param name string
+---@return check.Finding
+function problems.library_function(known, library, name)
+  return removed(known, library.name .. "." .. name)
+    or { text = problems.member(library.name, name, library.fields).text }
+end
+
+---@param handle table
+---@param name string
+---@return check.Finding
+function problems.method(handle, name)
+  local hint = native.nearest(name, names_of(handle.methods))
+  return { is_missing = true, text = ('a %s has no method "%s"%s'):format(handle.type.name, name, hint) }
+end
+
+---@param record table
+---@param name string
+---@return check.Finding
+function problems.method_of_data(record, name)
+  return { field = name, text = text.join("; ", ('a %s is plain data and has no method "%s"'):format(record.name, name),
+    native.handles_with(name)) }
+end
+
+---@param record table
+---@param name string
+---@return check.Finding
+function problems.option(record, name)
+  local names = text.map(record.fields, function(field) return not field.replaced_by and field.name end)
+  local hint = native.nearest(name, names)
+  if hint == "" and #names > 0 and #names <= MOST_LISTED_FIELDS then hint = "; it has " .. table.concat(names, ", ") end
+  return { is_missing = true, text = ('unknown field "%s" of %s%s'):format(name, record.name, hint) }
+end
+
+---@param record table
+---@param name string
+---@return check.Finding
+function problems.missing_option(record, name) return { text = ('%s needs a field "%s"'):format(record.name, name) } end
+
+--- Without a similar name it is only a suspicion: the script may test values of several types.
+---@param record table
+---@param name string
+---@return check.Finding
+function problems.result_field(record, name)
+  local meant = native.meant_field(record, name)
+  return { is_mistake = meant ~= nil, is_missing = true, field = name,
+    text = ('a %s has no field "%s"%s'):format(record.name, name, meant and '; did you mean "' .. meant .. '"?' or "") }
+end
+
+--- Only a suspicion: another file may have created a table with this key.
+---@return check.Finding
+function problems.index_zero()
+  return { text = "lists begin at [1], and [0] is nil", is_mistake = false, field = "0" }
+end
+
+---@param fn table
+---@param count integer
+---@return check.Finding
+function problems.extra_argument(fn, count)
+  return { text = ("%s takes at most %s, got %d"):format(fn.qualified, text.counted(#fn.params, "argument"), count) }
+end
+
+---@param fn table
+---@param position integer
+---@return check.Finding
+function problems.missing_argument(fn, position)
+  local param = fn.params[position]
+  return { text = ('%s needs an argument %d, "%s"%s'):format(fn.qualified, position, param.name,
+    param.doc and " (" .. param.doc .. ")" or "") }
+end
+
+---@param expected check.Expected
+---@param mismatch string
+---@param number string? the literal, if it is a number where a string is expected: mode = 0755
+---@return check.Finding
+function problems.literal(expected, mismatch, number)
+  local hint = number and not mismatch:find("***", 1, true) and '; write "' .. number .. '"' or ""
+  return { text = ('"%s" of %s: %s%s'):format(expected.path, expected.call, mismatch, hint) }
+end
+
+---@param name string
+---@param declared check.Entry[]
+---@return check.Finding
+function problems.parameter(name, declared)
+  local hint = native.nearest(name, names_of(declared))
+  return { text = ('the procedure declares no parameter "%s"%s'):format(name, hint) }
+end
+
+---@param known check.Known
+---@param name string
+---@param use check.Use
+---@return string
+local function global_hint(known, name, use)
+  if known.declarations.is_loaded[name] then return ('; write local %s = require "%s" first'):format(name, name) end
+  local locals, variable = {}, use.locals
+  while variable do locals[#locals + 1], variable = variable, variable.previous end
+  table.sort(locals, function(a, b) return a.depth < b.depth or a.depth == b.depth and a.name < b.name end)
+  return native.nearest(name, text.append(names_of(locals), known.global_names))
+end
+
+---@param known check.Known
+---@param name string
+---@param use check.Use
+---@return check.Finding
+function problems.global(known, name, use)
+  return removed(known, name) or { text = ('unknown global "%s"%s'):format(name, global_hint(known, name, use)) }
+end
+
+---@param known check.Known
+---@param name string
+---@param use check.Use
+---@return check.Finding
+function problems.assigned_global(known, name, use)
+  local hint = select(2, removed(known, name)) or global_hint(known, name, use)
+  if hint == "" then hint = "; write local " .. (use.is_function and "function " or "") .. name end
+  return { text = ('assigns the undeclared global "%s"%s'):format(name, hint) }
+end
+
+return problems

@@ -1,0 +1,210 @@
+-- Compares what the parser has read with the declarations: fields, methods, arguments and option tables.
+local native = ...
+
+local Declarations = native.internal("source/declarations")
+
+local named, required = Declarations.named, Declarations.required
+
+--- The declared type of an argument, or of a value inside one.
+---@class check.Expected
+---@field type table
+---@field call string "local.write_file"
+---@field path string "options.mode", "argv[2]"
+---@field name string the last name in the path
+---@field via check.Origin?
+---@field is_guess boolean?
+---@field wants_entries boolean? the parser returns the entries of a table that is written here
+
+--- An entry of a table constructor. A list element has the name "".
+---@alias check.Entry { name: string, literal: string? }
+
+local rules = {}
+
+--- Fields of modules that are neither functions nor types.
+local MODULE_VALUES = { ops = { "args", "null" }, ["ops.procedure"] = { "param" }, ["ops.test"] = { "any", "hang" } }
+local TAKES_TABLE = { any = true, list = true, map = true, record = true }
+local TAKES_NIL = { any = true, nothing = true, optional = true, record = true }
+
+---@param type table
+---@return boolean
+local function takes_table(type)
+  if type.kind == "optional" then return takes_table(type.element) end
+  for _, alternative in ipairs(type.alternatives) do
+    if takes_table(alternative) then return true end
+  end
+  return TAKES_TABLE[type.kind] == true
+end
+
+---@param type table
+---@return boolean
+local function takes_nil(type)
+  for _, alternative in ipairs(type.alternatives) do
+    if takes_nil(alternative) then return true end
+  end
+  for _, field in ipairs(type.fields) do
+    if field.required then return false end
+  end
+  return TAKES_NIL[type.kind] == true
+end
+
+--- The type of a table that is written where this type is expected; nil: several alternatives take one.
+---@param expected check.Expected
+---@return table?
+function rules.table_type(expected)
+  local type, only = required(expected.type), nil
+  if not type or type.kind ~= "one_of" then return type end
+  for _, alternative in ipairs(type.alternatives) do
+    if takes_table(alternative) then
+      if only then return nil end
+      only = required(alternative)
+    end
+  end
+  return only
+end
+
+---@param outer check.Expected
+---@param type table
+---@param suffix string of the path
+---@param name string?
+---@return check.Expected
+function rules.inside(outer, type, suffix, name)
+  return { type = type, call = outer.call, path = outer.path .. suffix, name = name or outer.name, via = outer.via,
+    is_guess = outer.is_guess }
+end
+
+---@param callee source.Meaning of a declared function
+---@param position integer
+---@return check.Expected?
+function rules.argument(callee, position)
+  local param = Declarations.parameter(callee.fn, position)
+  return param and { type = param.type, call = callee.fn.qualified, path = param.name, name = param.name,
+    via = callee.via, is_guess = callee.is_guess }
+end
+
+--- `{ name = ...` in a table of this type. Returns what is expected of the value.
+---@param scope check.Scope
+---@param outer check.Expected
+---@param type table
+---@param name string
+---@param at integer
+---@return check.Expected?
+function rules.option(scope, outer, type, name, at)
+  if type.kind == "map" then return rules.inside(outer, type.element, "." .. name, name) end
+  if type.kind ~= "record" then return nil end
+  local field = named(type.fields, name)
+  if not field then return scope:suspect("option", at, outer, type, name) end
+  if field.replaced_by then scope:suspect("old_name", at, outer, field, type.name) end
+  return rules.inside(outer, field.type, "." .. name, name)
+end
+
+---@param scope check.Scope
+---@param expected check.Expected
+---@param type table
+---@param entries check.Entry[]
+---@param at integer
+function rules.required_options(scope, expected, type, entries, at)
+  for _, field in ipairs(type.fields) do
+    if field.required and not named(entries, field.name) then
+      scope:suspect("missing_option", at, expected, type, field.name)
+    end
+  end
+end
+
+---@param scope check.Scope
+---@param expected check.Expected
+---@param literal string its source; "{}" for every table, whose entries have their own checks
+---@param at integer
+function rules.literal(scope, expected, literal, at)
+  if literal == "{}" and takes_table(expected.type) then return end
+  local mismatch = native.literal_problem(expected.type, literal, expected.name)
+  if mismatch == "" then return end
+  scope:suspect("literal", at, expected, expected, mismatch,
+    required(expected.type).kind == "string" and literal:match("^[.%d].*"))
+end
+
+---@param scope check.Scope
+---@param callee source.Meaning of a declared function
+---@param count integer
+---@param is_open boolean the last argument may give several values
+---@param at integer
+---@return nil
+function rules.argument_count(scope, callee, count, is_open, at)
+  local fn = callee.fn --[[@as table]]
+  if fn.variadic then return end
+  if count > #fn.params then return scope:suspect("extra_argument", at, callee, fn, count) end
+  for i = count + 1, is_open and 0 or #fn.params do
+    if not takes_nil(fn.params[i].type) then return scope:suspect("missing_argument", at, callee, fn, i) end
+  end
+end
+
+---@param declarations source.Declarations
+---@param name string
+---@return string[]
+local function members(declarations, name)
+  local module, names = declarations:module(name), {}
+  for _, fn in ipairs(module.functions) do names[#names + 1] = fn.name end
+  for _, handle in ipairs(module.handles) do names[#names + 1] = handle.type.name end
+  for _, type in ipairs(module.types) do names[#names + 1] = type.name end
+  for _, value in ipairs(MODULE_VALUES[name] or {}) do names[#names + 1] = value end
+  for _, submodule in ipairs(declarations:submodules(name)) do names[#names + 1] = submodule end
+  return names
+end
+
+--- `owner.name`, for a module or a result.
+---@param scope check.Scope
+---@param owner source.Meaning
+---@param name string
+---@param at integer
+---@return source.Meaning?
+function rules.field(scope, owner, name, at)
+  local type, module = owner.type, owner.module
+  if type and type.kind == "record" then
+    local field = named(type.fields, name)
+    if not field then return scope:suspect("result_field", at, owner, type, name) end
+    if field.replaced_by then scope:suspect("old_name", at, owner, field, type.name) end
+    return Declarations.value(field.type, owner.via)
+  end
+  if not module then return nil end
+  local fn = scope.known.declarations:fn(module, name)
+  if fn and fn.replaced_by then scope:suspect("old_name", at, owner, fn, module) end
+  if fn then return { fn = fn, via = owner.via } end
+  local names = members(scope.known.declarations, module)
+  for _, member in ipairs(names) do
+    if member == name then return nil end
+  end
+  scope:suspect("member", at, owner, module, name, names)
+end
+
+--- `owner:name`, for a value of a declared type.
+---@param scope check.Scope
+---@param owner source.Meaning
+---@param name string
+---@param at integer
+---@return source.Meaning?
+function rules.method(scope, owner, name, at)
+  local type = owner.type --[[@as table]]
+  if type.kind == "record" and not named(type.fields, name) then
+    scope:suspect("method_of_data", at, owner, type, name)
+  end
+  local handle = type.kind == "handle" and scope.known.declarations:handle(type)
+  local fn = handle and named(handle.methods, name)
+  if fn then return { fn = fn, via = owner.via, is_guess = owner.is_guess } end
+  -- All handles have `close`, which is not declared.
+  if handle and name ~= "close" then scope:suspect("method", at, owner, handle, name) end
+end
+
+--- `require "name"`
+---@param scope check.Scope
+---@param callee source.Meaning
+---@param name string
+---@param at integer
+---@return source.Meaning?
+function rules.require(scope, callee, name, at)
+  local known = scope.known
+  if known.declarations.is_loaded[name] then return { module = name, via = callee.via } end
+  if not known.globals[name] and (named(known.removed, name) or not native.has_script(name, known.folders)) then
+    scope:suspect("module", at, {}, known, name)
+  end
+end
+
+return rules
