@@ -23,17 +23,16 @@ struct RunOptions {
   Callback<std::string, std::string> on_line{};
   bool repeatable = false;
 };
-OPSHOST_RECORD(RunOptions, "Options for running a program",
-               (input, "text for its stdin, which then ends; default is an empty stdin", named("stdin")),
-               (cwd, "working directory; default is opshost's own, on a host the login's home, in a container its own"),
-               (as_user, "user to run it as; on this machine only root can do this, on a host it needs sudo"),
-               (accept, "exit codes that count as success, or \"any\""),
-               (grace, "time between SIGTERM and SIGKILL when it has to be ended"),
-               (max_output, "limit for each output, in bytes; the end of a longer output is kept"),
-               (on_line,
-                "called with each line and \"stdout\" or \"stderr\" while it runs; lines over 1MiB come in pieces"),
-               (repeatable,
-                "for `run`: true if running it again leads to the same state, so that a resume may do that"))
+OPSHOST_RECORD(
+    RunOptions, "Options for running a program",
+    (input, "text to send to its stdin, followed by EOF; default is an empty stdin", named("stdin")),
+    (cwd, "working directory; default is opshost's own (local), the user's home (ssh), or the container's (docker)"),
+    (as_user, "user to run it as; on this machine only root can do this, on a host it needs sudo"),
+    (accept, "exit codes that count as success, or \"any\""),
+    (grace, "time between SIGTERM and SIGKILL when it must be stopped"),
+    (max_output, "limit for each output, in bytes; the end of a longer output is kept"),
+    (on_line, "called with each line and \"stdout\" or \"stderr\" while it runs; lines over 1MiB come in pieces"),
+    (repeatable, "for `run`: true if the command is idempotent, so that a resume may run it again"))
 
 struct CommandOutput {
   std::string output{};
@@ -42,7 +41,7 @@ struct CommandOutput {
   std::uint64_t errors_dropped = 0;
   Duration duration{};
 };
-OPSHOST_RECORD(CommandOutput, "What a program wrote", (output, "its stdout, or the end of it", named("stdout")),
+OPSHOST_RECORD(CommandOutput, "The output of a program", (output, "its stdout, or the end of it", named("stdout")),
                (errors, "its stderr, or the end of it", named("stderr")),
                (output_dropped, "number of bytes missing at the start of stdout, because it exceeded max_output",
                 named("stdout_dropped")),
@@ -69,9 +68,9 @@ struct StoppedCommand {
   Duration duration{};
   std::optional<std::string> kill_failed{};
 };
-OPSHOST_RECORD(StoppedCommand, "A program that was ended before it finished",
+OPSHOST_RECORD(StoppedCommand, "A program that was terminated before it finished",
                (output, "its stdout so far, or the end of it", named("stdout")),
                (errors, "its stderr so far, or the end of it", named("stderr")), (duration, "run time in seconds"),
-               (kill_failed, "why it could not be ended: it may still run"))
+               (kill_failed, "why it could not be killed; it may still be running"))
 
 }  // namespace opshost::place

@@ -45,7 +45,7 @@ OPSHOST_RECORD(WriteFileOptions, "Options for writing a file",
                (mode, "permissions in octal: \"0644\"; default is unchanged, \"0644\" for a new file"),
                (owner, "owner, by name or number; default is unchanged"),
                (group, "group, by name or number; default is unchanged"),
-               (parents, "create missing directories above it"))
+               (parents, "create missing parent directories"))
 
 struct StatOptions {
   bool follow = true;
@@ -59,8 +59,8 @@ struct ListOptions {
   std::uint32_t max_entries = 100'000;
   std::optional<Duration> timeout{};
 };
-OPSHOST_RECORD(ListOptions, "What to list of a directory",
-               (recursive, "include everything below its directories; links are not followed"),
+OPSHOST_RECORD(ListOptions, "Options for listing a directory",
+               (recursive, "include all subdirectories; links are not followed"),
                (match, "only names that match this pattern: \"*.log\", \"data-[0-9]?\""),
                (max_entries, "limit for the number of entries; more is an error"),
                (timeout, "timeout; default is the connection's, or 60s"))
@@ -86,7 +86,7 @@ struct MkdirOptions {
 OPSHOST_RECORD(MkdirOptions, "Options for creating a directory",
                (mode, "permissions in octal; default is \"0755\" for a new directory, unchanged for an existing one"),
                (owner, "owner, by name or number"), (group, "group, by name or number"),
-               (parents, "create missing directories above it"))
+               (parents, "create missing parent directories"))
 
 struct DeleteOptions {
   bool recursive = false;

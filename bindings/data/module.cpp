@@ -113,7 +113,7 @@ void declare_json(Module& module) {
                          "local document = data.from_json('{\"name\": \"web-1\", \"ports\": [80, 443]}')\n"
                          "print(document.name, #document.ports)"});
   module.observe("to_json", to_json, {{"value", "the value to write"}, {"options", "output options"}},
-                 "Write a value as JSON, with sorted names", Raises{"data.unwritable", "data.limit"},
+                 "Write a value as JSON, with sorted keys", Raises{"data.unwritable", "data.limit"},
                  Returns{"the document, without a final line break"},
                  Example{"local data = require \"data\"\n"
                          "print(data.to_json({ name = \"web-1\", ports = { 80, 443 } }, { indent = 2 }))"});
@@ -134,7 +134,7 @@ void declare_yaml(Module& module) {
                  "Read all documents of a YAML text", reads, Returns{"a list of the documents"});
   module.observe("from_yaml_marked", from_yaml_marked, {{"text"}, {"file"}, {"allows_duplicates"}},
                  "Read all documents, with unquoted texts marked", reads, Hidden{});
-  module.observe("to_yaml", to_yaml, {{"value", "the value to write"}}, "Write a value as YAML, with sorted names",
+  module.observe("to_yaml", to_yaml, {{"value", "the value to write"}}, "Write a value as YAML, with sorted keys",
                  Raises{"data.unwritable"}, Returns{"the document, with a final line break"},
                  Example{"local data = require \"data\"\n"
                          "print(data.to_yaml({ name = \"web-1\", ports = { 80, 443 } }))"});
@@ -143,7 +143,7 @@ void declare_yaml(Module& module) {
 void declare_toml(Module& module) {
   module.observe("from_toml", interruptible<from_toml>, {{"text", "the document"}, {"options", "source of the text"}},
                  "Read a TOML 1.0 document", Raises{"data.syntax", "data.duplicate_key", "data.limit"},
-                 Returns{"a table; dates and times are texts in the form of RFC 3339"},
+                 Returns{"a table; dates and times are RFC 3339 strings"},
                  Example{"local data = require \"data\"\n"
                          "print(data.from_toml(\"[server]\\nport = 8080\\n\").server.port)"});
 }
@@ -172,9 +172,9 @@ void declare_editor(Module& module) {
                "Read the value at a path", Returns{"nil if there is none"}, Raises{"usage.argument"})
       .observe("set", interruptible<&yaml::Editor::set>,
                {{"path", "the path; one position after the end of a list appends"}, {"value", "the new value"}},
-               "Set the value at a path, and create missing maps on the way",
+               "Set the value at a path, and create missing parent maps",
                Raises{"data.edit", "data.unwritable", "usage.argument"})
-      .observe("delete", interruptible<&yaml::Editor::erase>, {{"path", "where"}},
+      .observe("delete", interruptible<&yaml::Editor::erase>, {{"path", "the path, as for `get`"}},
                "Delete the value at a path, if there is one", Raises{"data.edit", "usage.argument"})
       .observe("text", &yaml::Editor::text, {}, "The current text");
 }
@@ -182,7 +182,7 @@ void declare_editor(Module& module) {
 void declare_xml(Module& module) {
   module.observe(
       "edit_xml", interruptible<edit<xml::Editor>>, {{"text", "the document"}, {"options", "source of the text"}},
-      "Edit an XML text in place: everything else stays as it is, to the byte", Raises{"data.syntax", "data.limit"},
+      "Edit an XML text in place: everything else is preserved byte for byte", Raises{"data.syntax", "data.limit"},
       Returns{"the document; its text() returns the changed text"},
       Example{"local data = require \"data\"\n"
               "local text = '<server><system><property name=\"haState\">master</property></system></server>'\n"
@@ -197,20 +197,20 @@ void declare_xml(Module& module) {
                Returns{"nil if there is none"}, Raises{"data.duplicate_key", "data.mismatch", "usage.argument"})
       .observe("set", interruptible<&xml::Editor::set>,
                {path, {"value", "the new text; it is escaped where XML needs it"}},
-               "Set the text of an element, or an attribute, and create missing elements on the way",
+               "Set the text of an element, or an attribute, and create missing parent elements",
                Raises{"data.duplicate_key", "data.edit", "data.mismatch", "data.unwritable", "usage.argument"})
       .observe("delete", interruptible<&xml::Editor::erase>, {path},
                "Delete an element or an attribute, if there is one",
                Raises{"data.duplicate_key", "data.edit", "data.mismatch", "usage.argument"})
       .observe("list", &xml::Editor::list, {{"path", "the path; \"*\" is any element"}},
-               "List the elements that fit a path", Raises{"data.mismatch", "usage.argument"})
+               "List the elements that match a path", Raises{"data.mismatch", "usage.argument"})
       .observe("text", &xml::Editor::text, {}, "The current text");
 }
 
 void declare_properties(Module& module) {
   module.observe("edit_properties", interruptible<edit<properties::Editor>>,
                  {{"text", "the lines"}, {"options", "source of the text"}},
-                 "Edit a Java properties text in place: everything else stays as it is, to the byte",
+                 "Edit a Java properties text in place: everything else is preserved byte for byte",
                  Raises{"data.syntax", "data.limit"}, Returns{"the properties; their text() returns the changed text"},
                  Example{"local data = require \"data\"\n"
                          "local properties = data.edit_properties(\"# the web\\nserver.port = 80\\n\")\n"
@@ -220,7 +220,7 @@ void declare_properties(Module& module) {
       .type<properties::Editor>("PropertiesText", "A Java properties text that is being edited",
                                 &properties::Editor::subject)
       .observe("get", &properties::Editor::get, {{"name", "the property"}},
-               "Read a value as Java does: of two equal names the last one counts", Returns{"nil if there is none"})
+               "Read a value as Java does: if a name appears twice, the last one wins", Returns{"nil if there is none"})
       .observe("set", interruptible<&properties::Editor::set>,
                {{"name", "the property"}, {"value", "the new value; it is escaped where Java needs it"}},
                "Set a property, or add it at the end of a text without sections",
@@ -234,7 +234,7 @@ void declare_properties(Module& module) {
 void declare_assignments(Module& module) {
   module.observe("edit_assignments", interruptible<edit<assignments::Editor>>,
                  {{"text", "a shell script, or a file such as /etc/default/cron"}, {"options", "source of the text"}},
-                 "Edit lines NAME=value of a shell text in place: everything else stays as it is, to the byte",
+                 "Edit the NAME=value lines of a shell script in place: everything else is preserved byte for byte",
                  Raises{"data.syntax", "data.limit"}, Returns{"the assignments; their text() returns the changed text"},
                  Example{"local data = require \"data\"\n"
                          "local settings = data.edit_assignments(\"# the web\\nPORT=80 # default\\n\")\n"
@@ -250,53 +250,53 @@ void declare_assignments(Module& module) {
                Raises{"data.not_top_level", "usage.argument"})
       .observe("set", interruptible<&assignments::Editor::set>,
                {{"name", "the variable"},
-                {"value", "a text, which is quoted where the shell needs it; or a ShellExpression"},
+                {"value", "a string, which is quoted where the shell needs it; or a ShellExpression"},
                 {"options", "whether it is exported"}},
-               "Set a variable, or add it: in front of the first command, else at the end", refuses,
+               "Set a variable. A new one is added before the first command, or at the end if there is none", refuses,
                Raises{"data.unwritable"})
       .observe("delete", interruptible<&assignments::Editor::erase>, {{"name", "the variable"}},
                "Delete an assignment with its line, if there is one", refuses)
-      .observe("list", &assignments::Editor::list, {{"options", "which ones"}},
+      .observe("list", &assignments::Editor::list, {{"options", "which assignments to list"}},
                "List the assignments at the top level, in the order of the text")
       .observe("text", &assignments::Editor::text, {}, "The current text");
 }
 
 void declare_errors(Module& module) {
   module.error<DocumentPlace>("data.syntax", "the text is not valid in its format",
-                              "correct the text at the line and column in the message");
-  module.error<DocumentPlace>("data.duplicate_key", "a name is there twice, and only one of the two would count",
+                              "fix the syntax at the line and column in the message");
+  module.error<DocumentPlace>("data.duplicate_key", "a key appears twice, and only one of the two would take effect",
                               "remove one of the two");
   module.error<DocumentPlace>("data.number", "neither a Lua number nor a 64-bit integer can hold this number exactly",
                               "put the number in quotes, to read it as text");
   module.error<DocumentPlace>("data.limit", "the document is nested too deeply or too large",
                               "check where the document comes from: such a document is malicious or a mistake");
   module.error<DocumentPlace>("data.mismatch", "the document does not have the expected structure",
-                              "correct the document at the line and column in the message");
+                              "change the structure at the line and column in the message to the expected one");
   module.error("data.edit", "the text cannot be changed without changing other parts of it too",
                "edit the text by hand");
   module.error<DocumentPlace>("data.not_top_level",
-                              "a shell script sets the variable where only a run of it tells the value: in a function, "
-                              "behind a condition, with another command",
+                              "the value of a shell variable is only known at run time: it is set in a function, "
+                              "under a condition, or with another command",
                               "read and edit the script by hand, at the line in the message");
   module.error("data.unwritable", "the value cannot be written: a function, a handle, NaN, or a list with a gap",
-               "use a text, a number, a table or ops.null at the place in the message");
+               "use a string, a number, a table or ops.null at the path in the message");
 }
 
 void declare(Module& module) {
   module.subject(gate::kTouchesNothing);
   module.doc(
       "Documents become tables. A null is `ops.null`, so that it is not lost; integers beyond 2^53 are `ops.int64`; "
-      "texts are kept byte for byte. Lists are marked as such, so that one that gets empty is written as `[]`; "
+      "strings are kept byte for byte. Lists are marked as such, so that an empty one is written as `[]`; "
       "`data.list` marks one of your own.\n\n"
-      "YAML is read by the core schema of YAML 1.2, so `yes` and `no` are texts, and digits with a leading zero (a "
-      "file's mode) stay a text too.\n\n"
+      "YAML is read by the core schema of YAML 1.2, so `yes` and `no` are strings, and so is a number with a leading "
+      "zero (a file mode).\n\n"
       "In an XML path, `property[name=x]` matches by the attribute `name`, or else by the text of the child `<name>` "
-      "without the blanks around it. A new element gets what the text has in such elements, and else an attribute; "
+      "without the blanks around it. A new element uses the same form as the existing ones, by default an attribute. "
       "`[@name=x]` always means the attribute and `[./name=x]` the child.\n\n"
       "The editors differ from each format's own parser in these points:\n\n"
-      "- All: `set` and `delete` refuse a name that is there twice.\n"
-      "- YAML: a change that aliases would repeat, or that would lose a comment, is refused. Into a text that is JSON, "
-      "JSON is written.\n"
+      "- All: `set` and `delete` refuse a duplicate key.\n"
+      "- YAML: a change that aliases would repeat, or that would lose a comment, is refused. If the text is JSON, "
+      "new values are written as JSON.\n"
       "- YAML: a list element with a comment between its `-` and its value may be refused.\n"
       "- XML: other files are not loaded. A path that needs an external entity is refused, and so is a DOCTYPE with "
       "parameter entities or default values.\n"
@@ -309,9 +309,9 @@ void declare(Module& module) {
       "Limits (`data.limit`): 64MiB for a text; 1,000,000 lines, values of YAML, words of a shell text, and elements "
       "or attributes of XML; 2,000,000 separators of CSV; 60 levels of nesting. XML may have any number of lines and "
       "levels. `from_json` has 500 levels, and otherwise only the limit of the script's memory. Ctrl-C and deadlines "
-      "interrupt every parser; YAML ends its current line or text first. "
+      "interrupt every parser; YAML finishes its current line or string first. "
       "TOML is limited to 1MiB, and is parsed without interruption.\n\n"
-      "It touches nothing, so a procedure needs no `data` in its `uses`.");
+      "This module has no side effects, so a procedure needs no `data` in its `uses`.");
   module.example(
       "local data = require \"data\"\n"
       "local document = data.from_json('{\"replicas\": 2, \"owner\": null}')\n"

@@ -15,7 +15,7 @@ constexpr std::size_t kShownMessage = 1000;
 struct Words {
   std::string message{};
 };
-OPSHOST_RECORD(Words, "An error as the engine writes it", (message, "its words"))
+OPSHOST_RECORD(Words, "An error as the engine writes it", (message, "its message"))
 
 /// A hint about engines, in addition to the text from net.
 std::string hint_for(const Error& failure) {

@@ -59,7 +59,7 @@ void declare_engine(Module& module) {
                Returns{"false if nothing answers; a refusal is an error"})
       .observe("ping", &Connection::ping, {}, "Connect to the engine, or raise an error", kReaches)
       .observe("version", engine_version, {}, "Show the engine's version", kReaches)
-      .observe("info", engine_info, {}, "Read the engine's complete description of itself", kReaches,
+      .observe("info", engine_info, {}, "Read the engine's system information, like `docker info`", kReaches,
                Returns{"the engine's JSON document"})
       .observe("containers", list_containers, {{"options", "filters"}}, "List containers", kReaches)
       .observe("container", find_container, {{"name", "its name, or the start of its id"}}, "Get a container", kNamed,
@@ -96,17 +96,19 @@ void declare_container(Module& module) {
   module.type<Container>("Container", "A container of an engine", &Container::subject)
       .observe("id", &Container::id, {}, "Its id")
       .observe("name", &Container::name, {}, "Its name")
-      .observe("inspect", &Container::inspect, {}, "Read the engine's complete description of the container", kNamed,
+      .observe("inspect", &Container::inspect, {}, "Read all details of the container, like `docker inspect`", kNamed,
                kReaches, Returns{"the engine's JSON document"})
       .observe("read_stats", &Container::stats, {}, "Read the engine's counters", kNamed, kReaches, Hidden{})
       .observe("status", &Container::status, {}, "Read its state", kNamed, kReaches)
-      .change("start", &Container::start, {}, "Start it, if it does not run", Says{"start the container {self}"},
-              Repeatable{}, kNamed, Raises{"docker.conflict"}, kReaches, Reach::servers)
-      .change("stop", &Container::stop, {{"options", "grace and timeout"}}, "Stop it gracefully, if it runs",
-              Says{"stop the container {self}[ ({grace} to exit)]"}, Repeatable{}, kNamed, kReaches, Reach::servers)
+      .change("start", &Container::start, {}, "Start the container, unless it is running",
+              Says{"start the container {self}"}, Repeatable{}, kNamed, Raises{"docker.conflict"}, kReaches,
+              Reach::servers)
+      .change("stop", &Container::stop, {{"options", "grace and timeout"}},
+              "Stop the container gracefully, if it is running", Says{"stop the container {self}[ ({grace} to exit)]"},
+              Repeatable{}, kNamed, kReaches, Reach::servers)
       .change("restart", &Container::restart, {{"options", "grace and timeout"}}, "Restart it",
               Says{"restart the container {self}[ ({grace} to exit)]"}, kNamed, kReaches, Reach::servers)
-      .change("kill", &Container::kill, {{"options", "which signal"}}, "Send a signal to its first process",
+      .change("kill", &Container::kill, {{"options", "which signal"}}, "Send a signal to its main process",
               Says{"kill the container {self}[ with {signal}]"}, kNamed, Raises{"docker.not_running"}, kReaches,
               Reach::servers)
       .change("pause", &Container::pause, {}, "Pause all its processes", Says{"pause the container {self}"}, kNamed,
@@ -135,23 +137,23 @@ void declare_container(Module& module) {
                Says{"replace the container {self} by a new one[ of the image {image}][ ({grace} to exit)]"}, kNamed,
                Raises{"docker.conflict", "docker.recreate", "docker.timeout"}, kReaches, Returns{"the new container"},
                Reach::servers)
-      .observe("wait_exited", &Container::wait_exited, {{"options", "how long"}}, "Wait until it has exited",
-               Raises{"wait.timeout"}, kNamed, kReaches)
-      .observe("wait_running", &Container::wait_running, {{"options", "how long"}},
+      .observe("wait_exited", &Container::wait_exited, {{"options", "timeout and interval"}},
+               "Wait until it has exited", Raises{"wait.timeout"}, kNamed, kReaches)
+      .observe("wait_running", &Container::wait_running, {{"options", "timeout and interval"}},
                "Wait until it runs. With a restart policy it must have run for 1 s, and for 10 s if it has crashed "
                "before, but at most for half of the timeout. So a crash loop does not count as running",
                Raises{"wait.timeout"}, kNamed, kReaches)
-      .observe("wait_healthy", &Container::wait_healthy, {{"options", "how long"}},
+      .observe("wait_healthy", &Container::wait_healthy, {{"options", "timeout and interval"}},
                "Wait until its health check succeeds", Raises{"wait.timeout", "docker.no_healthcheck"}, kNamed,
                kReaches)
       .observe("logs", &Container::logs, {{"options", "which lines"}}, "Iterate over the lines of its log", kNamed,
                kReaches)
       .observe("read", &Container::run,
                {{"command", "the program and its arguments"}, {"options", "options of the run"}},
-               "Run a program in it that only reads; a plan runs it too", kRuns, kNamed, kReaches,
+               "Run a read-only program in the container; a plan runs it too", kRuns, kNamed, kReaches,
                Returns{"its result"}, Reach::anything)
       .change("run", &Container::run, {{"command", "the program and its arguments"}, {"options", "options of the run"}},
-              "Run a program in it that changes something; a plan only shows it",
+              "Run a program that makes changes in the container; a plan only shows it",
               Says{"run {command} in the container {self}[ as {as_user}][ in {cwd}]"}, kRuns, kNamed, kReaches,
               Returns{"its result"}, Reach::anything, Checks{&check_command})
       .observe("read_file", &Container::read_file, {{"path", "the file"}, {"options", "size limit"}},
@@ -195,13 +197,13 @@ void declare_image(Module& module) {
   module.type<Image>("Image", "An image of an engine", &Image::subject)
       .observe("id", &Image::id, {}, "Its id")
       .observe("name", &Image::name, {}, "The name that the handle was created with")
-      .observe("inspect", &Image::inspect, {}, "Read the engine's complete description of the image", kNamed, kReaches,
-               Returns{"the engine's JSON document"})
-      .change("tag", &Image::tag, {{"name", "\"repository:tag\"; the default tag is \"latest\""}}, "Add a name to it",
-              Says{"give the image {self} also the name {name}"}, Repeatable{}, kNamed, Raises{"docker.conflict"},
-              kReaches)
-      .destroy("delete", &Image::delete_image, {{"options", "how"}},
-               "Remove the handle's name from it; the image is deleted with its last name",
+      .observe("inspect", &Image::inspect, {}, "Read all details of the image, like `docker image inspect`", kNamed,
+               kReaches, Returns{"the engine's JSON document"})
+      .change("tag", &Image::tag, {{"name", "\"repository:tag\"; the default tag is \"latest\""}},
+              "Add a tag to the image", Says{"give the image {self} also the name {name}"}, Repeatable{}, kNamed,
+              Raises{"docker.conflict"}, kReaches)
+      .destroy("delete", &Image::delete_image, {{"options", "whether to force it"}},
+               "Remove the tag that the handle was created with; removing the last tag deletes the image",
                Says{"delete the image {self}[force?, also if containers use it]"}, kNamed, Raises{"docker.conflict"},
                kReaches);
 }
@@ -210,13 +212,13 @@ void declare_network(Module& module) {
   module.type<Network>("Network", "A network of an engine", &Network::subject)
       .observe("id", &Network::id, {}, "Its id")
       .observe("name", &Network::name, {}, "Its name")
-      .observe("inspect", &Network::inspect, {}, "Read the engine's complete description of the network", kNamed,
-               kReaches, Returns{"the engine's JSON document"})
+      .observe("inspect", &Network::inspect, {}, "Read all details of the network, like `docker network inspect`",
+               kNamed, kReaches, Returns{"the engine's JSON document"})
       .change("connect", &Network::connect,
               {{"container", "its name or id"}, {"options", "its address and names in the network"}},
               "Connect a container to it", Says{"connect the container {container} to the network {self}[ as {ip}]"},
               kNamed, Raises{"docker.conflict"}, kReaches)
-      .change("disconnect", &Network::disconnect, {{"container", "its name or id"}, {"options", "how"}},
+      .change("disconnect", &Network::disconnect, {{"container", "its name or id"}, {"options", "whether to force it"}},
               "Disconnect a container from it", Says{"disconnect the container {container} from the network {self}"},
               kNamed, Raises{"docker.conflict"}, kReaches);
 }
@@ -233,8 +235,8 @@ void declare_cluster(Module& module) {
                "List the containers of all engines; an engine that does not answer is an error",
                Raises{"docker.incomplete"}, Reach::servers)
       .observe("container", &Cluster::container, {{"name", "its name or its complete id"}},
-               "Get a container on whichever engine it is. To find it by name all engines have to answer, because "
-               "several may have the name",
+               "Get a container from any engine. A lookup by name needs an answer from all engines, because "
+               "several may use the name",
                Raises{"docker.not_found", "docker.ambiguous", "docker.incomplete"}, Reach::servers)
       .observe("engine", &Cluster::engine, {{"host", "name of its host"}}, "Get the engine of one host",
                Raises{"docker.not_found"});
@@ -245,14 +247,14 @@ void declare_errors(Module& module) {
                "check the engines named in the message; listing() returns the containers of the others");
   module.error<EngineRefusal>("docker.not_found",
                               "the container, image, network or program does not exist on this engine",
-                              "correct the name; the message suggests a similar one");
+                              "check the spelling; the message suggests a similar one");
   module.error<EngineRefusal>("docker.ambiguous", "several ids start with this text", "give more characters of the id");
   module.error<EngineRefusal>(
-      "docker.conflict", "the request does not fit the current state, or the name is taken",
+      "docker.conflict", "the request conflicts with the current state, or the name is taken",
       "resolve the conflict in the message, then retry: for example rename, stop or unpause the container");
   module.error<EngineRefusal>("docker.not_running", "the container does not run", "start it with start()");
   module.error<EngineRefusal>("docker.invalid", "the engine refused an invalid request",
-                              "correct the value that the engine names at the end of the message");
+                              "change the value that the engine names at the end of the message");
   module.error<EngineRefusal>("docker.server", "the engine failed while handling the request",
                               "check the engine's log: journalctl -u docker");
   module.error<EngineRefusal>("docker.permission", "no permission to use the engine or its socket",
@@ -262,10 +264,10 @@ void declare_errors(Module& module) {
                "check that the engine still runs; for a change check err.maybe_applied before you repeat it");
   module.error<net::TlsRefusal>(
       "docker.tls", "the TLS connection failed",
-      "correct the certificate that the message names; err.detail.problem has the kind of problem");
-  module.error("docker.tls_file", "the client certificate, its key or the file of authorities cannot be used",
-               "correct the file that the message names");
-  module.error("docker.protocol", "the answer is not that of a Docker engine, or is damaged",
+      "renew or replace the certificate that the message names; err.detail.problem has the kind of problem");
+  module.error("docker.tls_file", "the client certificate, its key or the CA file cannot be used",
+               "check the path, permissions and PEM content of the file in the message");
+  module.error("docker.protocol", "the response is not from a Docker engine, or is corrupt",
                "check which program listens on the endpoint");
   module.error("docker.too_large", "the answer is too large to be held in memory", "use filters to request less");
   module.error("docker.api_version",
@@ -277,19 +279,19 @@ void declare_errors(Module& module) {
   module.error<CommandResult>("docker.exit", "the program ended with an exit code that `accept` does not list",
                               "read the program's stderr in the message; add the code to `accept` if it is expected");
   module.error<StoppedCommand>(
-      "docker.timeout", "no answer within `timeout`; a program was ended",
+      "docker.timeout", "no answer within `timeout`; a running program was killed",
       "use a longer `timeout` in the call or in docker.connect, or find out what the program waits for");
   module.error("docker.wrong_type",
                "the path is a directory where a file is needed, or a file where a directory is needed",
-               "correct the path");
+               "check the path for typos, and the type of file at it");
   module.error("docker.owner", "the engine cannot set the owner of the file, or does not report the current owner",
                "write the file with a program in the container, or set `owner` and `group`");
   module.error("docker.user_unknown", "the container has no such user or group",
-               "correct the name, or give its number");
+               "check the spelling of the name, or give the numeric id");
   module.error("docker.in_memory",
                "the path is in memory of the container (tmpfs, /dev, /proc, /sys), which the engine cannot access",
                "use programs of the container: read({\"cat\", path}), or run(...) with stdin");
-  module.error("docker.file", "a local file cannot be read", "correct the path");
+  module.error("docker.file", "a local file cannot be read", "check the path for typos, and the type of file at it");
   module.error<EngineRefusal>("docker.load_failed", "the engine could not load the images",
                               "check that the file was written by `docker save` and is complete");
   module.error("docker.recreate", "a container could not be recreated",
@@ -300,22 +302,21 @@ void declare(Module& module) {
   module.subject("engine");
   module.doc(
       "Docker engines over their Unix socket, over TCP with TLS and client certificates, or through an ssh connection. "
-      "Names are those of the docker command. Without an endpoint `connect` takes the engine that the docker "
-      "command would use: that of DOCKER_HOST (with DOCKER_TLS, DOCKER_TLS_VERIFY and DOCKER_CERT_PATH), of "
-      "DOCKER_CONTEXT, or of the current context; where TLS is spoken it always verifies, and DOCKER_CERT_PATH alone "
-      "asks for TLS.\n\n"
-      "The API version is the newest that both sides know, from 1.23 (Docker 1.11) on. How each is tested:\n\n"
-      "- 1.41 (Docker 20.10, Podman 5.4) and 1.51 (Docker 28.5): live.\n"
-      "- 1.23 (Docker 1.11): live, asked of Docker 20.10, and with answers written after the documentation of Docker "
-      "1.11, which itself was not tried.\n"
-      "- 1.22, only from classic Swarm 1.2: with a stand-in written after its source, in front of Docker 20.10.\n"
-      "- 1.24, 1.25, 1.30, 1.35, 1.40 (Docker 1.12 to 19.03): live, asked of Docker 20.10 and 28.5; 1.23 is too old "
-      "for the latter.\n"
+      "Names are those of the docker command. Without an endpoint `connect` takes the engine that the docker command "
+      "would use: that of DOCKER_HOST (with DOCKER_TLS, DOCKER_TLS_VERIFY and DOCKER_CERT_PATH), of DOCKER_CONTEXT, or "
+      "of the current context. With TLS it always verifies the certificate, and DOCKER_CERT_PATH alone enables TLS.\n\n"
+      "The API version is the newest that both sides support, from 1.23 (Docker 1.11) on. How each is tested:\n\n"
+      "- 1.41 (Docker 20.10, Podman 5.4) and 1.51 (Docker 28.5): against real engines.\n"
+      "- 1.23 (Docker 1.11): against Docker 20.10 with that API version, and with mock responses based on the "
+      "documentation. Docker 1.11 itself was not tested.\n"
+      "- 1.22, only from classic Swarm 1.2: with a mock based on its source code, in front of Docker 20.10.\n"
+      "- 1.24, 1.25, 1.30, 1.35, 1.40 (Docker 1.12 to 19.03): against Docker 20.10 and 28.5 with those API versions; "
+      "Docker 28.5 does not support 1.23.\n"
       "- 1.42 to 1.50 (Docker 23 to 28.1): untested.\n"
-      "- Newer ones: 1.51 is spoken, or the oldest the engine knows where that is newer; only this choice is "
+      "- Newer ones: opshost uses 1.51, or the engine's minimum version if that is higher; only this choice is "
       "tested.\n\n"
-      "What an engine is too old for is done another way (`env` and `cwd` of a program, `cpus`, lists by network) or "
-      "refused with docker.api_version; nothing is passed over in silence.");
+      "A feature that an old engine lacks is emulated (`env` and `cwd` of a program, `cpus`, lists by network) or "
+      "refused with docker.api_version; nothing is silently ignored.");
   module.example(
       "local docker = require \"docker\"\n"
       "local engine = docker.connect(\"unix:///var/run/docker.sock\")\n"
@@ -336,7 +337,7 @@ void declare(Module& module) {
   declare_network(module);
   declare_engine(module);
   declare_cluster(module);
-  module.observe("ask_tracked", ask_tracked, {{"note", "the journal's"}, {"options", "how long"}},
+  module.observe("ask_tracked", ask_tracked, {{"note", "the journal's"}, {"options", "timeout and interval"}},
                  "Read the result of a program whose end was missed", Hidden{});
   declare_errors(module);
 }

@@ -112,7 +112,7 @@ std::optional<Url> proxy_for(const Url& url, const RequestOptions& options) {
   auto proxy = parse_url(named);
   if (proxy.secure)
     throw Error("usage.argument",
-                "the proxy " + describe(Value(proxy.origin())) + " is spoken to in plain HTTP: write http://");
+                "the proxy " + describe(Value(proxy.origin())) + " must use plain HTTP: write http://");
   return proxy;
 }
 

@@ -57,54 +57,53 @@ void declare(Module& module) {
       "print(err.code)");
   module
       .observe("get", get,
-               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
-               "Fetch a document", kRaises, Returns{"the answer"})
+               {{"url", "the URL; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
+               "Send a GET request", kRaises, Returns{"the response"})
       .observe("head", head,
-               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
-               "Fetch only the status and headers of a document", kRaises, Returns{"the answer, with an empty body"})
+               {{"url", "the URL; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
+               "Send a HEAD request, which returns only the status and headers", kRaises,
+               Returns{"the response, with an empty body"})
       .observe("get_json", get_json,
-               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
+               {{"url", "the URL; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
                "Fetch a JSON document", kRaises, Raises{"data.syntax"}, Returns{"its content, with null as ops.null"})
       .observe("chunks", chunks,
-               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
-               "Fetch a document in pieces, for documents of any size", kRaises)
-      .change(
-          "post", post,
-          {{"url", "the address; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
-          "Send something", Says{"post to {url}[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
-          Touches{"web server", 1}, Returns{"the answer"}, Reach::anything, Checks{&check_request})
-      .change(
-          "put", put,
-          {{"url", "the address; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
-          "Create or replace a document", Says{"put a document to {url}[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
-          Touches{"web server", 1}, Returns{"the answer"}, Reach::anything, Checks{&check_request})
-      .change(
-          "patch", patch,
-          {{"url", "the address; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
-          "Change something", Says{"change {url} (PATCH)[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
-          Touches{"web server", 1}, Returns{"the answer"}, Reach::anything, Checks{&check_request})
+               {{"url", "the URL; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
+               "Stream the response to a GET request in chunks, for bodies of any size", kRaises)
+      .change("post", post,
+              {{"url", "the URL; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
+              "Send a POST request", Says{"post to {url}[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
+              Touches{"web server", 1}, Returns{"the response"}, Reach::anything, Checks{&check_request})
+      .change("put", put,
+              {{"url", "the URL; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
+              "Send a PUT request, to create or replace a resource", Says{"put a document to {url}[: {json}]"},
+              SendsFile{2, "body_file"}, kRaises, Touches{"web server", 1}, Returns{"the response"}, Reach::anything,
+              Checks{&check_request})
+      .change("patch", patch,
+              {{"url", "the URL; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
+              "Send a PATCH request", Says{"change {url} (PATCH)[: {json}]"}, SendsFile{2, "body_file"}, kRaises,
+              Touches{"web server", 1}, Returns{"the response"}, Reach::anything, Checks{&check_request})
       .destroy("delete", delete_resource,
-               {{"url", "the address; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
-               "Delete something", Says{"delete {url}"}, kRaises, Touches{"web server", 1}, Returns{"the answer"},
-               Reach::anything, Checks{&check_request});
+               {{"url", "the URL; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
+               "Send a DELETE request", Says{"delete {url}"}, kRaises, Touches{"web server", 1},
+               Returns{"the response"}, Reach::anything, Checks{&check_request});
   module.error<Response>("http.status", "the server answered with a status that `accept` does not list",
-                         "read the server's answer in the message; add the status to `accept` if it is expected");
+                         "read the server's response in the message; add the status to `accept` if it is expected");
   module.error("http.unreachable", "no connection to the server", "check that the server runs, and its host and port");
   module.error("http.permission", "the operating system does not allow the connection",
-               "run opshost as a user that is allowed to");
+               "run opshost as a user with that permission");
   module.error("http.connection_lost", "the connection was lost before the answer was complete",
                "retry a read; for a change check err.maybe_applied first");
   module.error<net::TlsRefusal>(
       "http.tls", "the TLS connection failed",
-      "correct the certificate that the message names; err.detail.problem has the kind of problem");
-  module.error("http.tls_file", "the client certificate, its key or the file of authorities cannot be used",
-               "correct the file that the message names");
-  module.error("http.protocol", "the answer is not valid HTTP, or ends too early",
+      "renew or replace the certificate that the message names; err.detail.problem has the kind of problem");
+  module.error("http.tls_file", "the client certificate, its key or the CA file cannot be used",
+               "check the path, permissions and PEM content of the file in the message");
+  module.error("http.protocol", "the response is not valid HTTP, or is truncated",
                "check which program listens on that port");
-  module.error("http.too_large", "the answer is larger than max_body", "raise max_body, or use `chunks`");
-  module.error("http.redirect", "the server redirects to an address that is not followed automatically",
-               "request the address in the message directly");
-  module.error("http.file", "a local file cannot be read", "correct the path");
+  module.error("http.too_large", "the response is larger than max_body", "raise max_body, or use `chunks`");
+  module.error("http.redirect", "the server redirects to a URL that is not followed automatically",
+               "request the URL in the message directly");
+  module.error("http.file", "a local file cannot be read", "check the path for typos, and the type of file at it");
   module.error("http.timeout", "no answer within `timeout`", "use a longer `timeout`, or check why the server is slow");
 }
 

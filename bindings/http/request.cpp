@@ -46,11 +46,11 @@ void check(const RequestOptions& options) {
   const int bodies = int{options.body.has_value()} + int{has_json(options)} + int{options.body_file.has_value()};
   if (bodies > 1) throw Error("usage.argument", "body, json and body_file exclude each other");
   if (options.user && options.token) throw Error("usage.argument", "user and token exclude each other");
-  if (options.password && !options.user) throw Error("usage.argument", "password is given, but no user it belongs to");
+  if (options.password && !options.user) throw Error("usage.argument", "password is given without user");
   for (const auto& [name, value] : options.headers) {
     if (!is_among(kOwnHeaders, lower_case(name))) continue;
-    throw Error("usage.argument", "the header " + describe(Value(name)) +
-                                      " says how bytes are sent, which is not the script's to say: leave it out");
+    throw Error("usage.argument",
+                "the header " + describe(Value(name)) + " controls the transfer, so opshost sets it: leave it out");
   }
 }
 
@@ -129,7 +129,7 @@ class Exchange {
       auto next = resolve_url(url_, *location);
       if (url_.secure && !next.secure) {
         throw Error("http.redirect", shown(url_) + " redirects from https to plain " + shown(next) +
-                                         ": ask that one, if it is what you want")
+                                         ": request that URL directly if this is intended")
             .on(url_.origin());
       }
       // Credentials in the address apply to the whole server.

@@ -42,28 +42,27 @@ struct RequestOptions {
 };
 OPSHOST_RECORD(RequestOptions, "Options of a request",
                (headers,
-                "headers to send; they replace ours of the same name. A redirect to another server keeps only harmless "
+                "headers to send; they override the default headers. A redirect to another server keeps only harmless "
                 "ones, like Accept"),
                (body, "text to send as the body"), (json, "table to send as a JSON body"),
                (body_file, "local file to send as the body"), (user, "user name for Basic authentication"),
                (password, "its password"), (token, "a Bearer token"),
                (accept, "status codes that count as success, or \"any\"; default is 200 to 299"),
                (follow, "follow redirects, at most ten; only for get and head"),
-               (max_body, "limit for the answer's size; a larger answer is an error"),
-               (via, "an ssh connection to go through, or a pod"),
+               (max_body, "size limit for the response; a larger one is an error"),
+               (via, "an ssh connection or a pod to tunnel through"),
                (proxy,
                 "\"http://proxy:3128\", with a login \"http://name:password@proxy:3128\", or \"none\"; default is the "
                 "environment (https_proxy, http_proxy, no_proxy). no_proxy lists names, which include their "
                 "subdomains, and addresses; networks (\"10.0.0.0/8\") and ports are not supported"),
-               (ca_file, "PEM file of trusted authorities; default is the system's"),
+               (ca_file, "PEM file of trusted CA certificates; default is the system's"),
                (cert_file, "PEM file of the client certificate"), (key_file, "PEM file of its key"),
                (verify,
-                "false: do not verify the server, so that anybody can answer in its place. The log warns of it, and "
-                "the journal marks every change sent this way"),
-               (timeout, "timeout for the whole answer; for chunks, for the next one"),
+                "false: skip certificate verification, which allows a man-in-the-middle attack. The log has a warning, "
+                "and the journal marks every change sent this way"),
+               (timeout, "timeout for the whole response; for `chunks`, for each chunk"),
                (connect_timeout, "timeout for one attempt to connect"),
-               (repeatable,
-                "for a change: true if sending it again leads to the same state, so that a resume may do that"))
+               (repeatable, "for a change: true if the request is idempotent, so that a resume may send it again"))
 
 struct Response {
   std::int64_t status = 0;
@@ -72,10 +71,9 @@ struct Response {
   std::string body{};
   std::string url{};
 };
-OPSHOST_RECORD(Response, "The answer of a web server", (status, "the status code"),
-               (reason, "the text after the status code"),
+OPSHOST_RECORD(Response, "An HTTP response", (status, "the status code"), (reason, "the text after the status code"),
                (headers, "by name in lower case; values of repeated headers are joined with \", \""),
-               (body, "the bytes"), (url, "the address after redirects"))
+               (body, "the bytes"), (url, "the URL after redirects"))
 
 struct Request {
   std::string method;

@@ -67,7 +67,7 @@ void read_authority(Url& url, const std::string& text, std::string_view authorit
     if (end == std::string_view::npos) refuse(text, "has no ] after its IPv6 address");
     url.host = authority.substr(1, end - 1);
     authority.remove_prefix(end + 1);
-    if (!authority.empty() && authority.front() != ':') refuse(text, "has something behind its IPv6 address");
+    if (!authority.empty() && authority.front() != ':') refuse(text, "has unexpected text after its IPv6 address");
     port = authority.empty() ? authority : authority.substr(1);
   } else {
     const auto colon = authority.find(':');
@@ -110,9 +110,9 @@ Url parse_url(const std::string& text) {
   if (url.target.starts_with('?')) url.target.insert(0, 1, '/');
   const auto misplaced = [](unsigned char byte) { return byte <= ' ' || byte >= 0x7f; };
   if (std::any_of(url.host.begin(), url.host.end(), misplaced))
-    refuse(text, "has a host with spaces or other bytes no host has");
+    refuse(text, "has spaces or other invalid characters in its host");
   if (std::any_of(url.target.begin(), url.target.end(), misplaced)) {
-    refuse(text, "has spaces or other bytes in it that have to be written as %XX");
+    refuse(text, "has spaces or other bytes that must be percent-encoded (%XX)");
   }
   return url;
 }
@@ -180,7 +180,7 @@ Url resolve_url(const Url& base, const std::string& location) {
     return url;
   } catch (const Error&) {
     throw Error("http.redirect", base.text() + " redirects to " + describe(Value(without_password(location))) +
-                                     ", which is not a web address");
+                                     ", which is not an HTTP URL");
   }
 }
 

@@ -158,7 +158,7 @@ Awaitable<std::shared_ptr<net::WebSocket>> Connection::open_socket(Call& call, R
   const bool agrees = net::WebSocket::agrees(answer->head(), headers);
   auto connection = agrees ? answer->take_connection() : nullptr;
   if (connection) co_return std::make_shared<net::WebSocket>(std::move(connection));
-  throw Error("k8s.protocol", what + " did not become a WebSocket; a proxy in front of the server may interfere")
+  throw Error("k8s.protocol", what + " was not upgraded to a WebSocket; a proxy in front of the server may interfere")
       .on(server_.cluster);
 }
 
@@ -169,7 +169,7 @@ Awaitable<Error> Connection::refusal_of(Call& call, net::HttpAnswer& answer, con
   try {
     body = co_await answer.read_all(call, kRefusalLimit);
   } catch (const Error& error) {
-    body = "(the server's words broke off: " + error.message() + ")";
+    body = "(the response was cut off: " + error.message() + ")";
   }
   co_return refusal(answer.status(), body, asked, server_.cluster);
 }

@@ -49,7 +49,7 @@ OPSHOST_RECORD(Server, "An API server and how to reach it", (cluster, "the clust
                (path, "in front of every path: \"/k8s/clusters/c-1\""), (tls_name, "the name in its certificate"),
                (ca, "PEM text of the authorities; empty: the system's"), (ca_from, "where that text is from"),
                (verify, "false: do not verify the server"), (headers, "sent with every request"), (proxy, "the proxy"),
-               (via, "an ssh connection to go through"), (connect_timeout, "timeout for one attempt to connect"),
+               (via, "an ssh connection to tunnel through"), (connect_timeout, "timeout for one attempt to connect"),
                (timeout, "default timeout of a call"))
 
 struct Request {

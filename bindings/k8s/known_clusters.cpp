@@ -31,7 +31,7 @@ std::optional<KnownCluster> known_cluster(const std::string& name, const std::op
   const Descriptor added(journal::open_state_file(path, O_WRONLY | O_APPEND));
   const int failure = added ? write_file(added.get(), *id + " " + name + "\n") : errno;
   if (failure != 0)
-    log(Level::warn, "the cluster " + name + " cannot be remembered in " + path + ": " + errno_text(failure));
+    log(Level::warn, "the cluster " + name + " cannot be recorded in " + path + ": " + errno_text(failure));
   return std::nullopt;
 }
 

@@ -154,11 +154,11 @@ void declare_pod(Module& module) {
   declare_handle<Pod>(module, "Pod", "A pod. `mysql`, `http` and `zk` take it as `via` to reach its ports")
       .also<net::Route>()
       .observe("forward", forward_port, {{"options", "which port"}},
-               "Forward a port of this machine to one of the pod, for other programs, until the forward is closed",
+               "Forward a local port to a port of the pod, for other programs, until the forward is closed",
                Raises{"k8s.local_port", "k8s.not_running", "k8s.not_found", "k8s.forbidden", "k8s.unreachable"},
                Reach::nothing);
   module
-      .type<Forward>("Forward", "A port of this machine that leads to one of a pod",
+      .type<Forward>("Forward", "A local port that is forwarded to a pod",
                      static_cast<std::string (Forward::*)() const>(&Forward::subject))
       .closes(&Forward::close)
       .observe("port", static_cast<std::int64_t (Forward::*)() const>(&Forward::port), {}, "The local port");
@@ -226,7 +226,7 @@ void declare(Module& module) {
   declare_handle<Cluster>(module, "Cluster", "A Kubernetes cluster").closes(&Cluster::close);
   declare_handle<Workload>(module, "Workload", "A Deployment, StatefulSet or DaemonSet");
   declare_pod(module);
-  declare_handle<Node>(module, "Node", "A machine of a cluster");
+  declare_handle<Node>(module, "Node", "A node of a cluster");
   const Touches nothing{gate::kTouchesNothing};
   module.observe("open", open, {{"server"}}, "A handle for a server; it connects on first use", Hidden{}, nothing)
       .observe("object", within<Object>, {{"cluster"}, {"subject"}, {"path"}}, "A handle", Hidden{}, nothing)
@@ -253,8 +253,6 @@ void declare(Module& module) {
 
 }  // namespace
 
-cli::Binding binding() {
-  return {.modules = {{"k8s", "Kubernetes clusters: looked at, changed, waited for", declare}}};
-}
+cli::Binding binding() { return {.modules = {{"k8s", "Kubernetes: objects, rollouts, pods and nodes", declare}}}; }
 
 }  // namespace opshost::k8s

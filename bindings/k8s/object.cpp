@@ -55,7 +55,7 @@ Value& field_of(ValueMap& map, const std::string& name) {
 /// The same patch for one object alone: the server refuses it for another one of that name.
 std::string only_for(const std::string& uid, const std::string& patch) {
   auto document = parse_json(patch);
-  if (!document) throw Error("internal.declaration", "a patch is no JSON");
+  if (!document) throw Error("internal.declaration", "a patch is not valid JSON");
   if (auto* operations = document->get_if<ValueList>()) {
     operations->insert(operations->begin(), ValueMap{{"op", "test"}, {"path", "/metadata/uid"}, {"value", uid}});
   } else if (auto* fields = document->get_if<ValueMap>()) {
@@ -127,7 +127,7 @@ class Lines {
       : connection_(std::move(connection)), answer_(std::move(answer)), end_(end) {}
 
   Awaitable<std::optional<std::string>> next(Call& call) {
-    call.saw("connected, and nothing came");
+    call.saw("connected, but received no data");
     for (;;) {
       const auto end = text_.find('\n', searched_);
       if (end != std::string::npos) {

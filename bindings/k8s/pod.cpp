@@ -19,7 +19,7 @@ std::string Pod::name() const {
 Awaitable<std::unique_ptr<net::ByteStream>> Pod::open_tcp(Call& call, const std::string& host, std::uint16_t port,
                                                           Duration connect_timeout) {
   if (host != "localhost" && host != "127.0.0.1") {
-    throw Error("usage.argument", "through a pod only its own ports are reached: write 127.0.0.1 instead of " + host);
+    throw Error("usage.argument", "a pod only forwards to its own ports: write 127.0.0.1 instead of " + host);
   }
   const PodAddress pod{.connection = connection(), .path = path(), .uid = uid(), .name = name()};
   co_await pod.connection->renew(call, false);

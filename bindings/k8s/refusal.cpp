@@ -20,7 +20,7 @@ OPSHOST_RECORD(StatusMetadata, "Of a Status document", (go_on, "where a list can
 struct StatusDetails {
   std::vector<Cause> causes{};
 };
-OPSHOST_RECORD(StatusDetails, "Of a Status document", (causes, "the single reasons"))
+OPSHOST_RECORD(StatusDetails, "Of a Status document", (causes, "the individual causes"))
 struct StatusDocument {
   std::string reason{};
   std::string message{};

@@ -15,8 +15,8 @@ struct Cause {
   std::string message{};
   std::string field{};
 };
-OPSHOST_RECORD(Cause, "One reason of a refusal", (reason, "a stable word"), (message, "the server's words"),
-               (field, "the field of the object"))
+OPSHOST_RECORD(Cause, "One cause of an API error", (reason, "a machine-readable reason"),
+               (message, "the server's message"), (field, "the field of the object"))
 
 struct Refusal {
   std::int64_t status = 0;
@@ -26,10 +26,10 @@ struct Refusal {
   std::string request{};
   std::optional<std::string> go_on{};
 };
-OPSHOST_RECORD(Refusal, "What the server answered", (status, "the status code"),
-               (reason, "a stable word: \"NotFound\"; empty if the answer has none"), (message, "the server's words"),
-               (causes, "the single reasons"), (request, "what was asked: \"GET /api/v1/nodes/n1\""),
-               (go_on, "where a list can go on that took too long"))
+OPSHOST_RECORD(Refusal, "The server's error response", (status, "the status code"),
+               (reason, "a machine-readable reason: \"NotFound\"; empty if the response has none"),
+               (message, "the server's message"), (causes, "the individual causes"),
+               (request, "the request: \"GET /api/v1/nodes/n1\""), (go_on, "where a list can go on that took too long"))
 
 struct RefusedRequest {
   std::string text;      ///< "PATCH /api/v1/nodes/n1"

@@ -66,7 +66,7 @@ class StatementCheck {
     } else {
       findings_.add(statement, "unknown_keyword", Severity::warning,
                     "keepalived does not know " + describe(Value(keyword)) + " " + place +
-                        ", and skips it; correct or delete it");
+                        ", and skips it; check its spelling, or delete it");
     }
   }
 
@@ -76,15 +76,15 @@ class StatementCheck {
     for (std::size_t i = is_alone ? 1 : 2; i < statement.words.size(); ++i) {
       if (around == Block::top || !is_known(around, statement.word(i))) continue;
       return findings_.add(statement, "second_statement", Severity::warning,
-                           "\"" + statement.word(i) + "\" is not read, because it stands behind \"" +
-                               statement.keyword() + "\"; give it a line of its own");
+                           "\"" + statement.word(i) + "\" is not read, because it follows \"" + statement.keyword() +
+                               "\"; give it a line of its own");
     }
     if (statement.words.size() < 3 ||
         std::find(kOneWord.begin(), kOneWord.end(), statement.keyword()) == kOneWord.end()) {
       return;
     }
     findings_.add(statement, "ignored_words", Severity::warning,
-                  "only the first word behind \"" + statement.keyword() +
+                  "only the first word after \"" + statement.keyword() +
                       "\" counts; put the words in quotes (\"), or delete the others");
   }
 
@@ -96,7 +96,7 @@ class StatementCheck {
     if (keyword == "state") counts = "MASTER wins over BACKUP";
     if (keyword.starts_with("notify")) counts = "the first one counts";
     findings_.add(statement, "duplicate", Severity::warning,
-                  "\"" + keyword + "\" stands in line " + std::to_string(first->second->line) + " too, and " + counts +
+                  "\"" + keyword + "\" appears in line " + std::to_string(first->second->line) + " too, and " + counts +
                       "; delete one of them");
   }
 
@@ -170,7 +170,7 @@ void check_vrids(const Tree& tree, Configuration& configuration) {
         problem_of(instance, "duplicate_vrid", Severity::error,
                    "\"" + instance.name + "\" and \"" + rival->name + "\" have the same \"virtual_router_id\", " +
                        std::to_string(*instance.vrid) + ", and keepalived" + (since ? " before " + *since : "") +
-                       " ends; give each its own");
+                       " exits; give each its own id");
     problem.since = std::move(since);
     configuration.problems.push_back(std::move(problem));
   }
@@ -225,7 +225,7 @@ void check_relations(const Findings& findings, Configuration& configuration) {
     for (const auto& name : group.instances) {
       if (names.contains(name)) continue;
       configuration.problems.push_back(problem_of(group, "unknown_instance", Severity::warning,
-                                                  "there is no vrrp_instance \"" + name + "\"; correct the name"));
+                                                  "there is no vrrp_instance \"" + name + "\"; check the spelling"));
     }
   }
   if (configuration.router_id || instances.empty()) return;
@@ -234,7 +234,7 @@ void check_relations(const Findings& findings, Configuration& configuration) {
        .severity = Severity::warning,
        .text =
            "there is no \"router_id\", so keepalived looks up the name of the host, and sends no adverts while name "
-           "servers are silent; add it to global_defs"});
+           "servers do not respond; add it to global_defs"});
 }
 
 }  // namespace opshost::keepalived

@@ -103,7 +103,7 @@ void check_value(std::string_view value) {
   if (line.has_open_quote || statement_words(value).has_open_quote)
     bad_value("a quote is not closed; add the second one");
   if (line.comment != kNowhere) bad_value(std::string("a # or ! begins a comment") + kQuotes);
-  if (line.is_continued) bad_value("it ends in a backslash, which keepalived takes for a part of the word; delete it");
+  if (line.is_continued) bad_value("it ends in a backslash, which keepalived reads as part of the word; delete it");
   if (find_brace(value) != kNowhere) bad_value(std::string("a { or } belongs to a block") + kQuotes);
 }
 
@@ -118,7 +118,7 @@ std::string quoted(const std::string& secret) {
 
 std::string value_text(const NewValue& value) {
   if (const auto* is_bare = std::get_if<bool>(&value)) {
-    if (!*is_bare) bad_value("false is no value; `delete` takes a statement away");
+    if (!*is_bare) bad_value("false is not a valid value; use `delete` to remove a statement");
     return {};
   }
   if (const auto* number = std::get_if<double>(&value)) return number_text(*number);
@@ -148,8 +148,8 @@ bool has_names(const NewValue& value) {
 [[noreturn]] void refuse_several(const Tree& tree, const std::string& what,
                                  const std::vector<std::size_t>& statements) {
   const bool are_blocks = tree.statements[statements.front()].has_block();
-  refuse(what + " stands in lines " + lines_text(tree, statements) +
-         (are_blocks ? "; name one of them by more of its words, or join them by hand"
+  refuse(what + " appears in lines " + lines_text(tree, statements) +
+         (are_blocks ? "; add more words to the path to select one, or merge them by hand"
                      : ", and only one of them counts; delete the others by hand"));
 }
 
@@ -224,8 +224,9 @@ Editor::Found Editor::find(const Path& path) const {
     if (same.empty()) same = std::move(addresses);
     if (same.size() > 1) refuse_several(tree, shown(path, found.steps + 1), same);
     if (same.empty() && include != 0) {
-      refuse(shown(path, found.steps + 1) + " may stand in what line " + std::to_string(tree.statements[include].line) +
-             " includes (" + tree.statements[include].keyword() + "); pass the texts of included files as `files`");
+      refuse(shown(path, found.steps + 1) + " may be in a file that line " +
+             std::to_string(tree.statements[include].line) + " includes (" + tree.statements[include].keyword() +
+             "); pass the texts of included files as `files`");
     }
     if (same.empty()) return found;
     found.statement = same.front();
@@ -253,8 +254,7 @@ void Editor::check_is_written(const Path& path, std::size_t position) const {
   const Statement& statement = tree.statements[position];
   const std::string line = "line " + std::to_string(statement.line);
   if (statement.file != 0) {
-    refuse(shown(path) + " stands in the included file " + tree.files[statement.file] + ", " + line +
-           "; edit that file");
+    refuse(shown(path) + " is in the included file " + tree.files[statement.file] + ", " + line + "; edit that file");
   }
   if (statement.origin == Origin::definition) {
     refuse(shown(path) + " comes from a definition that " + line + " uses; edit the definition by hand");
@@ -350,7 +350,8 @@ void Editor::add_statement(const Path& path, const Found& found, const std::stri
   const auto name = statement_words(path.back()).words;
   const Wanted wanted{.words = statement_words(text).words, .kept = name.size(), .is_exact = is_exact};
   if (!begins_with(wanted.words, name)) {
-    refuse(shown(path) + " ends in a backslash or an open quote, which joins it with the value; correct the path");
+    refuse(shown(path) +
+           " ends in a backslash or an open quote, which joins it with the value; remove that character from the path");
   }
   const std::size_t first = found.statement == 0 && !blocks.empty() ? first_block(tree) : 0;
   const std::size_t position = first != 0 ? first : tree.statements[found.statement].next;

@@ -31,7 +31,7 @@ class Findings {
 
   /// The word behind the keyword. `result`: what keepalived does if it is missing.
   [[nodiscard]] std::optional<std::string> value(const Statement& statement,
-                                                 const std::string& result = "keepalived ends there") const {
+                                                 const std::string& result = "keepalived exits there") const {
     if (statement.words.size() > 1) return statement.word(1);
     add(statement, "missing_value", Severity::error,
         "\"" + statement.keyword() + "\" has no value, and " + result + "; add the value");
@@ -49,7 +49,7 @@ class Findings {
     const bool is_number = read.ec == std::errc() && read.ptr == text->data() + text->size();
     if (is_number && number >= low && number <= high) return number;
     add(statement, "wrong_value", Severity::warning,
-        "\"" + statement.keyword() + "\" is " + describe(Value(*text)) + ", which is no number from " +
+        "\"" + statement.keyword() + "\" is " + describe(Value(*text)) + ", which is not a number from " +
             std::to_string(low) + " to " + std::to_string(high) + "; " + instead);
     return std::nullopt;
   }
@@ -65,7 +65,7 @@ class Findings {
     const bool is_number = read.ec == std::errc() && read.ptr == text->data() + text->size();
     if (is_number && number >= kLeast && number <= kMost) return number;
     add(statement, "wrong_value", Severity::warning,
-        "\"" + statement.keyword() + "\" is " + describe(Value(*text)) + ", which is no number from 0.01 to 255; " +
+        "\"" + statement.keyword() + "\" is " + describe(Value(*text)) + ", which is not a number from 0.01 to 255; " +
             instead);
     return std::nullopt;
   }

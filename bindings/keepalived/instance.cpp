@@ -45,7 +45,7 @@ void read_state(Draft& draft, std::size_t, const Statement& statement) {
   draft.is_primary = false;
   draft.findings.add(statement, "wrong_value", Severity::warning,
                      "\"state\" is " + describe(Value(*state)) +
-                         ", which keepalived takes for BACKUP; write MASTER or BACKUP, in capitals");
+                         ", which keepalived treats as BACKUP; write MASTER or BACKUP, in capitals");
 }
 
 void read_interface(Draft& draft, std::size_t, const Statement& statement) {
@@ -55,34 +55,36 @@ void read_interface(Draft& draft, std::size_t, const Statement& statement) {
   if (address_family(*name) != 0) {
     draft.findings.add(statement, "wrong_interface", Severity::error,
                        "\"interface\" is the address " + *name +
-                           ", and keepalived ends where an interface does not exist; write a name such as eth0");
+                           ", and keepalived exits if an interface does not exist; write a name such as eth0");
   } else if (name->size() > kLongestName) {
-    draft.findings.add(statement, "wrong_interface", Severity::error,
-                       "\"interface\" has more than 15 characters, so keepalived ignores it; correct the name");
+    draft.findings.add(
+        statement, "wrong_interface", Severity::error,
+        "\"interface\" has more than 15 characters, so keepalived ignores it; use the name that `ip link` shows");
   }
   draft.instance.interface = std::move(name);
 }
 
 void read_vrid(Draft& draft, std::size_t, const Statement& statement) {
   draft.has_vrid = true;
-  const auto vrid = draft.findings.number(statement, 1, kOwner, "keepalived ends there; correct it");
+  const auto vrid = draft.findings.number(statement, 1, kOwner, "keepalived exits there; write a number in that range");
   if (vrid) draft.instance.vrid = static_cast<std::uint32_t>(*vrid);
 }
 
 void read_priority(Draft& draft, std::size_t, const Statement& statement) {
-  const auto priority = draft.findings.number(statement, 1, kOwner, "keepalived takes 100; correct it");
+  const auto priority =
+      draft.findings.number(statement, 1, kOwner, "keepalived uses 100; write a number in that range");
   draft.priority = priority.value_or(kUsualPriority);
 }
 
 void read_advert(Draft& draft, std::size_t, const Statement& statement) {
-  const auto seconds = draft.findings.seconds(statement, "keepalived ignores it; correct it");
+  const auto seconds = draft.findings.seconds(statement, "keepalived ignores it; write a number in that range");
   if (!seconds) return;
   draft.advert_seconds = seconds;
   draft.advert = &statement;
 }
 
 void read_version(Draft& draft, std::size_t, const Statement& statement) {
-  const auto version = draft.findings.number(statement, 2, 3, "keepalived ignores it; correct it");
+  const auto version = draft.findings.number(statement, 2, 3, "keepalived ignores it; write a number in that range");
   if (version) draft.version = static_cast<std::uint32_t>(*version);
 }
 
@@ -124,7 +126,8 @@ void read_unicast_peers(Draft& draft, std::size_t position, const Statement&) {
     if (peer.kind != StatementKind::statement) return;
     if (address_family(peer.keyword()) == 0) {
       return draft.findings.add(peer, "wrong_address", Severity::error,
-                                describe(Value(peer.keyword())) + " is no address, so keepalived skips it; correct it");
+                                describe(Value(peer.keyword())) +
+                                    " is not an IP address, so keepalived skips it; write an IPv4 or IPv6 address");
     }
     draft.instance.unicast_peers.push_back(peer.keyword());
   });
@@ -167,8 +170,9 @@ void read_address_list(Draft& draft, std::size_t position, bool excluded) {
     const std::string& text = statement.keyword();
     const int family = address_family(text);
     if (family == 0) {
-      return draft.findings.add(statement, "wrong_address", Severity::error,
-                                describe(Value(text)) + " is no address, so keepalived skips it; correct it");
+      return draft.findings.add(
+          statement, "wrong_address", Severity::error,
+          describe(Value(text)) + " is not an IP address, so keepalived skips it; write an IPv4 or IPv6 address");
     }
     if (!excluded && !addresses.empty() && address_family(addresses.front().address) != family) {
       return draft.findings.add(
@@ -284,8 +288,8 @@ void settle_preemption(Draft& draft) {
                                       [](const Tracked& script) { return script.weight != 0; });
   if (!has_weight) return;
   draft.findings.add(*draft.nopreempt, "never_takes_over", Severity::warning,
-                     "with \"nopreempt\" this host takes no address from a living one, however low the weights of "
-                     "scripts make its priority; delete \"nopreempt\", or the weights");
+                     "with \"nopreempt\" this host never takes over from a running host, even if script weights lower "
+                     "that host's priority; delete \"nopreempt\", or the weights");
 }
 
 void settle(Draft& draft, const Statement& statement) {
@@ -305,18 +309,18 @@ void settle(Draft& draft, const Statement& statement) {
   settle_preemption(draft);
   if (draft.unicast_source != nullptr && instance.unicast_peers.empty()) {
     draft.findings.add(*draft.unicast_source, "unicast_without_peers", Severity::warning,
-                       "there is no \"unicast_peer\", so adverts go by multicast all the same; add the other hosts");
+                       "there is no \"unicast_peer\", so adverts still use multicast; add the other hosts");
   }
   if (!draft.has_vrid) {
     draft.findings.add(
         statement, "missing_vrid", Severity::error,
-        "\"" + instance.name + "\" has no \"virtual_router_id\", and keepalived ends; add one from 1 to 255");
+        "\"" + instance.name + "\" has no \"virtual_router_id\", and keepalived exits; add one from 1 to 255");
   }
   if (!instance.interface) {
     const bool is_unicast = !instance.unicast_peers.empty();
     draft.findings.add(statement, "missing_interface", Severity::error,
                        "\"" + instance.name + "\" has no \"interface\", and keepalived" +
-                           (is_unicast ? " before 2.2.8" : "") + " ends; add it",
+                           (is_unicast ? " before 2.2.8" : "") + " exits; add it",
                        is_unicast ? std::optional<std::string>("2.2.8") : std::nullopt);
   }
 }

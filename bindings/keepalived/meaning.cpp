@@ -16,7 +16,7 @@ void read_globals(const Findings& findings, std::size_t block, Configuration& co
       if (name) configuration.router_id = std::move(name);
     }
     if (statement.is("vrrp_version")) {
-      const auto version = findings.number(statement, 2, 3, "keepalived ignores it; correct it");
+      const auto version = findings.number(statement, 2, 3, "keepalived ignores it; write a number in that range");
       if (version) configuration.vrrp_version = static_cast<std::uint32_t>(*version);
     }
     const bool is_strict = statement.is("vrrp_strict");
@@ -35,7 +35,7 @@ void read_globals(const Findings& findings, std::size_t block, Configuration& co
     if (!says_off) return;
     findings.add(
         statement, "switched_on", Severity::warning,
-        "\"" + statement.keyword() + " " + value + "\" switches it on: only the keyword counts; delete the line",
+        "\"" + statement.keyword() + " " + value + "\" enables it, because the value is ignored; delete the line",
         since);
   });
 }

@@ -39,19 +39,20 @@ bool have_same_value(const Secret& one, const Secret& other) { return one.reveal
 
 void declare_editor(Module& module) {
   module.observe("edit_conf", edit_conf, {{"text", "the keepalived.conf"}, {"options", "source of the text"}},
-                 "Edit a keepalived.conf in place: everything else keeps its bytes",
+                 "Edit a keepalived.conf in place: everything else is preserved byte for byte",
                  Raises{"keepalived.syntax", "data.limit"}, Returns{"the text; its text() returns the changed one"},
                  Example{"local keepalived = require \"keepalived\"\n"
                          "local conf = keepalived.edit_conf(\"vrrp_instance VI_1 {\\n  priority 100 # db1\\n}\\n\")\n"
                          "conf:set({ \"vrrp_instance VI_1\", \"priority\" }, 90)\n"
                          "print(conf:text())"});
-  const char* path = "the first words of each statement on the way: {\"vrrp_instance VI_1\", \"priority\"}";
+  const char* path = "the first words of each statement along the path: {\"vrrp_instance VI_1\", \"priority\"}";
   module.type<Editor>("ConfText", "A keepalived.conf that is being edited", &Editor::subject)
-      .observe("get", &Editor::get, {{"path", path}}, "Read the words behind a keyword",
+      .observe("get", &Editor::get, {{"path", path}}, "Read the values after a keyword",
                Returns{"{} for a keyword without a value; nil if there is none; passwords are secrets"},
                Raises{"keepalived.edit", "usage.argument"})
       .observe("set", &Editor::set,
-               {{"path", path}, {"value", "as it stands in the file, a number, a secret, or true for a bare keyword"}},
+               {{"path", path},
+                {"value", "the text as written in the file, a number, a secret, or true for a bare keyword"}},
                "Set the value of a statement, and add the statement if it is missing",
                Raises{"keepalived.edit", "usage.argument"})
       .observe("delete", &Editor::erase, {{"path", path}}, "Delete a statement with its block, if there is one",
@@ -63,11 +64,11 @@ void declare_editor(Module& module) {
 void declare(Module& module) {
   module.subject(gate::kTouchesNothing);
   module.doc(
-      "`cluster` takes the hosts that share virtual addresses, `node` a single one: who has an address, what is "
-      "wrong, and changes that do not lose it. The hosts are connections from `ssh.connect`, or the module `local`. "
-      "The `uses` of a procedure names these, and no `keepalived`.\n\n"
+      "`cluster` manages the hosts that share virtual addresses, and `node` a single host. They find the holder of an "
+      "address, report problems, and make changes without losing the address. The hosts are connections from "
+      "`ssh.connect`, or the module `local`. The `uses` of a procedure lists `ssh` or `local`, not `keepalived`.\n\n"
       "`from_conf` reads keepalived.conf as keepalived does, with includes, definitions and lines for one host only, "
-      "and names what does not work. `edit_conf` changes single values and keeps every other byte.");
+      "and reports problems. `edit_conf` changes single values and keeps every other byte.");
   module.example(
       "local keepalived = require \"keepalived\"\n"
       "local conf = keepalived.from_conf([[\n"
@@ -89,9 +90,8 @@ void declare(Module& module) {
                  Hidden{});
   declare_editor(module);
   module.error<DocumentPlace>("keepalived.syntax", "keepalived cannot read the text: a brace or a quote is missing",
-                              "correct the text at the line in the message");
-  module.error("keepalived.edit", "the text cannot be changed in place: a person has to decide",
-               "edit the line in the message by hand");
+                              "add the missing brace or quote near the line in the message");
+  module.error("keepalived.edit", "the text cannot be changed safely in place", "edit the line in the message by hand");
 }
 
 }  // namespace

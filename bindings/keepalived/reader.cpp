@@ -125,14 +125,14 @@ void Reader::report_comment(const Line& line) {
   const bool is_password = text_.substr(line.begin, line.end - line.begin).find("auth_pass") != std::string_view::npos;
   if (line.has_escaped_sign) {
     report("escaped_sign", Severity::warning,
-           "a comment begins at \\# or \\!; only keepalived 2.0.9 to 2.1.5 take the sign for text; put the word in "
-           "quotes (\")");
+           "a comment begins at \\# or \\!; only keepalived 2.0.9 to 2.1.5 read the character literally; put the word "
+           "in quotes (\")");
   } else if (!is_blank(text_[line.comment - 1])) {
     report("comment_in_word", Severity::warning,
            is_password ? "the password ends before its # or !, where a comment begins; keepalived before 1.2.20 takes "
                          "all of it; put it in quotes (\")"
-                       : "a comment begins within a word; keepalived before 1.2.20 takes it for a part of the word; "
-                         "put a blank in front of it",
+                       : "a comment begins within a word; keepalived before 1.2.20 reads it as part of the word; "
+                         "put a space before it",
            is_password ? nullptr : "1.2.20");
   }
   if (line.is_comment_continued) {
@@ -206,13 +206,13 @@ void Reader::add_words(const Part& part, std::string_view text) {
   awaiting_ = tree_.statements.size() - 1;
   if (line_.is_continued && part.origin == Origin::written && statement.end == line_.last) {
     report("continued_line", Severity::warning,
-           "the line ends in a backslash, which becomes a part of its last word; only definitions ($NAME=TEXT) go on "
-           "in the next line; delete the backslash");
+           "the line ends in a backslash, which becomes a part of its last word; only definitions ($NAME=TEXT) "
+           "continue on the next line; delete the backslash");
   }
   if (is_conflict_mark(statement.keyword())) {
     if (conflict_line_ == 0) conflict_line_ = number_;
     report("merge_conflict", Severity::error,
-           "the line is the mark of a merge conflict; keep one of the two sides, and delete the marks");
+           "the line is a merge conflict marker; keep one of the two sides, and delete the markers");
   }
   const bool has_template_mark = std::any_of(statement.words.begin(), statement.words.end(),
                                              [](const Word& word) { return is_template_mark(word.text); });
@@ -260,7 +260,7 @@ void Reader::close_block(const Part& part) {
   if (open_.size() == 1) {
     throw syntax(number_, "there is a } without a {; delete it, or add the { of its block" +
                               (conflict_line_ != 0 ? "; line " + std::to_string(conflict_line_) +
-                                                         " has the mark of a merge conflict: solve it first"
+                                                         " has a merge conflict marker: resolve the conflict first"
                                                    : std::string()));
   }
   const OpenBlock block = open_.back();
@@ -287,7 +287,7 @@ void Reader::refuse_open_block() const {
     problem += " before line " + std::to_string(misplaced_line_) + ", whose } belongs to the block around it";
   }
   if (conflict_line_ != 0) {
-    problem += "; line " + std::to_string(conflict_line_) + " has the mark of a merge conflict: solve it first";
+    problem += "; line " + std::to_string(conflict_line_) + " has a merge conflict marker: resolve the conflict first";
   }
   const std::string& file = tree_.files[block.file];
   throw document_error("keepalived.syntax", file, {.line = block.line}, problem);
@@ -310,7 +310,7 @@ void Reader::report(const char* code, Severity severity, std::string text, const
 
 void Reader::report_template() {
   template_line_ = number_;
-  report("template", Severity::error, "the line has the marks of a template; fill it in first");
+  report("template", Severity::error, "the line has template syntax; render the template first");
 }
 
 void Reader::report_inner_brace() {
@@ -321,10 +321,9 @@ void Reader::report_once(Feature feature, const char* what, const char* since) {
   const auto position = static_cast<std::size_t>(feature);
   if (reported_.test(position)) return;
   reported_.set(position);
-  report(
-      "needs_version", Severity::note,
-      std::string("keepalived before ") + since + " does not read " + what + "; update it, or write the line without",
-      since);
+  report("needs_version", Severity::note,
+         std::string("keepalived before ") + since + " does not read " + what + "; update it, or avoid this syntax",
+         since);
 }
 
 void Reader::spend(std::size_t bytes) {

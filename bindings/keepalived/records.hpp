@@ -23,7 +23,7 @@ OPSHOST_RECORD(ConfOptions, "Where a keepalived.conf comes from",
                (files, "the texts of included files by path"))
 
 enum class Severity : std::uint8_t { error, warning, note };
-OPSHOST_ENUM(Severity, "How bad a problem is; an error keeps keepalived, or a part of its file, from working",
+OPSHOST_ENUM(Severity, "The severity of a problem; an error prevents keepalived, or a part of its file, from working",
              (error, "error"), (warning, "warning"), (note, "note"))
 
 struct Problem {
@@ -35,10 +35,11 @@ struct Problem {
   std::optional<std::string> file{};
   std::optional<std::string> since{};
 };
-OPSHOST_RECORD(Problem, "Something that is wrong with keepalived, or that will be",
-               (code, "what kind of problem: \"not_tracked\", \"no_router_id\""), (severity, "how bad it is"),
-               (text, "what was seen, and what to do"), (members, "the hosts it is about; empty: the one of the file"),
-               (line, "where in the file"), (file, "the included file, if the line is in one"),
+OPSHOST_RECORD(Problem, "A current or expected problem of keepalived",
+               (code, "what kind of problem: \"not_tracked\", \"no_router_id\""), (severity, "its severity"),
+               (text, "what was seen, and what to do"),
+               (members, "the affected hosts; empty: the host that has the file"), (line, "its line number"),
+               (file, "the included file, if the line is in one"),
                (since, "only versions of keepalived before this one have the problem"))
 
 struct VirtualAddress {
@@ -49,9 +50,9 @@ struct VirtualAddress {
   std::uint64_t line = 0;
 };
 OPSHOST_RECORD(VirtualAddress, "An address that moves between hosts", (address, "as in the file: \"192.0.2.1/24\""),
-               (interface, "where it is set; that of the instance if the file names no other"),
+               (interface, "its interface; by default that of the instance"),
                (label, "the name that `ip address` shows for it"),
-               (excluded, "adverts do not name it (virtual_ipaddress_excluded)"), (line, "where in the file"))
+               (excluded, "adverts do not name it (virtual_ipaddress_excluded)"), (line, "its line number"))
 
 struct Tracked {
   std::string name{};
@@ -59,11 +60,11 @@ struct Tracked {
   bool reverse = false;
   std::uint64_t line = 0;
 };
-OPSHOST_RECORD(Tracked, "A script or interface that an instance watches", (name, "its name"),
+OPSHOST_RECORD(Tracked, "A script or interface that an instance tracks", (name, "its name"),
                (weight,
-                "what it adds to the priority (above 0, while it is well) or takes away (below 0, while it "
-                "fails); 0: a failure takes the addresses away"),
-               (reverse, "well and failing are exchanged"), (line, "where in the file"))
+                "a positive weight raises the priority while the check passes, a negative one lowers it while the "
+                "check fails; 0: a failure releases the addresses"),
+               (reverse, "true: the result of the check is inverted"), (line, "its line number"))
 
 struct NotifyCommand {
   std::string event{};
@@ -72,10 +73,10 @@ struct NotifyCommand {
 };
 OPSHOST_RECORD(NotifyCommand, "A command that keepalived runs at a change of state",
                (event, "\"primary\", \"backup\", \"fault\", \"stop\", \"deleted\", \"lower_priority\", or \"any\""),
-               (command, "the program and its arguments"), (line, "where in the file"))
+               (command, "the program and its arguments"), (line, "its line number"))
 
 enum class InitialState : std::uint8_t { backup, primary };
-OPSHOST_ENUM(InitialState, "What an instance begins as", (backup, "backup"), (primary, "primary"))
+OPSHOST_ENUM(InitialState, "The initial state of an instance", (backup, "backup"), (primary, "primary"))
 
 struct VrrpInstance {
   std::string name{};
@@ -98,16 +99,17 @@ struct VrrpInstance {
   std::optional<std::string> file{};
 };
 OPSHOST_RECORD(VrrpInstance, "A vrrp_instance, as keepalived reads it", (name, "its name"),
-               (vrid, "virtual_router_id: what the hosts have in common"), (interface, "where adverts are sent"),
-               (initial, "what it begins as"), (priority, "from 1 to 255, without the weights of scripts"),
+               (vrid, "virtual_router_id, which is the same on all its hosts"),
+               (interface, "the interface for adverts"), (initial, "its initial state"),
+               (priority, "from 1 to 255, without the weights of scripts"),
                (preempt, "it takes the addresses back from a host with a lower priority"),
                (version, "the version of VRRP"), (advert_every, "the interval of adverts"),
                (auth, "\"PASS\" or \"AH\"; nil without authentication"),
                (auth_key, "the part of auth_pass that counts, its first 8 characters"),
                (unicast_source, "the source address of adverts, if the file has one"),
                (unicast_peers, "the hosts that get adverts; empty: multicast"), (addresses, "the virtual addresses"),
-               (scripts, "the scripts it watches"), (interfaces, "the interfaces it watches besides its own"),
-               (notify, "commands at a change of state"), (line, "where in the file"),
+               (scripts, "the scripts it tracks"), (interfaces, "the interfaces it tracks besides its own"),
+               (notify, "commands at a change of state"), (line, "its line number"),
                (file, "the included file, if it is in one"))
 
 struct VrrpScript {
@@ -123,14 +125,15 @@ struct VrrpScript {
   std::uint64_t line = 0;
   std::optional<std::string> file{};
 };
-OPSHOST_RECORD(VrrpScript, "A vrrp_script: a check that instances can watch", (name, "its name"),
-               (command, "the program and its arguments"), (interval, "from one run to the next"),
+OPSHOST_RECORD(VrrpScript, "A vrrp_script: a check that instances can track", (name, "its name"),
+               (command, "the program and its arguments"), (interval, "time between two runs"),
                (timeout, "how long a run may take; nil: as long as the interval"),
-               (rise, "successes in a row until it counts as well"),
-               (fall, "failures in a row until it counts as failing"),
-               (weight, "what it changes in the priority of an instance that names no other weight"),
-               (reverse, "well and failing are exchanged"), (user, "who runs it, if the file says so"),
-               (line, "where in the file"), (file, "the included file, if it is in one"))
+               (rise, "consecutive successes until it counts as healthy"),
+               (fall, "consecutive failures until it counts as failing"),
+               (weight, "the priority adjustment for instances that set no weight of their own"),
+               (reverse, "true: the result of the check is inverted"),
+               (user, "the user that runs it, if the file sets one"), (line, "its line number"),
+               (file, "the included file, if it is in one"))
 
 struct SyncGroup {
   std::string name{};
@@ -139,7 +142,7 @@ struct SyncGroup {
   std::optional<std::string> file{};
 };
 OPSHOST_RECORD(SyncGroup, "A vrrp_sync_group: instances that change their state together", (name, "its name"),
-               (instances, "the names of its instances"), (line, "where in the file"),
+               (instances, "the names of its instances"), (line, "its line number"),
                (file, "the included file, if it is in one"))
 
 struct IncludedFiles {
@@ -148,8 +151,8 @@ struct IncludedFiles {
   std::uint64_t line = 0;
   std::optional<std::string> file{};
 };
-OPSHOST_RECORD(IncludedFiles, "An include line", (path, "the pattern, from the folder of the file it stands in"),
-               (files, "those of the given `files` that it means"), (line, "where in the file"),
+OPSHOST_RECORD(IncludedFiles, "An include line", (path, "the pattern, relative to the folder of the including file"),
+               (files, "the given `files` that match it"), (line, "its line number"),
                (file, "the included file, if it is in one"))
 
 struct UnreadKeyword {
@@ -158,7 +161,7 @@ struct UnreadKeyword {
   std::optional<std::string> file{};
 };
 OPSHOST_RECORD(UnreadKeyword, "A keyword that keepalived does not know there", (keyword, "its first word"),
-               (line, "where in the file"), (file, "the included file, if it is in one"))
+               (line, "its line number"), (file, "the included file, if it is in one"))
 
 struct Configuration {
   std::vector<VrrpInstance> instances{};
@@ -171,11 +174,11 @@ struct Configuration {
   std::vector<Problem> problems{};
   std::vector<UnreadKeyword> unread{};
 };
-OPSHOST_RECORD(Configuration, "What a keepalived.conf says", (instances, "its vrrp_instances"),
+OPSHOST_RECORD(Configuration, "A parsed keepalived.conf", (instances, "its vrrp_instances"),
                (scripts, "its vrrp_scripts"), (sync_groups, "its vrrp_sync_groups"),
                (router_id, "the name of the host in global_defs"),
                (vrrp_version, "the version of VRRP for instances that name none"), (strict, "vrrp_strict is on"),
-               (includes, "its include lines"), (problems, "what does not work, or does something else than it seems"),
+               (includes, "its include lines"), (problems, "settings that do not work, or have an unexpected effect"),
                (unread, "keywords that keepalived does not know"))
 
 }  // namespace opshost::keepalived

@@ -87,7 +87,7 @@ bool Reader::take_expansion(const Part& part) {
   const bool is_endless = expansion->is_endless || part.depth > kDeepestDefinition;
   if (is_endless) {
     report("endless_definition", Severity::error,
-           "a definition leads back to itself, or makes the line longer than 1023 bytes; correct the definition");
+           "a definition is recursive, or makes the line longer than 1023 bytes; remove the recursion, or shorten it");
   }
   const Origin origin = part.origin == Origin::written ? Origin::definition : part.origin;
   for (const auto& line : expansion->lines) read_replaced(line, part, origin, is_endless);
@@ -99,7 +99,7 @@ void Reader::read_replaced(const std::string& text, const Part& from, Origin ori
   spend(text.size());
   const Line line = scan_line(text, 0, text.size());
   if (line.has_open_quote)
-    throw syntax(number_, "a quote (\") is not closed in what a definition puts here; add the second one");
+    throw syntax(number_, "a quote (\") is not closed in the expansion of a definition; add the second one");
   read_part({.text = std::string_view(text).substr(line.begin, line.last - line.begin),
              .at = line_.begin,
              .origin = origin,
@@ -122,10 +122,10 @@ bool Reader::take_include(const Part& part) {
   if (!options_.files) {
     tree_.is_whole = false;
     report("include_unread", Severity::warning,
-           "the text of \"" + record.path + "\" was not given, so what is in it is missing here; pass `files`");
+           "the text of \"" + record.path + "\" was not given, so its content is missing here; pass `files`");
   } else if (record.files.empty()) {
     report("include_missing", include.check != 0 ? Severity::error : Severity::note,
-           "none of the given files is \"" + record.path + "\"; correct the path if there should be one");
+           "none of the given files is \"" + record.path + "\"; check the path if the file should exist");
   }
   for (const auto& name : record.files) read_included(name);
   return true;

@@ -47,7 +47,7 @@ void check_is_above(const Findings& findings, const Statement& entry, std::size_
         "there is no vrrp_script \"" + name + "\", so keepalived ignores the entry; add it, above the instance");
   } else if (script != nullptr && script->position > block) {
     findings.add(entry, "not_tracked", Severity::error,
-                 "keepalived ignores the entry, because vrrp_script \"" + name + "\" stands below it, in line " +
+                 "keepalived ignores the entry, because vrrp_script \"" + name + "\" is defined after it, in line " +
                      std::to_string(script->line) + "; move it above the instance");
   }
 }
@@ -66,7 +66,7 @@ std::optional<Duration> read_script_time(const Findings& findings, const Stateme
                  "2.3.2");
     return std::chrono::milliseconds(std::llround(seconds * kMilliseconds));
   }
-  const auto whole = findings.number(statement, 0, kMostSeconds, "correct it");
+  const auto whole = findings.number(statement, 0, kMostSeconds, "write a number in that range");
   if (!whole) return std::nullopt;
   return std::chrono::seconds(std::max<std::int64_t>(*whole, 1));
 }
@@ -112,7 +112,7 @@ VrrpScript read_script(const Findings& findings, std::size_t position) {
   const Statement& block = findings.tree().statements[position];
   VrrpScript script{.name = block.word(1), .line = block.line, .file = findings.tree().file_of(block)};
   const auto whole = [&](const Statement& statement, std::int64_t low, std::int64_t high) {
-    return findings.number(statement, low, high, "correct it");
+    return findings.number(statement, low, high, "write a number in that range");
   };
   findings.tree().each(position, [&](std::size_t, const Statement& statement) {
     if (statement.is("script")) script.command = read_command(findings, statement);

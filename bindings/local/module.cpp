@@ -110,20 +110,21 @@ void declare_for_resumes(Module& module) {
 void declare_errors(Module& module) {
   module.error<CommandResult>("local.exit", "the program ended with an exit code that `accept` does not list",
                               "read the program's stderr in the message; add the code to `accept` if it is expected");
-  module.error<CommandResult>(
-      "local.signal", "the program was ended by a signal that opshost did not send",
-      "find out who sent it: the kernel when memory ran out (dmesg), an administrator, or a crash");
-  module.error<StoppedCommand>("local.timeout", "no answer within `timeout`; a program was ended",
+  module.error<CommandResult>("local.signal", "the program was ended by a signal that opshost did not send",
+                              "find out what sent it: the OOM killer (dmesg), an administrator, or a crash");
+  module.error<StoppedCommand>("local.timeout", "no answer within `timeout`; a running program was killed",
                                "use a longer `timeout`, or find out what the program waits for");
   module.error<SystemFailure>("local.not_found", "the program, file or directory does not exist",
-                              "correct the name; the message suggests a similar one");
+                              "check the spelling; the message suggests a similar one");
   module.error<SystemFailure>("local.permission", "the operating system does not allow this",
-                              "run opshost as a user that is allowed to, or change the permissions");
-  module.error<SystemFailure>("local.cwd", "the working directory in `cwd` cannot be entered", "correct `cwd`");
-  module.error<SystemFailure>("local.user_unknown", "this machine has no such user or group", "correct the name");
+                              "run opshost as a user that has access, or change the permissions");
+  module.error<SystemFailure>("local.cwd", "the working directory in `cwd` cannot be entered",
+                              "create the directory, or check its permissions");
+  module.error<SystemFailure>("local.user_unknown", "this machine has no such user or group",
+                              "check the spelling of the name");
   module.error<SystemFailure>("local.wrong_type",
                               "the path is a directory where a file is needed, or a file where a directory is needed",
-                              "correct the path");
+                              "check the path for typos, and the type of file at it");
   module.error<SystemFailure>("local.read_only", "the file system is mounted read-only",
                               "remount it read-write, or write elsewhere");
   module.error<SystemFailure>("local.no_space", "the file system or the disk quota is full",

@@ -13,7 +13,7 @@ struct PortOptions {
   net::Via via{};
 };
 OPSHOST_RECORD(PortOptions, "How to check a port", (connect_timeout, "timeout; no answer within it counts as closed"),
-               (via, "an ssh connection to check from its far end"))
+               (via, "an ssh connection; the check is made from that host"))
 
 struct PortAnswer {
   bool answers = false;

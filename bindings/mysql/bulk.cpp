@@ -83,7 +83,7 @@ class Inserter {
     kept = "ROLLBACK failed: " + broken.message();
   }
   if (!kept) throw told;
-  told = Error(failure.code(), failure.message() + "; rows that were inserted before stay: " + *kept)
+  told = Error(failure.code(), failure.message() + "; rows that were already inserted remain: " + *kept)
              .on(failure.target())
              .with(failure.detail())
              .maybe_applied();

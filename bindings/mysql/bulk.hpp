@@ -16,7 +16,7 @@ struct InsertOptions {
 };
 OPSHOST_RECORD(InsertOptions, "Options for inserting many rows",
                (timeout, "timeout; default is the connection's, or 60s"),
-               (repeatable, "true: sending it again leads to the same state"),
+               (repeatable, "true: the insert is idempotent"),
                (rows_per_statement, "maximum number of rows per INSERT"))
 
 struct InsertResult {

@@ -8,7 +8,7 @@ void Database::refuse_plain(const std::string& name) const {
   if (!pool_->settings().plain) return;
   throw Error(
       "mysql.plain",
-      "`" + name + "` needs a whole server, and this connection is `plain`: it has query, one, rows and execute")
+      "`" + name + "` needs a full MySQL server, and this connection is `plain`: it has query, one, rows and execute")
       .during((name == "dump" || name == "restore" ? "mysql." : "Database:") + name)
       .on(subject());
 }
@@ -91,7 +91,7 @@ Lease Session::use() {
   detail::refuse_if_in_call(*lease_);
   if (!lease_->is_usable()) {
     throw Error("mysql.session_ended",
-                "the session's connection is gone, and with it what it had (temporary tables, "
+                "the session's connection was lost with its state (temporary tables, "
                 "variables, locks, an open transaction); or rows of an earlier query in it were "
                 "not read to their end")
         .on(lease_->settings().target());

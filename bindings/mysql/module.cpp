@@ -125,11 +125,12 @@ void declare_errors(Module& module) {
   module.error<ServerFailure>("mysql.unreachable", "no connection to the server",
                               "check that the server runs, and check host, port and firewall");
   module.error<ServerFailure>("mysql.access", "the server does not allow this user to do that",
-                              "correct user and password, or grant the privilege named in the message");
-  module.error<ServerFailure>("mysql.unknown_database", "the database does not exist", "correct the name");
-  module.error<ServerFailure>("mysql.unknown_table", "the table does not exist", "correct the name");
+                              "check user and password, or grant the privilege named in the message");
+  module.error<ServerFailure>("mysql.unknown_database", "the database does not exist",
+                              "check the spelling of the name");
+  module.error<ServerFailure>("mysql.unknown_table", "the table does not exist", "check the spelling of the name");
   module.error<ServerFailure>("mysql.tls", "the connection is not encrypted, or the certificate is not the server's",
-                              "correct the server's certificate, or `ca` and `server_name` in the `tls` option");
+                              "check the server's certificate, or `ca` and `server_name` in the `tls` option");
   module.error<ServerFailure>("mysql.too_many_connections", "the server accepts no more connections",
                               "wait and retry, or raise max_connections");
   module.error<ServerFailure>("mysql.refused", "the server refused the connection for another reason",
@@ -141,7 +142,8 @@ void declare_errors(Module& module) {
   module.error<ServerFailure>(
       "mysql.lost", "the connection was lost while a statement ran",
       "if maybe_applied is true, check whether the statement took effect before you send it again");
-  module.error<ServerFailure>("mysql.syntax", "the server reports a syntax error", "correct it");
+  module.error<ServerFailure>("mysql.syntax", "the server reports a syntax error",
+                              "fix the SQL near the position in the server's message");
   module.error<ServerFailure>("mysql.lock_timeout", "another transaction held a lock for too long",
                               "retry; if it happens again, find the transaction that holds the lock");
   module.error<ServerFailure>(
@@ -149,7 +151,7 @@ void declare_errors(Module& module) {
       "the server ended this transaction: a deadlock, or another transaction changed a row that it had read",
       "run the whole transaction again");
   module.error<ServerFailure>("mysql.interrupted",
-                              "the statement was ended by someone or by a time limit of the server",
+                              "the statement was killed by another session or by a time limit of the server",
                               "check for a KILL by someone else, and check max_statement_time and max_execution_time");
   module.error<ServerFailure>("mysql.duplicate", "a row with this value of a unique key exists already",
                               "update the existing row, or use another value");
@@ -164,9 +166,11 @@ void declare_errors(Module& module) {
                               "look up err.detail.errno in the server's error reference");
   module.error<ScriptFailure>(
       "mysql.script", "a statement of a script failed; the rest of the script was not run",
-      "correct the statement; err.detail has its line and how many statements before it stay applied");
-  module.error("mysql.parse", "the SQL cannot be parsed reliably", "correct the SQL at the line in the message");
-  module.error("mysql.script_file", "a script's file cannot be read", "correct the path");
+      "fix the statement; err.detail has its line and how many statements before it stay applied");
+  module.error("mysql.parse", "the SQL cannot be parsed reliably",
+               "check the quotes, comments and delimiters at the line in the message");
+  module.error("mysql.script_file", "a script's file cannot be read",
+               "check the path for typos, and the type of file at it");
   module.error("mysql.not_transactional", "this statement would end the transaction that it is part of",
                "execute it outside of transaction()");
   module.error<ScriptFailure>("mysql.timeout",
@@ -177,8 +181,9 @@ void declare_errors(Module& module) {
   module.error("mysql.not_a_query", "`query` accepts only one statement that reads",
                "use `execute` for changes; send several statements one at a time");
   module.error("mysql.duplicate_column", "two columns of the result have the same name", "rename one of them with AS");
-  module.error("mysql.plain", "a plain connection lacks this function",
-               "use query, one, rows or execute, without `values`; or connect without `plain` if it is a whole server");
+  module.error(
+      "mysql.plain", "a plain connection lacks this function",
+      "use query, one, rows or execute, without `values`; or connect without `plain` if it is a full MySQL server");
   module.error("mysql.busy",
                "a second statement was sent while one is still running in the same session or transaction",
                "use a session or transaction in one fiber only, or open one for each fiber");
@@ -186,17 +191,18 @@ void declare_errors(Module& module) {
                "the connection of a session is lost, with its temporary tables, variables, locks and open transaction",
                "open the session or begin the transaction again");
   module.error("mysql.defaults_file", "the option file cannot be used",
-               "correct the option or the file mode that the message names, or pass the options to connect()");
+               "change the option or the file mode that the message names, or pass the options to connect()");
 }
 
 void declare(Module& module) {
   module.reads(Reach::servers);
   module.doc(
-      "Speaks to MySQL and MariaDB servers. A connection opens on first use; each call draws a free one of the same "
-      "arguments, so calls of several fibers run at once. Values are bound by the server, never put into the text. "
-      "MySQL 8 refuses bound text that a column cannot hold, where the mysql client may store it with \"?\".\n\n"
+      "A client for MySQL and MariaDB servers. A connection opens on first use; each call takes a free one from a pool "
+      "for the same arguments, so calls of several fibers run in parallel. Values are bound by the server, never put "
+      "into the text. MySQL 8 refuses bound text that a column cannot hold, where the mysql client may store it with "
+      "\"?\".\n\n"
       "Unlike in the mysql client, SET and USE belong in `session()`: outside of it they stay on one connection, and "
-      "reach some later calls but not others.\n\n"
+      "affect some later calls but not others.\n\n"
       "Integers are exact (beyond 2^53 they are `ops.int64`), BIT and YEAR too. DECIMAL, dates, times and JSON are the "
       "server's text, BLOBs its bytes, FLOAT and DOUBLE numbers. NULL is nil: `row.columns` lists the names.");
   module.observe("connect", connect, {{"options", "the server and the login"}},
@@ -216,7 +222,7 @@ void declare(Module& module) {
                          "end"});
   module.observe(
       "parse_changes", parse_changes, {{"sql", "statements; DELIMITER works as in the mysql client"}},
-      "Tell what the statements of an upgrade script do to a schema. Contacts no server", Raises{"mysql.parse"},
+      "Report what the statements of an upgrade script do to a schema. Contacts no server", Raises{"mysql.parse"},
       Returns{"one record for each object of a statement; several if versions of servers read it differently"},
       Example{"local mysql = require \"mysql\"\n"
               "for _, change in ipairs(mysql.parse_changes(\"ALTER TABLE t ADD a INT NOT NULL\")) do\n"

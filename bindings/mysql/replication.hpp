@@ -73,10 +73,9 @@ OPSHOST_RECORD(
     (channel, "name of the channel, or of MariaDB's connection; usually empty"), (primary_host, "host of the primary"),
     (primary_port, "its port"), (primary_user, "the account used on the primary"),
     (primary_server_id, "the primary's server_id; known after the first connection"),
-    (primary_uuid, "the primary's server_uuid; MySQL only"), (io, "state of the thread that fetches changes"),
-    (applier, "state of the thread that applies changes"),
-    (io_state, "the server's description of what the fetching thread does"),
-    (applier_state, "the server's description of what the applying thread does"),
+    (primary_uuid, "the primary's server_uuid; MySQL only"), (io, "state of the I/O thread, which fetches changes"),
+    (applier, "state of the applier (SQL) thread"), (io_state, "the server's description of what the I/O thread does"),
+    (applier_state, "the server's description of what the applier thread does"),
     (lag, "replication lag in seconds; nil if the server does not know it, for example while a thread is stopped"),
     (delay, "configured delay in seconds"),
     (received, "position in the primary's binary log up to which changes were fetched"),
@@ -84,7 +83,7 @@ OPSHOST_RECORD(
     (relay_log, "position in the relay log"), (uses_gtid, "true: replication uses GTIDs to find its position"),
     (received_gtid, "GTIDs fetched, in the server's format"),
     (applied_gtid, "GTIDs applied; for MariaDB the position from which it would continue"),
-    (io_error, "the last error of the fetching thread"), (applier_error, "the last error of the applying thread"),
+    (io_error, "the last error of the I/O thread"), (applier_error, "the last error of the applier thread"),
     (skip_counter, "number of events still to skip"), (filters, "replication filters: \"Replicate_Do_DB = app\""),
     (encrypted, "true: replication is configured to use TLS"))
 

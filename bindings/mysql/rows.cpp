@@ -149,7 +149,7 @@ std::vector<Column> read_columns(st_mysql_res& result) {
                   .form = form_of(field)};
     if (!names.insert(column.name).second) {
       throw Error("mysql.duplicate_column", "two columns of the result are called " + describe(Value(column.name)) +
-                                                ", and a row has one value a name; give them names with AS");
+                                                ", but names in a row must be unique; rename them with AS");
     }
     columns.push_back(std::move(column));
   }

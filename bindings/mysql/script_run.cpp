@@ -236,9 +236,10 @@ class Runner {
     if (!open_since_ || !open_changes_) return;
     const auto stay = applied_if_rolled_back();
     const Error cause("mysql.script", "the script ends with a transaction open");
-    throw Error("mysql.script", name_of(*open_since_) +
-                                    " begins a transaction that nothing commits; it and all after it were rolled back" +
-                                    (stay > 0 ? ", the " + std::to_string(stay) + " before it stay" : ""))
+    throw Error("mysql.script",
+                name_of(*open_since_) +
+                    " begins a transaction that is never committed; it and all after it were rolled back" +
+                    (stay > 0 ? ", the " + std::to_string(stay) + " before it stay" : ""))
         .on(lease_->settings().target())
         .with(value_of(described(script_, *open_since_, cause, stay)))
         .maybe_applied(stay > 0);

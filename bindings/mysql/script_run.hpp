@@ -24,7 +24,7 @@ struct ScriptOptions {
   Callback<std::int64_t, std::int64_t, std::int64_t> on_statement{};
 };
 OPSHOST_RECORD(ScriptOptions, "Options of a script", (timeout, "timeout for the whole script"),
-               (repeatable, "true: running it again leads to the same state"),
+               (repeatable, "true: the script is idempotent"),
                (on_statement, "called before each statement with its number, the number of statements, and its line"))
 
 struct ScriptResult {
@@ -55,7 +55,7 @@ OPSHOST_RECORD(ScriptFailure, "The statement at which a script stopped",
                (applied,
                 "number of statements before it that stay applied; 0 if everything was rolled back. If maybe_applied "
                 "is true and the connection was lost, tables without transactions may keep more"),
-               (statement, "its beginning"), (errno_value, "the server's error number", named("errno")),
+               (statement, "the start of the statement"), (errno_value, "the server's error number", named("errno")),
                (sqlstate, "the server's SQLSTATE"), (message, "the server's message"))
 
 struct ParsedStatement {

@@ -81,8 +81,8 @@ void require_query(const std::string& statement, syntax::Backslash backslash) {
   check_statement(statement);
   const auto about = syntax::classify(statement, backslash);
   if (about.only_reads) return known.add(statement);
-  throw Error("mysql.not_a_query", "this is not one statement that only reads: " + about.why +
-                                       "; use execute() for what changes something. Statement: " + shorten(statement));
+  throw Error("mysql.not_a_query", "this is not a single read-only statement: " + about.why +
+                                       "; use execute() for changes. Statement: " + shorten(statement));
 }
 
 Awaitable<Fetched> open_query(Call& call, Lease lease, std::string statement, ValueList values) {

@@ -22,8 +22,8 @@ struct ExecuteOptions {
   Size max_result = 64_MiB;
 };
 OPSHOST_RECORD(ExecuteOptions, "Options of a statement",
-               (timeout, "timeout; the server is then told to end the statement. Default is the connection's, or 60s"),
-               (repeatable, "true: sending it again leads to the same state, so a resume may do that"),
+               (timeout, "timeout; the statement is then killed on the server. Default is the connection's, or 60s"),
+               (repeatable, "true: the statement is idempotent, so a resume may send it again"),
                (max_result, "limit for the rows it returns, in bytes; more is an error"))
 
 /// A query with unread rows. Holds its connection until the last row was read.

@@ -62,7 +62,7 @@ class Reader {
 };
 
 [[noreturn]] void refuse(const std::string& text, const char* what) {
-  throw Error("usage.argument", describe(Value(text)) + " is no " + what);
+  throw Error("usage.argument", describe(Value(text)) + " is not a valid " + what);
 }
 
 Microseconds offset_from(const std::string& text) {
@@ -72,7 +72,7 @@ Microseconds offset_from(const std::string& text) {
   Microseconds offset = std::chrono::hours(reader.number(2, 2, 14));
   reader.expect(':');
   offset += std::chrono::minutes(reader.number(2, 2, 59));
-  if (!reader.ended()) refuse(text, "offset of a time zone as the server writes one: \"+08:00\"");
+  if (!reader.ended()) refuse(text, "time zone offset in the server's format: \"+08:00\"");
   return west ? -offset : offset;
 }
 
@@ -81,7 +81,7 @@ double seconds_of(Microseconds time) { return static_cast<double>(time.count()) 
 }  // namespace
 
 std::optional<double> to_epoch(const std::string& text, const EpochOptions& options) {
-  constexpr const char* kWhat = "DATE, DATETIME or TIMESTAMP as the server writes one";
+  constexpr const char* kWhat = "DATE, DATETIME or TIMESTAMP in the server's format";
   const Microseconds offset = offset_from(options.utc_offset);
   Reader reader(text);
   const int year = reader.number(4, 4, 9999);
@@ -107,7 +107,7 @@ std::string from_epoch(double seconds, const EpochOptions& options) {
   // Negated so that NaN fails too.
   if (!(shown >= kFirst && shown < kEnd)) {
     throw Error("usage.argument",
-                "no DATETIME holds the moment " + describe(Value(seconds)) + ": its years are 1000 to 9999");
+                "DATETIME cannot represent the time " + describe(Value(seconds)) + ": its years are 1000 to 9999");
   }
   const std::chrono::sys_time<Microseconds> moment(Microseconds(std::llround(seconds * 1e6)) + offset);
   const auto day = std::chrono::floor<std::chrono::days>(moment);
@@ -131,7 +131,7 @@ double to_seconds(const std::string& text) {
   Reader reader(text);
   const bool negative = reader.take('-');
   const Microseconds time = reader.time_of_day(3, kMostHours);
-  if (!reader.ended()) refuse(text, "TIME as the server writes one");
+  if (!reader.ended()) refuse(text, "TIME in the server's format");
   return seconds_of(negative ? -time : time);
 }
 

@@ -24,7 +24,7 @@ struct Forward::State : std::enable_shared_from_this<State> {
     const auto address = asio::ip::make_address(wanted.local_host, error);
     if (error) {
       throw Error("usage.argument", "local_host is " + describe(Value(wanted.local_host)) +
-                                        ", which is no address of this machine: give 127.0.0.1 or ::1");
+                                        ", which is not an address of this machine: give 127.0.0.1 or ::1");
     }
     const asio::ip::tcp::endpoint endpoint(address, wanted.local_port);
     acceptor.open(endpoint.protocol(), error);

@@ -34,7 +34,7 @@ class PrivateFolder {
   PrivateFolder() {
     const char* parent = std::getenv("TMPDIR");
     path_ = std::string(parent == nullptr || *parent == '\0' ? "/tmp" : parent) + "/opshost-XXXXXX";
-    if (mkdtemp(path_.data()) == nullptr) throw system_error("no private folder can be made", errno);
+    if (mkdtemp(path_.data()) == nullptr) throw system_error("cannot create a private folder", errno);
   }
   ~PrivateFolder() {
     std::error_code ignored;
@@ -116,7 +116,7 @@ struct PrivateEndpoint::State : std::enable_shared_from_this<State> {
       accept(*tcp_acceptor);
     }
   } catch (const boost::system::system_error& error) {
-    throw system_error("no private socket can be opened", error.code().value());
+    throw system_error("cannot open a private socket", error.code().value());
   }
 
   template <class Acceptor>

@@ -186,9 +186,9 @@ std::vector<TcpEndpoint> endpoints_of(const ares_addrinfo& found, std::uint16_t 
                   "the name " + name + " has no address: neither /etc/hosts nor the name servers know it");
   }
   if (status == ARES_ETIMEOUT || status == ARES_ECONNREFUSED) {
-    throw Failure(Obstacle::name_server_failed, "no name server answered the question for " + name + " (" +
+    throw Failure(Obstacle::name_server_failed, "no name server answered the query for " + name + " (" +
                                                     ares_strerror(status) +
-                                                    "); look at /etc/resolv.conf, or give an address");
+                                                    "); check /etc/resolv.conf, or give an address");
   }
   throw Failure(Obstacle::name_server_failed, "the name " + name + " could not be looked up: " + ares_strerror(status));
 }

@@ -114,7 +114,8 @@ Awaitable<void> open_socks_tunnel(ByteStream& stream, const Proxy& proxy, std::s
   if (method[1] == kWithPassword && !proxy.login.empty()) {
     co_await log_in(stream, proxy, wanted);
   } else if (method[1] != kNoLogin) {
-    refuse(proxy, wanted, proxy.login.empty() ? "it wants a login" : "it knows no login with a password");
+    refuse(proxy, wanted,
+           proxy.login.empty() ? "it requires authentication" : "it does not support password authentication");
   }
   const std::string request = std::string{kVersion, 1, 0} + socks_address(host, port);
   co_await write_all(stream, asio::buffer(request));

@@ -66,7 +66,7 @@ Awaitable<bool> is_alive(Call& call, std::shared_ptr<Connection> connection) {
     if (error.code() != "ssh.unreachable") throw;
     // A silent jump host says nothing about this host. Log it only once, because the check is repeated.
     if (error.target() != connection->name() && !std::exchange(connection->told_of_way, true)) {
-      log(Level::warn, connection->name() + " was not probed, because the route to it is cut: " + error.message());
+      log(Level::warn, connection->name() + " was not probed, because the route to it is down: " + error.message());
     }
     co_return false;
   }

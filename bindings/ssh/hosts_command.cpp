@@ -65,7 +65,7 @@ struct ScanOptions {
 
 /// Splits "user@db1:2222" into the three lines that the script expects.
 void add_target(const std::string& text, std::string& lines) {
-  const Error no_host("usage.argument", describe(Value(text)) + " is no host: give NAME or NAME:PORT");
+  const Error no_host("usage.argument", describe(Value(text)) + " is not a valid host: give NAME or NAME:PORT");
   std::vector<JumpHop> hops;
   try {
     hops = jump_hops(text);
@@ -145,10 +145,10 @@ void tell_unchecked(const Value& scan) {
   }
   if (types.empty()) return;
   std::string why = " cannot check";
-  if (types == "ssh-rsa" && !has_rsa_sha2()) why += " (RSA keys only in the old way, SHA-1)";
+  if (types == "ssh-rsa" && !has_rsa_sha2()) why += " (RSA keys only with SHA-1)";
   (void)std::fprintf(stderr,
-                     "%s: known_hosts has its key of type %s only, which %s%s: the keys above were compared with "
-                     "nothing\n",
+                     "%s: known_hosts has its key of type %s only, which %s%s: the keys above were not verified"
+                     "\n",
                      text_field(scan, "known_as").c_str(), types.c_str(), library_name().c_str(), why.c_str());
 }
 
@@ -199,8 +199,8 @@ int report(const ValueList& scans, bool store) {
   if (totals.fresh > 0 && store) (void)std::fprintf(stderr, "Stored: %zu new.\n", totals.fresh);
   if (totals.changed) {
     (void)std::fprintf(stderr,
-                       "CHANGED: known_hosts has other keys of that host. None of these is stored: ask who runs it, "
-                       "and delete its old lines yourself if it was reinstalled.\n");
+                       "CHANGED: known_hosts has other keys of that host. None of these is stored: ask its "
+                       "administrator, and delete its old lines yourself if it was reinstalled.\n");
     return static_cast<int>(ExitCode::refused);
   }
   return totals.failed ? static_cast<int>(ExitCode::unreachable) : 0;
@@ -251,15 +251,15 @@ cli::Command hosts_command(const cli::Modules& modules) {
   command.options = {
       {"--store", "", "add new keys to known_hosts; a changed one is never stored",
        [options](const std::string&) { options->store = true; }},
-      {"--known-hosts", "FILE", "instead of ~/.ssh/known_hosts, also for the hosts on the way",
+      {"--known-hosts", "FILE", "instead of ~/.ssh/known_hosts, also for jump hosts",
        [options](const std::string& file) { options->known_hosts = file; }},
       {"--inventory", "FILE", "the hosts of an inventory",
        [options](const std::string& file) {
          options->inventory = options->inventory ? *options->inventory + "," + file : file;
        }},
-      {"--limit", "HOSTS", "which of the inventory: 'db*,!db3,@group'",
+      {"--limit", "HOSTS", "select hosts from the inventory: 'db*,!db3,@group'",
        [options](const std::string& limit) { options->limit = limit; }},
-      {"--file", "FILE", "more hosts, one a line; # begins a comment",
+      {"--file", "FILE", "more hosts, one per line; # begins a comment",
        [options](const std::string& file) { options->file = file; }},
       {"--vault-password-file", "FILE", "password of ansible-vault, or a script for it",
        [modules](const std::string& file) { set_option(cli::run_command(modules), "--vault-password-file", file); }},

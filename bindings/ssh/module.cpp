@@ -134,19 +134,21 @@ void declare_jobs(Module& module, HandleBuilder<Host>& host) {
                "Get a job of this host by its name; nothing is sent yet");
   module.type<Job>("Job", "A command whose pid, output and exit code are stored on the host", &Job::subject)
       .observe("status", &Job::status, {}, "Read its state", kConnecting, Raises{"ssh.job_unknown"})
-      .observe("wait_exited", &Job::wait_exited, {{"options", "how long"}}, "Wait until it has ended", kConnecting,
-               Raises{"ssh.exit", "ssh.job_unknown", "ssh.no_space", "wait.timeout"}, Returns{"its result"})
-      .observe("follow", &Job::follow, {{"options", "how long"}}, "Iterate over its output, from its start to its end",
-               kConnecting, Raises{"ssh.job_unknown", "ssh.no_space"}, Timeout{kFollowTimeout},
+      .observe("wait_exited", &Job::wait_exited, {{"options", "timeout and interval"}}, "Wait until it has ended",
+               kConnecting, Raises{"ssh.exit", "ssh.job_unknown", "ssh.no_space", "wait.timeout"},
+               Returns{"its result"})
+      .observe("follow", &Job::follow, {{"options", "timeout and interval"}},
+               "Iterate over its output, from its start to its end", kConnecting,
+               Raises{"ssh.job_unknown", "ssh.no_space"}, Timeout{kFollowTimeout},
                Returns{"its lines of stdout and stderr"})
-      .change("stop", &Job::stop, {{"options", "grace"}}, "End it with everything it started",
+      .change("stop", &Job::stop, {{"options", "grace"}}, "Kill the job with all its child processes",
               Says{"stop the job {self}[ ({grace} to exit)]"}, Repeatable{}, kConnecting, Raises{"ssh.job_unknown"},
               Returns{"its state after that"}, Reach::anything)
       .destroy("delete", &Job::forget, {}, "Delete its output and state on the host",
                Says{"delete the output of the job {self}"}, Repeatable{}, kConnecting,
                Raises{"ssh.job_running", "ssh.job_unknown"});
   module.error("ssh.job_unknown", "the state of the job is unknown",
-               "correct the name if no such job exists; otherwise check on the host what the command has done");
+               "check the name if no such job exists; otherwise check on the host what the command has done");
   module.error("ssh.job_running", "the job still runs", "stop it first");
 }
 
@@ -180,14 +182,15 @@ void declare_host(Module& module) {
 }
 
 void declare_file_errors(Module& module) {
-  module.error<FileFailure>("ssh.not_found", "the file or directory does not exist on the host", "correct the path");
+  module.error<FileFailure>("ssh.not_found", "the file or directory does not exist on the host",
+                            "check the path for typos, and the type of file at it");
   module.error<FileFailure>(
       "ssh.permission", "the user has no permission for this",
       "use as_user = \"root\" where the function takes it and sudo allows it, log in as another user, or change the "
       "permissions");
   module.error("ssh.wrong_type",
                "the path is a directory where a file is needed, or a file where a directory is needed",
-               "correct the path");
+               "check the path for typos, and the type of file at it");
   module.error<FileFailure>("ssh.no_space", "the file system on the host is full",
                             "free some space on the host, then run it again");
   module.error("ssh.attributes",
@@ -198,9 +201,10 @@ void declare_file_errors(Module& module) {
   module.error("ssh.not_empty", "the directory is not empty", "use recursive = true to delete its content too");
   module.error<FileFailure>("ssh.file", "the SFTP server refused for another reason",
                             "check the path, its file system and its permissions on the host");
-  module.error("ssh.user_unknown", "the host has no such user or group", "correct the name, or give its number");
+  module.error("ssh.user_unknown", "the host has no such user or group",
+               "check the spelling of the name, or give the numeric id");
   module.error("ssh.local_file", "a local file cannot be read or written",
-               "correct the path or its permissions; the message has the reason");
+               "check the path and its permissions; the message has the reason");
   module.error("ssh.checksum", "source and copy differ, or the host cannot compute a checksum",
                "copy the file again if they differ; if sha256sum is missing, install coreutils on the host or use "
                "checksum = false");
@@ -210,8 +214,8 @@ void declare_connection_errors(Module& module) {
   module.error<ConnectionFailure>("ssh.unreachable", "no connection to the host",
                                   "check host and port in the message, the network, and that sshd runs");
   module.error<ConnectionFailure>(
-      "ssh.protocol", "the port does not speak SSH, or has no algorithm in common with us",
-      "correct host and port if another service answered; otherwise enable one of the algorithms in the message");
+      "ssh.protocol", "the port does not speak SSH, or has no algorithm in common with opshost",
+      "check host and port if another service answered; otherwise enable one of the algorithms in the message");
   module.error<ConnectionFailure>("ssh.host_key_unknown", "the host key is unknown",
                                   "compare the fingerprint in the message, then store the key: opshost hosts scan");
   module.error<ConnectionFailure>("ssh.host_key_changed", "the host has another key than the one in known_hosts",
@@ -220,12 +224,13 @@ void declare_connection_errors(Module& module) {
       "ssh.auth", "the server refused the login",
       "use a key, password or user that the server accepts; the message lists what was tried");
   module.error("ssh.key", "a private key cannot be used",
-               "correct what the message names: the key's file, mode, passphrase or type");
+               "fix what the message names: the key's file, mode, passphrase or type");
   module.error("ssh.agent", "the SSH agent cannot be reached, or cannot sign",
                "check SSH_AUTH_SOCK, and list the agent's keys with ssh-add -l");
-  module.error("ssh.config", "ssh_config has an invalid value", "correct the line that the message names");
+  module.error("ssh.config", "ssh_config has an invalid value",
+               "edit the line in the message; `man ssh_config` lists the valid values");
   module.error("ssh.known_hosts", "a known_hosts file cannot be read or written",
-               "correct the owner and mode of the file");
+               "check the owner and mode of the file");
   module.error("ssh.channel", "the server refused to open a channel",
                "check MaxSessions and AllowTcpForwarding in its sshd_config");
   module.error("ssh.shell", "the login did not start the command",
@@ -239,12 +244,12 @@ void declare_connection_errors(Module& module) {
 void declare_command_errors(Module& module) {
   module.error<CommandResult>("ssh.exit", "the command ended with an exit code that `accept` does not list",
                               "read the command's stderr in the message; add the code to `accept` if it is expected");
-  module.error<CommandResult>(
-      "ssh.signal", "the command was ended by a signal that opshost did not send",
-      "find out who sent it: the kernel when memory ran out (dmesg), an administrator, or a crash");
-  module.error<StoppedCommand>("ssh.timeout", "no answer within `timeout`; the command was ended",
+  module.error<CommandResult>("ssh.signal", "the command was ended by a signal that opshost did not send",
+                              "find out what sent it: the OOM killer (dmesg), an administrator, or a crash");
+  module.error<StoppedCommand>("ssh.timeout", "no answer within `timeout`; the command was killed",
                                "use a longer `timeout`, or find out what the command waits for");
-  module.error<CommandResult>("ssh.cwd", "the working directory in `cwd` cannot be entered", "correct `cwd`");
+  module.error<CommandResult>("ssh.cwd", "the working directory in `cwd` cannot be entered",
+                              "create the directory, or check its permissions");
   module.error("ssh.as_user", "sudo does not allow this login to run the command as that user",
                "check the sudoers file on the host, and as_user_password");
 }
@@ -252,7 +257,7 @@ void declare_command_errors(Module& module) {
 void declare(Module& module) {
   module.doc(
       "Runs commands, copies files and forwards ports on other machines. Host keys are verified; a changed key is "
-      "always an error. Commands are lists of words, which /bin/sh of the host starts; the login shell may be a POSIX "
+      "always an error. Commands are argument lists, which /bin/sh of the host starts; the login shell may be a POSIX "
       "shell, csh or fish. Errors name login, host and the stage reached (config, connect, key exchange, host key, "
       "auth, channel, command). Errors about a command's result or a file have no stage.\n\n"
       "Logins use ed25519, ecdsa and RSA keys and their certificates. Hosts are verified by known_hosts, also by its "
@@ -260,7 +265,7 @@ void declare(Module& module) {
       "unchanged.\n\n"
       "Differences from ssh and from `local`:\n\n"
       "- FIDO keys do not work. With libssh2 1.10 (`opshost version --libs`) a host needs a key other than RSA.\n"
-      "- A host's certificate takes a second connection, and has to name the host.\n"
+      "- A host's certificate needs a second connection, and has to name the host.\n"
       "- What a login (.bashrc) or sudo prints before the command starts is not part of the output.\n"
       "- A login that does not start the command (nologin, ForceCommand) raises ssh.shell.\n"
       "- A tracked command that SIGINT or SIGPIPE ends has the exit code 128 + the signal's number. With requiretty in "
@@ -274,14 +279,14 @@ void declare(Module& module) {
       "print(host)");
   module.observe("connect", connect, {{"options", "the host, and how to connect"}},
                  "Create a handle for a host; it connects on first use", Raises{"usage.argument"}, Returns{"the host"});
-  module.observe("host_keys", host_keys, {{"options", "whose"}},
+  module.observe("host_keys", host_keys, {{"options", "the host to scan"}},
                  "Read the host keys of a machine, and compare them with known_hosts", kConnecting,
                  Raises{"usage.argument"}, Timeout{kScanTimeout}, Returns{"its keys; nothing is stored"});
   declare_host(module);
   module.observe("look_up", look_up, {{"options", "which host"}}, "Resolve a host's address", Hidden{});
   module.observe("setting_files", setting_files, {{"hosts", "which hosts"}}, "List ssh_config and known_hosts",
                  Hidden{});
-  module.observe("ask_tracked", ask_tracked, {{"note", "the journal's"}, {"options", "how long"}},
+  module.observe("ask_tracked", ask_tracked, {{"note", "the journal's"}, {"options", "timeout and interval"}},
                  "Read the result of a command whose end was missed", Hidden{});
   module.observe("forget_tracked", forget_tracked, {{"note", "the journal's"}}, "Delete a command's state on the host",
                  Hidden{});

@@ -42,17 +42,17 @@ void check_settings(const ConnectOptions& options) {
     return std::any_of(text.begin(), text.end(), [](unsigned char letter) { return letter <= ' ' || letter == 0x7f; });
   };
   if (options.host.empty() || has_odd_byte(options.host)) {
-    refuse("host is " + describe(Value(options.host)) + ", which is no name or address of a host");
+    refuse("host is " + describe(Value(options.host)) + ", which is not a valid host name or address");
   }
   if (options.user && (options.user->empty() || has_odd_byte(*options.user))) {
     refuse("user is " + describe(Value(*options.user)) + ", which is not a valid user name");
   }
-  if (options.port == std::uint16_t{0}) refuse("port is 0, which is no port");
+  if (options.port == std::uint16_t{0}) refuse("port is 0, which is not a valid port");
   for (const std::string& option : options.options) check_config_option(option);
   const std::string rule = options.host_key.value_or(kStrict);
   if (rule != kStrict && rule != kAcceptNew && !rule.starts_with("SHA256:")) {
     refuse("host_key is " + describe(Value(rule)) +
-           "; it may be \"strict\", \"accept-new\", or the fingerprint that has to be there: \"SHA256:...\"");
+           "; it may be \"strict\", \"accept-new\", or the expected fingerprint: \"SHA256:...\"");
   }
 }
 

@@ -43,7 +43,7 @@ OPSHOST_RECORD(
     (host, "name, address, or a name from ssh_config", required),
     (name, "name to show beside `host` in plans and journals; default is the port, unless it is 22"),
     (port, "default is that of ssh_config, or 22"),
-    (user, "user name for the login; default is that of ssh_config, or our own"),
+    (user, "user name for the login; default is that of ssh_config, or the local user"),
     (key,
      "file of the private key, or of a public key whose private key is in the agent; default is ssh_config's "
      "IdentityFile, or ~/.ssh/id_*"),

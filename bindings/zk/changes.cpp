@@ -36,7 +36,8 @@ Awaitable<int> Follower::await_event(Call& call) {
   co_await Watch::wait(call, watch);
   if (call.stop().stopped()) {
     const auto shown = describe(Value(path_), 200);
-    call.saw(session_->usable() ? "no change of " + shown : "no server to tell of " + shown + ": " + session_->seen());
+    call.saw(session_->usable() ? "no change of " + shown
+                                : "no server was available to watch " + shown + ": " + session_->seen());
     throw Error("cancelled", "stopped while it waited for a change of " + path_).on(session_->target());
   }
   if (watch->orphaned()) {

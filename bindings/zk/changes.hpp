@@ -11,7 +11,7 @@
 namespace opshost::zk {
 
 enum class ChangeType : std::uint8_t { initial, created, changed, deleted, children };
-OPSHOST_ENUM(ChangeType, "What happened", (initial, "initial"), (created, "created"), (changed, "changed"),
+OPSHOST_ENUM(ChangeType, "The type of a change", (initial, "initial"), (created, "created"), (changed, "changed"),
              (deleted, "deleted"), (children, "children"))
 
 struct Change {

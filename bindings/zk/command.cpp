@@ -29,7 +29,7 @@ cli::Command ensemble_command(const cli::Modules& modules) {
                        .options = cli::session_options(options)};
   command.options.push_back({.name = "--via",
                              .value_name = "HOST",
-                             .doc = "go through an ssh connection to HOST, as ssh_config knows it",
+                             .doc = "tunnel through an ssh connection to HOST, using ssh_config",
                              .set = [via](const std::string& host) { *via = {host}; }});
   command.run = [options, via, modules](const std::vector<std::string>& arguments) {
     const auto runtime = cli::open_session(*options, modules);

@@ -33,12 +33,12 @@ Error answer_error(int code, const Asked& asked) {
     case ZNOTEMPTY:
       return {"zk.not_empty", path + " has children; use recursive = true to delete its content too"};
     case ZBADVERSION:
-      return {"zk.bad_version", path + " was changed by somebody else: its version is no longer the given one"};
+      return {"zk.bad_version", path + " was changed by another client: its version is no longer the given one"};
     case ZNOAUTH:
       return {"zk.no_auth", "the access list of " + path + " does not let us " + asked.verb};
     case ZNOCHILDRENFOREPHEMERALS:
       return {"zk.ephemeral_parent",
-              path + " cannot be created: the node above it is ephemeral, and an ephemeral node cannot have children"};
+              path + " cannot be created: its parent is ephemeral, and an ephemeral node cannot have children"};
     case ZINVALIDACL:
       return {
           "zk.invalid_acl",

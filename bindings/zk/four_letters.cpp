@@ -16,8 +16,7 @@ constexpr std::size_t kMostBytes = 64UL << 20U;
 void check_word(const std::string& word) {
   const bool is_word = word.size() == 4 && std::all_of(word.begin(), word.end(),
                                                        [](char letter) { return letter >= 'a' && letter <= 'z'; });
-  if (!is_word)
-    throw Error("usage.argument", describe(Value(word)) + " is not a command of four letters, like \"mntr\"");
+  if (!is_word) throw Error("usage.argument", describe(Value(word)) + " is not a four-letter command, like \"mntr\"");
 }
 
 HostPort only_server(const std::string& text) {

@@ -12,7 +12,7 @@ struct WordOptions {
   Duration connect_timeout = 5s;
   Duration timeout = 10s;
 };
-OPSHOST_RECORD(WordOptions, "How to reach a server", (via, "an SSH connection to go through, or a pod"),
+OPSHOST_RECORD(WordOptions, "How to reach a server", (via, "an SSH connection or a pod to tunnel through"),
                (connect_timeout, "timeout for the connection"), (timeout, "timeout for the answer"))
 
 /// Returns the server's answer. Throws Error with

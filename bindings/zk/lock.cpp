@@ -157,7 +157,7 @@ Awaitable<void> LockPlace::wait_for(Call& call, std::string node) {
     throw error;
   }
   const auto age = seconds_since_1970() - static_cast<double>(found.first->stat.ctime) * 1e-3;
-  const auto seen = describe(Value(found.first->text), 200) + " is before us, for " +
+  const auto seen = describe(Value(found.first->text), 200) + " is ahead in the queue, for " +
                     humanize_duration(seconds_to_duration(std::max(age, 0.0)).value_or(Duration{}));
   call.saw(seen);
   co_await Watch::wait(call, found.second);
@@ -193,7 +193,7 @@ Awaitable<LockNews> LockPlace::wait_news(Call& call, LockState known) {
       if (Clock::now() >= until) {
         co_return LockNews{LockState::lost, "no server has answered for the " +
                                                 humanize_duration(connection_->session_timeout()) +
-                                                " after which they give it to the next"};
+                                                " after which they pass it to the next client"};
       }
       if (known != LockState::suspended) co_return LockNews{LockState::suspended, "the connection is lost"};
       co_await session_->wait_for_change(call, until);
@@ -202,17 +202,17 @@ Awaitable<LockNews> LockPlace::wait_news(Call& call, LockState known) {
     // Our node changed, or this process stood still: the lock counts as suspended until the node was read again.
     const bool doubted = std::exchange(doubted_, false);
     if (known == LockState::held && (own_->fired() || doubted)) {
-      co_return LockNews{LockState::suspended, doubted ? "this process stood still" : "its node was changed"};
+      co_return LockNews{LockState::suspended, doubted ? "this process was suspended" : "its node was changed"};
     }
     if (known == LockState::suspended) {
       const auto found = co_await watch_own(call);
-      if (found == Own::gone) co_return LockNews{LockState::lost, "somebody deleted its node " + node_};
+      if (found == Own::gone) co_return LockNews{LockState::lost, "another client deleted its node " + node_};
       if (found == Own::there) co_return LockNews{LockState::held, "a server answers"};
       continue;
     }
     co_await session_->until_news(call, own_);
   }
-  throw Error("cancelled", "stopped while it looked after the lock " + lock_).on(session_->target());
+  throw Error("cancelled", "stopped while it monitored the lock " + lock_).on(session_->target());
 }
 
 Awaitable<void> LockPlace::leave(Call& call) {
@@ -228,7 +228,7 @@ Awaitable<void> LockPlace::leave(Call& call) {
     }
     if (call.stop().stopped() || failed->code() != "zk.connection_lost") {
       if (session_ended()) throw lost_error("the servers ended our session");
-      throw Error("zk.lock_left", "the lock " + describe(Value(lock_), 200) + " could not be given back: its node " +
+      throw Error("zk.lock_left", "the lock " + describe(Value(lock_), 200) + " could not be released: its node " +
                                       describe(Value(node_), 200) +
                                       " may still be there, and keeps it until our session " + "ends (" +
                                       humanize_duration(connection_->session_timeout()) +

@@ -20,7 +20,7 @@ struct Contender {
 };
 OPSHOST_RECORD(Contender, "A client that holds a lock or waits for it", (node, "its node"),
                (owner, "the name that it gave: \"root@jump1 pid 71\""),
-               (session, "its session; the place ends with it"),
+               (session, "its session; its queue entry expires with the session"),
                (since, "when it queued, in seconds since 1970, by the leader's clock"),
                (age, "how long ago that was, by the clock of this machine"), (holds, "true: it holds the lock"))
 

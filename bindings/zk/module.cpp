@@ -55,15 +55,16 @@ void declare_reading(HandleBuilder<Session>& client) {
                kAnyRaises, Returns{"its versions and times; nil if it does not exist"}, TouchesPath{1})
       .observe("children", get_children, {{"path", "the node"}}, "List the names of a node's children, sorted", kReads,
                kAnyRaises, TouchesPath{1})
-      .observe("acl", get_acl, {{"path", "the node"}}, "Read a node's access list", kReads, kAnyRaises, TouchesPath{1})
+      .observe("acl", get_acl, {{"path", "the node"}}, "Read a node's access list (ACL)", kReads, kAnyRaises,
+               TouchesPath{1})
       .observe("watch", watch_node, {{"path", "the node"}, {"options", "watch the node or its children"}},
                "Watch a node or its children: the current state first, then each change, also after a reconnect",
                kReads, kAnyRaises, TouchesPath{1})
       .observe("contenders", contenders_of, {{"path", "the lock's node"}},
                "List who holds a lock and who waits for it, in order", Raises{"zk.no_auth"}, kAnyRaises, TouchesPath{1})
       .observe("sync", sync_path, {{"path", "a node; default \"/\""}},
-               "Make our server catch up with the leader: later reads are at least as new as this call", kAnyRaises,
-               Reach::nothing);
+               "Make the connected server catch up with the leader: later reads are at least as new as this call",
+               kAnyRaises, Reach::nothing);
 }
 
 void declare_writing(HandleBuilder<Session>& client) {
@@ -73,7 +74,7 @@ void declare_writing(HandleBuilder<Session>& client) {
               Raises{"zk.bad_version", "zk.too_large"}, kAnyRaises, TouchesPath{1}, kChecksPath)
       .change("set_acl", set_acl,
               {{"path", "the node"}, {"acl", "the new access list"}, {"options", "a version to require"}},
-              "Set a node's access list", Says{"set the access list of the node {path}"}, Repeatable{}, kWrites,
+              "Set a node's access list (ACL)", Says{"set the access list of the node {path}"}, Repeatable{}, kWrites,
               Raises{"zk.bad_version", "zk.invalid_acl"}, kAnyRaises, TouchesPath{1}, Checks{&check_set_acl})
       .change("create", create,
               {{"path", "the node"}, {"data", "the data; default empty"}, {"options", "the kind of node"}},
@@ -82,7 +83,7 @@ void declare_writing(HandleBuilder<Session>& client) {
               Returns{"its path; for a sequential node with the digits that the server appended"}, TouchesPath{1},
               Checks{&check_create})
       .change("ensure_path", ensure_open_path, {{"path", "the node"}},
-              "Create a node and the missing nodes above it, all of them empty",
+              "Create a node and its missing parents, all of them empty",
               Says{"create the node {path} and those above it, if missing"}, Repeatable{}, kWrites, kAnyRaises,
               TouchesPath{1}, kChecksPath)
       .change("transaction", run_transaction, {{"steps", "the steps, in order"}, {"options", "the timeout"}},
@@ -98,25 +99,25 @@ void declare_writing(HandleBuilder<Session>& client) {
 void declare_client(Module& module) {
   auto client = module.type<Session>("Client", "A session with a ZooKeeper ensemble", &Session::subject);
   client
-      .observe("alive", &Session::alive, {}, "Connect, and report whether a server accepted us",
-               Raises{"zk.auth_failed"}, Returns{"false: no server accepted us within connect_timeout"})
-      .observe("session", &Session::info, {}, "Show the state of our session, without asking a server");
+      .observe("alive", &Session::alive, {}, "Connect, and report whether a server accepted the session",
+               Raises{"zk.auth_failed"}, Returns{"false: no server accepted the session within connect_timeout"})
+      .observe("session", &Session::info, {}, "Show the state of the session, without contacting a server");
   declare_reading(client);
   declare_writing(client);
   client.closes();
 }
 
 void declare_errors(Module& module) {
-  module.error("zk.not_found", "the node or a node above it does not exist",
-               "correct the path; the message shows the nearest existing node");
+  module.error("zk.not_found", "the node or one of its parents does not exist",
+               "check the path; the message shows the nearest existing node");
   module.error("zk.exists", "the node already exists", "use `set` to change it, or `ensure_path` if it may exist");
   module.error("zk.not_empty", "the node has children", "use recursive = true to delete the children too");
   module.error("zk.bad_version", "the node was changed by someone else since it was read",
                "read the node again, then repeat the change if it still applies");
   module.error("zk.no_auth", "the node's access list does not allow this",
                "use `auth` to log in as a user that the access list allows");
-  module.error("zk.auth_failed", "the servers refused our login", "correct `auth`");
-  module.error("zk.invalid_acl", "the server does not take the access list",
+  module.error("zk.auth_failed", "the servers refused our login", "check the user and password in `auth`");
+  module.error("zk.invalid_acl", "the server rejects the access list",
                "set `auth` if the list uses \"creator\"; valid schemes are world, auth, digest, ip");
   module.error("zk.ephemeral_parent", "an ephemeral node cannot have children",
                "create it below a node that is not ephemeral");
@@ -124,11 +125,11 @@ void declare_errors(Module& module) {
                "store large data elsewhere, and its location in the node");
   module.error("zk.read_only", "the server has no quorum and accepts no changes",
                "wait for the quorum, or start the missing servers");
-  module.error("zk.unreachable", "no server accepted us within connect_timeout",
+  module.error("zk.unreachable", "no server accepted the session within connect_timeout",
                "check the servers named in the message; zk.ensemble(hosts) shows the state of each");
   module.error("zk.connection_lost", "the connection was lost before a change was answered: it may have been applied",
                "read the node to see whether the change was applied; repeat the change if not");
-  module.error("zk.session_expired", "the servers ended our session; its ephemeral nodes and locks are gone",
+  module.error("zk.session_expired", "the session has expired; its ephemeral nodes and locks are gone",
                "create the ephemeral nodes and take the locks again; the next call opens a new session");
   module.error<FailedStep>(
       "zk.transaction", "a step of a transaction failed: nothing was changed",

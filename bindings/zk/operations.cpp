@@ -59,7 +59,7 @@ Awaitable<std::string> absent_text(Call& call, SessionPtr session, std::string p
     co_return shown + co_await nearest_sibling(call, session, path);
   }
   co_return shown + ", as the chroot " + describe(Value(session->chroot()), 200) +
-      " does not: create that, or correct `chroot`";
+      " does not: create that, or change `chroot`";
 }
 
 void check_data(const Session& session, const Asked& asked, const std::string& data) {
@@ -107,7 +107,7 @@ Awaitable<Error> explain_create(Call& call, SessionPtr session, int code, Asked 
   const auto parent = parent_of(asked.path);
   const auto why = co_await explain(call, session, code, {asked.verb, parent});
   // makepath does not create the chroot.
-  const auto* advice = parent == "/" ? "" : "; say makepath = true to create what is missing";
+  const auto* advice = parent == "/" ? "" : "; set makepath = true to create the missing parents";
   co_return Error("zk.not_found", describe(Value(asked.path), 200) + " cannot be created: " + why.message() + advice)
       .on(session->target());
 }
@@ -122,10 +122,10 @@ std::string full_path(const Session& session, const std::string& path, bool sequ
 void check_size(const Session& session, const Asked& asked, std::size_t bytes) {
   const auto most = session.options().max_request.bytes;
   if (bytes + kRequestOverhead <= most) return;
-  throw Error("zk.too_large", text_of(asked) + ": " + std::to_string(bytes) +
-                                  " bytes are more than a request may have (" + std::to_string(most) +
-                                  "); the servers would close the connection (jute.maxbuffer). Keep less in it, or "
-                                  "raise max_request together with theirs")
+  throw Error("zk.too_large", text_of(asked) + ": " + std::to_string(bytes) + " bytes exceed the request size limit (" +
+                                  std::to_string(most) +
+                                  "); the servers would close the connection (jute.maxbuffer). Store less data, or "
+                                  "raise max_request together with that setting")
       .on(session.target());
 }
 

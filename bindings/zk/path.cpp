@@ -21,7 +21,7 @@ void check_parts(std::string_view path, bool sequential) {
     const bool is_last = end == path.size();
     if (part.empty() && !(is_last && sequential)) refuse(path, is_last ? "it ends in \"/\"" : "it has an empty part");
     if ((part == "." || part == "..") && !(is_last && sequential))
-      refuse(path, "\"" + std::string(part) + "\" is no name; give the whole path");
+      refuse(path, "\"" + std::string(part) + "\" is not a valid name; give the whole path");
     begin = end + 1;
   }
 }
@@ -38,7 +38,8 @@ void check_characters(std::string_view path) {
     const auto character = decode_utf8(rest);
     if (!character) refuse(path, "it is not UTF-8");
     if (is_refused(character->value))
-      refuse(path, "byte " + std::to_string(path.size() - rest.size() + 1) + " begins a character no server takes");
+      refuse(path, "byte " + std::to_string(path.size() - rest.size() + 1) +
+                       " begins a character that ZooKeeper does not allow");
     rest.remove_prefix(character->length);
   }
 }

@@ -19,7 +19,7 @@ int permissions_from(const std::string& letters) {
     }
     if (bit == 0) {
       throw Error("usage.argument", "acl: " + describe(Value(letters)) +
-                                        " are no permissions; they are letters of \"rwcda\": read, write, create, "
+                                        " are not valid permissions; use letters of \"rwcda\": read, write, create, "
                                         "delete, admin");
     }
     permissions |= bit;

@@ -37,13 +37,13 @@ struct ConnectOptions {
 };
 OPSHOST_RECORD(ConnectOptions, "Which ensemble to use, and how to talk to it",
                (hosts, "its servers: \"zk1:2181,zk2:2181\" or a list; the default port is 2181", required),
-               (chroot, "the node that stands for \"/\": all paths are below it"),
+               (chroot, "the root node: all paths are relative to it"),
                (session_timeout,
-                "session timeout to request: the servers end our session, with its ephemeral nodes and locks, after so "
-                "long without a sign of us"),
-               (connect_timeout, "timeout for the first connection, to whichever server"),
+                "session timeout to request: after this time without a heartbeat the session expires, with its "
+                "ephemeral nodes and locks"),
+               (connect_timeout, "timeout for the first connection, to any server"),
                (auth, "login for nodes with an access list"),
-               (via, "an SSH connection to go through, or a pod; names are resolved at its far end"),
+               (via, "an SSH connection or a pod to tunnel through; names are resolved there"),
                (read_only,
                 "accept a server without a quorum that serves only reads (readonlymode.enabled and, since ZooKeeper "
                 "3.7, localSessionsEnabled)"),
@@ -113,13 +113,13 @@ struct CreateOptions {
 };
 OPSHOST_RECORD(CreateOptions, "The kind of node to create", (ephemeral, "delete it when our session ends"),
                (sequential, "the server appends ten digits, which grow with each such child of the parent"),
-               (makepath, "create the missing nodes above it, empty and with the same access list"),
+               (makepath, "create missing parents, empty and with the same access list"),
                (tagged,
                 "start the last part of the name with a unique tag (\"_c_<32 digits>-\"). If the reply is lost, the "
                 "call finds the node by its tag instead of raising maybe_applied"),
                (acl,
-                "\"open\": everyone may do everything; \"creator\": only our login; \"read\": everyone may read, "
-                "nobody may change; or a list"),
+                "\"open\": full access for all; \"creator\": access only for this login; \"read\": read-only for all"
+                "; or a list of entries"),
                (timeout, "timeout for the answer"))
 
 struct SetOptions {

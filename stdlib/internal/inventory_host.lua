@@ -50,7 +50,8 @@ local function value_of(host, name)
   if computed ~= nil then return computed end
   if type(value) ~= "string" or not value:find("{{", 1, true) then return value end
   raw_error(native.new_error("inventory.template", name .. " of the host " .. native.describe(host.name) .. " is "
-    .. native.describe(value) .. ", a template that only Ansible fills in; write the value", { target = host.name }), 0)
+    .. native.describe(value) .. ", a template that only Ansible can render; write the value",
+    { target = host.name }), 0)
 end
 
 -- Typed answers, by their place in the inventory; nil outside of ask_once.

@@ -66,11 +66,11 @@ void ScriptReader::run() {
     }
   }
   if (is_done_) return;
-  if (part_ == Part::commands) fail(begin_ - 1, "this \"(\" is not closed; add what is missing");
+  if (part_ == Part::commands) fail(begin_ - 1, "this \"(\" is not closed; add the closing parenthesis");
   end_command(Connection::none);
   if (open_.empty()) return;
   const Compound& last = open_.back();
-  fail(last.begin, "\"" + std::string(last.word) + "\" has no \"" + std::string(last.end) + "\"; add what is missing");
+  fail(last.begin, "\"" + std::string(last.word) + "\" has no \"" + std::string(last.end) + "\"; add it");
 }
 
 void ScriptReader::count_part() {
@@ -208,7 +208,7 @@ void ScriptReader::end_command(Connection next) {
   } else if (is_in_background) {
     place = {.text = "is set in the background", .effect = Effect::never};
   } else if (connection_ == Connection::condition) {
-    place = {.text = "is set behind && or ||"};
+    place = {.text = "is set after && or ||"};
   }
   for (std::size_t i = is_in_background ? first_of_list_ : command_.first; i < script_.assignments.size(); ++i) {
     Place& known = script_.assignments[i].place;
@@ -284,7 +284,7 @@ bool ScriptReader::take_assignment() {
   if (is_element && text_from(value).find("]=") == std::string_view::npos) return false;
   if (command_.name.empty() && open_.empty()) place = place_before_semicolon();
   if (is_element || is_array) place = {.text = "is an array"};
-  if (is_added) place = {.text = "gets more text with +="};
+  if (is_added) place = {.text = "is appended to with +="};
   if (!command_.is_begun) command_.begin = begin;
   command_.is_begun = true;
   script_.assignments.push_back({.name = text_.substr(begin, length),
@@ -303,7 +303,7 @@ Place ScriptReader::place_before_semicolon() const {
   if (words_.peek() != ';' || is_quoted || text_.starts_with("#!")) return {};
   const auto word = WordScanner(source_, at() + 1, 0).peek_word();
   if (word.empty() || word == "export" || word.starts_with('#')) return {};
-  return {.text = "has a semicolon without quotes", .name = word, .is_before_words = true};
+  return {.text = "has an unquoted semicolon", .name = word, .is_before_words = true};
 }
 
 /// Assignments in front of a command are only for that command. What was noted inside of words stays. But in a file
@@ -316,7 +316,7 @@ void ScriptReader::leave_to_command(std::string_view command) {
     const bool may_be_value =
         open_.empty() && connection_ == Connection::none && (!text_.starts_with("#!") || command.starts_with('-'));
     const bool keeps_first = may_be_value && first != all.end() && is_assignment(*first);
-    if (keeps_first) first->place = {.text = "has blanks without quotes", .name = command, .is_before_words = true};
+    if (keeps_first) first->place = {.text = "has unquoted spaces", .name = command, .is_before_words = true};
     all.erase(std::remove_if(keeps_first ? first + 1 : first, all.end(), is_assignment), all.end());
     return;
   }
@@ -363,7 +363,7 @@ void ScriptReader::note_inside(std::size_t begin) {
   }
   const auto word = text_from(begin);
   const std::size_t line_end = word.find('\n');
-  if (line_end != std::string_view::npos) note_lines(begin + line_end + 1, at(), "is a line of a longer text");
+  if (line_end != std::string_view::npos) note_lines(begin + line_end + 1, at(), "is a line of a multi-line string");
 }
 
 std::size_t skip_commands(const Source& source, std::size_t at, std::size_t depth) {

@@ -40,7 +40,7 @@ void ScriptReader::open(std::string_view word, std::string_view end, std::size_t
 void ScriptReader::close(std::string_view end, std::size_t begin) {
   end_command(Connection::none);
   if (open_.empty() || open_.back().end != end) {
-    fail(begin, "\"" + std::string(end) + "\" stands here without its beginning; correct the script");
+    fail(begin, "\"" + std::string(end) + "\" has no matching opening token; add one, or delete it");
   }
   open_.pop_back();
   command_.is_begun = true;
@@ -118,7 +118,7 @@ void ScriptReader::take_case_header() {
 
 void ScriptReader::expect_pattern(std::size_t begin) {
   if (open_.empty() || open_.back().end != "esac") {
-    fail(begin, "\";;\" stands here outside of \"case\"; correct the script");
+    fail(begin, "\";;\" appears outside of \"case\"; delete it");
   }
   open_.back().expects_pattern = true;
 }
@@ -136,7 +136,7 @@ void ScriptReader::take_pattern() {
     const std::size_t word = at();
     words_.skip_word();
     if (words_.peek() == '|') words_.move_to(at() + 1);
-    if (at() == word) fail(begin, "this pattern of \"case\" has no \")\"; add what is missing");
+    if (at() == word) fail(begin, "this pattern of \"case\" has no \")\"; add it");
   }
   words_.move_to(at() + 1);
 }
@@ -148,7 +148,7 @@ void ScriptReader::take_test(std::size_t begin) {
   do {
     skip_to_word();
     const std::size_t word_begin = at();
-    if (words_.is_at_end()) fail(begin, "\"[[\" has no \"]]\"; add what is missing");
+    if (words_.is_at_end()) fail(begin, "\"[[\" has no \"]]\"; add it");
     words_.skip_word();
     if (at() == word_begin) words_.move_to(word_begin + 1);
     word = text_from(word_begin);
@@ -159,7 +159,7 @@ void ScriptReader::take_test(std::size_t begin) {
 /// "(" begins a subshell, or arithmetic: ((...)).
 void ScriptReader::take_bracket() {
   const std::size_t begin = at();
-  if (command_.is_begun) fail(begin, "\"(\" is not expected here; correct the script");
+  if (command_.is_begun) fail(begin, "\"(\" is not expected here; quote or delete it");
   if (words_.peek(1) == '(') {
     begin_command("((", begin);
     words_.skip_arithmetic();

@@ -48,7 +48,7 @@ void check_expression(const std::string& expression) {
   }
   if (is_word) return;
   throw Error("data.unwritable", "the expression " + describe(Value(expression), 40) +
-                                     " is not one word of the shell; put it in double quotes");
+                                     " is not a single shell word; put it in double quotes");
 }
 
 std::string written(const ShellValue& value, std::string_view old_word) {
@@ -59,7 +59,7 @@ std::string written(const ShellValue& value, std::string_view old_word) {
   const auto& text = std::get<std::string>(value);
   if (text.find('\0') == std::string::npos) return quoted(text, old_word);
   throw Error("data.unwritable",
-              "the text " + describe(Value(text), 40) + " has a NUL byte, which no variable of a shell can hold");
+              "the text " + describe(Value(text), 40) + " has a NUL byte, which a shell variable cannot hold");
 }
 
 /// True if the variable gets no characters; an expression may turn out to be empty, too.
@@ -101,8 +101,9 @@ std::size_t begin_of_own_line(const Source& source, const Assignment& one, const
 
 void check_name(const std::string& name) {
   if (!name.empty() && name_length(name) == name.size()) return;
-  throw Error("usage.argument", "argument 1 \"name\": " + describe(Value(name)) +
-                                    ": the name of a variable has letters, digits and _, and begins with no digit");
+  throw Error("usage.argument",
+              "argument 1 \"name\": " + describe(Value(name)) +
+                  ": a variable name consists of letters, digits and _, and must not begin with a digit");
 }
 
 }  // namespace
@@ -155,18 +156,18 @@ Editor::Editor(std::string text, std::string file) : file_(std::move(file)) {
   refuse_wide_text(text, file_);
   if (text.starts_with(kUtf8Mark)) {
     throw document_error("data.syntax", file_, {},
-                         "the text begins with a byte order mark, which the shell takes for a part of the first word; "
+                         "the text begins with a byte order mark, which the shell reads as part of the first word; "
                          "save it without one");
   }
   const std::size_t nul = text.find('\0');
   if (nul != std::string::npos) {
     const Source source{.text = text, .file = file_};
-    throw source.error("data.syntax", nul, "a NUL byte stands here, which shells skip or refuse; delete it");
+    throw source.error("data.syntax", nul, "there is a NUL byte here, which shells skip or refuse; delete it");
   }
   if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos) {
     throw document_error("data.syntax", file_, {},
                          "the lines end with carriage returns alone, as on old Macs, so the shell reads only one line; "
-                         "save the text with the line ends of Unix");
+                         "save the text with Unix line endings (LF)");
   }
   reading_ = std::make_unique<const Reading>(std::move(text), file_);
 }
@@ -216,7 +217,7 @@ const Assignment* Editor::find_only(const std::string& name, std::optional<bool>
   const bool is_used = first_use(between, name) != std::string_view::npos;
   throw reading_->source.error(
       "data.duplicate_key", last->begin,
-      name + " is set above already" + reading_->source.in_line(first->begin) +
+      name + " is already set above" + reading_->source.in_line(first->begin) +
           (is_used ? ", and $" + name + " uses that value, so both lines count; change the right one by hand"
                    : "; delete one of the two lines"));
 }

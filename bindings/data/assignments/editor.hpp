@@ -30,14 +30,14 @@ struct ShellAssignment {
   std::uint64_t line = 0;
 };
 OPSHOST_RECORD(ShellAssignment, "An assignment in a shell text", (name, "the variable"),
-               (value, "a text without its quotes; a ShellExpression if the shell computes it"),
-               (exported, "it is written as `export NAME=value`"), (line, "the line where it stands, from 1"))
+               (value, "a string without its quotes; a ShellExpression if the shell computes it"),
+               (exported, "it is written as `export NAME=value`"), (line, "its line number, from 1"))
 
 struct AssignmentListOptions {
   bool commented = false;
 };
 OPSHOST_RECORD(AssignmentListOptions, "Which assignments to list",
-               (commented, "those in comments (# NAME=value), in place of those that count"))
+               (commented, "list the commented-out assignments (# NAME=value) instead of the active ones"))
 
 struct AssignmentOptions {
   std::optional<bool> exported{};

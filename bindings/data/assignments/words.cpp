@@ -108,10 +108,9 @@ void WordScanner::skip_piece() {
       return skip_dollar(false);
     case '\r':
       if (peek(1) != '\n') break;
-      throw source_.error(
-          "data.syntax", at_,
-          "the line ends with a carriage return, as Windows writes it, which the shell takes for a part "
-          "of the line; save the text with the line ends of Unix");
+      throw source_.error("data.syntax", at_,
+                          "the line ends with a carriage return (CRLF), which the shell reads as part "
+                          "of the line; save the text with Unix line endings (LF)");
     default:
       break;
   }
@@ -245,7 +244,7 @@ void WordScanner::skip_braces(bool is_in_quotes) {
 }
 
 void WordScanner::fail_unclosed(std::size_t begin, const std::string& what) const {
-  throw source_.error("data.syntax", begin, "this " + what + " is not closed; add what is missing");
+  throw source_.error("data.syntax", begin, "this " + what + " is not closed; add the closing character");
 }
 
 namespace {

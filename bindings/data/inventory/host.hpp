@@ -16,8 +16,8 @@ struct RefusedVariable {
   Any detail{};
 };
 OPSHOST_RECORD(RefusedVariable, "Why a variable has no value here; reading it raises this error",
-               (code, "the error code"), (message, "the place, the problem and what to do"),
-               (detail, "place in the inventory"))
+               (code, "the error code"), (message, "the position, the problem and what to do"),
+               (detail, "position in the inventory"))
 
 using RefusedVariables = std::map<std::string, RefusedVariable>;
 
@@ -43,10 +43,10 @@ OPSHOST_RECORD(
     (port, "port of its sshd; default is that of the connection"), (user, "user to log in as"),
     (key, "file of the private key for the login"),
     (password, "reference to the password: \"env:NAME\", \"file:PATH\", \"command:PROGRAM ARGUMENT...\" or \"input\""),
-    (known_hosts, "file with the trusted host keys"), (via, "the host to go through: another such record"),
+    (known_hosts, "file with the trusted host keys"), (via, "the jump host, as another such record"),
     (groups, "its groups, from \"all\" to the innermost"),
     (vars, "all other variables; those set closer to the host override others"),
-    (places, "places of the variables that refer to secrets, for errors: \"hosts.yml:7:5\" -> variable name"),
+    (places, "positions of the variables that refer to secrets, for errors: \"hosts.yml:7:5\" -> variable name"),
     (refused,
      "variables without a value here (a plain-text password, a value that only Ansible can read), and the reason"),
     (encrypted, "variable files for this host that only Ansible can read"),

@@ -81,21 +81,22 @@ std::optional<Error> Resolver::problem_of(const std::string& owner, const Variab
   const bool is_secret = is_secret_name(variable.name);
   if (is_left_out(variable)) {
     return error("inventory.left_out",
-                 " was left out of this bundle; " + (is_secret ? std::string("say where the secret is: ") + kSayWhere
+                 " was left out of this bundle; " + (is_secret ? std::string("use a secret reference: ") + kSayWhere
                                                                : std::string("write its value there")));
   }
   if (has_encrypted(variable.value)) {
     return error("inventory.encrypted", " is encrypted by ansible-vault; give its password with --vault-password-file");
   }
   if (has_plain_secret(variable.name, variable.value)) {
-    return error("inventory.plain_secret", std::string(" is to say where the secret is, not what it is: ") + kSayWhere);
+    return error("inventory.plain_secret",
+                 std::string(" must be a reference to the secret, not its value: ") + kSayWhere);
   }
   const auto* text = variable.value.get_if<std::string>();
   if (text != nullptr && is_template(*text)) {
-    return error("inventory.template",
-                 is_secret
-                     ? std::string(" is a template, which only Ansible fills in; say where the secret is: ") + kSayWhere
-                     : " is " + describe(variable.value) + ", a template that only Ansible fills in; write the value");
+    return error(
+        "inventory.template",
+        is_secret ? std::string(" is a template that only Ansible can render; use a secret reference: ") + kSayWhere
+                  : " is " + describe(variable.value) + ", a template that only Ansible can render; write the value");
   }
   return std::nullopt;
 }
@@ -116,7 +117,7 @@ std::optional<std::string> Resolver::text_of(const InventoryHost& host, const Va
   const std::string text = given != nullptr ? *given : std::to_string(*number);
   // Trap: in [GROUP:vars] Ansible reads an unquoted text up to the end of the line, comment included.
   if (text.find(" #") != std::string::npos || text.find("\t#") != std::string::npos) {
-    fail(host, *variable, "no comment behind it: put the value in quotes, or the comment into a line of its own");
+    fail(host, *variable, "no comment after it: put the value in quotes, or the comment on its own line");
   }
   if (const std::size_t blank = find_false_blank(text); blank != std::string::npos) {
     model_.fail("inventory.value", variable->offset,
@@ -200,7 +201,7 @@ void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variable
     };
     const auto* text = variable.value.get_if<std::string>();
     if (text == nullptr) {
-      refuse_for("inventory.value", describe(variable.value) + " are no arguments of ssh");
+      refuse_for("inventory.value", describe(variable.value) + " are not valid ssh arguments");
       continue;
     }
     const SshArguments read = read_ssh_arguments(*text);
@@ -210,10 +211,10 @@ void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variable
       if (is_settled(host, option)) {
         if (name != kSshArguments.front() || says_the_same(host, option)) continue;
         refuse_for("inventory.conflict",
-                   option.text() + " contradicts what a variable of its own says; keep one of the two");
+                   option.text() + " conflicts with the variable for the same setting; keep one of the two");
       } else if (is_template(option.value)) {
         refuse_for("inventory.template",
-                   describe(Value(option.text())) + " is a template that only Ansible fills in; write the value");
+                   describe(Value(option.text())) + " is a template that only Ansible can render; write the value");
       } else {
         take_ssh_option(host, option);
       }

@@ -82,7 +82,7 @@ class IniReader {
   /// Comments may contain invalid bytes.
   void check_encoding(std::string_view content, std::size_t offset) const {
     const std::size_t bad = find_ill_formed(content);
-    if (bad != std::string_view::npos) fail(offset + bad, "this byte is no UTF-8; save the file as UTF-8");
+    if (bad != std::string_view::npos) fail(offset + bad, "this byte is not valid UTF-8; save the file as UTF-8");
   }
 
   /// "[1:3].example.com" is a host, not a section: after a section's closing bracket only a comment may follow.
@@ -108,7 +108,7 @@ class IniReader {
         section_ = Section::variables;
       } else if (kind != "hosts") {
         fail(offset + 1 + colon + 1,
-             in_quotes(kind) + " is no kind of section; there are [GROUP], [GROUP:children] and [GROUP:vars]");
+             in_quotes(kind) + " is not a valid section type; use [GROUP], [GROUP:children] or [GROUP:vars]");
       }
     }
     group_ = model_.group(name, offset + 1);
@@ -135,7 +135,7 @@ class IniReader {
   [[nodiscard]] Variable assignment(const Word& word) const {
     const std::size_t equals = word.text.find('=');
     if (equals == std::string::npos || equals == 0) {
-      fail(word.offset, "behind a host stand its variables, NAME=VALUE; " + in_quotes(word.text) + " is none");
+      fail(word.offset, "expected NAME=VALUE variables after the host; " + in_quotes(word.text) + " is not one");
     }
     auto name = checked_name(word.text.substr(0, equals), word.offset);
     auto text = word.text.substr(equals + 1);
@@ -169,13 +169,13 @@ class IniReader {
 
   void child(std::string_view content, std::size_t offset) {
     const auto words = words_of(content, offset);
-    if (words.size() > 1) fail(words[1].offset, "a line of [GROUP:children] has one group's name");
+    if (words.size() > 1) fail(words[1].offset, "a line of [GROUP:children] must be one group name");
     model_.add_child(group_, model_.group(words.front().text, offset));
   }
 
   void variable(std::string_view content, std::size_t offset) {
     const std::size_t equals = content.find('=');
-    if (equals == std::string_view::npos || equals == 0) fail(offset, "a line of [GROUP:vars] is NAME=VALUE");
+    if (equals == std::string_view::npos || equals == 0) fail(offset, "a line of [GROUP:vars] must be NAME=VALUE");
     const auto text = trimmed(content.substr(equals + 1));
     model_.set_variable(group_, {.name = checked_name(trimmed(content.substr(0, equals)), offset),
                                  .value = value_of(std::string(text)),

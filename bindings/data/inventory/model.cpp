@@ -104,7 +104,7 @@ void Model::check_name(std::string_view name, std::string_view forbidden, const 
     fail("inventory.syntax", offset, in_quotes(name) + ": " + false_blank_problem(name.substr(blank)));
   }
   if (!name.empty() && name.find_first_of(forbidden) == std::string_view::npos) return;
-  fail("inventory.syntax", offset, in_quotes(name) + " is no name for a " + of_what);
+  fail("inventory.syntax", offset, in_quotes(name) + " is not a valid name for a " + of_what);
 }
 
 std::size_t Model::group(std::string_view name, std::size_t offset) {
@@ -256,7 +256,7 @@ void Model::finish() {
       if (other.is_defined) defined.push_back(other.name);
     }
     fail("inventory.unknown_group", group.offset,
-         "nothing defines the group " + in_quotes(group.name) + did_you_mean(group.name, defined));
+         "undefined group " + in_quotes(group.name) + did_you_mean(group.name, defined));
   }
   for (std::size_t i = 1; i < groups_.size(); ++i) {
     if (groups_[i].parents.empty()) add_child(0, i);

@@ -30,7 +30,7 @@ std::shared_ptr<Inventory> parse_all(std::vector<InventoryText> texts, const std
 
 void declare_errors(Module& module) {
   module.error<DocumentPlace>("inventory.syntax", "the text is not a valid inventory",
-                              "correct the text at the line and column in the message");
+                              "fix the syntax at the line and column in the message");
   module.error<DocumentPlace>("inventory.circle", "groups contain each other, or hosts are each other's jump host",
                               "remove one link of the cycle that the message shows");
   module.error<DocumentPlace>("inventory.conflict", "two settings of a host contradict each other",
@@ -39,25 +39,26 @@ void declare_errors(Module& module) {
                               "a group lists a host twice; never raised, the host counts once",
                               "nothing to do; if a variable has two values, the last one counts");
   module.error<DocumentPlace>("inventory.unknown_host", "the inventory has no host with this name",
-                              "correct the name; the message suggests a similar one if there is one");
+                              "check the spelling; the message suggests a similar one if there is one");
   module.error<DocumentPlace>(
       "inventory.unknown_group", "the inventory has no group with this name",
-      "correct the name, or define the group; the message suggests a similar one if there is one");
+      "check the spelling, or define the group; the message suggests a similar one if there is one");
   module.error<DocumentPlace>("inventory.value", "a connection detail has an invalid value",
                               "write a value of the kind that the message expects");
   module.observe(
       "unsafe_texts", [] { return std::vector<std::string>(unsafe_templates().begin(), unsafe_templates().end()); }, {},
       "The templates that are marked with !unsafe", Hidden{});
   module.error<DocumentPlace>("inventory.template",
-                              "the value is a template, \"{{ ... }}\", which only Ansible can fill in",
+                              "the value is a template, \"{{ ... }}\", which only Ansible can render",
                               "write the value itself, or a reference to the secret");
   module.error<DocumentPlace>("inventory.encrypted", "the file or value is in a vault, and there is no password",
                               "use --vault-password-file, or set ANSIBLE_VAULT_PASSWORD_FILE");
   module.error<DocumentPlace>(
       "inventory.plain_secret", "the inventory contains a plain-text password",
       "store the password in the environment, a file of mode 0600 or a password store, and refer to it there");
-  module.error<DocumentPlace>("inventory.left_out", "`opshost bundle` left the value of this variable behind",
-                              "write the value at the place in the message, or make the bundle with --variables NAME");
+  module.error<DocumentPlace>(
+      "inventory.left_out", "`opshost bundle` omitted the value of this variable",
+      "write the value at the position in the message, or make the bundle with --variables NAME");
   module.error("inventory.limit", "the selection of hosts is invalid",
                "separate the terms by commas: 'db*,!db3,@group'");
 }
@@ -67,10 +68,11 @@ void declare_errors(Module& module) {
 void declare(Module& module) {
   module.subject(gate::kTouchesNothing);
   module.doc(
-      "An inventory is a YAML or INI file as Ansible has them: hosts (also as ranges, `db[1-9]`), groups, groups of "
-      "groups, and variables, of which the one nearest to the host wins. `address`, `port`, `user`, `key`, "
-      "`known_hosts`, `password` and `via`, or Ansible's names for them, say how to connect; a password only says "
-      "where it is. `ssh` follows the options in `ansible_ssh_common_args` and `ansible_ssh_extra_args`.\n\n"
+      "An inventory is a YAML or INI file in Ansible's format. It has hosts (also as ranges, `db[1-9]`), groups, "
+      "nested groups and variables. The variable defined closest to the host wins. `address`, `port`, `user`, `key`, "
+      "`known_hosts`, `password` and `via`, or Ansible's names for them, configure the connection. A password must be "
+      "a secret reference, such as `env:NAME`. `ssh` follows the options in `ansible_ssh_common_args` and "
+      "`ansible_ssh_extra_args`.\n\n"
       "Only sudo's password may be plain text, in `ansible_become_password`. `ssh` uses it as a secret: scripts cannot "
       "read it, and journals, bundles and the pods of a fleet do not get it. A resume reads it from the file of "
       "`--inventory` again.\n\n"
@@ -78,15 +80,15 @@ void declare(Module& module) {
       "order. Templates in the variables of a host are rendered. One that cannot be rendered stays text, and a change "
       "that contains it is refused, unless it is marked with `!unsafe` or `ops.inventory.raw`. Vault values are "
       "secrets, and need `--vault-password-file` or `ANSIBLE_VAULT_PASSWORD_FILE`.\n\n"
-      "Variables are true and false as Ansible has them (`no` in YAML, `False` in INI files). Digits in quotes stay a "
-      "text, and so do those with a leading zero.\n\n"
+      "Booleans are read as in Ansible (`no` in YAML, `False` in INI files). Numbers in quotes or with a leading zero "
+      "stay strings.\n\n"
       "Every `connect` takes a host of an inventory, alone or as its `host` (`hosts` of zk): `ssh.connect(host)`, "
-      "`mysql.connect({ host = host, user = \"app\" })`; what the script says wins. What concerns one binding alone "
-      "are variables named after it: `mysql_port`, `mysql_password` (by reference), `zk_port`, `docker_endpoint`, "
-      "`docker_cert_path`, `ssh_host_key`. Without a `docker_endpoint` docker goes through ssh to the host's own "
-      "socket.\n\n"
-      "A selection is a list of terms with commas between: a host, a pattern (`db*`, `db[1-3]`), a group (`@web`); `!` "
-      "takes away, `&` keeps only those that are in both: `'db*,!db3,@web'`.");
+      "`mysql.connect({ host = host, user = \"app\" })`. Options in the script override the inventory. Variables for "
+      "one binding have its name as a prefix: `mysql_port`, `mysql_password` (by reference), `zk_port`, "
+      "`docker_endpoint`, `docker_cert_path`, `ssh_host_key`. Without a `docker_endpoint` docker goes through ssh to "
+      "the host's own socket.\n\n"
+      "A selection is a comma-separated list of terms: a host, a pattern (`db*`, `db[1-3]`), a group (`@web`); `!` "
+      "excludes hosts, and `&` intersects: `'db*,!db3,@web'`.");
   module.example(
       "local inventory = require \"ops.inventory\"\n"
       "local site = inventory.parse(\"[db]\\ndb[1-3] user=admin\\n[web]\\nweb1 address=10.0.0.9\\n\")\n"

@@ -88,7 +88,7 @@ std::vector<std::string> expand_ranges(std::string_view pattern, std::string& pr
       return {};
     }
     if (parts.size() * names.size() > kMostNames) {
-      problem = "its ranges stand for more than " + std::to_string(kMostNames) + " names";
+      problem = "its ranges expand to more than " + std::to_string(kMostNames) + " names";
       return {};
     }
     std::vector<std::string> longer;

@@ -73,8 +73,8 @@ void Resolver::check_files(const InventoryHost& host, const FileVariables& files
   if (!files.problems.empty()) throw Error(files.problems.front());
   if (files.encrypted.empty() || !files.readable.empty()) return;
   throw document_error("inventory.encrypted", files.encrypted.front(), {},
-                       "the file is encrypted by ansible-vault and may say how to reach " + in_quotes(host.name) +
-                           "; give its password with --vault-password-file");
+                       "the file is encrypted by ansible-vault and may have connection settings for " +
+                           in_quotes(host.name) + "; give its password with --vault-password-file");
 }
 
 Resolver::Variables Resolver::variables_of(const Host& host, const Inherited& common) const {
@@ -194,12 +194,12 @@ void Resolver::take_via(InventoryHost& host, const Variable& variable, std::size
     if (const auto problem = problem_of(host.name, variable)) throw Error(*problem);
     model_.fail("inventory.unknown_host", variable.offset,
                 "via of " + in_quotes(host.name) + " names " + in_quotes(*name) +
-                    ", which is no host of this inventory" + did_you_mean(*name, model_.host_names()));
+                    ", which is not a host in this inventory" + did_you_mean(*name, model_.host_names()));
   }
   if (next == number) return;
   if (std::find(way.begin(), way.end(), next) != way.end()) {
     model_.fail("inventory.circle", variable.offset,
-                "the way to " + in_quotes(host.name) + " goes through " + in_quotes(*name) + " twice");
+                "the route to " + in_quotes(host.name) + " goes through " + in_quotes(*name) + " twice");
   }
   way.push_back(number);
   if (way.size() > kMostHops) fail_long_way(model_.hosts()[way.front()].name, variable);
@@ -212,7 +212,7 @@ void Resolver::take_via(InventoryHost& host, const Variable& variable, std::size
 
 void Resolver::fail_long_way(const std::string& host, const Variable& variable) const {
   model_.fail("inventory.circle", variable.offset,
-              "the way to " + in_quotes(host) + " goes through more than " + std::to_string(kMostHops) + " hosts");
+              "the route to " + in_quotes(host) + " goes through more than " + std::to_string(kMostHops) + " hosts");
 }
 
 /// Cached, because a site has few jump hosts. Keeps only the variables needed to connect.

@@ -67,7 +67,7 @@ class ArgumentReader {
     while (next_ < words_.list.size() && result_.problem.empty()) {
       const std::string& word = words_.list[next_++].text;
       if (word.size() < 2 || word.front() != '-') {
-        result_.problem = describe(Value(word)) + " is no option of ssh";
+        result_.problem = describe(Value(word)) + " is not an ssh option";
       } else {
         flags(word);
       }
@@ -93,12 +93,12 @@ class ArgumentReader {
   void with_word(const Flag& flag, std::string value) {
     const std::string name = std::string("-") + flag.letter;
     if (value.empty() && next_ == words_.list.size()) {
-      result_.problem = "nothing stands behind " + name;
+      result_.problem = "missing value after " + name;
       return;
     }
     if (value.empty()) value = words_.list[next_++].text;
     if (flag.option == nullptr) {
-      result_.problem = name + " " + value + " cannot be followed here; say the way with `via`, or in ~/.ssh/config";
+      result_.problem = name + " " + value + " is not supported here; set the route with `via`, or in ~/.ssh/config";
     } else if (flag.letter == 'F') {
       if (result_.config.empty()) result_.config = value;
     } else if (flag.letter == 'o') {
@@ -117,7 +117,7 @@ class ArgumentReader {
     if (begin < text.size() && text[begin] == '=')
       begin = std::min(text.find_first_not_of(kBlanks, begin + 1), text.size());
     if (end == 0 || begin == text.size()) {
-      result_.problem = describe(Value(std::string(text))) + " is no option of ssh: NAME=VALUE";
+      result_.problem = describe(Value(std::string(text))) + " is not an ssh option; expected NAME=VALUE";
     } else {
       add(text.substr(0, end), text.substr(begin));
     }

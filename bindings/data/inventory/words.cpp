@@ -38,7 +38,7 @@ class Splitter {
       } else if (c != '\\') {
         word.text += c;
       } else if (at_ == line_.size()) {
-        fail(at_ - 1, "a backslash stands at the end, with nothing behind it");
+        fail(at_ - 1, "there is a trailing backslash");
       } else {
         word.text += line_[at_++];
       }

@@ -80,7 +80,7 @@ class YamlReader {
     for (const Node* document : tree_.documents()) {
       if (is_nothing(*document)) continue;
       if (document->kind != NodeKind::map) {
-        fail(*document, "an inventory is a map of groups: all: {hosts: ..., children: ...}");
+        fail(*document, "an inventory must be a map of groups: all: {hosts: ..., children: ...}");
       }
       check_is_no_plugin(*document);
       const Node* meta = member(*document, "_meta");
@@ -112,12 +112,12 @@ class YamlReader {
 
   /// Ansible ignores the variables of a host that is in no group.
   void host_variables(const Node& all) {
-    if (all.kind != NodeKind::map) fail(all, "_meta.hostvars is a map of hosts");
+    if (all.kind != NodeKind::map) fail(all, "_meta.hostvars must be a map of hosts");
     for (const auto& [name, body] : all.entries) {
       const std::size_t number = model_.find_host(name->text);
       if (number == Model::npos) continue;
       if (body->kind != NodeKind::map)
-        fail(*body, "the variables of the host " + in_quotes(name->text) + " are no map");
+        fail(*body, "the variables of the host " + in_quotes(name->text) + " must be a map");
       for (const auto& field : variables_of(tree_, *body, 0)) model_.set_host_variable(number, field);
     }
   }
@@ -125,8 +125,8 @@ class YamlReader {
   void check_is_no_plugin(const Node& document) const {
     for (const auto& [name, body] : document.entries) {
       if (name->text != "plugin" || body->kind != NodeKind::scalar || is_nothing(*body)) continue;
-      fail(*name, "this file tells Ansible's inventory plugin " + in_quotes(body->text) +
-                      " what to look for; `ansible-inventory -i FILE --list --yaml` writes the inventory it finds");
+      fail(*name, "this file configures Ansible's inventory plugin " + in_quotes(body->text) +
+                      " and lists no hosts; export them with `ansible-inventory -i FILE --list --yaml`");
     }
   }
 
@@ -138,7 +138,7 @@ class YamlReader {
       if (depth == 0) model_.define_group(number, name.begin);
       return number;
     }
-    if (body.kind != NodeKind::map) fail(body, "the group " + in_quotes(name.text) + " is no map");
+    if (body.kind != NodeKind::map) fail(body, "the group " + in_quotes(name.text) + " must be a map");
     model_.define_group(number, name.begin);
     for (const auto& [key, value] : body.entries) part(number, name, *key, *value, depth);
     return number;
@@ -156,7 +156,8 @@ class YamlReader {
   void hosts(std::size_t number, const Node& list) {
     if (list.kind == NodeKind::list) {
       for (const Node* name : list.elements) {
-        if (name->kind != NodeKind::scalar) fail(*name, "a host's name is a text; a map of hosts has their variables");
+        if (name->kind != NodeKind::scalar)
+          fail(*name, "a host name must be a string; to set variables, write the hosts as a map");
         model_.add_hosts(number, name->text, name->begin);
       }
       return;
@@ -165,14 +166,14 @@ class YamlReader {
       model_.add_hosts(number, list.text, list.begin);
       return;
     }
-    if (list.kind != NodeKind::map) fail(list, "hosts is a map of names, or a list of them");
+    if (list.kind != NodeKind::map) fail(list, "hosts must be a map or a list of names");
     for (const auto& [name, body] : list.entries) host(number, *name, *body);
   }
 
   void host(std::size_t number, const Node& name, const Node& body) {
     const auto added = model_.add_hosts(number, name.text, name.begin);
     if (is_nothing(body)) return;
-    if (body.kind != NodeKind::map) fail(body, "the variables of the host " + in_quotes(name.text) + " are no map");
+    if (body.kind != NodeKind::map) fail(body, "the variables of the host " + in_quotes(name.text) + " must be a map");
     for (const auto& field : variables_of(tree_, body, 0)) {
       for (const std::size_t one : added) model_.set_host_variable(one, field);
     }
@@ -181,18 +182,18 @@ class YamlReader {
   void children(std::size_t number, const Node& map, std::size_t depth) {
     if (map.kind == NodeKind::list) {
       for (const Node* name : map.elements) {
-        if (name->kind != NodeKind::scalar) fail(*name, "a group's name is a text");
+        if (name->kind != NodeKind::scalar) fail(*name, "a group name must be a string");
         model_.add_child(number, model_.group(name->text, name->begin));
       }
       return;
     }
     if (is_text(tree_, map)) return model_.add_child(number, model_.group(map.text, map.begin));
-    if (map.kind != NodeKind::map) fail(map, "children is a map of groups, or a list of their names");
+    if (map.kind != NodeKind::map) fail(map, "children must be a map of groups, or a list of their names");
     for (const auto& [name, body] : map.entries) model_.add_child(number, group(*name, *body, depth + 1));
   }
 
   void variables(std::size_t number, const Node& map) {
-    if (map.kind != NodeKind::map) fail(map, "vars is a map");
+    if (map.kind != NodeKind::map) fail(map, "vars must be a map");
     for (auto& variable : variables_of(tree_, map, 0)) model_.set_variable(number, std::move(variable));
   }
 
@@ -234,7 +235,7 @@ void read_variables(Sources& sources, FileVariables& variables, std::string text
     variables.readable.push_back(file);
     if (documents.empty() || is_nothing(*documents.front())) return;
     const Node& map = *documents.front();
-    if (map.kind != NodeKind::map) tree.fail("inventory.syntax", map, "a file of variables is a map: NAME: VALUE");
+    if (map.kind != NodeKind::map) tree.fail("inventory.syntax", map, "a variable file must be a map: NAME: VALUE");
     for (auto& variable : variables_of(tree, map, base)) variables.variables.push_back(std::move(variable));
   } catch (const Error& error) {
     variables.problems.push_back(error);

@@ -142,7 +142,7 @@ end
 function csv.read(bytes, options, list)
   if options.separator and not options.separator:find('^[^"\r\n%w%z\128-\255]$') then
     error(native.new_error("usage.argument", ('argument 2 "options.separator": %s: expected one ASCII character that '
-      .. "is no letter, digit, quote or line break"):format(native.describe(options.separator))), 0)
+      .. "is not a letter, digit, quote or line break"):format(native.describe(options.separator))), 0)
   end
   local source = Source.new(hidden.decoded(bytes, options.file or ""), options.file)
   -- Excel's way to name the separator.

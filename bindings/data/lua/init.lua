@@ -35,7 +35,7 @@ module.record("CsvOptions", "Options for reading CSV", {
 module.fn { "from_csv",
   params = { { "text", "string", "the rows" }, { "options", "CsvOptions?", "source, separator and header" } },
   returns = "any",
-  returns_doc = "a list of rows: texts by the name of their column, or lists of texts with header = false",
+  returns_doc = "a list of rows: each maps column names to strings, or is a list of strings with header = false",
   raises = { "data.syntax", "data.duplicate_key", "data.mismatch", "data.limit", "usage.argument" },
   doc = "Read CSV (RFC 4180), also as spreadsheets save it",
   example = [[
@@ -46,9 +46,9 @@ for _, row in ipairs(data.from_csv('host,note\nweb-1,"old, slow"\n')) do print(r
 
 module.record("IniOptions", "Options for reading an INI text", {
   { "file", "string", "name of the text's source, for errors and the default dialect" },
-  { "dialect", '"plain"|"mysql"|"systemd"|"python"', "by default mysql for .cnf, systemd for units, python "
-    .. "(configparser) for .repo; else plain, which takes values as written and refuses those that the others read "
-    .. "differently" },
+  { "dialect", '"plain"|"mysql"|"systemd"|"python"', "by default mysql for .cnf, systemd for units, and python "
+    .. "(configparser) for .repo. Otherwise plain, which reads values literally and rejects those that the other "
+    .. "dialects would read differently" },
 })
 
 module.record("IniSetting", "A setting of an INI text", {
@@ -67,7 +67,7 @@ module.fn { "edit_ini",
   returns = "IniText",
   returns_doc = "the settings; their text() returns the changed text",
   raises = { "data.syntax", "data.limit", "usage.argument" },
-  doc = "Edit an INI text in place, such as my.cnf or a systemd unit: everything else stays as it is, to the byte",
+  doc = "Edit an INI text in place, such as my.cnf or a systemd unit: everything else is preserved byte for byte",
   example = [[
 local data = require "data"
 local settings = data.edit_ini("[mysqld]\nport = 3306 # default\n", { file = "my.cnf" })
@@ -81,14 +81,15 @@ print(settings:text())]],
 
 ini.method { "get", params = { PATH },
   returns = "any",
-  returns_doc = "a text; nil if there is none; true for a name without a value",
+  returns_doc = "a string; nil if there is none; true for a name without a value",
   raises = { "data.mismatch", "usage.argument" },
-  doc = "Read a value of this text; of two equal names the last one counts. Includes and [DEFAULT] are not followed",
+  doc = "Read a value of this text; if a name appears twice, the last one wins. Includes and [DEFAULT] are not "
+    .. "followed",
   run = function(editor, path) return editor:get(path) end,
 }
 
 ini.method { "set",
-  params = { PATH, { "value", "any", "a text or a number; true writes the name alone" } },
+  params = { PATH, { "value", "any", "a string or a number; true writes the name alone" } },
   raises = REFUSES,
   doc = "Set a value, or add it at the end of its section; a missing section is added at the end of the text",
   run = function(editor, path, value)

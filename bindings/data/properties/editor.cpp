@@ -63,7 +63,7 @@ std::optional<Section> last_section(std::string_view text, const std::vector<Ent
     }
     const bool is_condition = entry.name.starts_with("spring.config.activate.") || entry.name == "spring.profiles";
     if (is_condition && entry.begin > document) {
-      return Section{document, "this document, which counts only with its " + entry.name + "; add the line by hand"};
+      return Section{document, "this document, which applies only with its " + entry.name + "; add the line by hand"};
     }
   }
   return std::nullopt;
@@ -87,7 +87,7 @@ Editor::Editor(std::string text, std::string file) : file_(std::move(file)) {
   refuse_wide_text(text, file_);
   if (text.starts_with(kUtf8Mark)) {
     throw document_error("data.syntax", file_, {},
-                         "the text begins with a byte order mark, which Java takes for a part of the first name; save "
+                         "the text begins with a byte order mark, which Java reads as part of the first name; save "
                          "it without one");
   }
   reading_ = std::make_unique<const Reading>(std::move(text), file_);
@@ -114,7 +114,7 @@ std::optional<std::size_t> Editor::find_only(const std::string& name) const {
                                                          : "; delete one of the two lines";
   throw reading_->source.error(
       "data.duplicate_key", second->begin,
-      "the name " + describe(Value(name)) + " stands above already" + reading_->source.in_line(first->begin) + advice);
+      "the name " + describe(Value(name)) + " already appears above" + reading_->source.in_line(first->begin) + advice);
 }
 
 void Editor::set(const std::string& name, const std::string& value) {
@@ -124,7 +124,7 @@ void Editor::set(const std::string& name, const std::string& value) {
   if (!known) {
     if (const auto section = last_section(text, entries.all)) {
       throw source.refusal(section->begin,
-                           "the new name " + describe(Value(name)) + " would land in " + section->problem);
+                           "the new name " + describe(Value(name)) + " would be added to " + section->problem);
     }
     const std::string separator = usual_separator(text, entries.all);
     expected.emplace_back(name, value);

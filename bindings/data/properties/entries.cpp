@@ -115,7 +115,7 @@ class Reader {
       entries_.is_open = at_ == text_.size();
       if (line_.empty() && at_ < text_.size() && is_in("#!", text_[at_])) {
         throw source_.error("data.syntax", line_end - 1,
-                            "a line with only a backslash is in front of a comment, which some versions of Java read "
+                            "a line with only a backslash comes before a comment, which some versions of Java read "
                             "as a name; delete the backslash");
       }
     }
@@ -211,8 +211,8 @@ class Reader {
     if (digits.size() == kHexDigits && read.ec == std::errc() && read.ptr == digits.data() + digits.size()) return unit;
     throw source_.error("data.syntax", offsets_[at - 2],
                         "\"\\u" + printable(digits) +
-                            "\" is no character, and Java does not read the file; four digits of 0 to 9 and A to F "
-                            "follow \\u, and a backslash itself is written \\\\");
+                            "\" is an invalid escape, so Java rejects the file; \\u needs four hex digits"
+                            ", and a literal backslash is written \\\\");
   }
 
   const Source& source_;
@@ -255,7 +255,7 @@ void append_escaped(std::string& text, char32_t character, std::string_view spec
 std::string escaped(const std::string& text, std::string_view first, std::string_view special) {
   if (!is_utf8(text)) {
     throw Error("data.unwritable",
-                "the text " + describe(Value(text), 40) + " is not UTF-8, and Java's texts consist of characters");
+                "the text " + describe(Value(text), 40) + " is not valid UTF-8, so it cannot be a Java string");
   }
   std::string written;
   for (std::size_t at = 0; at < text.size();) {

@@ -80,7 +80,7 @@ const Element* Editor::find_only(const Path& path, std::size_t steps) const {
   const auto found = find_elements(reading_->source, reading_->elements, path, steps);
   if (found.size() < 2) return found.empty() ? nullptr : found.front();
   throw reading_->source.error("data.duplicate_key", found[1]->begin,
-                               "this element fits the path up to " + shown(path, steps) + ", and another one above" +
+                               "this element matches the path up to " + shown(path, steps) + ", and another one above" +
                                    reading_->source.in_line(found[0]->begin) +
                                    " does too; choose one by an attribute, a child or its position: [name=value], [2]");
 }
@@ -219,7 +219,7 @@ void Editor::replace_if_right(std::string text, const std::vector<Element>& expe
     is_right = is_equal(expected[i], changed->elements[i], has_elements || i == loose);
   }
   if (!is_right) {
-    throw reading_->source.refusal(offset, "the changed text would not mean what was asked for; change it by hand");
+    throw reading_->source.refusal(offset, "the edit would not have the requested result; change it by hand");
   }
   reading_ = std::move(changed);
 }

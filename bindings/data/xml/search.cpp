@@ -120,7 +120,7 @@ Path path_to_create(const Source& source, const Elements& elements, const Elemen
     const Step* next = i + 1 < path.steps.size() ? &path.steps[i + 1] : nullptr;
     const std::string shown = describe(Value(step.text));
     if (step.name == "*") {
-      throw Error("usage.argument", "argument 1 \"path\": no element fits \"*\", and a new one needs a name");
+      throw Error("usage.argument", "argument 1 \"path\": no element matches \"*\", and a new one needs a name");
     }
     const std::size_t count = i == first ? matching(source, elements, owner, step).size() : 0;
     if (step.position > count + 1) {

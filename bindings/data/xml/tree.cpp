@@ -262,15 +262,15 @@ class Reader {
     const std::string name = open == nullptr ? "" : "<" + printable(open->name) + ">" + source_.in_line(open->begin);
     switch (code) {
       case XML_ERROR_TAG_MISMATCH:
-        return "this end tag is not that of " + name + ", which is open; correct one of the two";
+        return "this end tag does not match " + name + ", which is open; rename one of the two";
       case XML_ERROR_NO_ELEMENTS:
         return open == nullptr ? "the text has no element" : name + " is not closed; add its end tag";
       case XML_ERROR_INVALID_TOKEN:
         return "this is not well-formed XML; in texts and attributes, & is written &amp; and < is written &lt;";
       case XML_ERROR_MISPLACED_XML_PI:
-        return "something stands in front of <?xml; delete it, blanks and line breaks too";
+        return "there is text before <?xml; delete it, including spaces and line breaks";
       default:
-        return std::string(XML_ErrorString(code)) + "; correct the text here";
+        return std::string(XML_ErrorString(code)) + "; fix the XML at this position";
     }
   }
 

@@ -42,7 +42,7 @@ Path steps_of_text(const Value& path, std::string_view text) {
   Path steps;
   while (true) {
     const std::size_t point = std::min(text.find('.'), text.size());
-    if (point == 0) bad_path(path, "there is nothing between two points");
+    if (point == 0) bad_path(path, "there is nothing between two dots");
     add_steps(path, text.substr(0, point), steps);
     if (point == text.size()) return steps;
     text.remove_prefix(point + 1);
@@ -122,7 +122,7 @@ Value with_missing(const Path& path, std::size_t from, const Value& value, const
     } else if (std::get<std::size_t>(path[i - 1]) == 1) {
       wrapped = Value(ValueList{wrapped});
     } else {
-      bad_path(whole_path, "there is no list to have that position");
+      bad_path(whole_path, "a position needs a list, and there is none");
     }
   }
   return wrapped;
@@ -154,7 +154,7 @@ void check_points(const Value& root, const Value& path, const Path& steps) {
       joined += (last > first ? "." : "") + std::get<std::string>(steps[last]);
       if (last == first || way[first]->field(joined) == nullptr) continue;
       bad_path(path, "the text has the name " + describe(Value(joined)) +
-                         ", with the points in it; write the path as a list: " +
+                         ", which contains dots; write the path as a list: " +
                          describe(with_joined(steps, first, last, joined)));
     }
   }
@@ -309,7 +309,7 @@ void Editor::set(const Value& path, const Document& document) {
     const auto [root, inside] = in_document(owner);
     return replace_if_right(with_element(tree, root, inside, missing), expected);
   }
-  if (!at->is_null() || owner.empty()) bad_path(path, "what is there is neither a map nor a list it could be put into");
+  if (!at->is_null() || owner.empty()) bad_path(path, "the existing value is not a map or list that could hold it");
   *at = with_missing(steps, known, value, path);
   const Value grown = *at;
   const auto [root, inside] = in_document(owner);
@@ -335,7 +335,7 @@ void Editor::replace_if_right(Edited edited, const Value& expected) {
   const bool keeps_open = open != nullptr && (open->begin < edited.own_begin || open->begin >= edited.own_end);
   if (keeps_open && !edited.text.ends_with(std::string_view(reading_->text).substr(open->begin))) {
     throw Error("data.edit",
-                "the text ends inside a block of lines, whose value a further line would change; end the text with a "
+                "the text ends inside a block scalar, whose value a further line would change; end the text with a "
                 "line break");
   }
   std::unique_ptr<const Reading> changed;

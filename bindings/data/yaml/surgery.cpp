@@ -39,7 +39,7 @@ class Surgeon {
 
   [[nodiscard]] Edited replace(const Spot& spot, const Value& value) const {
     const Node& old = *spot.node;
-    if (old.is_alias_target) refuse("aliases mean it too");
+    if (old.is_alias_target) refuse("aliases refer to it");
     const bool in_flow = spot.owner != nullptr && !is_block(*spot.owner);
     const bool is_short = in_flow || is_one_line(value);
     const bool has_lines = is_block(old) || has_block_text(old);
@@ -52,7 +52,7 @@ class Surgeon {
     };
     if (json_) return edited(old.begin, old.end, json_->write(value, json_indent(spot)));
     if (is_short && has_place) return edited(old.begin, old.end, as_before(old, value, in_flow));
-    if (in_flow) refuse("it has no place of its own");
+    if (in_flow) refuse("it has no position of its own in the text");
     const std::size_t begin = behind_indicator(spot);
     const std::size_t end = std::max(begin, content_end(old));
     if (spot.owner == nullptr) return edited(old.begin, end, write_without_break(value));
@@ -68,7 +68,7 @@ class Surgeon {
   }
 
   [[nodiscard]] Edited add_entry(const Spot& map, const std::string& name, const Value& value) const {
-    if (map.node->is_alias_target) refuse("aliases mean it too");
+    if (map.node->is_alias_target) refuse("aliases refer to it");
     const Value entry(ValueMap{{name, value}});
     if (map.node->entries.empty()) return replace(map, entry);
     const auto& [last_name, last] = map.node->entries.back();
@@ -85,7 +85,7 @@ class Surgeon {
   }
 
   [[nodiscard]] Edited add_element(const Spot& list, const Value& value) const {
-    if (list.node->is_alias_target) refuse("aliases mean it too");
+    if (list.node->is_alias_target) refuse("aliases refer to it");
     if (list.node->elements.empty()) return replace(list, ValueList{value});
     const Node& last = *list.node->elements.back();
     if (json_) return add_json(last.begin, last.end, "", value);
@@ -97,7 +97,7 @@ class Surgeon {
   }
 
   [[nodiscard]] Edited remove(const Spot& spot, const Spot& owner) const {
-    if (owner.node->is_alias_target) refuse("aliases mean it too");
+    if (owner.node->is_alias_target) refuse("aliases refer to it");
     const bool is_map = spot.name != nullptr;
     const std::size_t count = is_map ? owner.node->entries.size() : owner.node->elements.size();
     if (count == 1) return replace(owner, is_map ? Value(ValueMap()) : Value(ValueList()));
@@ -218,7 +218,7 @@ class Surgeon {
     if (spot.name == nullptr) return dash_of(*spot.node) + 1;
     std::size_t at = spot.name->end;
     while (at < text_.size() && text_[at] == ' ') ++at;
-    if (at >= text_.size() || text_[at] != ':') refuse("there is no \":\" behind its name");
+    if (at >= text_.size() || text_[at] != ':') refuse("there is no \":\" after its key");
     return at + 1;
   }
 
@@ -263,7 +263,7 @@ class Surgeon {
     // are comments between them.
     const bool is_last =
         spot.position + 1 == (spot.name != nullptr ? spot.owner->entries.size() : spot.owner->elements.size());
-    if (is_last) refuse("it stands behind another one's \"-\"");
+    if (is_last) refuse("it follows another element's \"-\"");
     const std::size_t next = spot.name != nullptr ? spot.owner->entries[spot.position + 1].first->begin
                                                   : dash_of(*spot.owner->elements[spot.position + 1]);
     const auto between = text_.substr(std::min(end, next), next - std::min(end, next));

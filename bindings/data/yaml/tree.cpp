@@ -83,10 +83,10 @@ class Parser {
   void run() {
     check_lines(tree_.text_, tree_.file_);
     const std::size_t nul = tree_.text_.find('\0');
-    if (nul != std::string_view::npos) fail_at(nul, "data.syntax", "YAML has no NUL byte");
+    if (nul != std::string_view::npos) fail_at(nul, "data.syntax", "YAML does not allow NUL bytes");
     // libfyaml treats text with invalid UTF-8 as empty.
     const std::size_t bad = find_ill_formed(tree_.text_);
-    if (bad != std::string_view::npos) fail_at(bad, "data.syntax", "this byte is no UTF-8, and YAML has nothing else");
+    if (bad != std::string_view::npos) fail_at(bad, "data.syntax", "this byte is not valid UTF-8, which YAML requires");
     check_blank_lines();
     check_long_lines(tree_.text_, tree_.file_);
     // libfyaml reads a length of 0 as "up to the NUL".
@@ -113,7 +113,7 @@ class Parser {
       count = is_blank ? count + 1 : 0;
       if (count > kMostBlankLines) {
         fail_at(begin, "data.limit",
-                "there are more than " + std::to_string(kMostBlankLines) + " blank lines one behind the other");
+                "there are more than " + std::to_string(kMostBlankLines) + " consecutive blank lines");
       }
       begin = end + 1;
     }
@@ -126,7 +126,7 @@ class Parser {
       check_interrupt();
       if (!begins_line || is_directive(at) || is_in_scalar(at)) continue;
       fail_at(at, "data.syntax",
-              "a line begins with \"%\", which only a directive in front of \"---\" may; put it in quotes");
+              "a line begins with \"%\", which is only allowed for a directive before \"---\"; put it in quotes");
     }
   }
 
@@ -238,8 +238,7 @@ class Parser {
       const Node& here = make(NodeKind::scalar, token, nullptr);
       const bool is_open =
           std::any_of(open_.begin(), open_.end(), [&](const Open& open) { return open.anchor == name; });
-      tree_.fail("data.syntax", here,
-                 is_open ? "the alias *" + name + " stands inside of what it means" : "there is no anchor &" + name);
+      tree_.fail("data.syntax", here, is_open ? "the alias *" + name + " is recursive" : "there is no anchor &" + name);
     }
     anchor->second->is_alias_target = true;
     if (!open_.empty()) {
@@ -291,7 +290,7 @@ class Parser {
     if (around.node->kind == NodeKind::list) {
       around.node->elements.push_back(&node);
     } else if (around.name == nullptr) {
-      if (node.kind != NodeKind::scalar) tree_.fail("data.syntax", node, "a name has to be a text");
+      if (node.kind != NodeKind::scalar) tree_.fail("data.syntax", node, "a key must be a string");
       around.name = &node;
     } else {
       around.node->entries.emplace_back(around.name, &node);
@@ -303,8 +302,7 @@ class Parser {
     std::unordered_set<std::string_view> names;
     for (const auto& [name, value] : map.entries) {
       if (names.insert(name->text).second || is_merge(*name)) continue;
-      tree_.fail("data.duplicate_key", *name,
-                 "the name " + describe(Value(name->text)) + " stands in this map already");
+      tree_.fail("data.duplicate_key", *name, "the name " + describe(Value(name->text)) + " appears twice in this map");
     }
   }
 

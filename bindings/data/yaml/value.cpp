@@ -139,7 +139,7 @@ class Expansion {
     total.values += values;
     total.bytes += bytes;
     if (total.values > kMostValues) {
-      tree_.fail("data.limit", node, "its aliases make more than " + std::to_string(kMostValues) + " values of it");
+      tree_.fail("data.limit", node, "its aliases expand to more than " + std::to_string(kMostValues) + " values");
     }
     if (total.bytes > tree_.text().size() + kMostBytes) {
       tree_.fail("data.limit", node, "its aliases make it longer by more than 64MiB");
@@ -148,7 +148,7 @@ class Expansion {
 
   void check_tag(const Node& node, std::string_view wanted) const {
     if (node.tag.empty() || node.tag == wanted || node.tag == "!") return;
-    tree_.fail("data.syntax", node, "the tag " + describe(Value(node.tag)) + " is not known here");
+    tree_.fail("data.syntax", node, "the tag " + describe(Value(node.tag)) + " is not supported");
   }
 
   Value list(const Node& node) {
@@ -205,11 +205,11 @@ Value scalar_value(const Tree& tree, const Node& node) {
   if (tag == "!!str" || tag == "!") return node.text;
   if (tag == "!vault") {
     tree.fail("data.syntax", node,
-              "only Ansible opens a !vault; put the secret into the environment, a file of mode 0600 or a password "
-              "store, and say where it is: env:NAME, file:PATH, command:PROGRAM");
+              "only Ansible can decrypt a !vault; put the secret into the environment, a file of mode 0600 or a "
+              "password store, and refer to it: env:NAME, file:PATH, command:PROGRAM");
   }
   const bool is_plain_tag = tag.empty() || is_any(tag, {"!!int", "!!float", "!!bool", "!!null"});
-  if (!is_plain_tag) tree.fail("data.syntax", node, "the tag " + describe(Value(tag)) + " is not known here");
+  if (!is_plain_tag) tree.fail("data.syntax", node, "the tag " + describe(Value(tag)) + " is not supported");
   if (node.style != Style::plain && tag.empty()) return node.text;
   auto value = plain_value(node.text);
   if (!value) tree.fail("data.number", node, number_problem(node.text));

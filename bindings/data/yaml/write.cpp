@@ -84,7 +84,8 @@ bool is_plain(std::string_view text, bool in_flow) {
 
 std::string quoted(const std::string& text, bool in_flow) {
   if (!is_utf8(text)) {
-    throw Error("data.unwritable", "the text " + describe(Value(text), 40) + " is no UTF-8, and YAML has nothing else");
+    throw Error("data.unwritable",
+                "the text " + describe(Value(text), 40) + " is not valid UTF-8, which YAML requires");
   }
   if (is_plain(text, in_flow)) return text;
   const bool is_simple = is_all_printable(text) && text.find('\\') == std::string::npos;
@@ -186,7 +187,7 @@ struct ScalarText {
   std::string operator()(double value) const { return number_text(value); }
   std::string operator()(const std::string& value) const { return quoted(value, in_flow); }
   std::string operator()(const Opaque& value) const {
-    throw Error("data.unwritable", "YAML has no word for " + value.shown);
+    throw Error("data.unwritable", "YAML cannot represent " + value.shown);
   }
   std::string operator()(const ValueList& list) const {
     std::string text;

@@ -29,7 +29,7 @@ struct DeleteOptions {
 };
 OPSHOST_RECORD(DeleteOptions, "Options for deleting a container", (force, "delete it even if it runs; it is killed"),
                (volumes,
-                "delete its unnamed volumes too. Those of a container made by `recreate` have names, so they stay"))
+                "delete its anonymous volumes too. Those of a container made by `recreate` have names, so they stay"))
 
 struct UpdateOptions {
   std::optional<std::string> restart{};

@@ -126,7 +126,7 @@ void check_update(const UpdateOptions& options) {
   if (options.restart) restart_policy(*options.restart);
   if (!options.restart && !options.memory && !options.memory_swap && !options.cpus && !options.cpu_shares &&
       !options.cpuset && !options.pids) {
-    throw Error("usage.argument", "update was given nothing to set");
+    throw Error("usage.argument", "update needs at least one setting");
   }
 }
 
@@ -174,7 +174,7 @@ Value restart_policy(const std::string& text) {
   }
   if (!fine) {
     throw Error("usage.argument", "restart is " + describe(Value(text)) +
-                                      "; there are \"no\", \"always\", \"unless-stopped\", \"on-failure\" and "
+                                      "; use one of \"no\", \"always\", \"unless-stopped\", \"on-failure\" and "
                                       "\"on-failure:TIMES\"");
   }
   return ValueMap{{"Name", name}, {"MaximumRetryCount", times}};

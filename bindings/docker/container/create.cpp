@@ -64,7 +64,7 @@ ValueMap config_of(const CreateOptions& options, int version) {
   if (!exposed.empty()) config.emplace_back("ExposedPorts", std::move(exposed));
   config.emplace_back("HostConfig", host_config_of(options, version));
   if (options.ip) {
-    if (!options.network) throw Error("usage.argument", "ip is given, but not the network it is in");
+    if (!options.network) throw Error("usage.argument", "ip is given without its network");
     const char* family = options.ip->find(':') == std::string::npos ? "IPv4Address" : "IPv6Address";
     const ValueMap endpoint = {{"IPAMConfig", ValueMap{{family, *options.ip}}}};
     config.emplace_back("NetworkingConfig", ValueMap{{"EndpointsConfig", ValueMap{{*options.network, endpoint}}}});

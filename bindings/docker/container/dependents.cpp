@@ -131,7 +131,7 @@ void check_shared_namespaces(const Neighbours& all, const Container& container, 
     throw Error("docker.conflict", "container " + container.name() + " was not recreated: its " + mode +
                                        " refers to the container " + short_id(target.substr(kShared.size())) +
                                        ", which is gone, so it would not start again. Nothing was changed; delete it "
-                                       "and create it with the present container")
+                                       "and create it with the current container")
         .on(container.engine()->name());
   }
 }

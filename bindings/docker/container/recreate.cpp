@@ -68,8 +68,9 @@ class Recreation {
     const auto inspected = parsed(engine().name(), [&] { return json::read<Value>(text); });
     was_running_ = true_at(inspected, {"State", "Running"});
     if (true_at(inspected, {"HostConfig", "AutoRemove"})) {
-      throw Error("docker.conflict",
-                  "container " + name_ + " was made to go when it ends (--rm), so nothing would be left to put back")
+      throw Error(
+          "docker.conflict",
+          "container " + name_ + " is removed when it exits (--rm), so it could not be restored after a failure")
           .on(engine().name());
     }
     blueprint_ = blueprint_of(inspected, old_->id());
@@ -104,7 +105,7 @@ class Recreation {
                   "the image that container " + name_ + " was made from (" + name + ", " + id.substr(0, kShownImageId) +
                       ") is gone, so its settings cannot be separated from the container's own; nothing was changed. "
                       "Load that image again, or make the container with create. An image that is loaded or built "
-                      "under the same name takes the old one away, unless that has another name, too")
+                      "under the same name replaces the old one, unless the old one has a second tag")
           .on(engine().name())
           .with(failed->detail());
     }
@@ -161,10 +162,10 @@ class Recreation {
     }
     std::string outcome;
     if (trouble.empty()) {
-      outcome = was_running_ ? "the old one runs again" : "the old one is as it was";
+      outcome = was_running_ ? "the old one runs again" : "the old one is unchanged";
     } else {
       const auto found = co_await how_it_is(*side);
-      outcome = "the old one could not be put back (" + trouble + "): " + found;
+      outcome = "the old one could not be restored (" + trouble + "): " + found;
     }
     call_.saw(outcome);
     std::string what = "container " + name_ + " was not recreated: " + cause.message();
@@ -204,7 +205,7 @@ class Recreation {
     const std::string id = text_at(inspected, {"Id"});
     if (id == old_->id()) co_return;
     if (!is_known && text_at(inspected, {"State", "Status"}) != "created") {
-      throw Error("docker.conflict", "another container has the name " + name_ + " now, and it runs or ran");
+      throw Error("docker.conflict", "another container has the name " + name_ + " now, and has been started");
     }
     net::HttpRequest deletion{.method = "DELETE", .target = "/containers/" + id + "?force=1&v=0", .observes = false};
     co_await engine().ask(side, std::move(deletion));
@@ -225,7 +226,7 @@ class Recreation {
     } catch (const Error& error) {
       if (error.code() == "docker.not_found") co_return "it is gone";
     }
-    co_return "how it is now is not known; it is named " + name_ + " or " + aside_;
+    co_return "its current state is unknown; it is named " + name_ + " or " + aside_;
   }
 
   Awaitable<void> delete_old() {

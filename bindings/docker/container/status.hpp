@@ -23,12 +23,12 @@ struct ContainerStatus {
 };
 OPSHOST_RECORD(ContainerStatus, "State of a container",
                (status, "\"created\", \"running\", \"paused\", \"restarting\", \"exited\" or \"dead\""),
-               (running, "true also while it is paused or restarting"),
+               (running, "true if it is running, paused or restarting"),
                (exit_code, "its last exit code, also while it is restarting; nil while it runs"),
                (health, "\"starting\", \"healthy\" or \"unhealthy\"; nil without a health check"),
-               (health_output, "the last output of its health check"), (pid, "pid of its first process on the host"),
+               (health_output, "the last output of its health check"), (pid, "pid of its main process on the host"),
                (started_at, "time of its last start, in the engine's format; empty: never"),
-               (finished_at, "time of its last end; empty: never"),
+               (finished_at, "time of its last exit; empty: never"),
                (restart_count, "number of restarts by its restart policy"),
                (oom_killed, "true: it was killed because memory ran out"), (error, "why its last start failed"))
 

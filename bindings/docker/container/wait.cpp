@@ -119,7 +119,7 @@ class Watch {
   [[nodiscard]] Error time_out() const {
     std::string message =
         "waited " + format_duration(options_.timeout) + " for " + what_ + "; last seen: " + shown(*seen_);
-    if (!away_.empty()) message += "; since then the engine is away: " + away_;
+    if (!away_.empty()) message += "; since then the engine is unreachable: " + away_;
     return Error("wait.timeout", message).on(container_->engine()->name()).with(value_of(WaitSeen{*seen_}));
   }
 
@@ -198,8 +198,9 @@ Awaitable<ContainerStatus> Container::wait_healthy(Call& call, WaitOptions optio
     const bool has_health = watch.seen().health && *watch.seen().health != "none";
     // A container that never ran has no health state yet, even with a health check.
     if (!has_health && !watch.probed()) {
-      throw Error("docker.no_healthcheck", "container " + name_ + " has no health check; look at it with read, or at " +
-                                               "its status with wait_running")
+      throw Error(
+          "docker.no_healthcheck",
+          "container " + name_ + " has no health check; probe it with read, or check " + "its status with wait_running")
           .on(engine_->name());
     }
     co_await watch.pause();

@@ -51,7 +51,7 @@ Awaitable<void> ask_one(Call& call, std::shared_ptr<Connection> engine, ListOpti
     answer->failed = error;
   } catch (const std::exception& failure) {
     answer->failed =
-        Error("internal.exception", std::string("unexpected: ") + failure.what() + "; this is a defect of opshost")
+        Error("internal.exception", std::string("unexpected: ") + failure.what() + "; this is a bug in opshost")
             .on(engine->name());
   }
   if (answer->failed && side->stop().reason() == StopReason::timeout) {
@@ -141,7 +141,7 @@ Awaitable<std::shared_ptr<Container>> Cluster::container(Call& call, std::string
     const std::string& host = found.front()->host;
     throw Error("docker.incomplete",
                 "there is a container " + describe(Value(name)) + " on " + host +
-                    ", and not every engine answered, which may have another one: " + hosts_of(listing.failed) +
+                    ", but there may be another one on an engine that did not answer: " + hosts_of(listing.failed) +
                     "; if it is that one, name its engine: cluster:engine(" + describe(Value(host)) + "):container(" +
                     describe(Value(name)) + ")")
         .retryable();
@@ -149,7 +149,7 @@ Awaitable<std::shared_ptr<Container>> Cluster::container(Call& call, std::string
   if (found.empty() && !listing.failed.empty()) {
     throw Error("docker.incomplete",
                 "no container " + describe(Value(name)) +
-                    " on the engines that answered, and not every one did: " + hosts_of(listing.failed))
+                    " on the engines that answered, but some did not answer: " + hosts_of(listing.failed))
         .retryable();
   }
   if (found.empty()) {

@@ -35,7 +35,7 @@ struct SilentHost {
   std::string code{};
   std::string message{};
 };
-OPSHOST_RECORD(SilentHost, "An engine that did not answer", (host, "which one"),
+OPSHOST_RECORD(SilentHost, "An engine that did not answer", (host, "name of its host"),
                (code, "the error code: \"docker.unreachable\""), (message, "the error message"))
 
 struct ClusterListing {

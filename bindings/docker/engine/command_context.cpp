@@ -46,7 +46,7 @@ std::optional<std::string> text_of(const std::string& path) {
   text << file.rdbuf();
   if (problem || !file) {
     throw Error("usage.argument", "cannot read " + path +
-                                      ", which tells the engine of the docker command: give the endpoint, or set "
+                                      ", which selects the engine of the docker command: give the endpoint, or set "
                                       "DOCKER_HOST");
   }
   return text.str();
@@ -58,7 +58,7 @@ T read(const std::string& text, const std::string& path) {
     return json::read<T>(text, path);
   } catch (const Error& error) {
     throw Error("usage.argument", error.message() +
-                                      "; it tells the engine of the docker command: give the endpoint, or set "
+                                      "; it selects the engine of the docker command: give the endpoint, or set "
                                       "DOCKER_HOST");
   }
 }
@@ -92,7 +92,7 @@ std::optional<CommandContext> command_context() {
   if (!text) {
     throw Error("usage.argument", "the docker command is set to the context " + in_quotes(context.name) + " (" +
                                       context.where +
-                                      "), which does not exist; `docker context ls` shows those there are. Or give the "
+                                      "), which does not exist; `docker context ls` lists the contexts. Or give the "
                                       "endpoint");
   }
   const auto stored = read<StoredContext>(*text, path);

@@ -182,7 +182,7 @@ Awaitable<std::string> Connection::words_of_refusal(Call& call, net::HttpAnswer&
   }
   const unsigned status = answer.status();
   throw Error(failed->code(), what + " was answered with status " + std::to_string(status) +
-                                  ", but the engine's words broke off: " + failed->message())
+                                  ", but the response was cut off: " + failed->message())
       .on(name_)
       .retryable(failed->is_retryable())
       .maybe_applied(changes && status >= 500);
@@ -248,7 +248,7 @@ Awaitable<void> Connection::needs_version(Call& call, int since, std::string wha
   const int spoken = co_await version(call);
   if (spoken >= since) co_return;
   throw Error("docker.api_version",
-              what + " needs API " + version_text(since) + " or newer; this connection speaks " + version_text(spoken))
+              what + " needs API " + version_text(since) + " or newer; this connection uses " + version_text(spoken))
       .on(name_);
 }
 
@@ -283,7 +283,7 @@ Awaitable<int> Connection::negotiate(Call& call) {
         .on(name_);
   }
   if (*newest < (is_swarm ? kOldestSwarm : kOldest)) {
-    throw Error("docker.api_version", "the engine speaks API " + version_text(*newest) + " at most; opshost needs " +
+    throw Error("docker.api_version", "the engine supports API " + version_text(*newest) + " at most; opshost needs " +
                                           version_text(kOldest) + " (Docker 1.11) or newer")
         .on(name_);
   }

@@ -76,7 +76,7 @@ net::TlsFiles tls_files(const ConnectOptions& options) {
   if (options.ca_file) files.ca = *options.ca_file;
   if (options.cert_file) files.certificate = *options.cert_file;
   if (options.key_file) files.key = *options.key_file;
-  if (files.certificate.empty() && !files.key.empty()) refuse("key_file is given, but no cert_file that belongs to it");
+  if (files.certificate.empty() && !files.key.empty()) refuse("key_file is given without cert_file");
   return files;
 }
 
@@ -151,15 +151,15 @@ Endpoint endpoint_of(const std::optional<std::string>& given, const ConnectOptio
   const std::string_view text = endpoint.text;
   if (text.starts_with("unix://")) {
     endpoint.path = text.substr(7);
-    if (!endpoint.path.starts_with('/')) refuse("the endpoint " + shown(endpoint.text) + " names no absolute path");
+    if (!endpoint.path.starts_with('/')) refuse("the endpoint " + shown(endpoint.text) + " needs an absolute path");
     if (options.tls.value_or(false) || names_tls_files(options)) {
-      refuse("the endpoint " + shown(endpoint.text) + " is a Unix socket, which speaks no TLS");
+      refuse("the endpoint " + shown(endpoint.text) + " is a Unix socket, which does not support TLS");
     }
     return endpoint;
   }
   if (text.starts_with("ssh://")) {
     refuse("the endpoint " + shown(endpoint.text) +
-           " is an ssh one: open the connection with ssh.connect and give it as via, with \"unix:///run/docker.sock\"");
+           " uses ssh: open the connection with ssh.connect and give it as via, with \"unix:///run/docker.sock\"");
   }
   if (!text.starts_with("tcp://")) {
     refuse("the endpoint is " + shown(endpoint.text) + "; write unix:///PATH or tcp://HOST:PORT");

@@ -24,13 +24,13 @@ struct ConnectOptions {
 OPSHOST_RECORD(ConnectOptions, "Options for connecting to an engine",
                (tls, "use TLS for tcp://; default is true unless the port is 2375"),
                (cert_path, "folder with ca.pem, cert.pem and key.pem, like DOCKER_CERT_PATH"),
-               (ca_file, "PEM file of trusted authorities; default is the system's"),
+               (ca_file, "PEM file of trusted CA certificates; default is the system's"),
                (cert_file, "PEM file of the client certificate"),
                (key_file, "PEM file of its key, without a passphrase"),
                (verify,
-                "false: do not verify the engine, so that anybody can answer in its place. The log warns of it, and "
-                "the journal marks every change sent this way"),
-               (via, "an ssh connection to go through"),
+                "false: skip certificate verification, which allows a man-in-the-middle attack. The log has a warning, "
+                "and the journal marks every change sent this way"),
+               (via, "an ssh connection to tunnel through"),
                (api_version, "API version: \"1.40\"; default is the newest that both sides support"),
                (connect_timeout, "timeout for one attempt to connect"),
                (timeout, "default timeout of a call that has no default of its own; default is 60s"))

@@ -130,7 +130,7 @@ class EventReader {
       lost_because_ = lost.message();
       lost_at_ = now_nano();
     }
-    call.saw("the engine is away: " + lost.message());
+    call.saw("the engine is unreachable: " + lost.message());
     co_await pause_for(call, kReconnectPause);
     if (call.stop().stopped()) throw lost;
   }

@@ -21,7 +21,7 @@ struct EventOptions {
 };
 OPSHOST_RECORD(EventOptions, "Which events to read, and the timeout",
                (since,
-                "start with the events of the last \"10m\", as far as the engine remembers them (256). Counted by this "
+                "start with the events of the last \"10m\", of which the engine keeps at most 256. Counted by this "
                 "machine's clock: add the difference if the engine's clock is behind"),
                (type, "\"container\", \"image\", \"network\", \"volume\", \"daemon\""),
                (container, "name or id of the container concerned"),
@@ -33,9 +33,9 @@ struct EventGap {
   double to = 0;
   std::string why{};
 };
-OPSHOST_RECORD(EventGap, "A time without a connection to the engine",
-               (from, "the last time the engine was heard, in seconds since 1970"),
-               (to, "when the connection was back"), (why, "why the connection ended"))
+OPSHOST_RECORD(EventGap, "A period without a connection to the engine",
+               (from, "time of the last data from the engine, in seconds since 1970"),
+               (to, "when the connection was restored"), (why, "why the connection ended"))
 
 struct Event {
   std::string type{};

@@ -18,7 +18,7 @@ struct ImageListOptions {
   bool dangling = false;
 };
 OPSHOST_RECORD(ImageListOptions, "Which images to list", (name, "\"lab/busybox\", \"lab/*\", \"lab/busybox:1\""),
-               (label, "\"role\" or \"role=broker\""), (dangling, "only images without a name"))
+               (label, "\"role\" or \"role=broker\""), (dangling, "only untagged images"))
 
 struct ImageSummary {
   std::string id{};
@@ -28,7 +28,7 @@ struct ImageSummary {
   Size size{};
   std::map<std::string, std::string> labels{};
 };
-OPSHOST_RECORD(ImageSummary, "An image in a list", (tags, "its names: \"lab/busybox:1\""),
+OPSHOST_RECORD(ImageSummary, "An image in a list", (tags, "its tags: \"lab/busybox:1\""),
                (size, "size of all its layers"), (created, "time of its creation, in seconds since 1970"),
                (labels, "its labels"), (id, "its id: \"sha256:...\""),
                (digests, "its names with a digest: \"lab/busybox@sha256:...\""))
@@ -38,7 +38,8 @@ struct ImageDeleteOptions {
   bool keep_parents = false;
 };
 OPSHOST_RECORD(ImageDeleteOptions, "Options for deleting an image",
-               (force, "delete it even if stopped containers use it"), (keep_parents, "keep unnamed layers below it"))
+               (force, "delete it even if stopped containers use it"),
+               (keep_parents, "keep its untagged parent layers"))
 
 struct LoadOptions {
   Duration timeout = std::chrono::minutes(10);

@@ -252,8 +252,8 @@ class Run {
       failed = error;
     }
     throw Error("docker.connection_lost", shown(command_) +
-                                              ": the engine ended the connection, and does not tell what became of "
-                                              "the program (exec " +
+                                              ": the engine ended the connection, and does not report "
+                                              "the program's result (exec " +
                                               short_id(id_) + "): " + failed->message())
         .on(engine())
         .maybe_applied()
@@ -263,9 +263,9 @@ class Run {
   Error lost(const std::optional<ExecStatus>& status) {
     std::string what = shown(command_) + ": the engine ended the connection, and ";
     if (!status) {
-      what += "has forgotten the run: the container ended, or the engine was restarted";
+      what += "has no record of the exec: the container ended, or the engine was restarted";
     } else {
-      what += status->running ? "the program still runs" : "does not tell its exit code";
+      what += status->running ? "the program still runs" : "does not report its exit code";
     }
     return Error("docker.connection_lost", what + " (exec " + short_id(id_) + ")").on(engine()).maybe_applied();
   }
@@ -312,7 +312,7 @@ class Run {
                           format_duration(options_.timeout);
     message += !stopped.ended     ? "; it could not be killed and may still run"
                : ending.signalled ? " and was killed"
-                                  : "; when it was to be killed, it had ended";
+                                  : "; it exited just before it could be killed";
     if (stopped.kill_failed) message += " (" + *stopped.kill_failed + ")";
     throw Error("docker.timeout", message + what_it_wrote(stopped.output, stopped.errors))
         .on(engine())
@@ -350,7 +350,7 @@ void check_command(const Command& command, const RunOptions& options) {
   if (options.cwd && !is_utf8(*options.cwd)) refuse("cwd is not UTF-8, and Docker would change it");
   for (const auto& [name, value] : options.env) {
     if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
-      refuse("env: " + describe(Value(name)) + " is no name of a variable");
+      refuse("env: " + describe(Value(name)) + " is not a valid variable name");
     }
     if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
     if (!is_utf8(net::reveal(value))) refuse("env." + name + " is not UTF-8, and Docker would change it; use stdin");

@@ -24,7 +24,7 @@ OPSHOST_DERIVED_RECORD(
     (pty, "allocate a terminal; both outputs then arrive as stdout, and the end of stdin is sent as Ctrl-D"),
     (tty, "the same as pty", replaced_by("pty")),
     (timeout,
-     "timeout; the program is then ended with everything it started, which needs sh and grep in the container"))
+     "timeout; the program is then killed with all its child processes, which needs sh and grep in the container"))
 
 struct CommandResult : place::CommandOutput {
   std::int64_t exit_code = 0;
@@ -39,7 +39,7 @@ struct StoppedCommand : place::StoppedCommand {
   bool ended = false;
   std::optional<std::string> problem{};
 };
-OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A program that was ended before it finished",
+OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A program that was terminated before it finished",
                        (exec_id, "the engine's id for this run"), (ended, "false: it may still run"),
                        (problem, "the same as kill_failed", replaced_by("kill_failed")))
 

@@ -127,7 +127,7 @@ void adapt(ExecRequest& request, int version) {
         throw Error("docker.api_version",
                     "env." + name +
                         " is a secret, and engines before API 1.25 are given variables on a command line, "
-                        "which everybody can read: let the program read it from stdin");
+                        "which all users can read: let the program read it from stdin");
       }
       argv.push_back(name + "=" + net::reveal(value));
     }
@@ -227,7 +227,7 @@ Awaitable<int> end_marked(Call& call, std::shared_ptr<Container> container, std:
       "/bin/sh", "-c", kEndMarked, "opshost", std::string(kMark) + "=" + mark, std::to_string(hundredths)};
   bool is_counted = false;
   const auto said = co_await output_of(call, *container, std::move(argv),
-                                       "its processes were still looked for in container " + container->name(),
+                                       "still searching for its processes in container " + container->name(),
                                        [&](const std::string& text) {
                                          const auto first = text.find('\n');
                                          if (first == std::string::npos) return false;
@@ -240,7 +240,7 @@ Awaitable<int> end_marked(Call& call, std::shared_ptr<Container> container, std:
                        ? count_in(std::string_view(said).substr(second, said.size() - second - 1))
                        : -1;
   if (left < 0) {
-    throw Error("docker.server", "asking for its processes, the container said " + describe(Value(said)));
+    throw Error("docker.server", "listing its processes in the container failed with " + describe(Value(said)));
   }
   co_return left;
 }

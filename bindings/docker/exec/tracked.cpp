@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration kTrackedPollInterval = std::chrono::milliseconds(500);
 /// Shown to the operator, who then decides about the change; the journal's note is shown beside it.
-constexpr const char* kForgotten = "the engine has forgotten it: it ended minutes ago, or its container stopped";
+constexpr const char* kForgotten = "the engine has no record of it: it ended minutes ago, or its container stopped";
 
 /// The script's own connection to that engine. Opens a new one if that needs no ssh connection.
 std::shared_ptr<Connection> connection_of(const TrackedNote& note) {
@@ -39,7 +39,7 @@ TrackedAnswer answer_of(const TrackedNote& note, const ExecStatus& status) {
   result.exec_id = note.exec_id;
   if (note.accept && !accepts(*note.accept, result.exit_code)) {
     throw Error("docker.exit", shown(note) + " ended with exit code " + std::to_string(result.exit_code) +
-                                   " after opshost had gone; what it wrote is not known")
+                                   " after opshost had exited; its output is unknown")
         .on(note.engine)
         .during("Container:run")
         .with(value_of(result));

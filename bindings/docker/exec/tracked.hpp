@@ -29,7 +29,7 @@ struct TrackedNote {
 OPSHOST_RECORD(TrackedNote, "What is needed to ask an engine about a program in a container", (module, "who asks"),
                (kind, "\"run\""), (exec_id, "the engine's id for the run"), (container, "the name of the container"),
                (engine, "name of the engine in messages"), (endpoint, "its endpoint"), (tls, "over TLS"),
-               (ca_file, "file of trusted authorities"), (cert_file, "file of the client certificate"),
+               (ca_file, "file of trusted CA certificates"), (cert_file, "file of the client certificate"),
                (key_file, "file of its key"), (verify, "whether to verify the engine's certificate"),
                (via, "the host to go through"), (accept, "exit codes that count as success; default is all"))
 

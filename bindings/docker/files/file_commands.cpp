@@ -146,7 +146,7 @@ Awaitable<std::vector<FileInfo>> Container::list(Call& call, std::string path, L
                  "the list of " + describe(Value(path)) + " in container " + name_ + " has more than " + what)
         .on(engine_->name());
   };
-  if (result.output_dropped > 0) throw too_large("16MiB: ask for what is needed of it with read");
+  if (result.output_dropped > 0) throw too_large("16MiB: list a part of it with a command, using read");
   auto entries = entries_of(result.output, path);
   std::erase_if(entries, [&options](const FileInfo& entry) {
     return !place::is_listed(options, entry.name.substr(entry.name.rfind('/') + 1));
@@ -173,7 +173,7 @@ Awaitable<void> Container::chmod(Call& call, std::string path, std::string mode)
 void check_path_to_delete(const std::string& path) {
   check_path(path);
   if (path.find_first_not_of('/') == std::string::npos) {
-    throw Error("usage.argument", "path is " + describe(Value(path)) + ", all there is in the container");
+    throw Error("usage.argument", "path is " + describe(Value(path)) + ", the root directory of the container");
   }
 }
 

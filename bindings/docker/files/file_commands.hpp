@@ -10,7 +10,7 @@ namespace opshost::docker {
 
 // The names ListOptions and DeleteOptions belong to containers.
 struct ListFilesOptions : place::ListOptions {};
-OPSHOST_DERIVED_RECORD(ListFilesOptions, place::ListOptions, "What to list of a directory")
+OPSHOST_DERIVED_RECORD(ListFilesOptions, place::ListOptions, "Options for listing a directory")
 struct DeletePathOptions : place::DeleteOptions {};
 OPSHOST_DERIVED_RECORD(DeletePathOptions, place::DeleteOptions, "What to delete")
 

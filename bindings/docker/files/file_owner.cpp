@@ -79,7 +79,7 @@ Awaitable<UserMap> user_map_of(Call& call, Container& container) {
   if (!root) {
     throw Error("docker.owner",
                 "nothing was written: the engine remaps the users of containers (userns-remap), and its folder " +
-                    describe(Value(info.docker_root_dir)) + " does not tell to whom")
+                    describe(Value(info.docker_root_dir)) + " does not show the id mapping")
         .on(engine.name());
   }
   co_return UserMap{.remapped = true,
@@ -99,10 +99,10 @@ Awaitable<FileOwner> ask_container(Call& call, Container& container, std::string
   } catch (const Error& error) {
     failed = error;
   }
-  const std::string unknown = "nothing was written: Podman does not tell whose " + shown(container, path) + " is";
+  const std::string unknown = "nothing was written: Podman does not report whose " + shown(container, path) + " is";
   const std::string remedy = "; give `owner` and `group`";
   if (failed && (failed->code() == "docker.not_running" || failed->code() == "docker.conflict")) {
-    throw Error("docker.not_running", unknown + ", and the container does not run, so it cannot be asked" + remedy)
+    throw Error("docker.not_running", unknown + ", and the container does not run, so it cannot be queried" + remedy)
         .on(container.engine()->name());
   }
   if (failed) throw Error(*failed).maybe_applied(false);

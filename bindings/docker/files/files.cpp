@@ -219,7 +219,7 @@ Awaitable<void> put_entry(Call& call, Container& container, std::string folder, 
   if (failed->code() == "docker.server" && failed->message().find("device or resource busy") != std::string::npos) {
     const std::string path = (folder == "/" ? "" : folder) + "/" + name;
     throw Error("docker.conflict", shown_path(path) + " in container " + container.name() +
-                                       " is mounted by itself, so the engine cannot replace it, and nothing was "
+                                       " is a mount point, so the engine cannot replace it, and nothing was "
                                        "changed: let a program in the container write it, or change it at its source "
                                        "and restart the container")
         .on(container.engine()->name())
@@ -426,7 +426,7 @@ Awaitable<void> Container::mkdir(Call& call, std::string path, MkdirOptions opti
   TarEntry entry{.type = '5', .mode = options.mode ? place::parse_mode(*options.mode) : 0755};
   const auto found = co_await follow(call, *this, path);
   if (found.stat && type_of_mode(found.stat->mode) != FileType::directory) {
-    throw wrong_type(*this, path, "there, and no directory");
+    throw wrong_type(*this, path, "an existing file, not a directory");
   }
   // Released so: mode and owner are those of a new directory.
   if (found.stat) co_return;

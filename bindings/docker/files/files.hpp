@@ -21,8 +21,8 @@ struct FileInfo : place::FileInfo {
   std::string mtime{};
 };
 OPSHOST_DERIVED_RECORD(FileInfo, place::FileInfo, "A file, directory or link in a container",
-                       (owner, "name of its owner; only `list` knows it, and it may have none"),
-                       (group, "name of its group, like owner"), (uid, "user id of its owner; only `list` knows it"),
+                       (owner, "name of its owner, if it has one; set only by `list`"),
+                       (group, "name of its group, like owner"), (uid, "user id of its owner; set only by `list`"),
                        (gid, "its group id, like uid"),
                        (mtime, "time of the last write, in the engine's format", replaced_by("modified")))
 

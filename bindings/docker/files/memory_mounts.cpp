@@ -162,7 +162,7 @@ Awaitable<LiveBinds> refuse_in_memory(Call& call, Container& container, std::str
   const char* why = co_await why_unseen(call, container, inspected, path);
   if (why != nullptr) {
     throw Error("docker.in_memory", describe(Value(path), 300) + " in container " + container.name() + " " + why +
-                                        ", which the engine does not see: let a program in the container do it")
+                                        ", which the engine cannot access: use a program in the container")
         .on(container.engine()->name());
   }
   LiveBinds binds{.is_paused = inspected.state.paused};

@@ -74,7 +74,7 @@ std::uint64_t number_at(std::string_view block, Place place) {
       if (number > 0) break;
       continue;
     }
-    if (digit < '0' || digit > '7') broken("a number in a header is none");
+    if (digit < '0' || digit > '7') broken("a header has an invalid number");
     number = (number << 3U) | static_cast<unsigned>(digit - '0');
   }
   return number;
@@ -135,7 +135,7 @@ struct Extension {
 void read_pax_number(std::string_view value, std::optional<std::uint64_t>& number) {
   std::uint64_t read = 0;
   const auto [end, problem] = std::from_chars(value.data(), value.data() + value.size(), read);
-  if (problem != std::errc() || end != value.data() + value.size()) broken("a number in an extension header is none");
+  if (problem != std::errc() || end != value.data() + value.size()) broken("an extension header has an invalid number");
   number = read;
 }
 
@@ -148,7 +148,7 @@ void read_pax(std::string_view records, Extension& extension) {
       broken("an extension header has no length");
     auto record = records.substr(used, length - used);
     records.remove_prefix(length);
-    if (!record.starts_with(' ') || !record.ends_with('\n')) broken("an extension header is cut");
+    if (!record.starts_with(' ') || !record.ends_with('\n')) broken("an extension header is truncated");
     record = record.substr(1, record.size() - 2);
     const auto equals = record.find('=');
     if (equals == std::string_view::npos) broken("an extension header has no value");
@@ -200,7 +200,7 @@ std::optional<std::size_t> read_tar_entry(std::string_view archive, TarEntry& en
   for (std::size_t offset = 0; archive.size() - offset >= kBlock;) {
     const auto block = archive.substr(offset, kBlock);
     if (block.find_first_not_of('\0') == std::string_view::npos) return std::nullopt;
-    if (number_at(block, kChecksum) != checksum_of(block)) broken("a header does not fit its checksum");
+    if (number_at(block, kChecksum) != checksum_of(block)) broken("a header does not match its checksum");
     offset += kBlock;
     entry = entry_of(block);
     const bool extends = entry.type == 'x' || entry.type == 'g' || entry.type == 'L' || entry.type == 'K';

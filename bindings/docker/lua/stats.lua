@@ -8,7 +8,7 @@ module.record("ContainerStats",
   "Resource usage. A field is nil if the container is stopped or the engine lacks the counter", {
   { "memory", "integer", "bytes in use, without the inactive page cache" },
   { "memory_limit", "integer", "bytes; the machine's memory if there is no limit" },
-  { "cpu_percent", "number", "during about one second; 100 is one core" },
+  { "cpu_percent", "number", "CPU usage over about one second; 100 is one core" },
   { "processes", "integer", "processes and threads" },
   { "received", "integer", "bytes on all networks since its start" },
   { "sent", "integer", "bytes on all networks since its start" },

@@ -9,14 +9,14 @@ local UNHEALTHY = { "http.status", "http.unreachable", "http.connection_lost", "
   "http.redirect" }
 
 module.fn { "answers",
-  params = { { "url", "string|secret", "the address" },
+  params = { { "url", "string|secret", "the URL" },
     { "options", "any", "RequestOptions; the default `timeout` is 5s" } },
   returns = "boolean",
   returns_doc = "true for an accepted status. The second result is the status or the failure, for `verify`",
   waits = true,
   timeout = "5s",
   raises = { "http.tls_file", "http.permission" },
-  doc = "Health check: does a GET succeed",
+  doc = "Health check: report whether a GET request succeeds",
   run = function(url, given)
     local options = native.globals.require("ops.table").merge({ timeout = "5s" }, given or {})
     local response,

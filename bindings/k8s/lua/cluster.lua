@@ -42,10 +42,10 @@ method { "alive",
 
 module.record("Version", "The version of a cluster", {
   { "version", "string", "\"v1.20.2\"", required = true },
-  { "minor", "integer", "its second number: 20", required = true },
+  { "minor", "integer", "the minor version: 20", required = true },
   { "server", "string", "the address of the API server", required = true },
   { "context", "string", "the context or server that the connection was made with", required = true },
-  { "uid", "string", "the id of the cluster, whatever the context is called; nil: the user may not read it" },
+  { "uid", "string", "the id of the cluster, independent of the context's name; nil: the user may not read it" },
 })
 method { "version",
   params = {},
@@ -59,19 +59,19 @@ method { "version",
   end,
 }
 
-module.record("Permission", "Whether something is allowed", {
+module.record("Permission", "The result of a permission check", {
   { "allowed", "boolean", "true: the user may do it", required = true },
   { "reason", "string", "the server's reason, if it gives one" },
 })
-module.record("CanOptions", "On what", {
-  { "namespace", "string", "default: that of the connection, else \"default\"" },
+module.record("CanOptions", "The scope of a permission check", {
+  { "namespace", "string", "default: the connection's, else \"default\"" },
   { "name", "string", "only this object" },
 })
 method { "can",
   params = {
     { "verb", "string", "\"get\", \"list\", \"watch\", \"create\", \"patch\", \"update\", \"delete\"" },
     { "kind", "string", "\"deployment\", \"pods/exec\"" },
-    { "options", "CanOptions?", "where" },
+    { "options", "CanOptions?", "namespace and name" },
   },
   returns = "Permission",
   raises = raises("k8s.no_kind"),
@@ -87,16 +87,16 @@ method { "can",
 module.record("Kind", "A kind of object", {
   { "kind", "string", "\"Deployment\"", required = true },
   { "name", "string", "its plural: \"deployments\"", required = true },
-  { "group", "string", "\"apps\"; empty for the oldest kinds", required = true },
+  { "group", "string", "\"apps\"; empty for the core API group", required = true },
   { "version", "string", "\"v1\"", required = true },
-  { "namespaced", "boolean", "false: its objects are in no namespace", required = true },
+  { "namespaced", "boolean", "false: the kind is cluster-scoped", required = true },
   { "short_names", "string[]", "\"deploy\"", required = true },
 })
 method { "kinds",
   params = {},
   returns = "Kind[]",
   raises = raises(),
-  doc = "List the kinds that the cluster has, each version of them",
+  doc = "List the cluster's kinds in all their versions",
   run = function(cluster)
     local list = {}
     for i, kind in ipairs(kinds.all(cluster)) do
@@ -110,7 +110,7 @@ method { "kinds",
 -- Documents -----------------------------------------------------------------------------------------------------------
 
 local KIND = { "kind", "string", "\"deployment\", \"deploy\" or \"widgets.example.com\"" }
-local LIST = { "options", "ListOptions?", "which" }
+local LIST = { "options", "ListOptions?", "namespace and selectors" }
 
 method { "objects",
   params = { KIND, LIST },
@@ -184,7 +184,7 @@ lookup("workload", "Workload", { { "name", "string", "\"deployment/web\", \"stat
     local kind, object = name:match("^([^/]+)/(.+)$")
     kind = kind and kinds.named(cluster, kind)
     if not kind or not IS_WORKLOAD[kind.name] then
-      error(native.new_error("usage.argument", native.describe(name) .. " is no workload; write such as "
+      error(native.new_error("usage.argument", native.describe(name) .. " is not a workload; write for example "
         .. '"deployment/web", "statefulset/db" or "daemonset/agent"'), 0)
     end
     return kind, object, options
@@ -192,7 +192,7 @@ lookup("workload", "Workload", { { "name", "string", "\"deployment/web\", \"stat
 lookup("pod", "Pod", { NAME, WHERE }, "a pod", function(cluster, name, options)
   return kinds.named(cluster, "pods"), name, options
 end)
-lookup("node", "Node", { NAME }, "a machine", function(cluster, name)
+lookup("node", "Node", { NAME }, "a node", function(cluster, name)
   return kinds.named(cluster, "nodes"), name, {}
 end)
 
@@ -237,13 +237,13 @@ method { "budgets",
   params = { LIST },
   returns = "Budget[]",
   raises = raises("k8s.no_kind"),
-  doc = "List disruption budgets, and which will never allow an eviction",
+  doc = "List disruption budgets, and mark those that can never allow an eviction",
   run = function(cluster, options)
     return summarize(cluster, "poddisruptionbudgets", options, budgets.of, {})
   end,
 }
 method { "events",
-  params = { { "options", "EventOptions?", "about what, and since when" } },
+  params = { { "options", "EventOptions?", "filters by object and age" } },
   returns = "function",
   returns_doc = "an iterator of events, oldest first: time, type, reason, about, text, count",
   raises = raises("k8s.no_kind"),

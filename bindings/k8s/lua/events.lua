@@ -8,12 +8,12 @@ local times = native.internal("k8s/times")
 
 local events = {}
 
-module.record("EventOptions", "Which events", {
+module.record("EventOptions", "Options for reading events", {
   { "about", "string", "the object that they are about: \"pod/web-1\", \"deployment/web\"" },
   { "since", "duration", "only those of the last \"10m\"" },
-  { "namespace", "string", "default: that of the connection, else \"default\"" },
+  { "namespace", "string", "default: the connection's, else \"default\"" },
   { "all_namespaces", "boolean", "true: those of all namespaces", default = false },
-  { "timeout", "duration", "timeout of one request; default: that of the connection" },
+  { "timeout", "duration", "timeout of one request; default: the connection's" },
 })
 
 -- Events of several generations: a series of its own, a count, a single one.
@@ -39,7 +39,7 @@ local function where(cluster, options)
   local name, object = options.about:match("^([^/]+)/(.+)$")
   if not name then
     error(native.new_error("usage.argument", "events: `about` is " .. native.describe(options.about)
-      .. ', not such as "pod/web-1"'), 0)
+      .. '; expected KIND/NAME, such as "pod/web-1"'), 0)
   end
   local kind = kinds.named(cluster, name)
   if not kind.namespaced then list.all_namespaces = true end

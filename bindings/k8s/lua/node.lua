@@ -47,7 +47,7 @@ for _, entry in ipairs { { "cordon", true }, { "uncordon", false } } do
     timeout = "60s",
     raises = module.raises("k8s.no_context", "k8s.other_cluster"),
     says = is_cordoned and "cordon the node {self}: no new pods" or "uncordon the node {self}",
-    doc = is_cordoned and "Give it no new pods; those that are there stay" or "Let it get new pods again",
+    doc = is_cordoned and "Mark the node unschedulable; its existing pods stay" or "Mark the node schedulable again",
     run = function(self)
       object_changes.set(self, { spec = { unschedulable = is_cordoned or native.null } }, {})
     end,
@@ -56,26 +56,28 @@ end
 
 -- What becomes of the pods --------------------------------------------------------------------------------------------
 
-module.record("DrainOptions", "How to empty a machine", {
-  { "grace", "duration", "time for the programs of a pod to end; default: the pod's own" },
+module.record("DrainOptions", "Options for draining a node", {
+  { "grace", "duration", "termination grace period of each pod; default: the pod's own" },
   { "scratch", "any", "names of `emptyDir` volumes whose data may be lost, or \"all\"" },
   { "unowned", "boolean", "true: also evict pods without a controller, which nothing recreates", default = false },
-  { "budgets", '"refuse"|"wait"', "for a budget that never allows an eviction. wait: cordon and try until the timeout, "
-    .. "for operators that lift their budget after the cordon", default = "refuse" },
-  { "timeout", "duration", "how long all of it may take", default = "15m" },
-  { "every", "duration", "pause before a pod is evicted again after a budget or webhook refused", default = "5s" },
+  { "budgets", '"refuse"|"wait"',
+    "what to do if a budget never allows an eviction. wait: cordon and retry until the timeout, "
+    .. "for operators that relax their budget after the cordon", default = "refuse" },
+  { "timeout", "duration", "timeout for the whole drain", default = "15m" },
+  { "every", "duration", "delay before an eviction is retried after a budget or webhook refused it", default = "5s" },
 })
 module.record("PodFate", "What a drain does to a pod", {
   { "pod", "string", "\"shop/web-1\"", required = true },
   { "fate", '"evict"|"stay"|"blocked"', "blocked: the drain refuses to begin", required = true },
   { "why", "string", "the reason, if it is not simply evicted" },
-  { "budget", "string", "the disruption budget that counts it" },
-  { "returns", "boolean", "true: it ignores the cordon, so its replacement may run on the same machine and stays" },
+  { "budget", "string", "the disruption budget that covers it" },
+  { "returns", "boolean",
+    "true: it tolerates the cordon, so its replacement may run on the same node and is not evicted" },
 })
-module.record("NotEvictable", "What keeps a machine from being emptied", {
+module.record("NotEvictable", "What blocks a drain", {
   { "pods", "PodFate[]", "the pods that are blocked", required = true },
 })
-module.error("k8s.not_evictable", "pods keep a machine from being emptied",
+module.error("k8s.not_evictable", "some pods block the drain of a node",
   "see node:drain_preview(); `scratch` names volumes whose data may be lost, `unowned = true` evicts pods without a "
   .. "controller, and `budgets = \"wait\"` waits until a budget is lifted", "NotEvictable")
 
@@ -132,27 +134,27 @@ end
 --- The fate of a pod, why, and its budget.
 local function judge(document, all, options)
   if (document.metadata.annotations or {})["kubernetes.io/config.mirror"] then
-    return "stay", "a file of the machine"
+    return "stay", "it is a static pod"
   end
   local phase, owner = document.status.phase, controller_of(document)
-  if document.metadata.deletionTimestamp then return "evict", "it is ending" end
+  if document.metadata.deletionTimestamp then return "evict", "it is terminating" end
   if phase == "Succeeded" or phase == "Failed" then return "evict", "it has ended" end
   if owner and owner.kind == "DaemonSet" then return "stay", "of daemonset " .. owner.name end
-  if not owner and not options.unowned then return "blocked", "nobody brings it back: it has no controller" end
+  if not owner and not options.unowned then return "blocked", "it has no controller, so it would not be recreated" end
   local volume = lost_data(document, options.scratch)
   if volume then return "blocked", "the data in its volume " .. volume .. " would be lost" end
   if phase == "Pending" then return "evict", "it has not started" end  -- budgets do not count it
   local its = budgets_of(document, all)
   local name = its[1] and its[1].metadata.name
   local by_budget = options.budgets == "wait" and "evict" or "blocked"
-  if #its > 1 then return by_budget, "two budgets count it, and no server evicts such a pod", name end
+  if #its > 1 then return by_budget, "two budgets cover it, so the server refuses to evict it", name end
   if not its[1] then return "evict" end
   local budget = budgets.of(its[1])
   if its[1].spec.unhealthyPodEvictionPolicy == "AlwaysAllow" and not pod_status.of(document).ready then
     return "evict", "it is not ready", name
   end
   if budget.never then return by_budget, "the budget never allows it: " .. budget.never, name end
-  if budget.allowed == 0 then return "evict", "its budget allows nothing now", name end
+  if budget.allowed == 0 then return "evict", "its budget allows no eviction now", name end
   return "evict", nil, name
 end
 
@@ -205,7 +207,7 @@ local function leaving(self, options, state, returning)
     end
   end
   if #blocked == 0 then return going end
-  requests.fail(object.cluster, "not_evictable", ("node %s cannot be emptied, and %s: %s"):format(object.name, state,
+  requests.fail(object.cluster, "not_evictable", ("node %s cannot be drained, and %s: %s"):format(object.name, state,
     table.concat(texts, "; ")), { pods = blocked })
 end
 

@@ -5,13 +5,13 @@ local module = native.internal("k8s/records")
 
 local node_status = {}
 
-module.record("NodeStatus", "The state of a machine", {
+module.record("NodeStatus", "The state of a node", {
   { "name", "string", "its name", required = true },
-  { "ready", "boolean", "true: it takes and runs pods", required = true },
-  { "cordoned", "boolean", "true: it gets no new pods", required = true },
+  { "ready", "boolean", "true: the node is Ready", required = true },
+  { "cordoned", "boolean", "true: it is unschedulable", required = true },
   { "address", "string", "its address in the cluster" },
   { "version", "string", "the version of its kubelet" },
-  { "pressure", "string[]", "what it lacks: \"memory\", \"disk\", \"pid\"", required = true },
+  { "pressure", "string[]", "resources under pressure: \"memory\", \"disk\", \"pid\"", required = true },
   { "problem", "string", "why it is not ready, or nil" },
 })
 
@@ -21,7 +21,7 @@ function node_status.of(document)
   local status = document.status or {}
   local result = { name = document.metadata.name, ready = false, pressure = {},
     cordoned = document.spec ~= nil and document.spec.unschedulable == true,
-    version = status.nodeInfo and status.nodeInfo.kubeletVersion, problem = "its kubelet has told nothing" }
+    version = status.nodeInfo and status.nodeInfo.kubeletVersion, problem = "its kubelet has not reported a status" }
   for _, condition in ipairs(status.conditions or {}) do
     if condition.type == "Ready" then
       result.ready = condition.status == "True"

@@ -17,11 +17,11 @@ local raw_pcall, raw_error = native.pcall, error
 
 -- Watches -------------------------------------------------------------------------------------------------------------
 
-module.record("WatchOptions", "Which objects, and how long to wait", {
-  { "namespace", "string", "default: that of the connection, else \"default\"" },
+module.record("WatchOptions", "Options for watching objects", {
+  { "namespace", "string", "default: the connection's, else \"default\"" },
   { "all_namespaces", "boolean", "true: those of all namespaces", default = false },
   { "labels", "any", "\"app=web,tier!=db\", or a table { app = \"web\" }" },
-  { "fields", "string", "\"metadata.name=web\"; the server knows few fields" },
+  { "fields", "string", "field selector: \"metadata.name=web\"; the server supports only a few fields" },
   { "timeout", "duration", "how long to wait for the next event", default = "60s" },
 })
 
@@ -29,10 +29,9 @@ module.method("Cluster", { "watch",
   params = { { "kind", "string", "\"deployment\", \"deploy\" or \"widgets.example.com\"" },
     { "options", "WatchOptions?", "which objects, and how long to wait" } },
   returns = "function",
-  returns_doc = "an iterator of events: `type` (\"added\", \"modified\", \"deleted\" or \"gap\") and `object`. First "
-  .. "all "
-    .. "objects are added. After a lost connection comes a gap, then what is different since: states in between are "
-    .. "missing, and a deleted object has only its name",
+  returns_doc = "an iterator of events: `type` (\"added\", \"modified\", \"deleted\" or \"gap\") and `object`. "
+    .. "Existing objects are reported first, as \"added\". A lost connection gives a \"gap\", followed by the "
+    .. "differences since then: intermediate states are missing, and a deleted object has only its name",
   waits = true,
   raises = module.raises("k8s.no_kind", "k8s.timeout"),
   doc = "Watch objects: first the existing ones, then each change, also when the server restarts",
@@ -59,10 +58,10 @@ module.method("Cluster", { "watch",
 
 -- Objects to come -----------------------------------------------------------------------------------------------------
 
-module.record("ExistsOptions", "Where, and how long to wait", {
-  { "namespace", "string", "default: that of the connection, else \"default\"" },
-  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "60s" },
-  { "every", "duration", "look again also after this time without a change", default = "10s" },
+module.record("ExistsOptions", "Options for waiting for an object", {
+  { "namespace", "string", "default: the connection's, else \"default\"" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first check may take 5s", default = "60s" },
+  { "every", "duration", "also check at this interval when nothing changes", default = "10s" },
 })
 module.method("Cluster", { "wait_exists",
   params = { { "kind", "string", "\"pod\", \"deployment\" or \"widgets.example.com\"" },
@@ -72,7 +71,7 @@ module.method("Cluster", { "wait_exists",
   returns_doc = "its handle: a Pod, Workload or Node, for other kinds an Object",
   waits = true,
   raises = module.raises("k8s.no_kind", "wait.timeout"),
-  doc = "Wait for an object that somebody else creates, such as the pod of a StatefulSet",
+  doc = "Wait for an object that a controller or another client creates, such as the pod of a StatefulSet",
   run = function(self, name, object, options)
     local cluster = handles.state_of(self)
     local kind = kinds.named(cluster, name)
@@ -102,14 +101,14 @@ function waits.object(self, options, what, look)
   end)
 end
 
-module.record("ConditionOptions", "Which status, and how long", {
+module.record("ConditionOptions", "Options for waiting for a condition", {
   { "status", "string", "the wanted status", default = "True" },
-  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "60s" },
-  { "every", "duration", "look again also after this time without a change", default = "10s" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first check may take 5s", default = "60s" },
+  { "every", "duration", "also check at this interval when nothing changes", default = "10s" },
 })
 module.record("WaitOptions", "How long to wait", {
-  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "60s" },
-  { "every", "duration", "look again also after this time without a change", default = "10s" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first check may take 5s", default = "60s" },
+  { "every", "duration", "also check at this interval when nothing changes", default = "10s" },
 })
 
 --- A condition, unless it was told of an older version of the object.
@@ -119,7 +118,7 @@ local function condition_of(document, name)
   -- Some controllers write it as a text, or put a hash there.
   local seen, generation = tonumber(one.observedGeneration or document.status.observedGeneration),
     document.metadata.generation
-  if seen and generation and seen < generation then return nil, name .. " is not told of the last change yet" end
+  if seen and generation and seen < generation then return nil, name .. " does not reflect the last change yet" end
   return one
 end
 
@@ -141,9 +140,10 @@ function waits.wait_gone(self, options)
   return waits.object(self, options, "to be gone", function(document)
     if not document then return true, "gone" end
     if uid and document.metadata.uid ~= uid then return true, "gone; another one has its name" end
-    if not document.metadata.deletionTimestamp then return false, "nobody deletes it" end
+    if not document.metadata.deletionTimestamp then return false, "its deletion was not requested" end
     local left = document.metadata.finalizers
-    return false, left and #left > 0 and "it waits for its finalizers: " .. table.concat(left, ", ") or "it is ending"
+    return false, left and #left > 0 and "it waits for its finalizers: " .. table.concat(left,
+      ", ") or "it is terminating"
   end)
 end
 
@@ -161,7 +161,7 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
   module.method(type_name, { "wait_gone",
     params = { OPTIONS },
     returns = "string",
-    returns_doc = "what was seen",
+    returns_doc = "the last observed state",
     waits = true,
     raises = module.raises("wait.timeout"),
     doc = "Wait until it is gone, whether or not another object has its name by then",
@@ -169,7 +169,7 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
   })
 end
 
-module.error("k8s.not_running", "a pod has ended, or is gone", "look at its logs and events")
+module.error("k8s.not_running", "a pod has ended, or is gone", "check its logs and events")
 
 module.method("Pod", { "wait_ready",
   params = { OPTIONS },
@@ -202,7 +202,7 @@ local function await_sign(self, options)
   waits.object(lease, options, "to be renewed by the machine", function(document)
     local time = document and document.spec.renewTime
     first = first or time
-    return time ~= first, "the machine has not told anything since"
+    return time ~= first, "the node has sent no heartbeat since"
   end)
 end
 

@@ -76,7 +76,7 @@ local function part(cluster, kind, options, more)
   local answer = requests.read(cluster, path .. requests.query(parameters),
     { timeout = options.timeout, accept = options.accept, continue_from = more.token })
   if type(answer) ~= "table" or type(answer.kind) ~= "string" or not answer.kind:find("List$") then
-    requests.fail(cluster, "protocol", ("%s answered GET %s with something else than a list"):format(cluster.server,
+    requests.fail(cluster, "protocol", ("%s answered GET %s with something other than a list"):format(cluster.server,
       path))
   end
   for _, document in ipairs(answer.items or {}) do

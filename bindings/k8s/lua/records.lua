@@ -1,33 +1,33 @@
 -- The errors of `k8s`, and the records that several of its files use.
 local native = ...
 
-local module = native.internal("declare").module("k8s", "Kubernetes clusters: looked at, changed, waited for", {
+local module = native.internal("declare").module("k8s", "Kubernetes: objects, rollouts, pods and nodes", {
   doc = [[
 Talks to the API server of a cluster, from version 1.20 on. `connect` takes a context of the kubeconfig, which is
-read as kubectl reads it: `KUBECONFIG`, certificates, tokens, credential plugins, and the account of a pod.
+read as kubectl reads it: `KUBECONFIG`, certificates, tokens, credential plugins, and a pod's service account.
 
 Kinds have the names that kubectl takes: "deployment", "deploy", "widgets.example.com". Documents keep the spelling
-of the server; values of Secrets are `ops.secret`, so nothing shows them.
+of the server; values of Secrets are `ops.secret`, so they are redacted.
 
-After `kubectl delete pod --force` the containers of a pod run on for some seconds. A node finds the container for
+After `kubectl delete pod --force` the containers of a pod run for a few more seconds. A node finds the container for
 `Pod:run` by the pod's name, so a program for a new pod of that name may then start in the old container. `delete` and
 `evict` never force.
 
 Intended differences from kubectl:
 
-- `apply` is server-side, and a manifest may be partial: a field goes when `apply` has set it and then leaves it out.
+- `apply` is server-side, and a manifest may be partial: omitting a field that `apply` has set removes it.
 - A field that only `kubectl apply`, `create` or `set` has written stays; for `kubectl apply` a warning names it.
 - A key that is left out of `stringData` is removed from the Secret.
 - `apply` of a value that another tool owns is refused without `take_over` or `force`.
 - Values of YAML are read as by kubectl (`no` is false, `0644` is 420), but keys stay as written: `on` is not "true".
-- Such a word stays a text in metadata, variables, arguments, ConfigMaps and Secrets, where kubectl refuses it.
+- Such a value stays a string in metadata, variables, arguments, ConfigMaps and Secrets, where kubectl refuses it.
 - Servers before 1.25 drop a misspelled field of `create`, `set`, `patch` and `edit` without an error.
 - `drain` refuses before it cordons, and always leaves the pods of DaemonSets.
 - `Pod:logs`, `run` and `read` need `container` for a pod with several containers and no default.
-- `Pod:run`, `read` and `forward` use WebSocket: they need `get` beside `create` on `pods/exec` or `pods/portforward`.
+- `Pod:run`, `read` and `forward` use WebSocket: they need `get` and `create` on `pods/exec` or `pods/portforward`.
 - The id-token of the auth-provider `oidc` is used until it expires, but not refreshed.
-- A credential plugin gets no terminal. Its stderr is shown, and once it has written there it has 15 minutes, not one.
-- A kubeconfig that everybody may write, or that another file of `KUBECONFIG` contradicts, is refused.]],
+- A credential plugin gets no terminal. Its stderr is shown, and output there raises its timeout from 1m to 15m.
+- A kubeconfig that is world-writable, or that another file of `KUBECONFIG` contradicts, is refused.]],
   example = [[
 local k8s = require "k8s"
 local cluster = k8s.connect { server = "https://127.0.0.1:1" }
@@ -36,43 +36,44 @@ if cluster:alive() then
 end]],
 })
 
-module.record("RefusalCause", "One reason of a refusal", {
-  { "reason", "string", "a stable word", required = true },
-  { "message", "string", "the server's words", required = true },
+module.record("RefusalCause", "One cause of an API error", {
+  { "reason", "string", "a machine-readable reason", required = true },
+  { "message", "string", "the server's message", required = true },
   { "field", "string", "the field of the object", required = true },
 })
-module.record("OwnedField", "A field that belongs to another owner", {
+module.record("OwnedField", "A field that belongs to another field manager", {
   { "field", "string", "\".spec.replicas\"", required = true },
-  { "manager", "string", "its owner: \"kubectl\"", required = true },
+  { "manager", "string", "its field manager: \"kubectl\"", required = true },
   { "operation", '"Apply"|"Update"', "how the owner set it", required = true },
 })
-module.record("Refusal", "What the server answered", {
-  { "status", "integer", "the status code; 0: the server was not asked", required = true },
-  { "reason", "string", "a stable word: \"NotFound\"; empty if the answer has none", required = true },
-  { "message", "string", "the server's words", required = true },
-  { "causes", "RefusalCause[]", "the single reasons", required = true },
-  { "request", "string", "what was asked: \"GET /api/v1/nodes/n1\"", required = true },
-  { "fields", "OwnedField[]", "of a conflict: the fields that belong to others" },
+module.record("Refusal", "The server's error response", {
+  { "status", "integer", "the status code; 0: no request was sent", required = true },
+  { "reason", "string", "a machine-readable reason: \"NotFound\"; empty if the response has none", required = true },
+  { "message", "string", "the server's message", required = true },
+  { "causes", "RefusalCause[]", "the individual causes", required = true },
+  { "request", "string", "the request: \"GET /api/v1/nodes/n1\"", required = true },
+  { "fields", "OwnedField[]", "for a conflict: the fields that belong to other field managers" },
 })
 
 for _, entry in ipairs {
-  { "config", "the kubeconfig cannot be used", "correct what the message names" },
+  { "config", "the kubeconfig cannot be used", "edit the kubeconfig file or entry that the message names" },
   { "no_context", "no cluster was chosen, or the kubeconfig has no such context",
     "name a context of k8s.contexts(): k8s.connect { context = \"...\" }" },
-  { "other_cluster", "a context or server leads to another cluster than it should",
-    "correct the context; if the cluster was made anew, give its new `uid`, or follow the message" },
-  { "credentials", "the credentials cannot be got", "repair what the message names, such as the login of the plugin" },
+  { "other_cluster", "a context or server points to a different cluster than expected",
+    "select the right context; if the cluster was recreated, give its new `uid`, or follow the message" },
+  { "credentials", "the credentials cannot be obtained",
+    "fix the cause in the message; for example, log in again with the credential plugin" },
   { "no_kind", "the cluster has no such kind of object",
-    "correct the name, or use the version that the message names; cluster:kinds() lists all" },
-  { "too_many", "there are more objects than a list may have", "use `walk`, or choose fewer with `labels`" },
+    "check the spelling, or use the version that the message names; cluster:kinds() lists all" },
+  { "too_many", "the list exceeds the limit on the number of objects", "use `walk`, or choose fewer with `labels`" },
   { "unreachable", "no connection to the API server", "check that it runs, its address, and the proxy in between" },
   { "connection_lost", "the connection was lost before the answer was complete",
     "retry a read; for a change check err.maybe_applied first" },
-  { "permission", "the operating system does not allow the connection", "run opshost as a user that is allowed to" },
+  { "permission", "the operating system does not allow the connection", "run opshost as a user with that permission" },
   { "tls_file", "a certificate or key cannot be used", "replace the certificate or key that the message names" },
-  { "protocol", "the answer is not that of an API server", "check which program listens there" },
+  { "protocol", "the response is not from a Kubernetes API server", "check which program listens there" },
   { "local_port", "the local port is not available", "use another one, or leave out local_port to get a free one" },
-  { "too_large", "the answer is too large to be held in memory", "ask for less" },
+  { "too_large", "the answer is too large to be held in memory", "request less data, for example with `labels`" },
   { "timeout", "no answer within `timeout`", "use a longer `timeout`, or check why the server is slow" },
 } do
   module.error("k8s." .. entry[1], entry[2], entry[3])
@@ -83,21 +84,23 @@ module.record("TlsRefusal", "Why a TLS connection failed", {
     .. "\"client_wanted\", \"client_refused\", \"no_tls\" or \"protocol\"", required = true },
 })
 module.error("k8s.tls", "the TLS connection failed",
-  "correct the certificate that the message names; err.detail.problem has the kind of problem", "TlsRefusal")
+  "renew or replace the certificate that the message names; err.detail.problem has the kind of problem", "TlsRefusal")
 
 --- Codes whose errors have a Refusal.
 module.refusals = {}
 for _, entry in ipairs {
-  { "unauthorized", "the server does not accept the credentials", "log in again, or correct the user of the context" },
+  { "unauthorized", "the server does not accept the credentials",
+    "log in again, or update the credentials of the context's user" },
   { "forbidden", "the user is not allowed to do this", "use another user, or give this one the role that it needs" },
-  { "not_found", "the object does not exist", "correct the name; the message suggests a similar one" },
+  { "not_found", "the object does not exist", "check the spelling; the message suggests a similar one" },
   { "exists", "an object of that name exists already", "use `apply` to change it, or another name" },
-  { "conflict", "the object was changed by somebody else, or a field belongs to another owner",
+  { "conflict", "the object was changed by another client, or a field belongs to another field manager",
     "read the object again, and repeat the change if it still applies" },
-  { "invalid", "the server refuses the object or the request", "correct the field that the message names" },
-  { "budget", "a disruption budget does not allow to evict a pod now", "see cluster:budgets()" },
-  { "expired", "a list or watch is too old to go on", "begin it again" },
-  { "busy", "the server has too much to do", "try again later" },
+  { "invalid", "the server refuses the object or the request",
+    "change the field that the message names to a valid value" },
+  { "budget", "a disruption budget does not allow the eviction now", "see cluster:budgets()" },
+  { "expired", "the resource version of a list or watch has expired", "restart the list or watch" },
+  { "busy", "the server is overloaded", "try again later" },
   { "server", "the server failed while it handled the request",
     "see its log; for a change check err.maybe_applied before you repeat it" },
 } do
@@ -105,15 +108,15 @@ for _, entry in ipairs {
   module.refusals[entry[1]] = true
 end
 
-module.record("ListOptions", "Which objects", {
-  { "namespace", "string", "default: that of the connection, else \"default\"" },
+module.record("ListOptions", "Options for listing objects", {
+  { "namespace", "string", "default: the connection's, else \"default\"" },
   { "all_namespaces", "boolean", "true: those of all namespaces", default = false },
   { "labels", "any", "\"app=web,tier!=db\", or a table { app = \"web\" }" },
-  { "fields", "string", "\"status.phase=Running\"; the server knows few fields" },
-  { "timeout", "duration", "timeout of one request; default: that of the connection" },
+  { "fields", "string", "field selector: \"status.phase=Running\"; the server supports only a few fields" },
+  { "timeout", "duration", "timeout of one request; default: the connection's" },
 })
-module.record("ObjectOptions", "Where an object is", {
-  { "namespace", "string", "default: that of the connection, else \"default\"" },
+module.record("ObjectOptions", "The namespace of an object", {
+  { "namespace", "string", "default: the connection's, else \"default\"" },
 })
 
 -- What every request may raise.

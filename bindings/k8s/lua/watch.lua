@@ -78,7 +78,7 @@ function Reader:list()
   end
   local events = differences(self.known, now, found)
   if self.gap or self.is_doubtful and #events > 0 then
-    self:tell("gap", { why = self.gap or "the server said nothing for a while" })
+    self:tell("gap", { why = self.gap or "the server stopped sending data" })
   end
   for _, event in ipairs(events) do self.ready[#self.ready + 1] = event end
   self:tell("listed")
@@ -102,7 +102,7 @@ end
 function Reader:take(event)
   local object = event.object
   if event.type == "ERROR" then
-    if object.code == 410 then return self:lose(object.message or "the watch is too old to go on") end
+    if object.code == 410 then return self:lose(object.message or "the watch has expired") end
     requests.fail(self.cluster, "server", "the watch ended: " .. (object.message or object.reason
       or "without a reason"))
   end

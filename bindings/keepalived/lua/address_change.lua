@@ -17,9 +17,9 @@ module.error("keepalived.not_holder", "the host does not have the address",
 module.error("keepalived.no_arping", "the host has no program that announces an address",
   "install arping (package arping or iputils-arping)")
 module.error("keepalived.in_use", "the address belongs to a running keepalived",
-  "stop keepalived there: it gives the address away itself")
+  "stop keepalived there: it releases the address itself")
 module.error("keepalived.not_virtual", "the configuration of the host does not name the address as a virtual one",
-  "correct the address; the host may need one that keepalived does not move")
+  "pass a virtual address from the configuration; the host may depend on its other addresses")
 
 -- What only the program `ip` says of an address.
 local function require_interface(state, address, known)

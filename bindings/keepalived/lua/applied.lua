@@ -97,7 +97,7 @@ end
 local function look_alive(state)
   local result, more = status.of(state, true)
   if result.running and not status.has_vrrp_ended(more.seen, more.conf) then return result, more end
-  return look.fail(state.target, "not_running", state.target .. ": the reload ended keepalived"
+  return look.fail(state.target, "not_running", state.target .. ": the reload terminated keepalived"
     .. (result.running and "'s VRRP process" or "")
     .. (#result.addresses > 0 and ", and the kernel still has " .. table.concat(result.addresses, ", ") or ""),
     { maybe_applied = true })
@@ -118,7 +118,8 @@ local function wait_applied(state, timeout)
   -- The wait may have ended in the middle of a look; the last one tells what is wrong.
   if waiting.until_true(timeout, 0.2, is_applied) or is_applied() then return result, more end
   if not left then
-    look.fail(state.target, "no_answer", ("%s: keepalived was told to reload, and what it runs with is unknown: %s")
+    look.fail(state.target, "no_answer",
+      ("%s: keepalived got the reload signal, but its active configuration is unknown: %s")
       :format(state.target, status.why_no_details(more.seen)), { maybe_applied = true })
   end
   return look.fail(state.target, "not_applied", ("%s: %s after the reload, %s of %s is %s, and the file has %s"):format(

@@ -25,22 +25,22 @@ module.record("NotApplied", "A setting that differs", {
   { "wanted", "string", "the value in the file", required = true },
   { "running", "string", "the value that the daemon has", required = true },
 })
-module.error("keepalived.not_applied", "keepalived runs with other values than its configuration has",
-  "correct what the message names; some settings need a restart", "NotApplied")
+module.error("keepalived.not_applied", "the running keepalived has different values than its configuration file",
+  "check the setting in the message; some settings need a restart", "NotApplied")
 module.error("keepalived.address_lost", "after a change an address has no holder, or an instance is in FAULT",
-  "undo the change, or repair what the message names; cluster:edit has written the old files again")
+  "undo the change, or fix the cause in the message; cluster:edit has restored the old files")
 module.record("ConfEditOptions", "How to edit the configuration", {
-  { "backup", "string", "ending of a backup copy beside the file, with the same permissions: \".bak\"" },
-  { "accept_changes", "boolean", "true: the edit may add lines that keepalived reads otherwise than they are written",
+  { "backup", "string", "suffix of a backup copy beside the file, with the same permissions: \".bak\"" },
+  { "accept_changes", "boolean", "true: the edit may add lines that keepalived alters or ignores",
     default = false },
 })
-module.record("ReloadOptions", "How to reload", {
-  { "timeout", "duration", "how long to wait until the daemon runs with the file", default = "60s" },
-  { "accept_changes", "boolean", "true: also take lines that keepalived reads otherwise than they are written; not "
+module.record("ReloadOptions", "Options for reloading, starting and stopping", {
+  { "timeout", "duration", "how long to wait until the daemon has loaded the file", default = "60s" },
+  { "accept_changes", "boolean", "true: also accept lines that keepalived alters or ignores; not "
     .. "needed for those that the file had before the last `edit` of this Node", default = false },
 })
 module.record("EditResult", "The result of an edit", {
-  { "changed", "boolean", "false: the text was already right, nothing was written", required = true },
+  { "changed", "boolean", "false: the text needed no change, so nothing was written", required = true },
   { "diff", "string", "the diff in the format of `diff -u`, without passwords; nil without differences" },
 })
 
@@ -186,7 +186,7 @@ local function tell(state, pid, told)
   if native.is_plan() or result.exit_code == 0 then return end
   told.yes = false
   if result.exit_code == 98 then fail_not_running(state, (status.of(state, false))) end
-  look.fail(state.target, "no_answer", ("%s: process %d was not told to reload: %s"):format(state.target, pid,
+  look.fail(state.target, "no_answer", ("%s: process %d did not get the reload signal: %s"):format(state.target, pid,
     result.stderr:match("[^\n]+") or "kill failed"))
 end
 
@@ -269,7 +269,7 @@ function change.end_process(state, options)
 end
 
 for _, verb in ipairs {
-  { "start", "Start keepalived if it does not run; its configuration is tested before",
+  { "start", "Test the configuration and start keepalived, unless it is running",
     { "keepalived.conf", "service.not_found", "wait.timeout" } },
   { "stop", "Stop keepalived, and wait until its process and its addresses are gone",
     { "service.not_found", "wait.timeout" } },

@@ -15,28 +15,28 @@ local cluster = module.handle("Cluster", "Hosts that share virtual addresses, fr
 -- For the other files of this binding.
 local clusters = { handle = cluster }
 
-module.error("keepalived.unknown", "a host that may have the address cannot be asked",
-  "repair the way to it; if it is known to be off, use a cluster without it")
+module.error("keepalived.unknown", "a host that may have the address cannot be queried",
+  "restore the connection to it; if you know that it is powered off, leave it out of the cluster")
 
 module.record("AddressHolders", "A virtual address and the hosts whose kernel has it", {
   { "address", "string", "the address", required = true },
-  { "holders", "string[]", "names of the hosts; several: a split, none: nobody serves it", required = true },
+  { "holders", "string[]", "names of the hosts; several: split brain; none: the address is down", required = true },
 })
 module.error("keepalived.split_brain", "several hosts have the same virtual address",
-  "err.detail has the holders; cluster:status() says why, and node:delete_address takes a stale one away",
+  "err.detail has the holders; cluster:status() says why, and node:delete_address removes a stale address",
   "AddressHolders")
 module.record("ClusterMember", "A host of a cluster", {
   { "name", "string", "its name in the cluster", required = true },
-  { "status", "NodeStatus", "what was seen; nil: it could not be asked" },
-  { "error", "any", "why it could not be asked" },
+  { "status", "NodeStatus", "its status; nil: it could not be queried" },
+  { "error", "any", "why it could not be queried" },
 })
 module.record("ClusterStatus", "The hosts of a cluster", {
-  { "addresses", "AddressHolders[]", "every virtual address and who has it", required = true },
+  { "addresses", "AddressHolders[]", "every virtual address and its holders", required = true },
   { "members", "ClusterMember[]", "all hosts, sorted by name", required = true },
   { "split", "boolean", "true: several hosts have the same address", required = true },
   { "problems", "Problem[]", "what is wrong; empty: nothing was found", required = true },
 })
-module.record("ClusterStatusOptions", "What to look at", {
+module.record("ClusterStatusOptions", "Options for reading the status", {
   { "port", "integer", "also connect to this TCP port of each virtual address" },
   { "from", "any", "where to connect from: an ssh connection; default: this machine" },
 })
@@ -44,9 +44,9 @@ module.record("HeldByOptions", "How to wait for a holder", {
   { "address", "string", "the virtual address; default: all of them" },
   { "port", "integer", "also wait until this TCP port of the address accepts a connection" },
   { "from", "any", "where to connect from: an ssh connection; default: this machine" },
-  { "steady", "duration", "how long the host has to have it alone", default = "2s" },
+  { "steady", "duration", "how long the host must be the only holder", default = "2s" },
   { "timeout", "duration", "how long to wait", default = "60s" },
-  { "every", "duration", "pause between two looks", default = "1s" },
+  { "every", "duration", "polling interval", default = "1s" },
 })
 
 --- Calls fn(node's state, name) for all hosts at once. Returns its ItemResults, in the order of the names.
@@ -59,7 +59,7 @@ function clusters.each(state, fn)
     local result = results[i]
     plain[i] = { name = name, ok = result.ok, value = result.value, error = result.error }
     if result.skipped then
-      plain[i].error = native.new_error("keepalived.no_answer", name .. " was not asked", { target = name })
+      plain[i].error = native.new_error("keepalived.no_answer", name .. " was not queried", { target = name })
     end
   end
   return plain
@@ -161,7 +161,7 @@ local function only_holder(state, looks, list)
   local holder = clusters.first_holder(list, all_addresses(looks))
   local silent, why = silent_of(looks)
   if silent then
-    look.fail(state.target, "unknown", ("%s cannot be asked, and may have the address%s: %s"):format(silent,
+    look.fail(state.target, "unknown", ("%s cannot be queried, and may have the address%s: %s"):format(silent,
       holder and ", which " .. holder .. " has" or "", why))
   end
   return holder
@@ -170,7 +170,7 @@ end
 cluster.method { "find_holder",
   params = { { "address", "string?", "the virtual address; not needed where one host has all of them" } },
   returns = "string?",
-  returns_doc = "the name of the host whose kernel has it; nil: all hosts were asked, and none has it",
+  returns_doc = "the name of the host whose kernel has it; nil: all hosts were queried, and none has it",
   waits = true,
   timeout = "30s",
   raises = { "keepalived.split_brain", "keepalived.unknown" },
@@ -179,7 +179,7 @@ cluster.method { "find_holder",
     local looks, list = look_at_kernels(state, address)
     if #list == 0 then
       local silent, why = silent_of(looks)
-      look.fail(state.target, "unknown", silent and silent .. " cannot be asked: " .. why
+      look.fail(state.target, "unknown", silent and silent .. " cannot be queried: " .. why
         or why_no_address(looks))
     end
     return only_holder(state, looks, list)
@@ -196,7 +196,7 @@ local function why_unreachable(looks, entry)
       return "strict_blocks", holder .. " has vrrp_strict, which drops packets to the address: remove that line"
     end
   end
-  return "unreachable", "If the service runs on " .. holder .. ", neighbours still send to the old hardware address: "
+  return "unreachable", "If the service runs on " .. holder .. ", neighbours still send to the old MAC address: "
     .. "call announce there"
 end
 
@@ -235,8 +235,8 @@ local function add_no_holder(result)
         names[i] = member.name
         words[i] = member.name .. " is " .. activity_of(member, entry.address)
       end
-      status.add(result.problems, "error", "no_holder", "no host has %s, so clients reach nothing there: %s. Start "
-        .. "keepalived, or repair what keeps it from taking the address", entry.address, table.concat(words, ", "))
+      status.add(result.problems, "error", "no_holder", "no host has %s, so clients cannot reach it: %s. Start "
+        .. "keepalived, or fix what prevents it from taking the address", entry.address, table.concat(words, ", "))
       result.problems[#result.problems].members = names
     end
   end
@@ -253,7 +253,8 @@ function clusters.status(state, options)
   for i, answer in ipairs(looks) do
     result.members[i] = { name = answer.name, status = answer.ok and answer.value.status or nil, error = answer.error }
     if not answer.ok then
-      status.add(result.problems, "error", "no_answer", "%s cannot be asked, and may have an address: %s", answer.name,
+      status.add(result.problems, "error", "no_answer", "%s cannot be queried, and may have an address: %s",
+        answer.name,
         answer.error.message)
     end
     for _, problem in ipairs(answer.ok and answer.value.status.problems or {}) do
@@ -288,7 +289,7 @@ clusters.check_name = check_name
 local function is_alone(state, name, options)
   local looks, list = look_at_kernels(state, options.address)
   local silent, why = silent_of(looks)
-  if silent then return false, silent .. " cannot be asked: " .. why end
+  if silent then return false, silent .. " cannot be queried: " .. why end
   if #list == 0 then return false, why_no_address(looks) end
   for _, entry in ipairs(list) do
     local seen = (#entry.holders > 0 and join(entry.holders) or "nobody") .. " has " .. entry.address
@@ -338,15 +339,11 @@ end
 module.fn { "cluster",
   params = {
     { "hosts", "table<string, any>", "name -> a connection from ssh.connect, the module `local`, or a Node" },
-    { "options", "NodeOptions?", "user, configuration file, service; for all hosts that are no Node yet" },
+    { "options", "NodeOptions?", "user, configuration file, service; for all hosts that are not given as a Node" },
   },
   returns = "Cluster",
   returns_doc = "the hosts; `cluster.NAME` is the Node of one of them",
   doc = "Create a handle for the hosts that share virtual addresses",
-  example = [[
-local keepalived = require "keepalived"
-local pair = keepalived.cluster({ here = require "local" })
-print(pair.here)]],
   run = function(hosts, options)
     local state, fields = { names = {}, members = {} }, {}
     for name, place in pairs(hosts) do

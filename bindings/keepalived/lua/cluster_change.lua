@@ -19,7 +19,7 @@ function cluster_change.healthy_status(state)
   local result, looks = clusters.status(state, {})
   for _, member in ipairs(result.members) do
     if not member.status then
-      look.fail(state.target, "unknown", ("%s cannot be asked, and may have the address: %s"):format(member.name,
+      look.fail(state.target, "unknown", ("%s cannot be queried, and may have the address: %s"):format(member.name,
         member.error.message))
     end
   end
@@ -158,7 +158,7 @@ local function go_back(state, work, options, was_split)
     try("The reload of the old settings failed", reload_old, state.members[work.holder], patient)
   end
   local note = "All files have the old settings"
-  if #left > 0 then note = "The old settings could not be written again on " .. table.concat(left, ", ") end
+  if #left > 0 then note = "The old settings could not be restored on " .. table.concat(left, ", ") end
   -- A host that keeps the new file would take the address as well.
   local ready = {}
   for _, name in ipairs(work.running) do
@@ -241,8 +241,8 @@ local function edit_all(state, fn, options)
 end
 
 module.record("ClusterEditOptions", "How to edit the configuration of all hosts", {
-  { "backup", "string", "ending of a backup copy beside each file, with the same permissions: \".bak\"" },
-  { "accept_changes", "boolean", "true: the edit may add lines that keepalived reads otherwise than they are written",
+  { "backup", "string", "suffix of a backup copy beside each file, with the same permissions: \".bak\"" },
+  { "accept_changes", "boolean", "true: the edit may add lines that keepalived alters or ignores",
     default = false },
   { "timeout", "duration", "how long each stop, reload and start may take", default = "60s" },
 })

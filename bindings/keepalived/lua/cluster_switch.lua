@@ -16,9 +16,9 @@ module.error("keepalived.would_return", "the address would return as soon as kee
 module.error("keepalived.never_takes_over", "another host would take the address",
   "lower the priority of that host, or stop keepalived there")
 module.error("keepalived.not_ready", "keepalived does not run on the host, or cannot take the address there",
-  "repair what the message names, then try again")
+  "fix the cause in the message, then try again")
 
-module.record("SwitchOptions", "How to switch", {
+module.record("SwitchOptions", "Options for a switchover", {
   { "address", "string", "the virtual address; default: all of them" },
   { "timeout", "duration", "how long each wait may take", default = "60s" },
 })
@@ -212,7 +212,7 @@ end
 
 cluster.method { "switch",
   params = {
-    { "name", "string", "the host that shall have the address, by its name in the cluster" },
+    { "name", "string", "the target host, by its name in the cluster" },
     { "options", "SwitchOptions?", "address and timeout" },
   },
   returns = "ClusterStatus",

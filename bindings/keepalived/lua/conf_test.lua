@@ -11,19 +11,21 @@ local status = native.internal("keepalived/status")
 
 local conf_test = {}
 
-module.record("ConfTest", "What a configuration would do", {
-  { "usable", "boolean", "false: the daemon would end, or give up an instance. An instance in FAULT is usable: "
-    .. "scripts are not run, and an address that the host lacks now is a changed line", required = true },
+module.record("ConfTest", "The result of a configuration test", {
+  { "usable", "boolean",
+    "false: the daemon would exit, or drop an instance. An instance in FAULT counts as usable: the test runs no "
+    .. "scripts, and reports an address that the host lacks now as a changed line", required = true },
   { "fatal", "string[]", "why it is not usable", required = true },
-  { "changed", "string[]", "lines that keepalived takes otherwise than they are written, or skips", required = true },
-  { "notes", "string[]", "what else keepalived says", required = true },
+  { "changed", "string[]", "lines that keepalived alters or ignores", required = true },
+  { "notes", "string[]", "other messages of keepalived", required = true },
   { "tested_by", '"keepalived"|"opshost"',
-    "opshost: keepalived cannot test, as before version 2.0.7 or in a container with its own files", required = true },
+    "which program ran the test; \"opshost\" if keepalived cannot: before version 2.0.7, or in a container with its "
+      .. "own files", required = true },
 })
-module.error("keepalived.conf", "keepalived would not take the configuration as it is written",
-  "correct the lines in the message; accept_changes = true takes all but fatal ones", "ConfTest")
+module.error("keepalived.conf", "keepalived would reject, alter or ignore a part of the configuration",
+  "edit the lines in the message; accept_changes = true accepts all except fatal ones", "ConfTest")
 
-module.error("keepalived.needs_restart", "a setting changed that keepalived only takes when it starts",
+module.error("keepalived.needs_restart", "a setting changed that keepalived only reads at startup",
   "restart it: node:stop(), then node:start(); the address moves meanwhile")
 
 -- The copy stands beside the file, because the paths of includes are relative. The exit code is no verdict: versions
@@ -264,9 +266,9 @@ local function added_changes(node, seen, result, text, baseline)
 end
 
 local function why_refused(result, skips)
-  if result.usable then return "keepalived would take the configuration otherwise than it is written" end
-  if skips then return "keepalived would skip a part of its configuration, and give its addresses up" end
-  return "keepalived would end with this configuration, and leave its addresses behind"
+  if result.usable then return "keepalived would alter or ignore a part of the configuration" end
+  if skips then return "keepalived would skip a part of its configuration, and release its addresses" end
+  return "keepalived would exit with this configuration, and leave its addresses behind"
 end
 
 --- The same; raises keepalived.conf unless the daemon takes the text as it is written. Changed lines that the text

@@ -80,7 +80,7 @@ local function flaw_of_members(before, now)
   for i, member in ipairs(now.members) do
     if not member.status then
       return { code = "unknown", may_pass = true,
-        text = ("%s cannot be asked, and may have the address: %s"):format(member.name, member.error.message) }
+        text = ("%s cannot be queried, and may have the address: %s"):format(member.name, member.error.message) }
     end
     local earlier = before.members[i].status
     local instance = earlier.running and status.new_fault(earlier, member.status)

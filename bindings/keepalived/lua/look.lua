@@ -108,7 +108,8 @@ local function ask(node, want, patterns)
     look.how(node, { stdin = look_script.TEXT, accept = "any" }))
   local parts, files = parts_of(result.stdout)
   if not parts["end"] then
-    look.fail(node.target, "no_answer", ("%s: the look was cut off after %d bytes, with exit code %s: %s"):format(
+    look.fail(node.target, "no_answer",
+      ("%s: the status output was cut off after %d bytes, with exit code %s: %s"):format(
       node.target, #result.stdout, tostring(result.exit_code), first_line(result.stderr) or "it wrote no error"))
   end
   check_commands(node.target, parts)

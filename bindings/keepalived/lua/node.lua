@@ -27,12 +27,12 @@ node.method { "holds",
   waits = true,
   timeout = "30s",
   raises = { "keepalived.no_answer" },
-  doc = "Check whether the kernel of the host has an address, whatever keepalived says",
+  doc = "Check whether the kernel of the host has an address, regardless of keepalived's state",
   run = nodes.holds,
 }
 
 node.method { "status",
-  params = { { "options", "StatusOptions?", "what to look at" } },
+  params = { { "options", "StatusOptions?", "what to query" } },
   returns = "NodeStatus",
   waits = true,
   timeout = "60s",
@@ -52,7 +52,7 @@ node.method { "counters",
     local _, more = status.of(state, true)
     if more.counters then return more.counters end
     if not more.seen.pid then
-      look.fail(state.target, "not_running", state.target .. ": keepalived does not run, so it counts nothing")
+      look.fail(state.target, "not_running", state.target .. ": keepalived does not run, so it has no counters")
     end
     look.fail(state.target, status.is_too_old(more.seen) and "too_old" or "no_answer",
       state.target .. ": " .. status.why_no_details(more.seen))
@@ -162,10 +162,6 @@ module.fn { "node",
   },
   returns = "Node",
   doc = "Create a handle for keepalived on one host",
-  example = [[
-local keepalived = require "keepalived"
-local node = keepalived.node(require "local")
-print(node)]],
   run = function(place, options) return nodes.at(place, options) end,
 }
 

@@ -84,9 +84,9 @@ local function as_old_version(seen, written)
     local line = look.line_of(seen.files[at.file or seen.file], at.line)
     local advice = "Give each statement and each } a line of its own, and put a blank before each {"
     if line:find("^%s*@") then
-      advice = "It reads @ID only at the very start of a line, and with its option -i; write the line without"
+      advice = "It reads @ID only at the very start of a line, and with its option -i; remove @ID from the line"
     elseif line:find("^%s*[$~]") or line:find("^%s*include") then
-      advice = "Update keepalived, or write out what the line stands for"
+      advice = "Update keepalived, or expand the line by hand"
     end
     add(conf, "warning", "needs_version", at, ("keepalived %s does not read the line as it is written. %s"):format(
       seen.version, advice))
@@ -102,7 +102,8 @@ local function add_fatal_includes(conf, seen)
   for _, include in ipairs(conf.includes) do
     local line = look.line_of(seen.files[include.file or seen.file], include.line) or ""
     if #include.files == 0 or line:find("^[^#!]*[{$]") then
-      add(conf, "error", "include_fatal", include, ('keepalived %s finds no file for "%s", and ends; correct or delete '
+      add(conf, "error", "include_fatal", include,
+        ('keepalived %s finds no file for "%s", and exits; fix the path or delete '
         .. "the line"):format(seen.version, line:match("include%s+(%S+)") or include.path))
     end
   end
@@ -117,7 +118,7 @@ local function add_strict_unicast(conf, seen)
     if #instance.unicast_peers > 0 and is_checked then
       local own = reading.setting(seen, { 'vrrp_instance "' .. instance.name .. '"', "strict_mode" })
       if (own or conf.strict) and own ~= "off" and own ~= "false" and own ~= "no" then
-        add(conf, "error", "strict_unicast", instance, ('"%s" has "unicast_peer" in strict mode, and keepalived ends; '
+        add(conf, "error", "strict_unicast", instance, ('"%s" has "unicast_peer" in strict mode, and keepalived exits; '
           .. 'delete "%s"'):format(instance.name, own and "strict_mode" or "vrrp_strict"))
       end
     end

@@ -124,10 +124,10 @@ end
 
 --- Why the daemon did not say more.
 function status.why_no_details(seen)
-  if not seen.is_root then return "only root may ask the daemon; use the option as_user = \"root\"" end
-  if not seen.version then return "its version is unknown, and up to 1.2.19 the question would end the daemon" end
+  if not seen.is_root then return "only root may query the daemon; use the option as_user = \"root\"" end
+  if not seen.version then return "its version is unknown, and up to 1.2.19 the query would kill the daemon" end
   if status.is_too_old(seen) then
-    return "version " .. seen.version .. " cannot be asked: the question would end the daemon"
+    return "version " .. seen.version .. " cannot be queried: the query would kill the daemon"
   end
   return "it did not write keepalived.data into its folder for temporary files within 3s"
 end
@@ -167,7 +167,7 @@ local function find_missing(result, node)
     for _, entry in ipairs(instance.state == "primary" and instance.addresses or {}) do
       if not entry.present then
         status.add(result.problems, "error", "address_missing", "%s: keepalived is primary in %s, and the kernel does "
-          .. "not serve %s: something else took the address away, such as a network manager. Restart keepalived there",
+          .. "not serve %s: something else removed the address, such as a network manager. Restart keepalived there",
           node.target, instance.name, entry.address)
       end
     end
@@ -208,7 +208,7 @@ local function find_not_done(result, seen, conf, node)
   end
   for _, path in ipairs(status.skipped(seen)) do
     status.add(result.problems, "error", "conf_skipped", "%s: %s has an execute bit, so keepalived skips it when it "
-      .. "reads its configuration, and gives its addresses up. Take the bit away: chmod a-x %s", node.target, path,
+      .. "reads its configuration, and releases its addresses. Remove the bit: chmod a-x %s", node.target, path,
       path)
   end
   local running = {}
@@ -239,7 +239,7 @@ local function find_untracked(result, conf, node)
   for _, instance in ipairs(conf.instances) do
     for _, script in ipairs(running[instance.name] and instance.scripts or {}) do
       if not running[instance.name][script.name] then
-        status.add(result.problems, "error", "not_tracked", "%s: %s does not watch the script %s, though the file says "
+        status.add(result.problems, "error", "not_tracked", "%s: %s does not track the script %s, though the file says "
           .. "so. Reload keepalived; if that changes nothing, check that the script and its user exist", node.target,
           instance.name, script.name)
       end

@@ -112,7 +112,7 @@ std::string checksum_of(const std::string& path, ChecksumAlgorithm algorithm, co
   const std::unique_ptr<EVP_MD_CTX, FreeDigest> context(EVP_MD_CTX_new());
   if (!context || EVP_DigestInit_ex(context.get(), digest_of(algorithm), nullptr) != 1) {
     throw refusal("local.system", "read", path, ENOTSUP,
-                  "this machine's OpenSSL does not offer that checksum (FIPS mode?): sha256 is always there");
+                  "this machine's OpenSSL does not offer that checksum (FIPS mode?): sha256 is always available");
   }
   read_pieces(file, path, flag, [&](std::string_view bytes) {
     EVP_DigestUpdate(context.get(), bytes.data(), bytes.size());

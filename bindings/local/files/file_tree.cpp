@@ -144,7 +144,7 @@ Error not_empty(const std::string& path) {
   if (names.size() > 3) some += ", ...";
   return refusal(
       "local.not_empty", "delete", path, ENOTEMPTY,
-      quoted_path(path) + " is not empty: it has " + some + "; recursive = true deletes it with all that is in it");
+      quoted_path(path) + " is not empty: it has " + some + "; recursive = true deletes it with its content");
 }
 
 bool delete_one(const std::string& path, bool recursive, const StopFlag& flag) {
@@ -184,7 +184,7 @@ std::string make_one_temp(const TempOptions& options) {
     return kept_until_exit(path);
   }
   const int error = errno;
-  throw file_error("create a temporary place in", parent, error);
+  throw file_error("create a temporary path in", parent, error);
 }
 
 }  // namespace

@@ -39,8 +39,8 @@ std::string permission_text(const std::string& operation, const std::string& pat
     text += "mode " + place::mode_text(info.st_mode) + ", owner " + user_name(info.st_uid) + ":" +
             group_name(info.st_gid) + ")";
   }
-  if (number == EPERM) return text + ": only its owner may, and nobody while it is immutable (see lsattr)";
-  return text + ": see its mode and that of the directories above it";
+  if (number == EPERM) return text + ": only its owner may, and not while it is immutable (see lsattr)";
+  return text + ": check its mode and that of its parent directories";
 }
 
 std::string space_text(const std::string& path, int number) {
@@ -68,7 +68,7 @@ std::string not_a_directory(const std::string& path) {
 }  // namespace
 
 void StopFlag::check() const {
-  if (stopped_) throw Error("cancelled", "stopped while it was under way").maybe_applied();
+  if (stopped_) throw Error("cancelled", "stopped while it was in progress").maybe_applied();
 }
 
 void check_path(const std::string& path) {
@@ -118,8 +118,8 @@ Error parent_error(const std::string& operation, const std::string& path, int nu
   if (std::filesystem::is_directory(parent, unknown)) {
     return refusal("local.wrong_type", operation, path, number,
                    "cannot " + operation + " " + quoted_path(path) + ": " + quoted_path(parent) +
-                       " takes no new files (it is the kernel's own); run a program that writes into the old one, such "
-                       "as tee");
+                       " allows no new files (it is a kernel file system); run a program that writes into the old one, "
+                       "such as tee");
   }
   return refusal("local.not_found", operation, path, number,
                  "cannot " + operation + " " + quoted_path(path) + ": " + quoted_path(parent) + " does not exist" +

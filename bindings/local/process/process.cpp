@@ -223,13 +223,13 @@ void check_command(const Command& command, const RunOptions& options) {
   }
   for (const auto& [name, value] : options.env) {
     if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
-      refuse_argument("env: " + describe(Value(name)) + " is no name of a variable");
+      refuse_argument("env: " + describe(Value(name)) + " is not a valid variable name");
     }
     if (has_nul(net::reveal(value)))
       refuse_argument("env." + name + " has a NUL byte, which cannot be passed to a program");
   }
   if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
-    refuse_argument("cwd is " + describe(Value(*options.cwd)) + ", which is no path");
+    refuse_argument("cwd is " + describe(Value(*options.cwd)) + ", which is not a valid path");
   }
   if (options.as_user && (options.as_user->empty() || has_nul(*options.as_user))) {
     refuse_argument("as_user is " + describe(Value(*options.as_user)) + ", which is not a valid user name");

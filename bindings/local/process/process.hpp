@@ -16,7 +16,7 @@ struct RunOptions : place::RunOptions {
 };
 OPSHOST_DERIVED_RECORD(RunOptions, place::RunOptions, "Options for running a program",
                        (env, "environment variables to add to opshost's own"),
-                       (timeout, "timeout; the program is then ended with everything it started"))
+                       (timeout, "timeout; the program is then killed with all its child processes"))
 
 struct CommandResult : place::CommandResult {
   bool left_behind = false;
@@ -28,8 +28,8 @@ struct StoppedCommand : place::StoppedCommand {
   std::int64_t pid = 0;
   std::vector<std::string> not_killed{};
 };
-OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A program that was ended before it finished",
-                       (pid, "its process id"), (not_killed, "processes that could not be ended: \"pid 71 (java)\""))
+OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A program that was terminated before it finished",
+                       (pid, "its process id"), (not_killed, "processes that could not be killed: \"pid 71 (java)\""))
 
 /// Runs a program to its end. If the call is stopped, the program is ended with all its processes: SIGTERM, after
 /// `grace` SIGKILL.

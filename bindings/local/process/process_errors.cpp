@@ -26,7 +26,7 @@ constexpr std::size_t kShownSearchPath = 300;
 std::string_view likely_reason(std::string_view signal) {
   if (signal == "SIGKILL") return "; the kernel does that when memory runs out: see dmesg";
   if (signal == "SIGSEGV" || signal == "SIGBUS" || signal == "SIGILL" || signal == "SIGFPE") return "; it crashed";
-  if (signal == "SIGABRT") return "; it gave up on an error of its own";
+  if (signal == "SIGABRT") return "; it aborted after an internal error";
   if (signal == "SIGXCPU" || signal == "SIGXFSZ") return "; a resource limit was reached: see ulimit -a";
   return {};
 }
@@ -81,8 +81,8 @@ Error not_found(const SpawnRequest& request) {
                     " exists, but its loader or a directory that it needs does not: was it built for another system?");
     }
     return failed(
-        quoted_path(file) + " is there, but its interpreter " + quoted_path(interpreter) +
-        " is not: install it or correct the file's first line" +
+        quoted_path(file) + " exists, but its interpreter " + quoted_path(interpreter) +
+        " does not: install it or change the file's #! line" +
         (interpreter.ends_with('\r') ? " (it ends in a carriage return: the file has Windows line ends)" : ""));
   }
   if (program.find('/') != std::string::npos) {
@@ -104,7 +104,7 @@ Error not_executable(const SpawnRequest& request, int error) {
     if (stat(file.c_str(), &info) != 0) {
       if (errno != EACCES) continue;
       return failed(file, who + " may not enter the directory of " + quoted_path(file) +
-                              ": the directories above it need x for " + who);
+                              ": its parent directories need execute permission for " + who);
     }
     if (S_ISDIR(info.st_mode)) return failed(file, quoted_path(file) + " is a directory, not a program");
     const std::string whose =
@@ -113,9 +113,8 @@ Error not_executable(const SpawnRequest& request, int error) {
       return failed(file, quoted_path(file) + " is not executable (" + whose +
                               "): chmod it to 0755, or name its interpreter first");
     }
-    return failed(file,
-                  who + " may not execute " + quoted_path(file) + " (" + whose +
-                      "): look at its mode, the directories above it, and whether its file system is mounted noexec");
+    return failed(file, who + " may not execute " + quoted_path(file) + " (" + whose +
+                            "): check its mode, its parent directories, and whether its file system is mounted noexec");
   }
   const std::string& program = request.argv.front();
   return failed(program, who + " may not execute " + quoted_path(program));
@@ -129,8 +128,8 @@ Error bad_cwd(const SpawnRequest& request, int error) {
   } else if (error == ENOTDIR) {
     message = name + " is not a directory";
   } else if (error == EACCES) {
-    message = acting_account(request) + " may not enter " + name + ": it and the directories above it need x for " +
-              acting_account(request);
+    message = acting_account(request) + " may not enter " + name +
+              ": it and its parent directories need execute permission for " + acting_account(request);
   } else {
     message = name + " cannot be entered: " + errno_text(error);
   }

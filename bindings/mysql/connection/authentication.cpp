@@ -95,7 +95,7 @@ int send_encrypted_password(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql, const Scramble&
   if (!opens_with_any_public_key() && !is_private(mysql)) {
     return refuse_handshake(mysql,
                             "the server asks for the password, and the connection is not encrypted; use TLS, or set "
-                            "get_server_public_key if nobody can intercept the connection");
+                            "get_server_public_key if the network is trusted");
   }
   unsigned char* packet = nullptr;
   if (vio->write_packet(vio, &request, 1) != 0) return CR_ERROR;
@@ -158,7 +158,7 @@ int sha256_method(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql) {
 int send_plain_password(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql) {
   if (!is_private(mysql)) {
     return refuse_handshake(
-        mysql, "the server asks for the password in plain text, which we send over TLS or a Unix socket only");
+        mysql, "the server asks for the password in plain text, which opshost sends over TLS or a Unix socket only");
   }
   return send_whole_password(vio, mysql->passwd == nullptr ? "" : mysql->passwd);
 }
@@ -176,7 +176,7 @@ int answer_pam(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql) {
     if (question.starts_with('\0') || question.starts_with('\xfe')) return CR_OK_HANDSHAKE_COMPLETE;
     if (answered || (!question.empty() && question[0] >> 1 != kPassword)) {
       const auto text =
-          "the server's PAM asks more than for a password: " + std::string(question.substr(question.empty() ? 0 : 1));
+          "the server's PAM asks for more than a password: " + std::string(question.substr(question.empty() ? 0 : 1));
       return refuse_handshake(mysql, text.c_str());
     }
     const bool is_last = !question.empty() && (question[0] & 1) != 0;

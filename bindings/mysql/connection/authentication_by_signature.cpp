@@ -108,7 +108,7 @@ bool read_derivation(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql, Derivation& derivation
   const int size = vio->read_packet(vio, &packet);
   if (size < 0) return false;
   if (size != Derivation::kSize || packet[0] != kPbkdf2 || packet[1] > kMostDoublings) {
-    refuse_handshake(mysql, "the server asks for a key that is derived in a way we do not know");
+    refuse_handshake(mysql, "the server requires an unsupported key derivation");
     return false;
   }
   derivation.rounds = 1024 << packet[1];

@@ -30,13 +30,13 @@ void add(std::string& file, const char* name, const std::string& value) {
 // Without a certificate check, the mysql client also accepts an unencrypted connection.
 void add_tls(std::string& file, const Settings& settings, const std::optional<std::string>& ca) {
   const TlsOptions& tls = *settings.tls;
-  if (!tls.verify) refuse_tls("has verify = false, and the mysql client then also goes on without encryption");
+  if (!tls.verify) refuse_tls("has verify = false, and the mysql client then also accepts an unencrypted connection");
   if (tls.verify_identity && tls.server_name && *tls.server_name != settings.host) {
-    refuse_tls("names a server other than `host`, and the mysql client only looks for that one");
+    refuse_tls("names a server other than `host`, and the mysql client only verifies `host`");
   }
   if (settings.via && (tls.cert || tls.key))
-    refuse_tls("has a certificate of this machine, which is not there behind `via`");
-  if (settings.via && !ca) refuse_tls("is for this machine: say as `ca` what file to trust on the one behind `via`");
+    refuse_tls("has a local certificate, which is not available on the `via` host");
+  if (settings.via && !ca) refuse_tls("is for this machine: set `ca` to the CA file on the `via` host");
   add(file, "ssl-ca", ca ? *ca : trusted_certificates(tls));
   if (tls.cert) add(file, "ssl-cert", *tls.cert);
   if (tls.key) add(file, "ssl-key", *tls.key);

@@ -208,8 +208,8 @@ std::optional<File> read_file(const std::string& path) {
   if (file.get() < 0) fail_in_file(path, "cannot be read: " + errno_text(errno));
   struct stat info{};
   if (fstat(file.get(), &info) != 0) fail_in_file(path, "cannot be read: " + errno_text(errno));
-  if (!S_ISREG(info.st_mode)) fail_in_file(path, "is no file");
-  if ((info.st_mode & S_IWOTH) != 0) fail_in_file(path, "can be written by everybody; chmod 0600 it");
+  if (!S_ISREG(info.st_mode)) fail_in_file(path, "is not a file");
+  if ((info.st_mode & S_IWOTH) != 0) fail_in_file(path, "is world-writable; chmod 0600 it");
   File read_file{.text = {}, .mode = info.st_mode};
   std::array<char, 4096> part;
   for (;;) {
@@ -219,7 +219,7 @@ std::optional<File> read_file(const std::string& path) {
     if (size == 0) return read_file;
     read_file.text.append(part.data(), static_cast<std::size_t>(size));
     if (read_file.text.size() > (std::size_t{1} << 20)) {
-      fail_in_file(path, "is larger than 1MiB, which no option file is");
+      fail_in_file(path, "is larger than 1MiB, the limit for an option file");
     }
   }
 }
@@ -259,7 +259,7 @@ void take_file(File file, const std::string& path, Defaults& options, int depth)
   Parser parser(path, options, [&](const Include& include) { follow(include, path, options, depth); });
   parser.parse(file.text);
   if (parser.has_password() && (file.mode & 077) != 0) {
-    fail_in_file(path, "can be read by others than its owner, and it has a password in it; chmod 0600 it");
+    fail_in_file(path, "contains a password and is readable by other users; chmod 0600 it");
   }
 }
 

@@ -25,7 +25,7 @@ void refuse_unknown(const Options& options, const std::string& path) {
                                                         "ssl-fp",     "ssl-fplist", "tls-version", "tls-ciphersuites"};
   for (const auto name : kUnknown) {
     if (options.contains(std::string(name))) {
-      fail_in_file(path, "has " + std::string(name) + ", which we do not know; say `tls` to connect() in its place");
+      fail_in_file(path, "has " + std::string(name) + ", which is not supported; pass `tls` to connect() instead");
     }
   }
 }
@@ -39,7 +39,7 @@ std::optional<std::string> mode_of(const Options& options, const std::string& pa
   if (mode == "PREFERRED") {
     fail_in_file(
         path,
-        "has ssl-mode = PREFERRED, which goes on unencrypted where the server has no TLS; say REQUIRED or DISABLED");
+        "has ssl-mode = PREFERRED, which continues unencrypted if the server has no TLS; use REQUIRED or DISABLED");
   }
   if (std::ranges::find(kModes, mode) == kModes.end()) {
     fail_in_file(path,
@@ -70,7 +70,7 @@ std::optional<TlsOptions> tls_from_file(const Options& options, const std::strin
   TlsOptions tls{.ca = find(options, "ssl-ca"), .cert = find(options, "ssl-cert"), .key = find(options, "ssl-key")};
   const bool wanted = (mode && *mode != "DISABLED") || ssl == true || checks == true || tls.ca || tls.cert || tls.key;
   if (mode == "DISABLED" || ssl == false) {
-    if (wanted) fail_in_file(path, "turns TLS off and has options for it; take out the one or the other");
+    if (wanted) fail_in_file(path, "disables TLS but also has TLS options; remove one or the other");
     return std::nullopt;
   }
   if (!wanted) return std::nullopt;

@@ -40,7 +40,7 @@ struct Warning {
   std::string message{};
 };
 OPSHOST_RECORD(Warning, "A warning of the server", (level, "\"Note\", \"Warning\" or \"Error\""), (code, "its number"),
-               (message, "its words"))
+               (message, "its message"))
 
 /// One result of a statement: rows, or only a count.
 struct RowResult {

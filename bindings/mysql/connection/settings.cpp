@@ -31,7 +31,8 @@ std::uint16_t port_from(const std::string& text) {
   std::uint16_t port = 0;
   const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), port);
   if (problem != std::errc() || end != text.data() + text.size() || port == 0) {
-    throw Error("mysql.defaults_file", "the option file has the port " + describe(Value(text)) + ", which is none");
+    throw Error("mysql.defaults_file",
+                "the option file has the port " + describe(Value(text)) + ", which is not a valid port");
   }
   return port;
 }

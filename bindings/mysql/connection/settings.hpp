@@ -19,14 +19,15 @@ struct TlsOptions {
   bool verify = true;
   bool verify_identity = true;
 };
-OPSHOST_RECORD(TlsOptions, "TLS options of a connection", (ca, "file of trusted certificates; default is the system's"),
-               (cert, "file of the client certificate"), (key, "file of its private key"),
-               (server_name, "name that the server's certificate has to match; default is `host`"),
-               (verify,
-                "false: accept any certificate; the connection is encrypted, but a man in the middle is not detected"),
-               (verify_identity,
-                "false: check only who signed the certificate, not its name (ssl-mode=VERIFY_CA). Needed for "
-                "certificates that a MySQL server created for itself"))
+OPSHOST_RECORD(
+    TlsOptions, "TLS options of a connection", (ca, "file of trusted certificates; default is the system's"),
+    (cert, "file of the client certificate"), (key, "file of its private key"),
+    (server_name, "name that the server's certificate has to match; default is `host`"),
+    (verify,
+     "false: accept any certificate; the connection is encrypted, but a man-in-the-middle attack is not detected"),
+    (verify_identity,
+     "false: check only who signed the certificate, not its name (ssl-mode=VERIFY_CA). Needed for "
+     "certificates that a MySQL server created for itself"))
 
 using Tls = std::variant<bool, TlsOptions>;
 using Password = std::variant<Secret, std::string>;
@@ -59,7 +60,7 @@ OPSHOST_RECORD(
     (tls, "true, or TLS options: a server without TLS is then an error. Default is an unencrypted connection"),
     (get_server_public_key,
      "true: without TLS, encrypt the password of caching_sha2_password and sha256_password with the key "
-     "that the server sends. A man in the middle can send his own key. By default this case is an error"),
+     "that the server sends. A man in the middle can send a forged key. By default this case is an error"),
     (charset,
      "character set of the connection; default is utf8mb4. Unlike the mysql client, opshost sets it after the login, "
      "so that the server's init_connect cannot change it"),
@@ -71,10 +72,10 @@ OPSHOST_RECORD(
      "with the client's TLS options (ssl-mode, ssl-ca, ...); an unknown TLS option is an error. Unlike the client, "
      "opshost ignores default-character-set in [mysql], which describes a terminal"),
     (plain,
-     "true: for admin ports of proxies, which know few statements. Nothing is sent but the login and your "
+     "true: for admin ports of proxies, which support few statements. Nothing is sent but the login and your "
      "statements: no session settings, no `values`, no warnings, no KILL QUERY at a timeout. The handle has "
      "only query, one, rows and execute, and the server does not keep a query from changing anything"),
-    (via, "an SSH connection to go through, or a pod; host and socket are then those of the machine at its far end"))
+    (via, "an SSH connection or a pod to tunnel through; host and socket are then resolved there"))
 
 /// ConnectOptions with all defaults filled in, checked.
 struct Settings {

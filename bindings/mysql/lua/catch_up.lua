@@ -8,7 +8,7 @@ local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, rep
 
 module.error("mysql.not_a_replica", "the server is not a replica", "connect to the replica")
 module.error("mysql.replication_broken", "a thread of the replica is stopped, so it cannot catch up",
-  "repair the errors in err.detail, which is its status; then call start_replica()", "ReplicaStatus")
+  "fix the replication errors in err.detail; then call start_replica()", "ReplicaStatus")
 module.error("mysql.not_a_primary", "the server writes no binary log", "switch on log_bin, or connect to the primary")
 module.error("mysql.other_primary", "the replica replicates from another server than the given one",
   "pass the server that err.detail names, or point the replica to the given one", "ReplicaStatus")

@@ -165,12 +165,12 @@ module.record("DumpOptions", "What to dump", {
   { "tables", "string[]", "only these tables of the connection's database", default = {} },
   { "databases", "string[]", "these databases instead of the connection's; a restore creates them if missing",
     default = {} },
-  { "ca", "string", "file with trusted certificates, on the machine behind `via`; required there with `tls`" },
-  { "timeout", "duration", "time limit for all of it", default = "1h" },
+  { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
+  { "timeout", "duration", "timeout for the whole operation", default = "1h" },
   { "on_progress", "function", "called with the bytes written, about once a second" },
 })
 module.record("DumpResult", "A complete dump", {
-  { "path", "string", "the file, on this machine or on the machine behind `via`", required = true },
+  { "path", "string", "the file, on this machine or on the `via` host", required = true },
   { "size", "integer", "bytes", required = true },
   { "sha256", "string", "its checksum", required = true },
   { "duration", "duration", "how long it took", required = true },
@@ -179,8 +179,8 @@ module.record("RestoreOptions", "How to restore", {
   { "database", "string", "database for tables without one in the dump; default: the connection's" },
   { "size", "integer", "expected size of the dump in bytes, from its DumpResult" },
   { "sha256", "string", "expected checksum" },
-  { "ca", "string", "file with trusted certificates, on the machine behind `via`; required there with `tls`" },
-  { "timeout", "duration", "time limit for all of it", default = "1h" },
+  { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
+  { "timeout", "duration", "timeout for the whole operation", default = "1h" },
   { "repeatable", "boolean", "true: a second restore ends in the same state, because the dump drops each table first",
     default = false },
   { "on_progress", "function", "called with the bytes read and the total, about once a second" },
@@ -199,17 +199,17 @@ module.record("ClientFailure", "The error of mysql or mysqldump", {
   { "message", "string", "the whole error text", required = true },
 })
 
-module.error("mysql.dump", "mysqldump failed, and no file was left behind", "repair the cause that mysqldump reports"
-  .. " in the message",
+module.error("mysql.dump", "mysqldump failed, and no file was left behind",
+  "fix the cause that mysqldump reports in the message",
   "ClientFailure")
 module.error("mysql.restore", "mysql stopped in the middle of a dump",
-  "repair the statement at err.detail.line; everything before that line was executed", "ClientFailure")
+  "fix the statement at err.detail.line; everything before that line was executed", "ClientFailure")
 module.error("mysql.incomplete_dump", "a dump is incomplete, or has another size or checksum; nothing was sent",
   "create or copy the dump again")
 module.error("mysql.incompatible_dump",
   "a dump has values for a generated column, which MySQL refuses; nothing was sent",
   "create the dump with MySQL's own mysqldump, or restore it on MariaDB")
-module.error("mysql.dump_file", "a dump cannot be read", "correct the path, which is on the machine behind `via`")
+module.error("mysql.dump_file", "a dump cannot be read", "check the path; with `via`, the file must be on that host")
 module.error("mysql.no_client", "mysql or mysqldump is missing on the machine that needs it",
   "install the client of the server's product and version (mysql-client, mariadb-client)")
 
@@ -380,7 +380,7 @@ end
 module.fn { "restore",
   params = {
     { "db", "Database", "the server" },
-    { "path", "string", "the dump, on this machine or on the machine behind `via`" },
+    { "path", "string", "the dump, on this machine or on the `via` host" },
     { "options", "RestoreOptions?", "database, expected size and checksum" },
   },
   says = "run the SQL file {path}[ in {database}]",

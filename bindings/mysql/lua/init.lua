@@ -108,7 +108,7 @@ local function only_row(query)
     local rows = query(self, sql, values, options)
     if #rows > 1 then
       new_error("mysql.many_rows",
-        "the query has " .. #rows .. " rows, and one() takes none or one; add a WHERE or LIMIT 1")
+        "the query has " .. #rows .. " rows, and one() accepts at most one; add a WHERE or LIMIT 1")
     end
     return rows[1]
   end

@@ -5,7 +5,7 @@ local replication = native.internal("mysql/replication")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
-module.record("Primary", "A primary, as its replica reaches it", {
+module.record("Primary", "The address and account that a replica uses for its primary", {
   { "host", "string", "name or address", required = true },
   { "port", "integer", "its port", default = 3306 },
   { "user", "string", "the replication account", required = true },
@@ -38,8 +38,9 @@ replication.add_method { "replicate_from",
   params = { { "primary", "Primary", "address and account" }, { "options", "CallOptions?", "how long to wait" } },
   effect = "change", repeatable = true, waits = true,
   raises = { "mysql.no_gtid", "mysql.access", "mysql.statement", "mysql.unreachable" },
-  doc = "Point the server at a primary (CHANGE MASTER) and start replication, by GTID after all that it has applied or"
-    .. " written. Unapplied relay logs are discarded. Check the result with replica_status",
+  doc = "Point the server at a primary (CHANGE MASTER) and start replication. It continues by GTID after the last "
+    .. "transaction that it has applied or written. Unapplied relay logs are discarded. Check the result with "
+    .. "replica_status",
   run = function(db, primary, options)
     local server, send = prepare(db, options)
     local mode = not server.mariadb

@@ -8,12 +8,12 @@ local normalize = native.hidden("mysql").normalize_replica_status
 
 module.error("mysql.several_channels", "the server replicates over several channels", "name one: {channel = NAME}")
 module.error("mysql.unknown_version", "the server's VERSION() is not like 8.0.36 or 10.11.6-MariaDB",
-  "correct the option `version` of the server, or of its proxy")
+  "set the option `version` of the server or its proxy to a value that begins with N.N.N")
 
 module.record("CallOptions", "How long to wait", {
   { "timeout", "duration", "timeout of each query; default: the connection's, or 60s" },
 })
-module.record("ChannelOptions", "Which channel", {
+module.record("ChannelOptions", "Options for a replication channel", {
   { "channel", "string", "MySQL's channel or MariaDB's connection; required if there are several" },
   { "timeout", "duration", "timeout of each query; default: the connection's, or 60s" },
 })

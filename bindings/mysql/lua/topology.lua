@@ -6,8 +6,8 @@ local replication = native.internal("mysql/replication")
 
 local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
-module.record("TopologyOptions", "Limits for problems", {
-  { "max_lag", "integer", "seconds a replica may be behind", default = 30 },
+module.record("TopologyOptions", "Options for checking a topology", {
+  { "max_lag", "integer", "maximum replication lag in seconds", default = 30 },
   { "timeout", "duration", "timeout of each query", default = "10s" },
 })
 module.record("TopologyMember", "One server of a topology", {
@@ -75,11 +75,11 @@ local function problems_of_channel(member, primary, status, options, add)
     return thread == "stopped" and ", without an error" or ""
   end
   if status.io ~= "running" then
-    add("%s: the thread that fetches from %s is %s%s", member.name, primary, status.io,
+    add("%s: the I/O thread for %s is %s%s", member.name, primary, status.io,
       failure(status.io, status.io_error))
   end
   if status.applier ~= "running" then
-    add("%s: the thread that applies is %s%s", member.name, status.applier,
+    add("%s: the applier thread is %s%s", member.name, status.applier,
       failure(status.applier, status.applier_error))
   end
   if status.lag and status.lag > options.max_lag + status.delay then
@@ -146,7 +146,7 @@ local function problem_of_transactions(member, by_name, databases, limit, add)
   end
   local errant = #now > 0 and errant_of(member, now, databases[member.name], limit)
   if errant then
-    add("%s: has transactions that %s has not: %s", member.name, table.concat(member.primaries, ", "), errant)
+    add("%s: has transactions that %s lacks: %s", member.name, table.concat(member.primaries, ", "), errant)
   end
 end
 

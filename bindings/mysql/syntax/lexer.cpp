@@ -42,7 +42,7 @@ std::string fault_of_mode(std::string_view text, Backslash backslash) {
   if (text.find('\\') == std::string_view::npos || backslash == Backslash::unknown) return {};
   const bool escapes = backslash == Backslash::escapes;
   if (!is_readable(text, escapes ? Backslash::is_text : Backslash::escapes)) return {};
-  return escapes ? ": a backslash escapes the quote behind it, unless sql_mode has NO_BACKSLASH_ESCAPES"
+  return escapes ? ": a backslash escapes the quote after it, unless sql_mode has NO_BACKSLASH_ESCAPES"
                  : ": a backslash escapes no quote, since sql_mode has NO_BACKSLASH_ESCAPES";
 }
 
@@ -144,10 +144,9 @@ Token Lexer::take_quoted(char quote) {
   }
   const auto end = end_of_quoted(quote, backslash_ != Backslash::is_text);
   if (backslash_ == Backslash::unknown && end != end_of_quoted(quote, false)) {
-    throw SqlFault{
-        position_, line_of(text_, position_),
-        "where a string ends depends on NO_BACKSLASH_ESCAPES, and the sql_mode that was set before it cannot "
-        "be told: set it to a text"};
+    throw SqlFault{position_, line_of(text_, position_),
+                   "where a string ends depends on NO_BACKSLASH_ESCAPES, and the sql_mode that was set before it is "
+                   "unknown: set it to a string literal"};
   }
   if (end == std::string_view::npos) fail_unclosed(quote);
   return take(TokenKind::string, end);

@@ -87,26 +87,26 @@ struct SchemaAction {
 };
 OPSHOST_RECORD(
     SchemaAction, "One thing that a statement does to its object",
-    (kind, "what it does; \"other\": `name` has its words"), (column, "the column, by its name before the statement"),
-    (new_name, "the new name of the column, index or table"),
+    (kind, "what it does; \"other\": `name` has its keywords"),
+    (column, "the column, by its name before the statement"), (new_name, "the new name of the column, index or table"),
     (name, "name of the index, constraint, engine, table option, variable or called function"),
     (columns, "the columns of a new index or key"),
     (type,
      "the column's type as information_schema.columns has it in data_type: \"int\" for INTEGER. MariaDB stores "
      "\"json\" as longtext"),
     (length,
-     "of text characters, of bytes, of digits, or of digits behind the second. Nil: the type has none. Integers have "
-     "none either, because their display width changes nothing"),
+     "length in characters, bytes or digits, or the fractional seconds precision. Nil: the type has none. Integers "
+     "have none either, because their display width changes nothing"),
     (scale, "digits after the point"), (is_unsigned, "nil: the type has no sign", named("unsigned")),
     (values, "values of ENUM or SET; the value of a table option"),
-    (nullable, "nil: the text does not tell. For TIMESTAMP the server decides (explicit_defaults_for_timestamp)"),
+    (nullable,
+     "nil: the statement does not specify it. For TIMESTAMP the server decides (explicit_defaults_for_timestamp)"),
     (default_value, "the default, without quotes; nil: none, or NULL", named("default")),
     (default_is_expression, "true: `default` is an expression, as the statement has it"),
-    (auto_increment, "true: the server numbers the rows"), (generated, "true: the server computes the column"),
+    (auto_increment, "true: the column has AUTO_INCREMENT"), (generated, "true: it is a generated column"),
     (charset, "character set; nil: the table's, also for a column that had another one"),
-    (collation, "collation; nil: that of the character set or table"), (after, "the column moves behind this one"),
-    (first, "true: the column moves to the front"),
-    (stored, "true: the server computes the column and stores its values"),
+    (collation, "collation; nil: that of the character set or table"), (after, "the column moves after this one"),
+    (first, "true: the column moves to the front"), (stored, "true: it is a stored generated column"),
     (on_update, "true: the server sets the column to the time of each change of its row (ON UPDATE)"),
     (zerofill, "true: the column has ZEROFILL"), (invisible, "true: SELECT * leaves the column out"),
     (boolean, "true: the type is TINYINT(1) or BOOL, which clients such as Java's read as a boolean"),
@@ -129,19 +129,18 @@ struct SchemaChange {
 OPSHOST_RECORD(
     SchemaChange, "What one statement does to one object", (line, "the line where the statement starts, from 1"),
     (text, "the statement without its delimiter"),
-    (verb, "its first word, after WITH the main one: \"ALTER\"; \"unknown\": it was not read to its end, see `why`"),
+    (verb, "its first keyword, or the main one after WITH: \"ALTER\"; \"unknown\": it was not fully parsed, see `why`"),
     (object,
      "\"table\", \"temporary table\", \"index\", \"view\", \"trigger\", \"database\", \"user\", ...; for SET "
      "\"session\" or \"global\"; empty: none"),
     (database, "the database, if the statement names it"),
     (name, "the object's name; for an index that of its table; nil: none, or several"),
     (actions, "what it does, in order"),
-    (changes_rows,
-     "true: it may change or delete rows that are there. Column types that convert values are in `actions`"),
+    (changes_rows, "true: it may change or delete existing rows. Column types that convert values are in `actions`"),
     (skips,
      "comments like \"/*!50110\" whose text is left out here, as servers of other versions do. If that makes a "
      "difference, the statement is in the list once for each way to read it"),
-    (why, "what the text does not tell, or why the statement is unknown"))
+    (why, "what cannot be determined from the text, or why the statement is unknown"))
 
 /// One entry for each object of a statement, and for each way in which servers read its executable comments. Throws
 /// SqlFault like split_script; a statement that is not understood to its last token is "unknown".

@@ -90,7 +90,7 @@ class Splitter {
   bool obey_client_command() {
     const auto begin = lexer_.position();
     if (text_[begin] == '\\')
-      fail(begin, "\\" + std::string(text_.substr(begin + 1, 1)) + " is a command of the mysql client, no SQL");
+      fail(begin, "\\" + std::string(text_.substr(begin + 1, 1)) + " is a command of the mysql client, not SQL");
     Lexer probe(text_, ExecutableComments::are_code, mode_.backslash());
     probe.move_to(begin);
     const Token first = probe.next();
@@ -101,7 +101,7 @@ class Splitter {
     }
     if (upper(first.text) == "USE") return take_use(begin);
     if (is_client_command(first.text)) {
-      fail(begin, "\"" + std::string(first.text) + "\" is a command of the mysql client, no SQL");
+      fail(begin, "\"" + std::string(first.text) + "\" is a command of the mysql client, not SQL");
     }
     return false;
   }
@@ -130,7 +130,7 @@ class Splitter {
       rest = rest.substr(0, rest.find_first_of(" \t\r"));
     }
     if (rest.empty()) fail(from, "DELIMITER without a delimiter");
-    if (rest.find('\\') != std::string_view::npos) fail(from, "a delimiter with a backslash, which would escape");
+    if (rest.find('\\') != std::string_view::npos) fail(from, "a delimiter must not contain a backslash");
     delimiter_ = std::string(rest);
     lexer_.move_to(end);
   }

@@ -135,7 +135,7 @@ class Reading {
     std::string verb = word(first);
     if (verb == "WITH") {
       const auto led_to = verb_after_with(first);
-      if (!led_to) return unknown("WITH leads to no SELECT, UPDATE or DELETE");
+      if (!led_to) return unknown("WITH is not followed by SELECT, UPDATE or DELETE");
       verb = *led_to;
     }
     if (first > 0 && verb != "SELECT" && verb != "TABLE" && verb != "VALUES") {
@@ -176,7 +176,7 @@ class Reading {
 
   void judge_reading(Classified& result) const {
     if (result.kind != StatementKind::query || !may_only_read(result.verb)) {
-      result.why = result.verb + " is no SELECT, SHOW, DESCRIBE, EXPLAIN or WITH ... SELECT";
+      result.why = result.verb + " is not SELECT, SHOW, DESCRIBE, EXPLAIN or WITH ... SELECT";
       return;
     }
     result.why = what_it_does_besides(result.verb);

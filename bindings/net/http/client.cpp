@@ -251,9 +251,9 @@ Awaitable<void> HttpClient::transmit_body(Call& call, HttpConnection& connection
     if (!request.body_size) {
       piece = chunk_of(piece);
     } else if (last && left > 0) {
-      throw Error("net.file", "what is sent ended " + std::to_string(left) + " bytes before the " +
+      throw Error("net.file", "the request body ended " + std::to_string(left) + " bytes before the " +
                                   std::to_string(*request.body_size) +
-                                  " that were promised: the file became shorter meanwhile");
+                                  " that were announced: the file shrank during the upload");
     } else {
       // Cut off what was added to the file since: the server would read it as another request.
       piece.resize(static_cast<std::size_t>(std::min<std::uint64_t>(piece.size(), left)));

@@ -33,7 +33,7 @@ bool same_name(std::string_view one, std::string_view other) {
 
 void check(const HttpRequest& request) {
   const auto refuse = [](const std::string& what) {
-    throw Error("usage.argument", what + ", which no HTTP request can carry");
+    throw Error("usage.argument", what + ", which is not allowed in an HTTP request");
   };
   if (!is_token(request.method)) refuse("the method is " + describe(Value(request.method)));
   if (!is_target(request.target)) refuse("the path is " + describe(Value(request.target)));
@@ -43,9 +43,9 @@ void check(const HttpRequest& request) {
     if (!is_field_value(value)) refuse("the header " + name + " has a line break or another control character");
     // Refused, because conflicting lengths allow request smuggling.
     if (same_name(name, "Content-Length") || same_name(name, "Transfer-Encoding")) {
-      throw Error("usage.argument", "the header " + name + " is the client's own");
+      throw Error("usage.argument", "the header " + name + " is set by the client itself");
     }
-    if (same_name(name, "Host") && ++hosts > 1) refuse("the header Host is there twice");
+    if (same_name(name, "Host") && ++hosts > 1) refuse("the header Host appears twice");
   }
 }
 

@@ -68,7 +68,7 @@ Awaitable<std::optional<std::string>> WebSocket::receive() {
     auto incoming = reader_.next();
     if (!incoming) {
       if (connection_->unread().empty() && !co_await connection_->more()) {
-        throw Failure(Obstacle::cut, "the connection was lost: the other side ended it without a word");
+        throw Failure(Obstacle::cut, "the connection was lost: the other side closed it without a close frame");
       }
       reader_.feed(connection_->unread());
       connection_->consume(connection_->unread().size());

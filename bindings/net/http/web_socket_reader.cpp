@@ -15,7 +15,7 @@ constexpr std::uint64_t kLongestControl = 125;
 constexpr unsigned char kContinuation = 0, kLastData = 2, kClose = 8, kPing = 9, kPong = 10;
 
 [[noreturn]] void refuse_frame(const char* why) {
-  throw Error("net.protocol", std::string("the answer is no WebSocket message: ") + why);
+  throw Error("net.protocol", std::string("the answer is not a WebSocket message: ") + why);
 }
 
 /// The number in these bytes, the highest one first.
@@ -46,10 +46,11 @@ std::optional<WebSocketReader::Frame> WebSocketReader::take_frame() {
   Frame frame{.opcode = static_cast<unsigned char>(first & 0x0fU), .is_last = (first & 0x80U) != 0};
   const bool is_control = frame.opcode >= kClose;
   std::uint64_t size = second & 0x7fU;
-  if ((first & 0x70U) != 0) refuse_frame("it uses an extension that nobody asked for");
-  if ((second & 0x80U) != 0) refuse_frame("servers never mask what they send");
-  if (frame.opcode > kPong || (frame.opcode > kLastData && !is_control)) refuse_frame("its kind is unknown");
-  if (is_control && (size > kLongestControl || !frame.is_last)) refuse_frame("a control frame is too long or in parts");
+  if ((first & 0x70U) != 0) refuse_frame("it uses an extension that was not negotiated");
+  if ((second & 0x80U) != 0) refuse_frame("frames from a server must not be masked");
+  if (frame.opcode > kPong || (frame.opcode > kLastData && !is_control)) refuse_frame("its opcode is unknown");
+  if (is_control && (size > kLongestControl || !frame.is_last))
+    refuse_frame("a control frame is too long or fragmented");
   const std::size_t more = size == 126 ? 2 : size == 127 ? 8 : 0;
   if (unread.size() < 2 + more) return std::nullopt;
   if (more > 0) size = big_endian(unread.substr(2, more));
@@ -61,7 +62,7 @@ std::optional<WebSocketReader::Frame> WebSocketReader::take_frame() {
 }
 
 bool WebSocketReader::add_data(Frame& frame) {
-  if ((frame.opcode == kContinuation) != in_message_) refuse_frame("its parts do not fit together");
+  if ((frame.opcode == kContinuation) != in_message_) refuse_frame("its fragments are out of sequence");
   if (message_.size() + frame.payload.size() > kLongestMessage) refuse_frame("it is too long");
   if (in_message_) {
     message_ += frame.payload;

@@ -40,9 +40,9 @@ void check_file(const std::string& what, const std::string& path) {
   struct stat info = {};
   if (stat(path.c_str(), &info) != 0) fail(what + " " + shown(path) + ": " + errno_text(errno));
   if ((info.st_mode & S_IWOTH) != 0) {
-    fail(what + " " + shown(path) + " can be written by everybody, so nobody can trust it: chmod o-w it");
+    fail(what + " " + shown(path) + " is world-writable, so it cannot be trusted: chmod o-w it");
   }
-  if (access(path.c_str(), R_OK) != 0) fail(what + " " + shown(path) + " may not be read by us: " + errno_text(errno));
+  if (access(path.c_str(), R_OK) != 0) fail(what + " " + shown(path) + " is not readable: " + errno_text(errno));
 }
 
 std::string system_bundle() {
@@ -53,17 +53,17 @@ std::string system_bundle() {
     searched += (searched.empty() ? "" : ", ") + std::string(path);
   }
   fail("this machine has no list of certificate authorities (looked for " + searched +
-       "): install ca-certificates, or name the file of the authority to trust");
+       "): install ca-certificates, or give a CA file");
 }
 
 void load_authorities(SSL_CTX* context, const std::string& given) {
   const std::string path = given.empty() ? system_bundle() : given;
-  check_file("the authorities' file", path);
+  check_file("the CA file", path);
   // Trusts every certificate in the file, also an intermediate authority without its root, like Go and curl.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
   if (SSL_CTX_load_verify_locations(context, path.c_str(), nullptr) == 1) return;
   const auto error = take_openssl_error();
-  fail("the authorities' file " + shown(path) + " holds no certificate in PEM form (" + reason_of(error) + ")");
+  fail("the CA file " + shown(path) + " holds no certificate in PEM form (" + reason_of(error) + ")");
 }
 
 /// Prevents a prompt on the terminal: an encrypted key is refused instead.
@@ -78,8 +78,7 @@ void load_own_certificate(SSL_CTX* context, const TlsFiles& files) {
   check_file("the client key", key);
   if (SSL_CTX_use_certificate_chain_file(context, files.certificate.c_str()) != 1) {
     const auto error = take_openssl_error();
-    fail("the client certificate " + shown(files.certificate) + " is no certificate in PEM form (" + reason_of(error) +
-         ")");
+    fail("the client certificate " + shown(files.certificate) + " is not a PEM certificate (" + reason_of(error) + ")");
   }
   bool encrypted = false;
   SSL_CTX_set_default_passwd_cb(context, no_passphrase);
@@ -92,7 +91,7 @@ void load_own_certificate(SSL_CTX* context, const TlsFiles& files) {
   if (ERR_GET_REASON(static_cast<unsigned long>(error.value())) == X509_R_KEY_VALUES_MISMATCH) {
     fail("the client key " + shown(key) + " is not the key of the certificate " + shown(files.certificate));
   }
-  fail("the client key " + shown(key) + " is no private key in PEM form (" + reason_of(error) + ")");
+  fail("the client key " + shown(key) + " is not a PEM private key (" + reason_of(error) + ")");
 }
 
 std::shared_ptr<TlsContext::Native> new_context(bool verify) {
@@ -139,14 +138,14 @@ void take_authorities(SSL_CTX* context, const TlsTexts& texts) {
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in load_authorities
   const int count = for_each_certificate(
       texts.ca, [store](const X509Pointer& authority) { X509_STORE_add_cert(store, authority.get()); });
-  if (count == 0) fail("the authority's certificate in " + texts.ca_from + " is no certificate in PEM form");
+  if (count == 0) fail("the authority's certificate in " + texts.ca_from + " is not a PEM certificate");
 }
 
 void take_own_certificate(SSL_CTX* context, const TlsTexts& texts) {
   std::vector<X509Pointer> chain;
   for_each_certificate(texts.certificate,
                        [&chain](X509Pointer certificate) { chain.push_back(std::move(certificate)); });
-  if (chain.empty()) fail("the client certificate " + texts.certificate_from + " is no certificate in PEM form");
+  if (chain.empty()) fail("the client certificate " + texts.certificate_from + " is not a PEM certificate");
   if (SSL_CTX_use_certificate(context, chain.front().get()) != 1) {
     const auto error = take_openssl_error();
     fail("the client certificate " + texts.certificate_from + " cannot be used (" + reason_of(error) + ")");
@@ -160,7 +159,7 @@ void take_own_certificate(SSL_CTX* context, const TlsTexts& texts) {
   const std::string which = "the key of the client certificate " + texts.certificate_from;
   if (encrypted) fail(which + " is encrypted: give one without a passphrase");
   if (key) fail(which + " is not the key of that certificate");
-  fail(which + " is no private key in PEM form (" + reason_of(error) + ")");
+  fail(which + " is not a PEM private key (" + reason_of(error) + ")");
 }
 
 std::shared_ptr<const TlsContext> take_now(const TlsTexts& texts) {
@@ -196,7 +195,8 @@ ErrorCode take_openssl_error() {
 }
 
 void warn_unverified(const std::string& target) {
-  log(Level::warn, target + ": its certificate is not verified (verify = false); anybody may answer in its place");
+  log(Level::warn,
+      target + ": its certificate is not verified (verify = false); a man-in-the-middle attack is possible");
 }
 
 }  // namespace opshost::net

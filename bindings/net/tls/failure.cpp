@@ -79,7 +79,7 @@ TlsFailure certificate_failure(long verdict, X509* certificate, const TlsContext
                                              " on: is the clock here or there wrong?"};
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return {TlsProblem::name_mismatch, who + " is made out to " + names_of(certificate) + ", not to " + host +
+      return {TlsProblem::name_mismatch, who + " is issued to " + names_of(certificate) + ", not to " + host +
                                              ": connect under one of those names, or have it issued for this one"};
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
@@ -88,8 +88,7 @@ TlsFailure certificate_failure(long verdict, X509* certificate, const TlsContext
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
       return {TlsProblem::unknown_ca, who + " was issued by " + name_text(X509_get_issuer_name(certificate)) +
-                                          ", which is not among " + trusted(context) +
-                                          ": name the file of the right authority"};
+                                          ", which is not among " + trusted(context) + ": give the right CA file"};
     case X509_V_ERR_CERT_REVOKED:
       return {TlsProblem::revoked, who + " was revoked by its issuer"};
     default:
@@ -112,14 +111,14 @@ std::optional<std::string> fault_of_ours(const TlsContext& context) {
     return "it is valid only from " + time_text(X509_get0_notBefore(own)) + " on: is the clock here or there wrong?";
   }
   if (X509_check_purpose(own, X509_PURPOSE_SSL_CLIENT, 0) == 0) {
-    return std::string("it is not made for clients (its extended key usage): have one issued with clientAuth");
+    return std::string("it is not valid for clients (its extended key usage): have one issued with clientAuth");
   }
   return std::nullopt;
 }
 
 TlsFailure client_failure(const TlsContext& context, const std::string& host, const std::string& why) {
   if (context.files().certificate.empty()) {
-    return {TlsProblem::client_wanted, host + " wants a client certificate, and none was given"};
+    return {TlsProblem::client_wanted, host + " requires a client certificate, and none was given"};
   }
   return {TlsProblem::client_refused,
           host + " rejects " + our_certificate(context) + ": " + fault_of_ours(context).value_or(why)};

@@ -250,7 +250,7 @@ void require_expected(int accepted, const std::string& host) {
   if (accepted == 1) return;
   ERR_clear_error();
   throw TlsFailure(TlsProblem::invalid,
-                   describe(Value(host)) + " is neither a name nor an address that a certificate can be made out to");
+                   describe(Value(host)) + " is not a valid host name or IP address for a certificate");
 }
 
 /// Sets the name that the certificate has to match, and the name in the SNI extension.
@@ -286,7 +286,7 @@ Awaitable<std::unique_ptr<ByteStream>> start_tls(Call& call, std::unique_ptr<Byt
       },
       token);
   if (error && error.category() != asio::error::get_ssl_category()) {
-    throw Failure(Obstacle::cut, host + " ended the connection while it was being secured (" + words_of(error) + ")");
+    throw Failure(Obstacle::cut, host + " closed the connection during the TLS handshake (" + words_of(error) + ")");
   }
   if (error) throw handshake_failure(engine->refused(), error, *context, host);
   co_return secured;

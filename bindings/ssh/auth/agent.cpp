@@ -35,7 +35,7 @@ Error failed(const std::string& path, const std::string& what) {
 Descriptor connect_to(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  if (path.size() >= sizeof address.sun_path) throw failed(path, "has a path longer than a socket can have");
+  if (path.size() >= sizeof address.sun_path) throw failed(path, "has a path that is too long for a socket");
   std::memcpy(address.sun_path, path.data(), path.size());
   Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const void* any = &address;
@@ -105,7 +105,7 @@ std::string agent_sign(const std::string& path, const std::string& public_key, s
   WireReader signature(blob);
   const std::string_view used = signature.string();
   const std::string_view bytes = signature.string();
-  if (!signature.good()) throw failed(path, "answered a damaged signature");
+  if (!signature.good()) throw failed(path, "returned a corrupt signature");
   if (flags != 0 && used != algorithm) throw failed(path, "cannot sign with " + algorithm);
   return std::string(bytes);
 }

@@ -71,7 +71,7 @@ class Login {
     std::string message = "the server ended the login: \"" + said + "\"";
     if (!tried_.empty()) message += "; it refused " + all_tried();
     if (said.find("Too many authentication failures") != std::string::npos) {
-      message += "; give the `key` that is right, or agent = false, so that fewer are tried (MaxAuthTries there)";
+      message += "; give the right `key`, or agent = false, so that fewer are tried (MaxAuthTries there)";
     }
     // Other final messages ("Server is shutting down") say nothing about the login.
     const bool refused = said.find("uthentication fail") != std::string::npos;
@@ -337,7 +337,7 @@ class Login {
   }
 
   [[nodiscard]] Error refused() const {
-    std::string message = tried_.empty() ? "there was nothing to log in with" : "the server refused " + all_tried();
+    std::string message = tried_.empty() ? "no key or password was available" : "the server refused " + all_tried();
     if (!accepted_.empty()) {
       message = "the server accepted " + accepted_ + ", and requires another factor (AuthenticationMethods there)" +
                 (tried_.empty() ? "" : "; it refused " + all_tried());

@@ -149,12 +149,13 @@ CertifiedKey check_host_certificate(std::string_view certificate, const Plan& pl
 
   const auto refused = [&authority](std::string why) { return CertifiedKey{"", authority, std::move(why)}; };
   if (std::ranges::find(plan.authorities, authority) == plan.authorities.end()) {
-    return refused("its certificate is signed by " + fingerprint(authority) + ", which is no @cert-authority for it");
+    return refused("its certificate is signed by " + fingerprint(authority) +
+                   ", which is not a @cert-authority for it");
   }
   if (!is_signed_by(authority, signed_part, signature)) {
     return refused("the signature of its certificate is wrong, or made with SHA-1 or a FIDO key");
   }
-  if (kind != kHostCertificate) return refused("its certificate is a user's: sign it with ssh-keygen -h");
+  if (kind != kHostCertificate) return refused("its certificate is a user certificate: sign it with ssh-keygen -h");
   if (now < valid_after) return refused("its certificate is not valid yet: check the clock of this machine");
   if (now >= valid_before) return refused("its certificate has expired");
   if (!critical_options.empty()) return refused("its certificate has critical options, which a host's must not have");

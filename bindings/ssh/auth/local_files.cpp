@@ -42,7 +42,7 @@ void check_private(const std::string& file, const struct stat& info) {
   std::array<char, 8> mode{};
   (void)snprintf(mode.data(), mode.size(), "%04o", info.st_mode & 07777U);
   throw key_error("open_to_others", "others may read it (mode " + std::string(mode.data()) +
-                                        "), so it is no secret any more: chmod 600 " + file + ", or make a new key");
+                                        "), so it may be compromised: chmod 600 " + file + ", or make a new key");
 }
 
 std::optional<std::string> opened(const Secret& secret) {

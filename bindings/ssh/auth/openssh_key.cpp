@@ -50,13 +50,12 @@ std::string decrypt(std::string_view cipher_name, std::string_view kdf, std::str
   if (cipher == nullptr || kdf != "bcrypt") {
     throw key_error("unsupported", "the key is encrypted with " + std::string(cipher_name) + " and " +
                                        std::string(kdf) +
-                                       ", which opshost cannot open; encrypt it again: ssh-keygen -p -Z aes256-ctr");
+                                       ", which opshost cannot decrypt; encrypt it again: ssh-keygen -p -Z aes256-ctr");
   }
   WireReader options(kdf_options);
   const std::string_view salt = options.string();
   const std::uint32_t rounds = options.uint32();
-  if (!options.good() || salt.empty() || rounds == 0 || rounds > kMostRounds)
-    throw damaged_key("its salt is not there");
+  if (!options.good() || salt.empty() || rounds == 0 || rounds > kMostRounds) throw damaged_key("its salt is missing");
   const auto key_size = static_cast<std::size_t>(EVP_CIPHER_get_key_length(cipher));
   const auto iv_size = static_cast<std::size_t>(EVP_CIPHER_get_iv_length(cipher));
   std::string secret = bcrypt_pbkdf(passphrase, salt, rounds, key_size + iv_size);
@@ -98,11 +97,11 @@ std::string public_half_of_openssh_key(std::string_view text) {
 std::string open_openssh_key(std::string_view text, const std::optional<std::string>& passphrase) {
   const std::string bytes = body_of(text);
   WireReader reader(bytes);
-  if (reader.raw(15) != std::string_view("openssh-key-v1\0", 15)) throw damaged_key("it does not begin as one");
+  if (reader.raw(15) != std::string_view("openssh-key-v1\0", 15)) throw damaged_key("its header is invalid");
   const std::string_view cipher = reader.string();
   const std::string_view kdf = reader.string();
   const std::string_view kdf_options = reader.string();
-  if (reader.uint32() != 1) throw damaged_key("it is not one key");
+  if (reader.uint32() != 1) throw damaged_key("it does not contain exactly one key");
   reader.string();  // skip the public key, which the private part repeats
   const std::string_view body = reader.string();
   if (!reader.good()) throw damaged_key("its end is missing");
@@ -116,8 +115,8 @@ std::string open_openssh_key(std::string_view text, const std::optional<std::str
   const std::uint32_t first = checked.uint32();
   const std::uint32_t second = checked.uint32();
   if (!checked.good() || first != second) {
-    if (encrypted) throw key_error("passphrase_wrong", "the passphrase does not open the key");
-    throw damaged_key("its two check words differ");
+    if (encrypted) throw key_error("passphrase_wrong", "the passphrase does not decrypt the key");
+    throw damaged_key("its two check values differ");
   }
   std::string rest(checked.rest());
   OPENSSL_cleanse(fields.data(), fields.size());

@@ -174,7 +174,7 @@ KeyPointer read_pem(std::string_view text, const std::optional<std::string>& pas
   if (asked.asked && !passphrase) {
     throw key_error("passphrase_needed", "the key is encrypted: give `passphrase`, an ops.secret");
   }
-  if (asked.asked) throw key_error("passphrase_wrong", "the passphrase does not open the key");
+  if (asked.asked) throw key_error("passphrase_wrong", "the passphrase does not decrypt the key");
   throw key_error("damaged", "this is not a private key: neither OpenSSH's format nor PEM");
 }
 

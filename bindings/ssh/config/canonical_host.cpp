@@ -65,7 +65,7 @@ std::string canonical_host(const std::string& host, const CanonicalRules& rules,
     if (!rules.may_fail) {
       throw Error("ssh.config", describe(Value(name)) +
                                     " is in none of CanonicalDomains, and "
-                                    "CanonicalizeFallbackLocal wants it there");
+                                    "CanonicalizeFallbackLocal forbids a fallback");
     }
   }
   if (!rules.aliases.empty() && looks) return behind_alias(name, machine.look_up(name).value_or(""), rules);

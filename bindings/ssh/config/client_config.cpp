@@ -34,19 +34,20 @@ class Values {
     if (setting == nullptr) return std::nullopt;
     auto value = read(setting->word());
     if (!value)
-      throw config_refusal(setting->place, describe(Value(setting->word())) + " is no " + kind + "; correct it");
+      throw config_refusal(setting->place, describe(Value(setting->word())) + " is not a valid " + kind +
+                                               "; `man ssh_config` lists the valid values");
     return value;
   }
 
   [[nodiscard]] bool flag(const std::string& keyword, bool unless_given) const {
-    return value(keyword, flag_of, "yes or no").value_or(unless_given);
+    return value(keyword, flag_of, "boolean (yes or no)").value_or(unless_given);
   }
 
   [[nodiscard]] std::optional<Duration> time(const std::string& keyword) const {
     const auto read = [](const std::string& text) {
       return text == "none" ? std::optional(Duration::zero()) : time_of(text);
     };
-    return value(keyword, read, "time (as \"90\", \"1m\", \"1h30m\")");
+    return value(keyword, read, "time (such as \"90\", \"1m\", \"1h30m\")");
   }
 
   [[nodiscard]] std::optional<ConfigText> line(const std::string& keyword) const {
@@ -123,7 +124,7 @@ CanonicalRules canonical_rules(const ConfigRequest& request, const ConfigReader&
       rules.aliases.emplace_back("*", "*");
     } else if (colon == std::string::npos || colon + 1 == rule.size()) {
       throw config_refusal(reader.first("canonicalizepermittedcnames")->place,
-                           describe(Value(rule)) + " is no pair as *.a.example:*.b.example; correct it");
+                           describe(Value(rule)) + " is not a pair of domains; write it like *.a.example:*.b.example");
     } else {
       rules.aliases.emplace_back(rule.substr(0, colon), rule.substr(colon + 1));
     }
@@ -139,7 +140,8 @@ UnknownHosts unknown_hosts(const Values& values) {
     const bool known = word == "yes" || word == "true" || word == "ask";
     return known ? std::optional(UnknownHosts::refuse) : std::nullopt;
   };
-  return values.value("stricthostkeychecking", read, "yes, ask, accept-new or no").value_or(UnknownHosts::refuse);
+  return values.value("stricthostkeychecking", read, "choice (yes, ask, accept-new or no)")
+      .value_or(UnknownHosts::refuse);
 }
 
 /// Expands %h %n %p %r in the fields of a jump host.
@@ -148,7 +150,7 @@ void fill(JumpHop& hop, const ConfigTokens& tokens) {
   if (hop.user) hop.user = with_tokens(*hop.user, tokens);
   if (hop.key) hop.key = with_tokens(*hop.key, tokens);
   if (!is_plain_host(hop.host) || (hop.user && !is_plain_user(*hop.user))) {
-    throw Error("ssh.config", describe(Value(hop.user.value_or("") + "@" + hop.host)) + " is no host on the way");
+    throw Error("ssh.config", describe(Value(hop.user.value_or("") + "@" + hop.host)) + " is not a valid jump host");
   }
 }
 
@@ -196,7 +198,7 @@ std::optional<std::string> login(const ConfigRequest& request, const ConfigReade
   tokens.erase('C');
   std::string name = Values::placed(user->place, [&] { return with_variables(user->word(), tokens); });
   if (name != user->word() && !is_plain_user(name)) {
-    throw config_refusal(user->place, describe(Value(name)) + " is no name of a user");
+    throw config_refusal(user->place, describe(Value(name)) + " is not a valid user name");
   }
   return name;
 }
@@ -249,9 +251,9 @@ void check_config_option(const std::string& option) {
   const ConfigLine line = read_config_line(option);
   const std::string shown = "options: " + describe(Value(option)) + " ";
   if (line.keyword == "host" || line.keyword == "match" || line.keyword == "include") {
-    throw Error("usage.argument", shown + "belongs into a file: give that file as `config`");
+    throw Error("usage.argument", shown + "is only allowed in a file: give that file as `config`");
   }
-  if (line.rest.empty()) throw Error("usage.argument", shown + "is no setting of ssh_config: \"ProxyJump=gw\"");
+  if (line.rest.empty()) throw Error("usage.argument", shown + "is not an ssh_config setting such as \"ProxyJump=gw\"");
   if (keyword_kind(line.keyword) != KeywordKind::unknown) return;
   const auto nearest = nearest_keyword(line.keyword);
   throw Error("usage.argument",

@@ -58,8 +58,8 @@ bool is_on_network(std::string_view list, const ThisMachine& machine) {
     const auto network = network_of(text);
     const std::size_t most = !network || network->family == AF_INET ? 32 : 128;
     if (!network || !same_bits(*network, Network{}, network->bits, most)) {
-      throw doubt("`localnetwork` takes networks as 10.0.0.0/8, and " + describe(Value(std::string(text))) +
-                  " is none");
+      throw doubt("`localnetwork` takes networks such as 10.0.0.0/8, and " + describe(Value(std::string(text))) +
+                  " is not one");
     }
     wanted.push_back(*network);
   }
@@ -76,7 +76,7 @@ bool is_on_network(std::string_view list, const ThisMachine& machine) {
 std::string installed_version(const ThisMachine& machine) {
   const ProgramAnswer answer = machine.run("ssh -V");
   if (answer.exit_code != 0 || !answer.output.starts_with("OpenSSH")) {
-    throw doubt("`version` asks which OpenSSH is installed here, and `ssh -V` does not tell");
+    throw doubt("`version` needs the version of the local OpenSSH, and `ssh -V` does not report it");
   }
   return answer.output.substr(0, answer.output.find(", "));
 }
@@ -91,10 +91,10 @@ bool exec_holds(const std::string& command, const MatchSubject& subject, const T
   const auto& [original, host, port, user, alias, jump] = subject.known;
   for (const std::string& name : {original, host}) {
     if (!is_plain_host(name))
-      throw doubt("`exec` fills " + describe(Value(name)) + " into a command, and that is no host");
+      throw doubt("`exec` inserts " + describe(Value(name)) + " into a command, and that is not a valid host");
   }
   if (!is_plain_user(user))
-    throw doubt("`exec` fills " + describe(Value(user)) + " into a command, and that is no user");
+    throw doubt("`exec` inserts " + describe(Value(user)) + " into a command, and that is not a valid user");
   return machine.run(with_tokens(command, all_tokens(subject.known, machine))).exit_code == 0;
 }
 
@@ -112,13 +112,13 @@ bool holds(const std::string& criterion, const std::string& value, const MatchSu
   // opshost never starts a login shell: an empty pattern never matches, `*` always does.
   if (criterion == "command" && (value.empty() || value == "*")) return !value.empty();
   if (criterion == "command") {
-    throw doubt("`command` chooses by the command, and one connection of opshost carries many");
+    throw doubt("`command` matches on the command, and one connection of opshost carries many");
   }
   if (criterion == "sessiontype" && matches_list(value, "exec") == matches_list(value, "subsystem")) {
     return matches_list(value, "exec");
   }
   if (criterion == "sessiontype") {
-    throw doubt("`sessiontype` tells commands from file transfers, and one connection of opshost carries both");
+    throw doubt("`sessiontype` distinguishes commands from file transfers, and one connection of opshost carries both");
   }
   throw doubt(describe(Value(criterion)) + " is a criterion that opshost does not know");
 }
@@ -164,7 +164,8 @@ MatchAnswer match(const std::vector<std::string>& criteria, const MatchSubject& 
     try {
       bool held = subject.last_pass;
       if (criterion.name == "all") {
-        if (&criterion != &all.back() || all.size() > 2) throw doubt("`all` stands alone in a `Match`");
+        if (&criterion != &all.back() || all.size() > 2)
+          throw doubt("`all` cannot be combined with other criteria in a `Match`");
         held = true;
       } else if (!takes_no_value(criterion.name)) {
         if (is_empty) throw doubt(describe(Value(criterion.name)) + " has no value");

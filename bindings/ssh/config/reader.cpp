@@ -155,7 +155,7 @@ void ConfigReader::begin_match(const std::vector<std::string>& criteria, const s
 }
 
 void ConfigReader::include(const ConfigLine& line, const std::string& place, const Source& source) {
-  if (source.depth >= kMostDepth) throw config_refusal(place, "files include each other without end");
+  if (source.depth >= kMostDepth) throw config_refusal(place, "files include each other recursively");
   for (const std::string& word : line.words) {
     std::string pattern;
     try {

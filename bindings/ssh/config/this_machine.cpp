@@ -31,10 +31,10 @@ namespace {
 void check_writers(const std::string& path) {
   struct stat info{};
   if (stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return;
-  const std::string begin = path + ": ssh_config decides where we go and as whom, and ";
+  const std::string begin = path + ": ssh_config controls the target host and user, and ";
   if (info.st_uid != 0 && info.st_uid != getuid()) {
-    throw Error("ssh.config", begin + "this file is another user's (uid " + std::to_string(info.st_uid) +
-                                  "): make it ours or root's");
+    throw Error("ssh.config", begin + "this file belongs to another user (uid " + std::to_string(info.st_uid) +
+                                  "): chown it to yourself or root");
   }
   if ((info.st_mode & 022U) == 0) return;
   std::array<char, 8> mode{};

@@ -43,14 +43,13 @@ std::string filled(std::string_view text, const ConfigTokens& tokens, bool varia
     } else if (text[i] != '%') {
       result += text[i];
     } else if (++i == text.size()) {
-      throw refuse("ends with a %; write %% for one that is meant");
+      throw refuse("ends with a %; write %% for a literal %");
     } else if (text[i] == '%') {
       result += '%';
     } else if (const auto token = tokens.find(text[i]); token != tokens.end()) {
       result += token->second;
     } else {
-      throw refuse("has %" + std::string(1, text[i]) +
-                   ", which stands for nothing here; write %% for a % that is meant");
+      throw refuse("has %" + std::string(1, text[i]) + ", which is not a valid token here; write %% for a literal %");
     }
   }
   return result;

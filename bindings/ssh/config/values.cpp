@@ -37,7 +37,7 @@ JumpHop jump_hop(std::string_view word) {
                         word.find(']', colon) == std::string_view::npos;
   if (has_port) {
     hop.port = port_of(std::string(word.substr(colon + 1)));
-    if (!hop.port) throw Error("ssh.config", shown + " has no port behind its colon");
+    if (!hop.port) throw Error("ssh.config", shown + " has no port after its colon");
     word = word.substr(0, colon);
   }
   if (word.starts_with('[') && word.ends_with(']')) word = word.substr(1, word.size() - 2);

@@ -144,7 +144,7 @@ class Ending {
     }
     second->close();
     if (failed) {
-      throw Error(failed->code(), "no channel is free for it, and of a second connection: " + failed->message());
+      throw Error(failed->code(), "no channel is free for it, and a second connection failed: " + failed->message());
     }
     co_return result;
   }
@@ -228,7 +228,7 @@ Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> c
     const StopReason reason = call.stop().reason();
     StoppedCommand stopped = remote.stopped();
     if (!job.name.empty() && reason == StopReason::interrupted) {
-      const std::string goes_on = "it goes on there, as the job " + job.name;
+      const std::string goes_on = "it continues on the host, as the job " + job.name;
       call.saw(goes_on);
       throw Error("cancelled", connection->name() + ": command: " + goes_on).on(connection->name()).maybe_applied();
     }

@@ -43,8 +43,8 @@ std::string in_directory(const RunOptions& options, const CommandToken& token, c
 
 void check_length(const std::string& line) {
   if (line.size() <= kLongestLine) return;
-  refuse("the command is " + format_size(Size{line.size()}) + " with all that goes with it, and " +
-         format_size(Size{kLongestLine}) + " can be sent: give what is large by stdin or in a file");
+  refuse("the command is " + format_size(Size{line.size()}) + " with its environment and wrapper, and only " +
+         format_size(Size{kLongestLine}) + " can be sent: pass large data through stdin or in a file");
 }
 
 /// Quotes a word without line breaks, so that sh, csh and fish all read the same. In single quotes csh still expands
@@ -130,13 +130,13 @@ void check_command(const Command& command, const RunOptions& options) {
     }
   }
   for (const auto& [name, value] : options.env) {
-    if (!is_variable_name(name)) refuse("env: " + describe(Value(name)) + " is no name of a variable");
+    if (!is_variable_name(name)) refuse("env: " + describe(Value(name)) + " is not a valid variable name");
     if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
     if (options.pty && net::is_secret(value))
       refuse("env." + name + " is a secret, which a terminal would echo; omit `pty`");
   }
   if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
-    refuse("cwd is " + describe(Value(*options.cwd)) + ", which is no path");
+    refuse("cwd is " + describe(Value(*options.cwd)) + ", which is not a valid path");
   }
   if (options.as_user && (options.as_user->empty() || has_nul(*options.as_user))) {
     refuse("as_user is " + describe(Value(*options.as_user)) + ", which is not a valid user name");

@@ -27,19 +27,20 @@ OPSHOST_DERIVED_RECORD(
     (as_user_password, "password for sudo, an ops.secret; sent over stdin"),
     (pty, "allocate a terminal; stderr then arrives as stdout"),
     (timeout,
-     "timeout; the command is then ended with everything it started. Default is the connection's, or 60s plus `grace`"),
+     "timeout; the command is then killed with all its child processes. Default is the connection's, or 60s plus "
+     "`grace`"),
     (tracked,
      "for `run`: the host keeps pid, output and exit code, so the command survives a lost connection, and a resume can "
      "read its result. A name instead of true: a second run with the same name returns the result of the first. "
-     "Default is true in a step of a procedure, if the host has setsid and a place to write, and without `pty`. The "
-     "output stays on the host's disk until the result is recorded"))
+     "Default is true in a step of a procedure, if the host has setsid and a writable directory, and without `pty`. "
+     "The output stays on the host's disk until the result is recorded"))
 
 using place::CommandResult;
 
 struct StoppedCommand : place::StoppedCommand {
   std::vector<std::string> not_killed{};
 };
-OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A command that was ended before it finished",
-                       (not_killed, "processes that could not be ended: \"pid 71 (java)\""))
+OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A command that was terminated before it finished",
+                       (not_killed, "processes that could not be killed: \"pid 71 (java)\""))
 
 }  // namespace opshost::ssh

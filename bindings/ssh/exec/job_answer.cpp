@@ -147,7 +147,7 @@ JobAnswer take_answer(const Connection& connection, const JobQuestion& question,
     job.status.reason = rest;
   } else if (word != "never") {
     throw job_error(connection, question.name,
-                    "the host does not answer for it" + what_it_wrote(answer.output, answer.errors))
+                    "the host does not report its state" + what_it_wrote(answer.output, answer.errors))
         .maybe_applied(begins_job(question));
   }
   return job;
@@ -155,9 +155,9 @@ JobAnswer take_answer(const Connection& connection, const JobQuestion& question,
 
 Error unknown_job(const Connection& connection, const std::string& name, const JobStatus& status) {
   if (status.state == JobState::never_began) {
-    return job_error(connection, name, "nothing of that name is there: it never began, or was deleted");
+    return job_error(connection, name, "no job has that name: it never started, or was deleted");
   }
-  return job_error(connection, name, status.reason.value_or("no reason given") + "; look there what it has done")
+  return job_error(connection, name, status.reason.value_or("no reason given") + "; check its effects on the host")
       .maybe_applied(true);
 }
 
@@ -167,7 +167,7 @@ void throw_if_cut(const Connection& connection, const std::string& name, const J
       job.signal ? "by " + *job.signal : "with exit code " + std::to_string(job.status.exit_code.value_or(0));
   throw Error("ssh.no_space", connection.name() + ": job " + name + " ended " + end +
                                   ", but its output may be incomplete: the disk of " + job.full_folder +
-                                  " was full; make room there, or run it with tracked = false")
+                                  " was full; free some space there, or run it with tracked = false")
       .on(connection.name())
       .maybe_applied();
 }

@@ -25,8 +25,8 @@ Awaitable<JobStatus> ask(Call& call, std::shared_ptr<Connection> connection, Job
 
 Error wait_error(const Connection& connection, const std::string& name, Duration timeout,
                  const std::optional<JobStatus>& seen) {
-  const std::string last =
-      seen ? "it runs on (pid " + std::to_string(seen->pid.value_or(0)) + ")" : "the host has not answered for it";
+  const std::string last = seen ? "it is still running (pid " + std::to_string(seen->pid.value_or(0)) + ")"
+                                : "the host has not reported its state";
   return Error("wait.timeout",
                connection.name() + ": job " + name + " had not ended after " + format_duration(timeout) + "; " + last)
       .on(connection.name())

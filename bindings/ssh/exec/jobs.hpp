@@ -22,7 +22,7 @@ struct JobStatus {
   std::optional<std::int64_t> exit_code{};
   std::optional<std::string> reason{};
 };
-OPSHOST_RECORD(JobStatus, "What the host knows about a job", (state, "its state"),
+OPSHOST_RECORD(JobStatus, "The status of a job on its host", (state, "its state"),
                (pid, "while it runs: leader of its process group"),
                (exit_code, "after its end: its exit code; 128 plus the signal's number if a signal ended it"),
                (reason, "if its state is unknown: the reason"))
@@ -41,7 +41,7 @@ OPSHOST_RECORD(
     (cwd, "working directory; default is the login's home"),
     (as_user, "user to run it as, with sudo; the job then belongs to that user"),
     (as_user_password, "password for sudo, an ops.secret; sent over stdin"),
-    (repeatable, "true if starting it again leads to the same state, so that a resume may do that"))
+    (repeatable, "true if the job is idempotent, so that a resume may start it again"))
 
 struct JobOwner {
   std::optional<std::string> as_user{};

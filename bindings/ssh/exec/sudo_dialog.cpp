@@ -33,7 +33,7 @@ std::optional<std::string> SudoDialog::take(std::string_view bytes, const Channe
 
 Error SudoDialog::ended() const {
   const std::string said(trimmed(said_));
-  const std::string what = "sudo ended: " + one_line(said.empty() ? "it said nothing" : said, kMostSaid);
+  const std::string what = "sudo ended: " + one_line(said.empty() ? "it printed nothing" : said, kMostSaid);
   // "sorry, you must have a tty to run sudo", in the language of the host.
   const auto has = [&said](const char* word) { return said.find(word) != std::string::npos; };
   if (gave_password_ || !(has(" tty") || has("erminal") || has("终端"))) return refusal(what);

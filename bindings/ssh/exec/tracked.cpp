@@ -161,7 +161,7 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
   }
   // Tracking needs a shell on the host, but sudo may allow this login to run only some programs as that user.
   if (failed && failed->code() == "ssh.as_user" && tracking.by_default && plain.as_user_password.empty()) {
-    std::string why = "sudo lets it run no shell as " + plain.as_user.value_or("");
+    std::string why = "sudo does not allow a shell as " + plain.as_user.value_or("");
     auto untracked = co_await run_untracked(call, connection, std::move(command), std::move(plain), std::move(why));
     co_return untracked;
   }

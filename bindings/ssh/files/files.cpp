@@ -93,7 +93,8 @@ Awaitable<void> make_one_directory(Call& call, std::shared_ptr<SftpClient> clien
     const auto there = co_await attributes_of(call, client, path, true);
     if (!there) throw file_error(*client, "make the directory", path, reply);
     if (file_type(there->mode.value_or(0)) != FileType::directory) {
-      throw Error("ssh.wrong_type", client->name() + ": " + describe(Value(path), 300) + " is there and no directory")
+      throw Error("ssh.wrong_type",
+                  client->name() + ": " + describe(Value(path), 300) + " exists and is not a directory")
           .on(client->name());
     }
   }

@@ -31,7 +31,7 @@ struct FileInfo : place::FileInfo {
 };
 OPSHOST_DERIVED_RECORD(FileInfo, place::FileInfo, "A file, directory or link",
                        (owner,
-                        "name of its owner; nil if it has none, or if the host's sshd does not tell (before 9.0)"),
+                        "name of its owner; nil if it has none, or if the host's sshd does not report it (before 9.0)"),
                        (group, "name of its group; nil like owner"), (uid, "user id of its owner"),
                        (gid, "its group id"), (mtime, "the same as modified", replaced_by("modified")))
 
@@ -63,7 +63,7 @@ struct FileFailure {
   std::string said{};
 };
 OPSHOST_RECORD(FileFailure, "An error of the host's SFTP server", (path, "the file concerned"),
-               (status, "the error number: 2 no such file, 3 permission denied, 4 failure"), (said, "its words"))
+               (status, "the error number: 2 no such file, 3 permission denied, 4 failure"), (said, "its message"))
 
 // All of these functions may throw ssh.lost, the errors of opening a connection, and Error with a FileFailure as detail
 // and one of these codes:

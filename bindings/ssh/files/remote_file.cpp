@@ -88,7 +88,7 @@ Awaitable<void> throw_unless_written(Call& call, std::shared_ptr<SftpClient> cli
     const std::uint64_t available = reader.uint64();
     if (answer.answer == Answer::extended && reader.good() && available == 0) {
       throw Error("ssh.no_space", client->name() + ": cannot write " + describe(Value(path), 300) +
-                                      ": the file system there is full: make room")
+                                      ": the file system there is full: free some space")
           .on(client->name())
           .with(value_of(record_of(path, reply)));
     }
@@ -159,7 +159,7 @@ std::string temporary_prefix(const std::string& name) {
 
 void check_path(const std::string& path) {
   if (path.empty() || path.find('\0') != std::string::npos) {
-    throw Error("usage.argument", "path is " + describe(Value(path)) + ", which is no path");
+    throw Error("usage.argument", "path is " + describe(Value(path)) + ", which is not a valid path");
   }
 }
 

@@ -119,7 +119,7 @@ Awaitable<void> Replacement::set_owner(Call& call, SftpClient::Ticket& fstat) {
     if (place::group_matters(mode_)) {
       throw Error(error.code(), file + " is unchanged, because it would lose " + group + ", of which " +
                                     client_->user().value_or("the login") +
-                                    " is no member: write it with as_user = \"root\", or name another `group`")
+                                    " is not a member: write it with as_user = \"root\", or name another `group`")
           .on(client_->name())
           .with(error.detail());
     }

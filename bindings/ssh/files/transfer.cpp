@@ -89,7 +89,7 @@ Awaitable<void> compare(Call& call, std::shared_ptr<Connection> connection, std:
   const std::string digits = co_await checksum(call, connection, copy, std::move(how));
   if (digits != expected) {
     throw Error("ssh.checksum", connection->name() + ": " + describe(Value(path), 300) + " has SHA-256 " + digits +
-                                    " there, " + expected + " here: it was changed on the way or meanwhile")
+                                    " there, " + expected + " here: it changed during the transfer")
         .on(connection->name());
   }
 }

@@ -20,8 +20,8 @@ local module = declare.module("ssh", "Commands, files and ports of other machine
 module.record("HostsOptions", "How to work on many hosts", {
   { "parallel", "integer", "number of hosts at the same time", default = 50 },
   { "on_error", '"stop"|"collect"',
-    "stop: the first error ends the fan-out and is raised; collect: continue, see .failed. Default: read, get, "
-      .. "read_file and alive collect, changes stop" },
+    "stop: the first error ends the fan-out and is raised; collect: continue, see .failed. Default: collect for read, "
+      .. "get, read_file and alive; stop for changes" },
 })
 
 if native.is_plan() then native.internal("write_preview").add_to_methods(native.methods("ssh", "Host")) end

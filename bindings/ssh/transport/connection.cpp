@@ -236,7 +236,7 @@ Awaitable<Connection::PlannedRoute> Connection::planned_route(Call& call) {
 void Connection::throw_if_reached_through(const Connection& hop) const {
   if (&hop != this && !is_jump_for(hop)) return;
   throw Error("ssh.config", name_ + ": config: ssh_config reaches it through " + hop.asked_name() +
-                                ", which is reached through itself (ProxyJump): say `ProxyJump none` for that host")
+                                ", which is reached through itself (ProxyJump): set `ProxyJump none` for that host")
       .on(name_);
 }
 
@@ -293,10 +293,10 @@ Awaitable<void> Connection::until_channel_closed(Call& call, std::shared_ptr<Ses
   const auto early = early_channel_.lock();
   const bool closing = (early && early->drop()) || drop_idle_sftp();
   if (!waits && !closing) {
-    throw channel_error("all " + std::to_string(session->open_sessions()) + " that it lets be open are in use");
+    throw channel_error("all " + std::to_string(session->open_sessions()) + " that it allows are in use");
   }
   if (closing && !is_at_limit(*session)) co_return;
-  call.saw("the server lets " + std::to_string(session->open_sessions()) + " channels be open at once, all are in use");
+  call.saw("the server allows " + std::to_string(session->open_sessions()) + " open channels, and all are in use");
   if (!sftp.empty()) {
     // SFTP is in use, and sends no wake-up when it becomes idle: poll.
     co_await pause_for(call, kRefusalPause);

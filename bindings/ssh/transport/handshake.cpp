@@ -56,8 +56,8 @@ std::string first_line(const std::string& heard) {
 Error turned_away(const Progress& progress) {
   return progress
       .failure("ssh.unreachable",
-               "it closed the connection before it identified itself: too many may be logging in at once "
-               "(MaxStartups), or it takes no connections from here")
+               "it closed the connection before it identified itself: too many clients may be logging in at once "
+               "(MaxStartups), or it accepts no connections from here")
       .retryable();
 }
 
@@ -70,7 +70,7 @@ Error handshake_error(const Progress& progress, const Session& session, long ans
     if (heard.starts_with("Exceeded MaxStartups")) {
       return progress
           .failure("ssh.unreachable", said +
-                                          ": too many are logging in at once; try again, with a smaller "
+                                          ": too many clients are logging in at once; try again, with a smaller "
                                           "`parallel` or a larger MaxStartups there")
           .retryable();
     }
@@ -79,12 +79,12 @@ Error handshake_error(const Progress& progress, const Session& session, long ans
       return progress
           .failure("ssh.unreachable",
                    said +
-                       ": logins from here failed, and it keeps us out for a while (PerSourcePenalties there): correct "
-                       "the login, then try again later; or too many are logging in at once (MaxStartups there): take "
-                       "a smaller `parallel`")
+                       ": logins from here failed, and it blocks this address for a while (PerSourcePenalties there): "
+                       "fix the credentials, then try again later; or too many clients are logging in at once "
+                       "(MaxStartups there): use a smaller `parallel`")
           .retryable();
     }
-    return progress.failure("ssh.protocol", said + ", which is no SSH server: correct host and port");
+    return progress.failure("ssh.protocol", said + ", which is not an SSH server: check host and port");
   }
   if (session.was_cut()) {
     return progress
@@ -95,21 +95,21 @@ Error handshake_error(const Progress& progress, const Session& session, long ans
   const bool no_common = answer == LIBSSH2_ERROR_KEX_FAILURE || answer == LIBSSH2_ERROR_METHOD_NOT_SUPPORTED;
   const auto offer = server_offer(heard);
   if (const std::string missing = offer ? missing_agreement(session, *offer) : ""; no_common && !missing.empty()) {
-    return progress.failure("ssh.protocol", "no agreement with " + first_line(heard) + ": " + missing);
+    return progress.failure("ssh.protocol", "negotiation failed with " + first_line(heard) + ": " + missing);
   }
   if (no_common && !types.empty()) {
     std::string list;
     for (const std::string& type : types) list += (list.empty() ? "" : ", ") + type;
-    std::string message = "known_hosts has its key of type " + list + ", and it does not show that one to us";
+    std::string message = "known_hosts has its key of type " + list + ", and the host does not offer that key";
     if (!has_rsa_sha2() && list.find("ssh-rsa") != std::string::npos) {
-      message += " (" + library_name() + " checks RSA keys only in the old way, SHA-1)";
+      message += " (" + library_name() + " checks RSA keys only with SHA-1)";
     }
     return progress.failure("ssh.protocol", message + "; let `opshost hosts scan` add its other keys");
   }
-  std::string message = "no agreement with " + first_line(heard) + ": " + session.failure();
+  std::string message = "negotiation failed with " + first_line(heard) + ": " + session.failure();
   if (no_common && !has_rsa_sha2()) {
     message += "; if it shows an RSA key only, it has to get an ed25519 or ecdsa key: " + library_name() +
-               " checks RSA keys only in the old way, SHA-1";
+               " checks RSA keys only with SHA-1";
   }
   return progress.failure("ssh.protocol", message);
 }
@@ -133,7 +133,8 @@ void refuse_if_revoked(const Progress& progress, const HostKey& shown, const std
     if (!known.revoked || known.key != key) continue;
     throw host_key_error(progress, shown, "ssh.host_key_changed",
                          what + " " + known.type + " " + fingerprint(key) + ", which " + known.file + ":" +
-                             std::to_string(known.line) + " marks as revoked: do not connect; find out who answers");
+                             std::to_string(known.line) +
+                             " marks as revoked: do not connect; find out which machine answers");
   }
 }
 
@@ -163,9 +164,10 @@ bool is_known(const Progress& progress, const HostKey& shown, bool any_type) {
   const std::string had = other == nullptr ? "other keys of it" : other->type + " " + fingerprint(other->key);
   const std::string where =
       other == nullptr ? plan.known_hosts_files.front() : other->file + ":" + std::to_string(other->line);
-  throw host_key_error(progress, shown, "ssh.host_key_changed",
-                       "its host key changed: it shows " + shown_key(shown) + ", " + where + " has " + had +
-                           ": someone may listen in. Ask who runs it; if it was reinstalled, delete that line");
+  throw host_key_error(
+      progress, shown, "ssh.host_key_changed",
+      "its host key changed: it shows " + shown_key(shown) + ", " + where + " has " + had +
+          ": this may be a man-in-the-middle attack. Ask its administrator; if it was reinstalled, delete that line");
 }
 
 /// Arguments for `opshost hosts scan` that select the same host.
@@ -198,7 +200,7 @@ Awaitable<void> check_host_key(Call& call, const ConnectOptions& options, const 
     if (shown.fingerprint == options.host_key) co_return;
     throw host_key_error(progress, shown, "ssh.host_key_changed",
                          "it shows the key " + shown_key(shown) + ", and host_key asks for " + *options.host_key +
-                             ": do not connect; find out who answers");
+                             ": do not connect; find out which machine answers");
   }
   if (known) co_return;
   if (!plan.stores_new_keys) throw_unknown(progress, shown);

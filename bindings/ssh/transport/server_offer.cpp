@@ -58,7 +58,7 @@ std::string missing_agreement(const Session& session, const ServerOffer& offer) 
   for (const Kind& kind : kinds) {
     const std::vector<std::string> ours = supported(session, kind.number);
     if (ours.empty() || has_one_of(kind.offered, ours)) continue;
-    return std::string("it takes only the ") + kind.name + " " + kind.offered + ", and " + library_name() +
+    return std::string("it supports only the ") + kind.name + " " + kind.offered + ", and " + library_name() +
            " has none of them; add one to " + kind.setting + " in its sshd_config: " + ours.front();
   }
   return {};

@@ -272,7 +272,7 @@ void Session::look_alive(Duration every) {
     unanswered_ = 0;
     is_asked_ = false;
   } else if (is_asked_ && ++unanswered_ > kMostUnanswered) {
-    lose("no sign of life for " + humanize_duration(every * (kMostUnanswered + 1)));
+    lose("no response for " + humanize_duration(every * (kMostUnanswered + 1)));
     return;
   }
   if (!waiting_.empty() && ask_for_life()) is_asked_ = true;
@@ -304,7 +304,7 @@ void Session::probe_if_idle() {
     // Without waiting calls nothing is read.
     const bool silent = self->is_probe_pending() && !self->waiting_.empty();
     self->doubt_.reset();
-    if (silent) self->lose("no sign of life for " + humanize_duration(patience));
+    if (silent) self->lose("no response for " + humanize_duration(patience));
   });
 }
 

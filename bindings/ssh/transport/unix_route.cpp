@@ -69,7 +69,7 @@ net::Failure unix_failure(const std::string& via, const std::string& path, const
   if (said == "helper") {
     return {net::Obstacle::other, where + " needs socat, python" +
                                       (carrier.empty() ? " or nc" : ", nc or " + carrier.front()) +
-                                      " there, to carry its bytes, and none is installed: install one"};
+                                      " there, to relay the connection, and none is installed: install one"};
   }
   return {net::Obstacle::other, where + ": " + one_line(said.empty() ? "the helper ended" : said, 200)};
 }

@@ -71,7 +71,7 @@ std::string_view between(std::string_view text, std::string_view before, std::st
 
 /// The library reuses two errno values for conditions of its own.
 std::string failure_text(std::string_view number, std::string_view words) {
-  if (number == std::to_string(EHOSTDOWN)) return "closed the connection (a server without a quorum does)";
+  if (number == std::to_string(EHOSTDOWN)) return "closed the connection (as a server without a quorum does)";
   if (number == std::to_string(ETIMEDOUT)) return "gave no answer";
   return std::string(words);
 }
@@ -99,7 +99,7 @@ Connection::Handle Connection::open(const clientid_t* session) const {
 
 void Connection::start() {
   handle_ = open(nullptr);
-  if (!handle_) throw Error("zk.system", "the ZooKeeper library refused to begin: " + errno_text(errno));
+  if (!handle_) throw Error("zk.system", "the ZooKeeper library failed to start: " + errno_text(errno));
   last_heard_ = Clock::now();
   refresh();
 }

@@ -26,7 +26,7 @@ void check_host(std::string_view whole, std::string_view host) {
   if (host.empty()) refuse_hosts(whole, "names no server");
   const auto is_odd = [](unsigned char c) { return c <= ' ' || c == 0x7f || c == '[' || c == ']'; };
   if (std::any_of(host.begin(), host.end(), is_odd))
-    refuse_hosts(whole, "has a character in it that no host's name has");
+    refuse_hosts(whole, "has a character that is not allowed in a host name");
 }
 
 HostPort parse_bracketed(std::string_view text) {
@@ -35,7 +35,7 @@ HostPort parse_bracketed(std::string_view text) {
   HostPort server{.host = std::string(text.substr(1, bracket - 1))};
   const auto rest = text.substr(bracket + 1);
   if (rest.empty()) return server;
-  if (rest.front() != ':') refuse_hosts(text, "has something else than \":\" and a port after its \"]\"");
+  if (rest.front() != ':') refuse_hosts(text, "has something other than \":\" and a port after its \"]\"");
   server.port = parse_port(text, rest.substr(1));
   return server;
 }

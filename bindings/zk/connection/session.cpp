@@ -112,8 +112,8 @@ Error Session::lost_error(const Connection& connection) const {
   if (connection.state() == Connection::State::auth_failed)
     return Error("zk.auth_failed", "the servers refused our login").on(target_);
   return Error("zk.session_expired",
-               "the servers ended our session " + id_text(connection.session_id()) +
-                   ": they had not heard from us for " + humanize_duration(connection.session_timeout()) +
+               "the servers ended our session " + id_text(connection.session_id()) + ": they got no heartbeat for " +
+                   humanize_duration(connection.session_timeout()) +
                    ", or it was closed; its ephemeral nodes and locks are gone. The next call begins a new session")
       .on(target_);
 }
@@ -125,7 +125,9 @@ void Session::judge_lost(Call& call, const Connection& connection, const Reply& 
   if (call.stop().stopped()) {
     const auto wait = reply.done() ? seen() : "waiting for the answer of " + connection.server();
     call.saw(in_doubt ? wait + "; " + doubt : wait);
-    throw Error("cancelled", "stopped while " + text_of(asked) + " was under way").on(target_).maybe_applied(in_doubt);
+    throw Error("cancelled", "stopped while " + text_of(asked) + " was in progress")
+        .on(target_)
+        .maybe_applied(in_doubt);
   }
   if (connection.ended()) {
     const auto ended = lost_error(connection);
@@ -236,16 +238,16 @@ Awaitable<void> Session::until_usable(Call& call, TimePoint give_up) {
       throw failure;
     }
     call.saw(seen());
-    if (call.stop().stopped()) throw Error("cancelled", "stopped before a server was there").on(target_);
+    if (call.stop().stopped()) throw Error("cancelled", "stopped before a server was available").on(target_);
     if (connection && connection->ended()) throw lost_error(*connection);
     if (!opening_until_ && !usable() && Clock::now() >= give_up) {
-      throw Error("zk.unreachable", "no server accepted us after the connection was lost: " + seen())
+      throw Error("zk.unreachable", "no server accepted the session after the connection was lost: " + seen())
           .on(target_)
           .retryable();
     }
     if (opening_until_ && Clock::now() >= *opening_until_ && !usable()) {
-      fail_attempt(Error("zk.unreachable", "no server accepted us within " + format_duration(options_.connect_timeout) +
-                                               ": " + seen() +
+      fail_attempt(Error("zk.unreachable", "no server accepted the session within " +
+                                               format_duration(options_.connect_timeout) + ": " + seen() +
                                                ". Check the addresses, and whether the servers have a quorum")
                        .on(target_)
                        .retryable());

@@ -206,10 +206,10 @@ local function judge(servers)
       .. " are leaders: these are several ensembles, or a former leader has not noticed "
       .. "yet that it is cut off"
   elseif voices.hierarchical then
-    report.problem = "its servers vote in groups or with weights, so it is unknown which losses it survives"
+    report.problem = "its servers vote in groups or with weights, so it is unknown which server failures it tolerates"
   elseif not voices.are_known then
-    report.problem = "no server reports the number of voters, so it is unknown which losses it survives: allow "
-      .. '"conf" in 4lw.commands.whitelist (ZooKeeper 3.4 does not report it)'
+    report.problem = "no server reports the number of voters, so it is unknown which server failures it tolerates: "
+      .. 'allow "conf" in 4lw.commands.whitelist (ZooKeeper 3.4 does not report it)'
   end
   for _, server in ipairs(servers) do
     server.survives_loss = survives(voices, report.quorum, server)

@@ -14,7 +14,7 @@ module.exports.connect = native.internal("zk/inventory")(module.exports.connect)
 
 -- Walks ---------------------------------------------------------------------------------------------------------------
 
-module.record("WalkOptions", "How to walk", {
+module.record("WalkOptions", "Options for walking a tree", {
   { "prune", "function",
     "called as prune(node) for each node; true: skip the nodes below it" },
   { "data", "boolean", "read each node's data too", default = false },
@@ -45,7 +45,7 @@ module.method("Client", { "walk",
 
 module.record("WaitNodeOptions", "How to wait for a node", {
   { "timeout", "duration", "time until wait.timeout is raised", default = "60s" },
-  { "every", "duration", "call the function also after this time without a change", default = "10s" },
+  { "every", "duration", "also call the function at this interval when nothing changes", default = "10s" },
 })
 
 local function describe_node(change)
@@ -175,19 +175,19 @@ module.record("EnsembleServer", "One server of an ensemble", {
 })
 module.record("Ensemble", "The health of an ensemble", {
   { "servers", "EnsembleServer[]", "in the given order", required = true },
-  { "leader", "string", "the leader; nil: none of the asked servers" },
-  { "quorum", "boolean", "true: changes are possible; nil: not known, since too few servers were asked or answered" },
-  { "voters", "integer", "number of voting servers by their configuration; if unknown, the number of asked ones",
+  { "leader", "string", "the leader; nil: none of the queried servers" },
+  { "quorum", "boolean", "true: changes are possible; nil: not known, since too few servers were queried or answered" },
+  { "voters", "integer", "number of voting servers by their configuration; if unknown, the number of queried ones",
     required = true },
   { "voters_known", "boolean", "false: no server reports the number of voters" },
-  { "asked", "integer", "number of voters that were asked", required = true },
+  { "asked", "integer", "number of voters that were queried", required = true },
   { "serving", "integer", "number of serving voters, as observed or reported by the leader", required = true },
   { "problem", "string", "why the other fields may be uncertain" },
   { "zxid_spread", "integer", "transactions between the most and the least advanced server; nil if their epochs"
     .. " differ" },
 })
 module.record("EnsembleOptions", "How to query an ensemble", {
-  { "via", "Host", "an SSH connection to go through, or a pod" },
+  { "via", "Host", "an SSH connection or a pod to tunnel through" },
   { "timeout", "duration", "timeout for each server", default = "10s" },
   { "connect_timeout", "duration", "timeout for each connection", default = "5s" },
 })

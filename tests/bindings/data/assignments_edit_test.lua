@@ -103,7 +103,7 @@ test("an expression is written as it stands", function()
     ["$A $B"] = "$A $B", ["a; b"] = "a; b", ['"'] = '\\"', ["a\\"] = "a\\\\", ["a #b"] = "a #b",
   } do
     t.raises("data.unwritable",
-      ('the expression "%s" is not one word of the shell; put it in double quotes'):format(shown),
+      ('the expression "%s" is not a single shell word; put it in double quotes'):format(shown),
       function() new:set("JAVA_OPTS", { expression = expression }) end)
   end
 end)
@@ -204,8 +204,8 @@ test("what is not at the top level is refused by its name", function()
   local other = ", and only %s=value at the top level can be read and changed; change it by hand"
   for name, where in pairs {
     C1 = '4:22: C1 is set inside of "if"',
-    C2 = "5:14: C2 is set behind && or ||",
-    C3 = "7:3: C3 is set behind && or ||",
+    C2 = "5:14: C2 is set after && or ||",
+    C3 = "7:3: C3 is set after && or ||",
     C4 = '8:18: C4 is set inside of "case"',
     C5 = '8:28: C5 is set inside of "case"',
     C6 = '9:15: C6 is set inside of "while"',
@@ -219,15 +219,15 @@ test("what is not at the top level is refused by its name", function()
     F2 = '18:3: F2 is set in the function "second"',
     H1 = "21:1: H1 is a line of a here-document",
     H2 = "24:2: H2 is a line of a here-document",
-    T1 = "27:1: T1 is a line of a longer text",
+    T1 = "27:1: T1 is a line of a multi-line string",
     D1 = '29:9: D1 is set by the command "declare"',
     D2 = '30:6: D2 is set by the command "read"',
     E1 = "31:5: E1 is set by an expansion with =",
     E2 = "31:15: E2 is set by an expansion with =",
     ARRAY = "32:1: ARRAY is an array",
-    B = "34:1: B gets more text with +=",
+    B = "34:1: B is appended to with +=",
     N1 = '36:1: N1 is set in front of the command "export"',
-    N3 = "37:46: N3 is set behind && or ||",
+    N3 = "37:46: N3 is set after && or ||",
   } do
     local problem = "start:" .. where .. other:format(name)
     t.raises("data.not_top_level", problem, function() script:get(name) end)
@@ -248,7 +248,7 @@ test("a variable that something else may change later is refused", function()
       problem .. ", and only A=value at the top level can be read and changed; change it by hand",
       function() data.edit_assignments(text):set("A", "") end)
   end
-  refused("A=1\ntest -f x && A=2\n", "line 2, column 14: A is set behind && or ||")
+  refused("A=1\ntest -f x && A=2\n", "line 2, column 14: A is set after && or ||")
   refused("f() { A=2; }\nA=1\nf\n", 'line 1, column 7: A is set in the function "f"')
   refused("A=1\n: ${A:=2}\n", "line 2, column 5: A is set by an expansion with =")
   for line, where in pairs {
@@ -281,19 +281,19 @@ end)
 test("a variable that is assigned twice is read from its last line, and not changed", function()
   local script = data.edit_assignments("A=1\nB=2\nexport A=3\n", { file = "x" })
   t.equal(script:get "A", "3")
-  local problem = "x:3:8: A is set above already (line 1); delete one of the two lines"
+  local problem = "x:3:8: A is already set above (line 1); delete one of the two lines"
   t.raises("data.duplicate_key", problem, function() script:set("A", "4") end)
   t.raises("data.duplicate_key", problem, function() script:delete "A" end)
 end)
 
 test("a variable that a later line extends is not changed, and neither line is called needless", function()
-  t.raises("data.duplicate_key", "line 2, column 1: A is set above already (line 1), and $A uses that value, so both "
+  t.raises("data.duplicate_key", "line 2, column 1: A is already set above (line 1), and $A uses that value, so both "
     .. "lines count; change the right one by hand", function() becomes('A=1\nA="$A 2"\n', { { "A", "3" } }) end)
 end)
 
 test("a value with blanks and without quotes is refused, because systemd reads all of it", function()
   local script = data.edit_assignments("B=1\nA=-Xms1g -Xmx2g\n", { file = "web" })
-  t.raises("data.not_top_level", 'web:2:1: A has blanks without quotes: a shell runs "-Xmx2g" as a command, and '
+  t.raises("data.not_top_level", 'web:2:1: A has unquoted spaces: a shell runs "-Xmx2g" as a command, and '
     .. "systemd reads it as a part of the value; put the value in quotes, or start a script with a #! line",
     function() script:set("A", "1") end)
   for _, text in ipairs { "A=my server\n", "A= x\n", "A=1\nA=a b=2 c\n", "#!/bin/sh\nA=-a -b\n", "A=db;name=x\n" } do
@@ -321,10 +321,11 @@ end)
 test("wrong names and values are refused", function()
   local script = data.edit_assignments "A=1\\"
   for _, name in ipairs { "", "a b", "1a", "a-b" } do
-    t.raises("usage.argument", ('argument 1 "name": "%s": the name of a variable has letters, digits and _, and begins '
-      .. "with no digit"):format(name), function() script:get(name) end)
+    t.raises("usage.argument",
+      ('argument 1 "name": "%s": a variable name consists of letters, digits and _, and must not begin '
+      .. "with a digit"):format(name), function() script:get(name) end)
   end
-  t.raises("data.unwritable", 'the text "a\\x00" has a NUL byte, which no variable of a shell can hold',
+  t.raises("data.unwritable", 'the text "a\\x00" has a NUL byte, which a shell variable cannot hold',
     function() script:set("A", "a\0") end)
   t.raises("data.edit", "line 1, column 5: the change would alter other commands of the script too; change it by hand",
     function() script:set("B", "1") end)
@@ -333,28 +334,28 @@ end)
 
 test("a text that no shell reads is refused with its line", function()
   for text, problem in pairs {
-    ["A=1\r\nB=2\r\n"] = "1:4: the line ends with a carriage return, as Windows writes it, which the shell takes for a "
-      .. "part of the line; save the text with the line ends of Unix",
+    ["A=1\r\nB=2\r\n"] = "1:4: the line ends with a carriage return (CRLF), which the shell reads as "
+      .. "part of the line; save the text with Unix line endings (LF)",
     ["# settings\rA=1\r"] = "1:1: the lines end with carriage returns alone, as on old Macs, so the shell reads only "
-      .. "one line; save the text with the line ends of Unix",
-    ["\u{feff}A=1\n"] = "1:1: the text begins with a byte order mark, which the shell takes for a part of the first "
+      .. "one line; save the text with Unix line endings (LF)",
+    ["\u{feff}A=1\n"] = "1:1: the text begins with a byte order mark, which the shell reads as part of the first "
       .. "word; save it without one",
     ["\255\254A\0=\0"] = "1:1: the text is UTF-16; save it as UTF-8 to change it in place",
-    ["A=1\nB=\0"] = "2:3: a NUL byte stands here, which shells skip or refuse; delete it",
-    ["A=1\nB='x\n"] = "2:3: this quote is not closed; add what is missing",
-    ["A=1\nB=\"x\n"] = "2:3: this quote is not closed; add what is missing",
-    ["A=$'x"] = "1:3: this quote is not closed; add what is missing",
-    ["A=`x"] = "1:3: this backquote is not closed; add what is missing",
-    ["A=${x"] = "1:3: this bracket is not closed; add what is missing",
-    ["A=$((x"] = "1:4: this bracket is not closed; add what is missing",
-    ["A=$(x"] = '1:4: this "(" is not closed; add what is missing',
-    ["if x; then\nA=1\n"] = '1:1: "if" has no "fi"; add what is missing',
-    ["A=1\nfi\n"] = '2:1: "fi" stands here without its beginning; correct the script',
-    ["{ A=1; )\n"] = '1:8: ")" stands here without its beginning; correct the script',
-    ["a;;\n"] = '1:2: ";;" stands here outside of "case"; correct the script',
-    ["case x in a; esac\n"] = '1:11: this pattern of "case" has no ")"; add what is missing',
-    ["[[ a\n"] = '1:1: "[[" has no "]]"; add what is missing',
-    ["echo a (b)\n"] = '1:8: "(" is not expected here; correct the script',
+    ["A=1\nB=\0"] = "2:3: there is a NUL byte here, which shells skip or refuse; delete it",
+    ["A=1\nB='x\n"] = "2:3: this quote is not closed; add the closing character",
+    ["A=1\nB=\"x\n"] = "2:3: this quote is not closed; add the closing character",
+    ["A=$'x"] = "1:3: this quote is not closed; add the closing character",
+    ["A=`x"] = "1:3: this backquote is not closed; add the closing character",
+    ["A=${x"] = "1:3: this bracket is not closed; add the closing character",
+    ["A=$((x"] = "1:4: this bracket is not closed; add the closing character",
+    ["A=$(x"] = '1:4: this "(" is not closed; add the closing parenthesis',
+    ["if x; then\nA=1\n"] = '1:1: "if" has no "fi"; add it',
+    ["A=1\nfi\n"] = '2:1: "fi" has no matching opening token; add one, or delete it',
+    ["{ A=1; )\n"] = '1:8: ")" has no matching opening token; add one, or delete it',
+    ["a;;\n"] = '1:2: ";;" appears outside of "case"; delete it',
+    ["case x in a; esac\n"] = '1:11: this pattern of "case" has no ")"; add it',
+    ["[[ a\n"] = '1:1: "[[" has no "]]"; add it',
+    ["echo a (b)\n"] = '1:8: "(" is not expected here; quote or delete it',
   } do
     t.raises("data.syntax", "x:" .. problem, function() data.edit_assignments(text, { file = "x" }) end)
   end

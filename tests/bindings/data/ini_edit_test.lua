@@ -85,8 +85,8 @@ end)
 
 test("a repeated name, and a value that would be read as another one, are refused", function()
   refused("a.service", "[S]\nEnvironment=A=1\nEnvironment=B=2\n", "S.Environment", "C=3", "data.duplicate_key",
-    'a.service:3:1: "Environment" is in this section already (line 2), and both lines may count; change the right one '
-    .. "by hand")
+    'a.service:3:1: "Environment" is already in this section (line 2), and both lines may take effect; change the '
+    .. "right one by hand")
   for _, value in ipairs { "1\nc=2", " 1", "1\\", true } do
     refused("a.service", "[a]\n", "a.b", value, "data.unwritable", 'the dialect "systemd" cannot write this value of '
       .. '{"a", "b"}, or that name: check for line breaks, comment signs, blanks at the ends and a missing section')
@@ -100,10 +100,10 @@ end)
 test("a text that is not INI is refused with its line", function()
   for text, problem in pairs {
     ["[a\n"] = '1:1: this line is not [SECTION]; end it with "]"',
-    ["b=1\n"] = "1:1: this setting is in no section; add a line [SECTION] above it",
-    ["[a]\n=1\n"] = "2:1: this line is not NAME=VALUE; add what is missing, or make it a comment",
-    ["[a]\rb=1\r"] = "1:4: a carriage return or NUL byte is inside this line; save the text with the line ends of Unix "
-      .. "or Windows",
+    ["b=1\n"] = "1:1: this setting is outside any section; add a line [SECTION] above it",
+    ["[a]\n=1\n"] = "2:1: this line is not NAME=VALUE; add the name or the value, or make it a comment",
+    ["[a]\rb=1\r"] = "1:4: a carriage return or NUL byte is inside this line; save the text with Unix "
+      .. "or Windows line endings",
     ["[a]\nb=\u{a0}1"] = '2:3: "\u{a0}1" begins or ends with a no-break, wide or invisible space; type an ordinary '
       .. "space instead",
     ["\255\254[\0a\0"] = "1:1: the text is UTF-16; save it as UTF-8 to change it in place",

@@ -53,7 +53,7 @@ test("entities, aliases and ranges cannot multiply a text without bound", functi
     "its entities make it more than twice as long, and longer than 8MiB")
 
   local document = "---\n- &a [" .. ("1,"):rep(500) .. "]\n- [" .. ("*a,"):rep(500) .. "]\n"
-  limited(data.from_yaml_all, document:rep(10), "its aliases make more than 1000000 values of it")
+  limited(data.from_yaml_all, document:rep(10), "its aliases expand to more than 1000000 values")
 
   limited(inventory.parse, ("h[1:1000]\n"):rep(3000),
     "there are more than 1000000 names of hosts and groups, with repetitions")

@@ -73,7 +73,7 @@ test("a name that is there twice is read from its last line, and not changed", f
   local text = "a=1\nb=2\na=3\n"
   local properties = data.edit_properties(text, { file = "db.properties" })
   t.equal(properties:get "a", "3")
-  local problem = 'db.properties:3:1: the name "a" stands above already (line 1); delete one of the two lines'
+  local problem = 'db.properties:3:1: the name "a" already appears above (line 1); delete one of the two lines'
   t.raises("data.duplicate_key", problem, function() properties:set("a", "4") end)
   t.raises("data.duplicate_key", problem, function() properties:delete "a" end)
   t.equal(properties:text(), text)
@@ -81,11 +81,14 @@ end)
 
 test("a new name is not added to a profile or a section", function()
   local profiles = "a=1\n#---\nspring.config.activate.on-profile=prod\na=2\nb=1\n"
-  t.raises("data.edit", 'line 2, column 1: the new name "c" would land in this document, which counts only with its '
+  t.raises("data.edit",
+    'line 2, column 1: the new name "c" would be added to this document, which applies only with its '
     .. "spring.config.activate.on-profile; add the line by hand", function() becomes(profiles, { { "c", "1" } }) end)
-  t.raises("data.duplicate_key", 'line 4, column 1: the name "a" stands above already (line 1); the text has sections, '
+  t.raises("data.duplicate_key",
+    'line 4, column 1: the name "a" already appears above (line 1); the text has sections, '
     .. "so change the right line by hand", function() becomes(profiles, { { "a", "3" } }) end)
-  t.raises("data.edit", 'line 3, column 1: the new name "c" would land in the section "[mysqldump]" of an INI file; '
+  t.raises("data.edit",
+    'line 3, column 1: the new name "c" would be added to the section "[mysqldump]" of an INI file; '
     .. "use data.edit_ini", function() becomes("[mysqld]\na=1\n[mysqldump] # x\nquick\n", { { "c", "1" } }) end)
   becomes(profiles, { { "b", "2" } }, (profiles:gsub("b=1", "b=2")))
   becomes("#---\n# title\n#---\n[a]=[1]\n", { { "c", "1" } }, "#---\n# title\n#---\n[a]=[1]\nc=1\n")
@@ -93,20 +96,20 @@ end)
 
 test("what Java does not read, or reads otherwise, is refused", function()
   for text, problem in pairs {
-    ["a=1\npath=C:\\users"] = '2:8: "\\users" is no character, and Java does not read the file; four digits of 0 to '
-      .. "9 and A to F follow \\u, and a backslash itself is written \\\\",
-    ["\u{feff}a=1"] = "1:1: the text begins with a byte order mark, which Java takes for a part of the first name; "
+    ["a=1\npath=C:\\users"] = '2:8: "\\users" is an invalid escape, so Java rejects the file; \\u needs four hex digits'
+      .. ", and a literal backslash is written \\\\",
+    ["\u{feff}a=1"] = "1:1: the text begins with a byte order mark, which Java reads as part of the first name; "
       .. "save it without one",
     ["\255\254a\0=\0"] = "1:1: the text is UTF-16; save it as UTF-8 to change it in place",
     ["a=1\nb=\u{a0}2"] = "2:3: a no-break space (U+00A0) stands here; type an ordinary space instead, or write it as "
       .. "\\uXXXX",
     ["a\u{3000}=1"] = "1:2: a wide space (U+3000) stands here; type an ordinary space instead, or write it as \\uXXXX",
-    ["a=1\n\\\n# b=2"] = "2:1: a line with only a backslash is in front of a comment, which some versions of Java read "
+    ["a=1\n\\\n# b=2"] = "2:1: a line with only a backslash comes before a comment, which some versions of Java read "
       .. "as a name; delete the backslash",
   } do
     t.raises("data.syntax", "x:" .. problem, function() data.edit_properties(text, { file = "x" }) end)
   end
-  t.raises("data.unwritable", "the text \"\\xff\" is not UTF-8, and Java's texts consist of characters",
+  t.raises("data.unwritable", "the text \"\\xff\" is not valid UTF-8, so it cannot be a Java string",
     function() data.edit_properties(""):set("a", "\255") end)
   -- With the only byte that is not UTF-8, the meaning of all others would go.
   local mixed = data.edit_properties("a=\255\nb=\u{e4}\n")

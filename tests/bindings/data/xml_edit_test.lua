@@ -117,7 +117,7 @@ end)
 
 test("what would touch more than it should is refused", function()
   local twice = "<a>\n<b x='1'>1</b>\n<b x='1'>2</b>\n</a>"
-  local problem = 'server.xml:3:1: this element fits the path up to "b", and another one above (line 2) does too; '
+  local problem = 'server.xml:3:1: this element matches the path up to "b", and another one above (line 2) does too; '
     .. "choose one by an attribute, a child or its position: [name=value], [2]"
   refused(twice, { "b" }, "3", "data.duplicate_key", problem)
   refused(twice, { "b" }, nil, "data.duplicate_key", problem)
@@ -130,8 +130,8 @@ test("what would touch more than it should is refused", function()
     .. "an instruction in it, which would be lost; change it by hand")
   refused("<a>\n<b>1</b></a>", { "b", "c" }, "1", "data.edit", "server.xml:2:1: <b> has a text, and an element beside "
     .. "it would change its meaning; change it by hand")
-  refused("<a/>", { "b[x=1][x=2]" }, "1", "data.edit", "server.xml:1:1: the changed text would not mean what was asked "
-    .. "for; change it by hand")
+  refused("<a/>", { "b[x=1][x=2]" }, "1", "data.edit",
+    "server.xml:1:1: the edit would not have the requested result; change it by hand")
   t.raises("data.mismatch", "line 2, column 1: <b> has elements inside it, not only a text; add the name of one to the "
     .. "path", function() data.edit_xml("<a>\n<b><c/></b></a>"):get { "b" } end)
 end)
@@ -145,7 +145,7 @@ test("a wrong path or value is refused", function()
     t.raises("usage.argument", ('argument 1 "path": "%s": a step is a name, with conditions or a position if needed: '
       .. '"property[name=haState]", "Connector[2]"'):format(step), function() document:get { step } end)
   end
-  t.raises("usage.argument", 'argument 1 "path": no element fits "*", and a new one needs a name',
+  t.raises("usage.argument", 'argument 1 "path": no element matches "*", and a new one needs a name',
     function() document:set({ "*" }, "1") end)
   t.raises("usage.argument", 'argument 1 "path": "@x": only elements are listed; each has its attributes',
     function() document:list { "@x" } end)
@@ -158,13 +158,13 @@ end)
 
 test("a text that is not XML, or not UTF-8, is refused with its line", function()
   for text, problem in pairs {
-    ["<a>\n<b>\n</a>"] = "3:3: this end tag is not that of <b> (line 2), which is open; correct one of the two",
+    ["<a>\n<b>\n</a>"] = "3:3: this end tag does not match <b> (line 2), which is open; rename one of the two",
     ["<a>\n"] = "2:1: <a> (line 1) is not closed; add its end tag",
     [""] = "1:1: the text has no element",
     ["<a>\n1 & 2</a>"] = "2:4: this is not well-formed XML; in texts and attributes, & is written &amp; and < is "
       .. "written &lt;",
-    ["\n<?xml version='1.0'?><a/>"] = "2:1: something stands in front of <?xml; delete it, blanks and line breaks too",
-    ["<a x='1' x='2'/>"] = "1:10: duplicate attribute; correct the text here",
+    ["\n<?xml version='1.0'?><a/>"] = "2:1: there is text before <?xml; delete it, including spaces and line breaks",
+    ["<a x='1' x='2'/>"] = "1:10: duplicate attribute; fix the XML at this position",
     ["<a>\n\255</a>"] = "2:1: this byte is not UTF-8; save the text as UTF-8 to change it in place",
     ["<?xml version='1.0' encoding='IBM037'?><a/>"] = "1:1: the text says that its encoding is IBM037; save it as "
       .. 'UTF-8 and write encoding="UTF-8" here to change it in place',

@@ -99,7 +99,7 @@ test("a block of lines at the end of the text means the same to every parser", f
   becomes("a: |+\n  x\n\n", { { "b", 1 } }, "a: |+\n  x\n\nb: 1\n")
   becomes("a: |+\r\n  x\r\n\r\n", { { "b", 1 } }, "a: |+\r\n  x\r\n\r\nb: 1\r\n")
   becomes("a: |\n  x", { { "a", "y\n" } }, "a: |\n  y\n")
-  refused("a: |\n  x", "b", 1, "the text ends inside a block of lines, whose value a further line would change; end "
+  refused("a: |\n  x", "b", 1, "the text ends inside a block scalar, whose value a further line would change; end "
     .. "the text with a line break")
 end)
 
@@ -123,7 +123,7 @@ test("a path is a text, or a list where a name has points in it", function()
   t.equal(document:get("a"), { b = { 1, ops.null } })
   for path, problem in pairs {
     [""] = 'expected "a.b[1]", or a list of names and positions',
-    ["a..b"] = "there is nothing between two points",
+    ["a..b"] = "there is nothing between two dots",
     ["a[0]"] = "a position is [1], [2], ...",
     ["a[x]"] = "a position is [1], [2], ...",
     ["a[1"] = "a position is [1], [2], ...",
@@ -137,7 +137,7 @@ test("a path is a text, or a list where a name has points in it", function()
     document:set("a.b[4]", 1)
   end)
   t.raises("usage.argument",
-    'argument 1 "path": "a.b.c": what is there is neither a map nor a list it could be put into', function()
+    'argument 1 "path": "a.b.c": the existing value is not a map or list that could hold it', function()
       document:set("a.b.c", 1)
     end)
   t.equal(document:text(), "a: {b: [1, ~]}\n")
@@ -146,9 +146,10 @@ end)
 test("a path that splits a name with points is refused", function()
   local text = "cluster.name: one\ncluster: {x: 1}\nl: [{a.b.c: {d: 1}}]\n"
   local document = data.edit_yaml(text)
-  t.raises("usage.argument", 'argument 1 "path": "cluster.name": the text has the name "cluster.name", with the points '
-    .. 'in it; write the path as a list: {"cluster.name"}', function() document:set("cluster.name", "two") end)
-  t.raises("usage.argument", 'argument 1 "path": "l[1].a.b.c.d": the text has the name "a.b.c", with the points in it; '
+  t.raises("usage.argument",
+    'argument 1 "path": "cluster.name": the text has the name "cluster.name", which contains dots; write the path as a '
+      .. 'list: {"cluster.name"}', function() document:set("cluster.name", "two") end)
+  t.raises("usage.argument", 'argument 1 "path": "l[1].a.b.c.d": the text has the name "a.b.c", which contains dots; '
     .. 'write the path as a list: {"l", 1, "a.b.c", "d"}', function() document:get("l[1].a.b.c.d") end)
   t.raises("usage.argument", nil, function() document:delete("cluster.name") end)
   becomes(text, { { "cluster.x", 2 }, { { "cluster", "name" }, 3 } }, (text:gsub("x: 1", "x: 2, name: 3")))
@@ -175,7 +176,7 @@ test("what would touch more than it should is refused", function()
   refused(aliases, "m.x", 5, "the change cannot be made in place: it comes from a merged map; change it by hand")
   refused(aliases, "base.x", 5, "the change cannot be made in place without changing something else (an anchor, an "
     .. "alias, an unusual style); change it by hand")
-  refused(aliases, "base", 5, "the change cannot be made in place: aliases mean it too; change it by hand")
+  refused(aliases, "base", 5, "the change cannot be made in place: aliases refer to it; change it by hand")
   refused("a: !!str 1\n", "a", 2, "the change cannot be made in place without changing something else (an anchor, an "
     .. "alias, an unusual style); change it by hand")
   becomes(aliases, { { "m.y", 3 } }, (aliases:gsub("y: 2", "y: 3")))

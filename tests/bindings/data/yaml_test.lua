@@ -68,22 +68,22 @@ test("anchors, aliases and merges", function()
   means("'<<': 5", '{"<<":5}')
   refused("<<: 5", "data.syntax", 1, 5, "<< takes a map or a list of maps")
   refused("a: *x", "data.syntax", 1, 5, "there is no anchor &x")
-  refused("a: &x [*x]", "data.syntax", 1, 9, "the alias *x stands inside of what it means")
+  refused("a: &x [*x]", "data.syntax", 1, 9, "the alias *x is recursive")
 end)
 
 test("what is no YAML is refused at its line and column", function()
-  refused("a: 1\na: 2\n", "data.duplicate_key", 2, 1, 'the name "a" stands in this map already')
+  refused("a: 1\na: 2\n", "data.duplicate_key", 2, 1, 'the name "a" appears twice in this map')
   refused("a: \"\\q\"", "data.syntax", 1, 5, "invalid escape 'q' in double-quoted string")
   refused("a: [1, 2\nb: 3", "data.syntax", 3, 1, "flow sequence without a closing bracket")
   refused("\tx: 1", "data.syntax", 1, 1, "invalid tab as indendation in a mapping")
   refused("a: b: c", "data.syntax", 1, 5, "invalid nested block mapping on the same line")
-  refused("? [1]\n: 2", "data.syntax", 1, 3, "a name has to be a text")
-  refused("a: !!binary aGk=", "data.syntax", 1, 13, 'the tag "!!binary" is not known here')
-  refused("a: !mine [1]", "data.syntax", 1, 10, 'the tag "!mine" is not known here')
+  refused("? [1]\n: 2", "data.syntax", 1, 3, "a key must be a string")
+  refused("a: !!binary aGk=", "data.syntax", 1, 13, 'the tag "!!binary" is not supported')
+  refused("a: !mine [1]", "data.syntax", 1, 10, 'the tag "!mine" is not supported')
   refused("--- 1\n--- 2\n", "data.syntax", 2, 5, "a second document begins here; from_yaml_all reads all of them")
-  refused("a: \255", "data.syntax", 1, 4, "this byte is no UTF-8, and YAML has nothing else")
-  refused("a: é\0", "data.syntax", 1, 5, "YAML has no NUL byte")
-  local failure = t.raises("data.syntax", "site.yml:1:4: the tag \"!x\" is not known here", function()
+  refused("a: \255", "data.syntax", 1, 4, "this byte is not valid UTF-8, which YAML requires")
+  refused("a: é\0", "data.syntax", 1, 5, "YAML does not allow NUL bytes")
+  local failure = t.raises("data.syntax", "site.yml:1:4: the tag \"!x\" is not supported", function()
     data.from_yaml("!x 1", { file = "site.yml" })
   end)
   t.equal(failure.detail.file, "site.yml")
@@ -97,7 +97,7 @@ test("a text made to do harm is refused before it does", function()
     local before, name = string.char(96 + i), string.char(97 + i)
     lines[#lines + 1] = name .. ": &" .. name .. " [" .. ("*" .. before .. ","):rep(9) .. "]"
   end
-  refused(table.concat(lines, "\n"), "data.limit", 1, 8, "its aliases make more than 1000000 values of it")
+  refused(table.concat(lines, "\n"), "data.limit", 1, 8, "its aliases expand to more than 1000000 values")
   local long = "a: &a " .. ("x"):rep(1000000) .. "\nb: [" .. ("*a,"):rep(100) .. "]"
   refused(long, "data.limit", 1, 7, "its aliases make it longer by more than 64MiB")
   refused("[" .. ("1,"):rep(1000000) .. "]", "data.limit", 1, 2000000, "there are more than 1000000 values")
@@ -171,7 +171,7 @@ end)
 
 test("a thousand blank lines are read, more are refused", function()
   t.equal(data.from_yaml("a: 1\n" .. (" \n"):rep(1000) .. "b: 2\n"), { a = 1, b = 2 })
-  t.raises("data.limit", "line 1002, column 1: there are more than 1000 blank lines one behind the other",
+  t.raises("data.limit", "line 1002, column 1: there are more than 1000 consecutive blank lines",
     function() data.from_yaml("a: 1\n" .. ("\n"):rep(50000) .. "b: 2\n") end)
 end)
 
@@ -200,7 +200,7 @@ test("what YAML has no word for is refused with its place", function()
   unwritable({ [1] = 1, [3] = 3 },
     "the value has the key number 3, which is neither a name nor in a list without holes")
   unwritable({ 1, a = 2 }, "the value mixes list items and named fields")
-  unwritable({ "\255" }, 'the text "\\xff" is no UTF-8, and YAML has nothing else')
+  unwritable({ "\255" }, 'the text "\\xff" is not valid UTF-8, which YAML requires')
   local loop = {}
   loop.a = { loop }
   unwritable(loop, "the value.a[1] contains itself")
@@ -212,8 +212,8 @@ test("two << in one map are both taken, the last one first", function()
 end)
 
 test("a line that begins with % is a directive, text or an error, and never lost", function()
-  local message = 'line 2, column 1: a line begins with "%", which only a directive in front of "---" may; put it in'
-    .. " quotes"
+  local message = 'line 2, column 1: a line begins with "%", which is only allowed for a directive before "---"; put '
+    .. "it in quotes"
   t.raises("data.syntax", message, function() data.from_yaml("a: 1\n%b: 2\n") end)
   t.raises("data.syntax", message, function() data.from_yaml("a: 1\n%b: 2") end)
   t.equal(data.from_yaml("%YAML 1.2\n# note\n---\na: 1\n"), { a = 1 })

@@ -88,7 +88,7 @@ test("the API version: none in the ping, newer than ours, older than ours, no en
   t.equal(spoken({ ["GET /_ping"] = new, ["GET /version"] = versions("1.55", "1.40") }), "1.51")
   t.equal(spoken({ ["GET /_ping"] = new, ["GET /version"] = versions("1.55", "1.52") }), "1.52")
   with_engine({ ["GET /_ping"] = { text = "OK" }, ["GET /version"] = versions("1.22") }, function(engine)
-    t.raises("docker.api_version", "the engine speaks API 1.22 at most; opshost needs 1.23 (Docker 1.11) or newer",
+    t.raises("docker.api_version", "the engine supports API 1.22 at most; opshost needs 1.23 (Docker 1.11) or newer",
       function() engine:containers() end)
   end)
   with_engine({ ["GET /_ping"] = { text = "hello" }, ["GET /version"] = { text = "hello" } }, function(engine)
@@ -119,11 +119,11 @@ test("Docker 1.11: what it does not know is done another way, or refused", funct
       "all=0&filter=mysql" })
     t.equal(engine:networks()[1].subnets, { "10.0.7.0/24" })
     for _, newer in ipairs({
-      { "before needs API 1.35 or newer; this connection speaks 1.23",
+      { "before needs API 1.35 or newer; this connection uses 1.23",
         function() container:logs({ before = "1h" }) end },
-      { "init needs API 1.25 or newer; this connection speaks 1.23",
+      { "init needs API 1.25 or newer; this connection uses 1.23",
         function() engine:create({ image = "mysql:5.6", init = true }) end },
-      { "pids needs API 1.40 or newer; this connection speaks 1.23", function() container:update({ pids = 5 }) end },
+      { "pids needs API 1.40 or newer; this connection uses 1.23", function() container:update({ pids = 5 }) end },
     }) do t.raises("docker.api_version", newer[1], newer[2]) end
   end)
 end)
@@ -178,7 +178,7 @@ test("Docker 1.13 to 17.04: an update of cpus is sent as a quota, or refused whe
   end)
   with_web("1.28", 2000000000, function(web, asked)
     t.raises("docker.api_version", "cpus of a container that was made with cpus needs API 1.29 or newer; this "
-      .. "connection speaks 1.28", function() web:update({ cpus = 0.5 }) end)
+      .. "connection uses 1.28", function() web:update({ cpus = 0.5 }) end)
     t.equal(fake.changes(asked), {})
   end)
   with_web("1.29", 2000000000, function(web, asked)

@@ -104,7 +104,7 @@ TEST_CASE("a context that cannot be followed is an error, and never the engine o
   const std::string config = command.folder() + "/config.json";
   command.use("prod");
   CHECK(refusal() == "the docker command is set to the context \"prod\" (currentContext in " + config +
-                         "), which does not exist; `docker context ls` shows those there are. Or give the endpoint");
+                         "), which does not exist; `docker context ls` lists the contexts. Or give the endpoint");
   command.create_prod("ssh://admin@h1");
   CHECK(refusal() == "the docker command is set to the context \"prod\" (currentContext in " + config +
                          "), whose engine \"ssh://admin@h1\" is reached through ssh: open the connection with "
@@ -114,7 +114,7 @@ TEST_CASE("a context that cannot be followed is an error, and never the engine o
                          "), which names no engine (" + command.folder() + "/contexts/meta/" + kProd +
                          "/meta.json); give the endpoint");
   command.write("config.json", "{");
-  CHECK(refusal().find("it tells the engine of the docker command: give the endpoint, or set DOCKER_HOST") !=
+  CHECK(refusal().find("it selects the engine of the docker command: give the endpoint, or set DOCKER_HOST") !=
         std::string::npos);
   command.write("config.json", "\n");
   CHECK(refusal() == "taken: unix:///var/run/docker.sock");

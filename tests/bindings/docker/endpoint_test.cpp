@@ -58,12 +58,13 @@ TEST_CASE("sockets and addresses, with TLS where the port or the certificates sa
 
 TEST_CASE("what is no endpoint says how to write one") {
   CHECK(refusal_of("ssh://h1") ==
-        R"(the endpoint "ssh://h1" is an ssh one: open the connection with ssh.connect and give it as via, with )"
+        R"(the endpoint "ssh://h1" uses ssh: open the connection with ssh.connect and give it as via, with )"
         R"("unix:///run/docker.sock")");
   CHECK(refusal_of("tcp://:2376") == R"(the endpoint "tcp://:2376" names no host: write tcp://HOST:PORT)");
   CHECK(refusal_of("tcp://[::1:2376") == R"(the endpoint "tcp://[::1:2376" has no ] after its address)");
-  CHECK(refusal_of("unix:///a", {.tls = true}) == R"(the endpoint "unix:///a" is a Unix socket, which speaks no TLS)");
-  CHECK(refusal_of("tcp://h1", {.key_file = "/k"}) == "key_file is given, but no cert_file that belongs to it");
+  CHECK(refusal_of("unix:///a", {.tls = true}) ==
+        R"(the endpoint "unix:///a" is a Unix socket, which does not support TLS)");
+  CHECK(refusal_of("tcp://h1", {.key_file = "/k"}) == "key_file is given without cert_file");
   CHECK(refusal_of("tcp://h1", {.tls = false, .ca_file = "/ca"}) == "certificates are given, but tls is false");
 }
 

@@ -44,7 +44,7 @@ test("a refusal that breaks off: 500 leaves doubt, 404 does not", function()
     local web = engine:container("web")
     for status, call in pairs({ [500] = "stop", [404] = "kill" }) do
       local failure = t.raises("docker.connection_lost", "POST /containers/" .. ID .. "/" .. call
-        .. " was answered with status " .. status .. ", but the engine's words broke off: the connection was closed "
+        .. " was answered with status " .. status .. ", but the response was cut off: the connection was closed "
         .. "in the middle of the answer", function() web[call](web) end)
       t.equal({ failure.maybe_applied, failure.retryable }, { status == 500, true })
     end

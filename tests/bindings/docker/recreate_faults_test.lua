@@ -121,14 +121,14 @@ test("the name was taken by somebody else meanwhile: that one is left alone", fu
   failing({ ["POST /v1.41/containers/create"] = taken, ["POST " .. OLD .. "/rename"] = { NO_CONTENT, taken } },
     "docker.recreate",
     "container web was not recreated: POST /containers/create was answered with status 409: the name is in use; "
-      .. "the old one could not be put back (POST /containers/" .. ID
+      .. "the old one could not be restored (POST /containers/" .. ID
       .. "/rename was answered with status 409: the name is in use): it is named " .. ASIDE .. " and does not run",
     { STOP, RENAME, CREATE, RENAME_BACK })
   failing({ ["POST /v1.41/containers/create"] = { drop = true },
     ["GET /v1.41/containers/web/json"] = { old("web", true), { json = { Id = NEW, Name = "/web",
       State = { Status = "running" } } } } }, "docker.recreate",
-    "container web was not recreated: " .. LOST .. "; the old one could not be put back (another container has the "
-      .. "name web now, and it runs or ran): it is named " .. ASIDE .. " and does not run", { STOP, RENAME, CREATE })
+    "container web was not recreated: " .. LOST .. "; the old one could not be restored (another container has the "
+      .. "name web now, and has been started): it is named " .. ASIDE .. " and does not run", { STOP, RENAME, CREATE })
 end)
 
 test("the new one does not start, and the old one neither", function()
@@ -136,7 +136,7 @@ test("the new one does not start, and the old one neither", function()
   failing({ ["POST " .. MADE .. "/start"] = broken, ["POST " .. OLD .. "/start"] = broken,
     ["GET " .. OLD .. "/json"] = { old("web", true), old(ASIDE, false), old("web", false) } }, "docker.recreate",
     "container web was not recreated: POST /containers/" .. NEW
-      .. "/start was answered with status 500: no space left on device; the old one could not be put back (POST "
+      .. "/start was answered with status 500: no space left on device; the old one could not be restored (POST "
       .. "/containers/" .. ID .. "/start was answered with status 500: no space left on device): "
       .. "it is named web and does not run",
     { STOP, RENAME, CREATE, START_NEW, DELETE_NEW, RENAME_BACK, START_OLD })

@@ -74,6 +74,6 @@ TEST_CASE("an archive's end, and what is no archive") {
     FAIL("nothing was thrown");
   } catch (const Error& error) {
     CHECK(error.code() == "docker.protocol");
-    CHECK(error.message() == "the engine's archive is broken: a header does not fit its checksum");
+    CHECK(error.message() == "the engine's archive is broken: a header does not match its checksum");
   }
 }

@@ -131,11 +131,12 @@ end)
 
 server_test("headers that say how bytes are sent are refused", function(base)
   for _, name in ipairs({ "Content-Length", "transfer-encoding", "Connection", "Upgrade", "TE" }) do
-    t.raises("usage.argument", ('the header "%s" says how bytes are sent, which is not the script\'s to say: leave it '
+    t.raises("usage.argument", ('the header "%s" controls the transfer, so opshost sets it: leave it '
       .. "out"):format(name), function() http.post(base .. "/echo", { headers = { [name] = "5" } }) end)
   end
-  t.raises("usage.argument", 'the header X-A has a line break or another control character, which no HTTP request can '
-    .. "carry", function() http.get(base .. "/echo", { headers = { ["X-A"] = "a\r\nX-B: c" } }) end)
+  t.raises("usage.argument",
+    'the header X-A has a line break or another control character, which is not allowed in an HTTP request',
+    function() http.get(base .. "/echo", { headers = { ["X-A"] = "a\r\nX-B: c" } }) end)
 end)
 
 --- Sends `file` to a server that does not read for a while, and calls change() meanwhile.
@@ -166,7 +167,7 @@ server_test("a file that shrinks while it is sent is an error", function(base)
   machine.write_file(file, ("0123456789"):rep(3000000))
   local sent = send_while(base, file, function() machine.run({ "truncate", "-s", "29000000", file }) end)
   t.equal({ sent.ok, sent.error.code, sent.error.maybe_applied, sent.error.message }, { false, "http.file", true,
-    "what is sent ended 1000000 bytes before the 30000000 that were promised: the file became shorter meanwhile" })
+    "the request body ended 1000000 bytes before the 30000000 that were announced: the file shrank during the upload" })
 end)
 
 server_test("a body too large is refused; chunks take any", function(base)
@@ -242,11 +243,11 @@ test("the password of an address is in no error", function()
     t.raises("usage.argument", message, function() http.get(url, options or {}) end)
   end
   refused('the address "http://name:***@h:99999/" has no port from 1 to 65535', "http://name:pass@h:99999/")
-  refused('the address "http://name:***@ho st/" has a host with spaces or other bytes no host has',
+  refused('the address "http://name:***@ho st/" has spaces or other invalid characters in its host',
     "http://name:pass@ho st/")
   refused('the address "ftp://name:***@p/" begins with neither http:// nor https://', "http://h/",
     { proxy = "ftp://name:pass@p/" })
-  refused('the proxy "https://p:443" is spoken to in plain HTTP: write http://', "http://h/",
+  refused('the proxy "https://p:443" must use plain HTTP: write http://', "http://h/",
     { proxy = "https://name:pass@p/" })
   t.raises("http.unreachable", "127.0.0.1 port 9: connection refused",
     function() http.get("http://name:pass@127.0.0.1:9/", { proxy = "none" }) end)

@@ -89,12 +89,12 @@ end, certificate_of_intermediate)
 
 server_test("https that redirects to plain http is not followed", function(plain, secure, ca)
   t.raises("http.redirect", secure .. "/redirect?to=" .. plain .. "/echo redirects from https to plain " .. plain
-    .. "/echo: ask that one, if it is what you want",
+    .. "/echo: request that URL directly if this is intended",
       function() http.get(secure .. "/redirect?to=" .. plain .. "/echo", { ca_file = ca }) end)
 end)
 
 server_test("a certificate's file that cannot be used", function(_, secure)
-  t.raises("http.tls_file", "the authorities' file \"/nowhere/ca.pem\": No such file or directory",
+  t.raises("http.tls_file", "the CA file \"/nowhere/ca.pem\": No such file or directory",
     function() http.get(secure .. "/echo", { ca_file = "/nowhere/ca.pem" }) end)
 end)
 

@@ -39,8 +39,8 @@ TEST_CASE("what is no address says why") {
   CHECK(refusal_of("http:///x") == R"(the address "http:///x" names no host)");
   CHECK(refusal_of("http://h1:0/") == R"(the address "http://h1:0/" has no port from 1 to 65535)");
   CHECK(refusal_of("http://h1/a b") ==
-        R"(the address "http://h1/a b" has spaces or other bytes in it that have to be written as %XX)");
-  CHECK(refusal_of("http://h 1/") == R"(the address "http://h 1/" has a host with spaces or other bytes no host has)");
+        R"(the address "http://h1/a b" has spaces or other bytes that must be percent-encoded (%XX))");
+  CHECK(refusal_of("http://h 1/") == R"(the address "http://h 1/" has spaces or other invalid characters in its host)");
 }
 
 TEST_CASE("where a redirect leads") {
@@ -55,7 +55,7 @@ TEST_CASE("where a redirect leads") {
   for (const char* other : {"file:///etc/passwd", "gopher://h3/", "javascript:alert(1)"}) {
     CHECK_THROWS_WITH_AS(
         resolve_url(base, other),
-        ("https://h1:8443/a/b?c=d redirects to \"" + std::string(other) + "\", which is not a web address").c_str(),
+        ("https://h1:8443/a/b?c=d redirects to \"" + std::string(other) + "\", which is not an HTTP URL").c_str(),
         Error);
   }
   CHECK(resolve_url(base, "./x:y").text() == "https://h1:8443/a/x:y");

@@ -70,11 +70,11 @@ test("files that cannot be used", function()
   local failure = t.raises("k8s.config", nil, function() k8s.contexts { kubeconfig = file } end)
   t.truthy(failure.message:find(file, 1, true), failure.message)
   file = config("only words")
-  t.raises("k8s.config", file .. " is no kubeconfig: it is a single text",
+  t.raises("k8s.config", file .. " is not a kubeconfig: it is a single string",
     function() k8s.contexts { kubeconfig = file } end)
   file = config(simple("prod"))
   machine.chmod(file, "0666")
-  t.raises("k8s.config", "everybody may write to " .. file .. ", so anybody could redirect connections; chmod o-w "
+  t.raises("k8s.config", "all users can write to " .. file .. ", so anybody could redirect connections; chmod o-w "
     .. file,
     function() k8s.contexts { kubeconfig = file } end)
   local twice = simple("prod")
@@ -108,13 +108,13 @@ test("credentials that say two things, or nothing that is still supported", func
       { ["client-certificate"] = "a.pem", ["client-certificate-data"] = "YQ==" },
     [" has a client certificate, but no client-key"] = { ["client-certificate-data"] = "YQ==" },
     [": client-certificate-data is not base64"] = { ["client-certificate-data"] = "???" },
-    [" logs in with a password, which no server since 1.19 takes; use a token or a certificate"] =
+    [" logs in with a password, which Kubernetes has not supported since 1.19; use a token or a certificate"] =
       { username = "admin", password = "hidden-word", token = "x" },
     [' has the auth-provider "gcp", which is not supported; use a credential plugin (`exec`): gke-gcloud-auth-plugin'] =
       { ["auth-provider"] = { name = "gcp" } },
     [" has as-uid, as-groups or as-user-extra without `as`"] = { ["as-groups"] = { "admins" } },
     [": `exec` names no command"] = { exec = { apiVersion = "client.authentication.k8s.io/v1" } },
-    [": `exec` of version v1 has to say interactiveMode"] =
+    [": `exec` of version v1 must set interactiveMode"] =
       { exec = { apiVersion = "client.authentication.k8s.io/v1", command = "login" } },
     [': `exec` has the apiVersion "client.authentication.k8s.io/v1alpha1"; v1 and v1beta1 of '
       .. 'client.authentication.k8s.io '
@@ -125,13 +125,13 @@ test("credentials that say two things, or nothing that is still supported", func
   end
   local options, who = user_of { exec = { apiVersion = "client.authentication.k8s.io/v1", command = "login",
     interactiveMode = "Always" } }
-  refused("k8s.credentials", who .. ": the plugin login always asks at a terminal, which opshost cannot offer it; log "
+  refused("k8s.credentials", who .. ": the plugin login requires a terminal, which opshost does not provide; log "
     .. "in "
     .. "with a token or another plugin", options)
   local file = config(simple("prod", { cluster = { server = "https://a.invalid", ["insecure-skip-tls-verify"] = true,
     ["certificate-authority-data"] = "YQ==" } }))
-  refused("k8s.config", 'the cluster "prod" in ' .. file .. " has an authority, and insecure-skip-tls-verify too; "
-    .. "remove one",
+  refused("k8s.config", 'the cluster "prod" in ' .. file
+    .. " has both a certificate authority and insecure-skip-tls-verify; remove one",
     { kubeconfig = file, context = "prod" })
 end)
 
@@ -139,7 +139,7 @@ test("options that do not go together", function()
   refused("usage.argument", "k8s.connect: `server` excludes `context` and `kubeconfig`: the credentials of one server "
     .. "would"
     .. " go to another", { server = "https://a.invalid", context = "prod" })
-  refused("usage.argument", "k8s.connect: cert_file and key_file belong together",
+  refused("usage.argument", "k8s.connect: cert_file and key_file must be given together",
     { server = "https://a.invalid", cert_file = "a" })
   refused("k8s.config", 'the proxy "http://***@:1" names no host',
     { server = "https://a.invalid", proxy = "http://me:hidden-word@:1" })
@@ -171,7 +171,7 @@ test("the token of one cluster does not go to another, though both files call th
   local first, second = config(one), config(two)
   local result = with_files(first .. ":" .. second, 'print(require("k8s").connect { context = "two" })')
   t.truthy(result.stderr:find(("%s and %s have different entries for the user \"kubernetes-admin\", and only the first "
-    .. "one would count; rename one, or give one file with `kubeconfig`"):format(first, second), 1, true),
+    .. "one would be used; rename one, or give one file with `kubeconfig`"):format(first, second), 1, true),
     result.stderr)
   t.equal(with_files(second .. ":" .. second, 'print(require("k8s").connect { context = "two" })').stdout,
     "<cluster two>\n")
@@ -179,7 +179,6 @@ end)
 
 test("without any kubeconfig", function()
   local result = with_files("", 'require("k8s").connect()')
-  t.truthy(result.stderr:find("there is no kubeconfig (KUBECONFIG, ~/.kube/config), and this is no pod of a cluster; "
-    .. "name a "
-    .. "server with `server`", 1, true), result.stderr)
+  t.truthy(result.stderr:find("there is no kubeconfig (KUBECONFIG, ~/.kube/config), and opshost is not running in a "
+    .. "pod; name a server with `server`", 1, true), result.stderr)
 end)

@@ -206,7 +206,7 @@ test("a plugin that fails says why, and nothing shows what it printed", function
   end
   t.equal(failure_of("x", "echo geheim-token; echo 'log in first' >&2; exit 3"),
     "it ended with exit code 3 and wrote: log in first")
-  t.equal(failure_of("geheim-token"), "what it printed is no ExecCredential")
+  t.equal(failure_of("geheim-token"), "its output is not an ExecCredential")
   t.equal(failure_of(credential {}), "it gave neither a token nor a certificate")
   t.equal(failure_of({ apiVersion = V1 .. "beta1", kind = "ExecCredential", status = { token = "geheim" } }),
     'it answered with the version "client.authentication.k8s.io/v1beta1", and not client.authentication.k8s.io/v1')
@@ -310,7 +310,7 @@ test("what looks like an empty list and is none", function()
   }, function(server)
     local cluster, name = k8s.connect { server = server, ca_file = fake.certificates() .. "/ca.pem" }, server:match(
       "//(.*)$")
-    t.raises("k8s.protocol", server .. " answered GET /api/v1/namespaces/default/pods with something else than a list",
+    t.raises("k8s.protocol", server .. " answered GET /api/v1/namespaces/default/pods with something other than a list",
       function() cluster:pods() end)
     t.raises("k8s.protocol", "GET /api/v1/namespaces/default/configmaps/a was answered with status 404: default "
       .. "backend - 404", function() cluster:find_object("cm", "a") end)
@@ -409,7 +409,7 @@ test("a name that is not there: what may be meant, or where it is", function()
       function() cluster:pod("wbe-1") end)
     t.raises("k8s.not_found", name .. ' has no pod "db" in the namespace shop; there is one in default',
       function() cluster:pod("db") end)
-    t.raises("usage.argument", '"" is no name of an object', function() cluster:pod("") end)
+    t.raises("usage.argument", '"" is not a valid object name', function() cluster:pod("") end)
   end)
 end)
 

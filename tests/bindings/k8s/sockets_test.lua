@@ -98,7 +98,7 @@ test("another pod of that name, a pod that is gone, a server that refuses", func
   with_pod({}, function(one)
     t.raises("k8s.not_found", POD .. "/portforward not found",
       function() http.get("http://127.0.0.1/", { via = one }) end)
-    t.raises("usage.argument", "through a pod only its own ports are reached: write 127.0.0.1 instead of example.org",
+    t.raises("usage.argument", "a pod only forwards to its own ports: write 127.0.0.1 instead of example.org",
       function() http.get("http://example.org/", { via = one }) end)
   end)
 end)

@@ -111,7 +111,8 @@ end)
 
 test("a condition of an older version does not count", function()
   with_pod(condition("True", { observedGeneration = 0 }), {}, function(one)
-    t.raises("wait.timeout", "waited 300ms for pod a in default to have Ready = True; last seen: Ready is not told of "
+    t.raises("wait.timeout",
+      "waited 300ms for pod a in default to have Ready = True; last seen: Ready does not reflect "
       .. "the last change yet", function() one:wait_condition("Ready", { timeout = "300ms" }) end)
   end)
 end)

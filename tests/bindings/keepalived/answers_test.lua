@@ -90,10 +90,10 @@ test("what is unknown is said, with its reason", function()
     t.equal({ status.instances[1].state, #status.problems, status.problems[1].code }, { "unknown", 1, "no_details" })
     return (status.problems[1].text:gsub("^this machine: the daemon's own state is unknown: ", ""))
   end
-  t.equal(why { version = "1.2.13\n" }, "version 1.2.13 cannot be asked: the question would end the daemon")
-  t.equal(why { user = "1000\n" }, 'only root may ask the daemon; use the option as_user = "root"')
-  t.equal(why { version = "\n" }, "its version is unknown, and up to 1.2.19 the question would end the daemon")
-  t.raises("keepalived.too_old", "this machine: version 1.2.13 cannot be asked: the question would end the daemon",
+  t.equal(why { version = "1.2.13\n" }, "version 1.2.13 cannot be queried: the query would kill the daemon")
+  t.equal(why { user = "1000\n" }, 'only root may query the daemon; use the option as_user = "root"')
+  t.equal(why { version = "\n" }, "its version is unknown, and up to 1.2.19 the query would kill the daemon")
+  t.raises("keepalived.too_old", "this machine: version 1.2.13 cannot be queried: the query would kill the daemon",
     function() keepalived.node(place_with { version = "1.2.13\n" }):counters() end)
 end)
 

@@ -121,13 +121,12 @@ TEST_CASE("a value that would be read as something else is refused") {
   };
   const std::string argument = "usage.argument: argument 2 \"value\": ";
   CHECK(problem("") == argument + "it is empty; pass true for a keyword without a value");
-  CHECK(problem(false) == argument + "false is no value; `delete` takes a statement away");
+  CHECK(problem(false) == argument + "false is not a valid value; use `delete` to remove a statement");
   CHECK(problem("a\nb") == argument + "it has to be one line");
   CHECK(problem("a#b") == argument + "a # or ! begins a comment; put the word in quotes (\")");
   CHECK(problem("a}") == argument + "a { or } belongs to a block; put the word in quotes (\")");
   CHECK(problem("\"a") == argument + "a quote is not closed; add the second one");
-  CHECK(problem("a\\") ==
-        argument + "it ends in a backslash, which keepalived takes for a part of the word; delete it");
+  CHECK(problem("a\\") == argument + "it ends in a backslash, which keepalived reads as part of the word; delete it");
   CHECK(problem(Secret("a\"b", "")) == argument +
                                            "keepalived.conf cannot hold a secret with quotes, backslashes or line "
                                            "breaks; choose another one");
@@ -139,13 +138,12 @@ TEST_CASE("what a person has to decide is refused, with its lines") {
   const Path priority{"vrrp_instance V", "priority"};
   const std::string begin = "vrrp_instance V {\n";
   CHECK(edit_refusal(begin + " priority 1\n priority 2\n}\n", priority, 3.0) ==
-        "keepalived.edit: \"priority\" in \"vrrp_instance V\" stands in lines 2 and 3, and only one of them counts; "
+        "keepalived.edit: \"priority\" in \"vrrp_instance V\" appears in lines 2 and 3, and only one of them counts; "
         "delete the "
         "others by hand");
   CHECK(edit_refusal(begin + "}\n" + begin + "}\n", priority, 3.0) ==
-        "keepalived.edit: \"vrrp_instance V\" stands in lines 1 and 3; name one of them by more of its words, or join "
-        "them "
-        "by hand");
+        "keepalived.edit: \"vrrp_instance V\" appears in lines 1 and 3; add more words to the path to select one, or "
+        "merge them by hand");
   CHECK(edit_refusal("$P=5\n" + begin + " priority $P\n}\n", priority, 3.0) ==
         "keepalived.edit: \"priority\" in \"vrrp_instance V\" comes from a definition that line 3 uses; edit the "
         "definition by "
@@ -155,12 +153,11 @@ TEST_CASE("what a person has to decide is refused, with its lines") {
   CHECK(edit_refusal(begin + " @b priority 5\n}\n", priority, 3.0, {.config_id = "a"}) ==
         "keepalived.edit: line 2 has \"priority\" in \"vrrp_instance V\" for other hosts only (@b); edit it by hand");
   CHECK(edit_refusal(begin + " include x.conf\n}\n", priority, 3.0) ==
-        "keepalived.edit: \"priority\" in \"vrrp_instance V\" may stand in what line 2 includes (include x.conf); pass "
-        "the "
-        "texts of included files as `files`");
+        "keepalived.edit: \"priority\" in \"vrrp_instance V\" may be in a file that line 2 includes (include x.conf); "
+        "pass the texts of included files as `files`");
   CHECK(edit_refusal(begin + " include x.conf\n}\n", priority, 3.0,
                      {.files = keepalived_test::Files{{"x.conf", "\npriority 1"}}}) ==
-        "keepalived.edit: \"priority\" in \"vrrp_instance V\" stands in the included file x.conf, line 2; edit that "
+        "keepalived.edit: \"priority\" in \"vrrp_instance V\" is in the included file x.conf, line 2; edit that "
         "file");
   CHECK(edit_refusal(begin + "}\nvrrp_instance W {\n}\n", {"vrrp_instance X", "priority"}, 3.0) ==
         "keepalived.edit: there is no \"vrrp_instance X\"; there are: V, W");
@@ -175,7 +172,7 @@ TEST_CASE("what a person has to decide is refused, with its lines") {
         "usage.argument: argument 1 \"path\": a step is empty; name a statement by its first words");
   CHECK(edit_refusal("", {"notify \\"}, 3.0) ==
         "keepalived.edit: \"notify \\\" ends in a backslash or an open quote, which joins it with the value; "
-        "correct the path");
+        "remove that character from the path");
 }
 
 TEST_CASE("a statement is not added behind a definition that closes its block") {

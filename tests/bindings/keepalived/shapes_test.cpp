@@ -49,13 +49,13 @@ TEST_CASE("a merge conflict is named, with and without a missing brace") {
   CHECK(keepalived_test::codes(conf) == "no_router_id merge_conflict merge_conflict duplicate merge_conflict");
   Editor editor(conflict, {});
   CHECK(keepalived_test::refusal([&] { editor.set({"vrrp_instance V", "priority"}, 1.0); }) ==
-        "keepalived.edit: \"priority\" in \"vrrp_instance V\" stands in lines 5 and 7, and only one of them counts; "
+        "keepalived.edit: \"priority\" in \"vrrp_instance V\" appears in lines 5 and 7, and only one of them counts; "
         "delete "
         "the others by hand");
   CHECK(keepalived_test::refusal([] {
           read_configuration("<<<<<<< a\nvrrp_instance V {\n=======\nvrrp_instance W {\n>>>>>>> b\n  priority 1\n}\n",
                              {});
         }) ==
-        "keepalived.syntax: line 2, column 1: \"vrrp_instance V\" has no }; add it; line 1 has the mark of a merge "
-        "conflict: solve it first");
+        "keepalived.syntax: line 2, column 1: \"vrrp_instance V\" has no }; add it; line 1 has a merge "
+        "conflict marker: resolve the conflict first");
 }

@@ -42,7 +42,7 @@ end)
 
 test("a holder that could not start again is not stopped", function()
   local pair, places = cluster_of { a = { has = { ONE }, tests = "/.o\n(VI_1) non-existent interface eth9" }, b = {} }
-  t.raises("keepalived.conf", "a: keepalived would end with this configuration, and leave its addresses behind: "
+  t.raises("keepalived.conf", "a: keepalived would exit with this configuration, and leave its addresses behind: "
     .. "(VI_1) non-existent interface eth9", function() pair:switch "b" end)
   t.equal(places.a.did, {})
 end)
@@ -92,8 +92,8 @@ test("a total outage is an error", function()
   for i, problem in ipairs(problems) do codes[i] = problem.code end
   t.equal(codes, { "not_running", "not_running", "no_holder" })
   t.equal(problems[1].text, "a: keepalived does not run, though there is /k.conf. Start it")
-  t.equal(problems[3].text, "no host has 192.0.2.9, so clients reach nothing there: a is not running, b is not "
-    .. "running. Start keepalived, or repair what keeps it from taking the address")
+  t.equal(problems[3].text, "no host has 192.0.2.9, so clients cannot reach it: a is not running, b is not "
+    .. "running. Start keepalived, or fix what prevents it from taking the address")
 end)
 
 test("a switch to a host that cannot be asked for its state", function()

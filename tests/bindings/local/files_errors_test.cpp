@@ -67,8 +67,8 @@ TEST_CASE_FIXTURE(FileErrors, "the wrong type of file") {
 
 TEST_CASE_FIXTURE(FileErrors, "a folder of the kernel's own, where nobody makes files" * doctest::skip(!is_root())) {
   CHECK_ERROR(failing([&] { write("/proc/none-of-it", "x"); }), "local.wrong_type",
-              "cannot write \"/proc/none-of-it\": \"/proc\" takes no new files (it is the kernel's own); run a program "
-              "that writes into the old one, such as tee");
+              "cannot write \"/proc/none-of-it\": \"/proc\" allows no new files (it is a kernel file system); run a "
+              "program that writes into the old one, such as tee");
 }
 
 TEST_CASE_FIXTURE(FileErrors, "more than there may be") {
@@ -133,9 +133,8 @@ TEST_CASE_FIXTURE(FileErrors, "a directory that is not empty takes more to delet
   ::mkdir((folder / "here").c_str(), 0755);
   put("here/a", "");
   put("here/b", "");
-  CHECK_ERROR(
-      failing([&] { remove(folder / "here"); }), "local.not_empty",
-      in_quotes("here") + " is not empty: it has \"a\", \"b\"; recursive = true deletes it with all that is in it");
+  CHECK_ERROR(failing([&] { remove(folder / "here"); }), "local.not_empty",
+              in_quotes("here") + " is not empty: it has \"a\", \"b\"; recursive = true deletes it with its content");
 }
 
 TEST_CASE_FIXTURE(FileErrors, "delete stops before what is mounted" * doctest::skip(!is_root())) {
@@ -155,7 +154,7 @@ TEST_CASE_FIXTURE(FileErrors, "what we may not" * doctest::skip(!is_root())) {
   put("closed/file", "x");
   chmod(folder.path().c_str(), 0755);
   file_thread_as_nobody();
-  const std::string owned = "owner root:root): see its mode and that of the directories above it";
+  const std::string owned = "owner root:root): check its mode and that of its parent directories";
   CHECK_ERROR(failing([&] { read(folder / "secret"); }), "local.permission",
               "root may not read " + in_quotes("secret") + " (mode 0600, " + owned);
   CHECK_ERROR(
@@ -167,7 +166,7 @@ TEST_CASE_FIXTURE(FileErrors, "what we may not" * doctest::skip(!is_root())) {
               "root may not delete anything in \"" + folder.path() + "\" (mode 0755, " + owned);
   CHECK_ERROR(failing([&] { loop.run(change_mode(call, folder / "secret", "0644")); }), "local.permission",
               "root may not change the mode of " + in_quotes("secret") +
-                  " (mode 0600, owner root:root): only its owner may, and nobody while it is immutable (see lsattr)");
+                  " (mode 0600, owner root:root): only its owner may, and not while it is immutable (see lsattr)");
   CHECK_ERROR(
       failing([&] { (void)loop.run(find_path(call, folder / "closed/file")); }), "local.permission",
       "root may not look at " + in_quotes("closed/file") + " (" + in_quotes("closed") + " has mode 0700, " + owned);
@@ -198,12 +197,10 @@ TEST_CASE_FIXTURE(FileErrors, "a read-only file system" * doctest::skip(!is_root
 
 TEST_CASE_FIXTURE(FileErrors, "links that lead in a circle, names that are too long") {
   REQUIRE(symlink("round", (folder / "round").c_str()) == 0);
-  CHECK_ERROR(
-      failing([&] { read(folder / "round"); }), "local.system",
-      "cannot read " + in_quotes("round") + ": Too many levels of symbolic links; symbolic links lead in a circle");
-  CHECK_ERROR(
-      failing([&] { write(folder / "round", "x"); }), "local.system",
-      "cannot write " + in_quotes("round") + ": Too many levels of symbolic links; symbolic links lead in a circle");
+  CHECK_ERROR(failing([&] { read(folder / "round"); }), "local.system",
+              "cannot read " + in_quotes("round") + ": Too many levels of symbolic links; symbolic links form a loop");
+  CHECK_ERROR(failing([&] { write(folder / "round", "x"); }), "local.system",
+              "cannot write " + in_quotes("round") + ": Too many levels of symbolic links; symbolic links form a loop");
   const auto error = failing([&] { write(folder / std::string(300, 'n'), "x"); });
   CHECK(error.code() == "local.system");
   CHECK(error.message().ends_with(": File name too long; a name may have 255 bytes, a path 4095"));

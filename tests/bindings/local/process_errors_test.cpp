@@ -96,10 +96,10 @@ TEST_CASE_FIXTURE(ErrorFixture, "no such program") {
 TEST_CASE_FIXTURE(ErrorFixture, "a program whose interpreter is missing") {
   CHECK_ERROR(failing({file("a.sh", "#!/bin/bsh -e\n")}), "local.not_found",
               "\"" + (folder / "a.sh") +
-                  "\" is there, but its interpreter \"/bin/bsh\" is not: install it or correct the file's first line");
+                  "\" exists, but its interpreter \"/bin/bsh\" does not: install it or change the file's #! line");
   CHECK_ERROR(failing({file("b.sh", "#!/bin/sh\r\necho\r\n")}), "local.not_found",
               "\"" + (folder / "b.sh") +
-                  "\" is there, but its interpreter \"/bin/sh\\r\" is not: install it or correct the file's first "
+                  "\" exists, but its interpreter \"/bin/sh\\r\" does not: install it or change the file's #! "
                   "line (it ends in a carriage return: the file has Windows line ends)");
 }
 
@@ -119,12 +119,12 @@ TEST_CASE_FIXTURE(ErrorFixture, "what another user may not do" * doctest::skip(!
   const std::string own = file("own", "#!/bin/sh\n", 0700);
   CHECK_ERROR(failing({own}, {{.as_user = "nobody"}}), "local.permission",
               "nobody may not execute \"" + own +
-                  "\" (mode 0700, owner root:root): look at its mode, the directories above it, and " +
+                  "\" (mode 0700, owner root:root): check its mode, its parent directories, and " +
                   "whether its file system is mounted noexec");
   mkdir((folder / "closed").c_str(), 0700);
-  CHECK_ERROR(
-      failing({"pwd"}, {{.cwd = folder / "closed", .as_user = "nobody"}}), "local.cwd",
-      "nobody may not enter cwd \"" + (folder / "closed") + "\": it and the directories above it need x for nobody");
+  CHECK_ERROR(failing({"pwd"}, {{.cwd = folder / "closed", .as_user = "nobody"}}), "local.cwd",
+              "nobody may not enter cwd \"" + (folder / "closed") +
+                  "\": it and its parent directories need execute permission for nobody");
 }
 
 TEST_CASE_FIXTURE(ErrorFixture, "a cwd that is none") {
@@ -172,19 +172,20 @@ TEST_CASE_FIXTURE(ErrorFixture, "arguments no program can be given") {
   CHECK_ERROR(failing({""}), "usage.argument", "the command is empty: give a program, as in {\"uname\", \"-a\"}");
   CHECK_ERROR(failing({"echo", "a\0b"s}), "usage.argument",
               "word 2 of the command has a NUL byte, which cannot be passed to a program");
-  CHECK_ERROR(failing({"env"}, {{}, {{"A=B", "x"}}}), "usage.argument", "env: \"A=B\" is no name of a variable");
-  CHECK_ERROR(failing({"env"}, {{}, {{"", "x"}}}), "usage.argument", "env: \"\" is no name of a variable");
+  CHECK_ERROR(failing({"env"}, {{}, {{"A=B", "x"}}}), "usage.argument", "env: \"A=B\" is not a valid variable name");
+  CHECK_ERROR(failing({"env"}, {{}, {{"", "x"}}}), "usage.argument", "env: \"\" is not a valid variable name");
   CHECK_ERROR(failing({"env"}, {{}, {{"A", "x\0"s}}}), "usage.argument",
               "env.A has a NUL byte, which cannot be passed to a program");
-  CHECK_ERROR(failing({"pwd"}, {{.cwd = ""}}), "usage.argument", "cwd is \"\", which is no path");
-  CHECK_ERROR(failing({"pwd"}, {{.cwd = "/tmp\0x"s}}), "usage.argument", "cwd is \"/tmp\\x00x\", which is no path");
+  CHECK_ERROR(failing({"pwd"}, {{.cwd = ""}}), "usage.argument", "cwd is \"\", which is not a valid path");
+  CHECK_ERROR(failing({"pwd"}, {{.cwd = "/tmp\0x"s}}), "usage.argument",
+              "cwd is \"/tmp\\x00x\", which is not a valid path");
   CHECK_ERROR(failing({"id"}, {{.as_user = ""}}), "usage.argument", "as_user is \"\", which is not a valid user name");
 }
 
 TEST_CASE_FIXTURE(ErrorFixture, "an argument list beyond the kernel's limit") {
   const auto error = failing({"true", std::string(200'000, 'x')});
   CHECK_ERROR(error, "local.system",
-              "cannot start \"true\": Argument list too long; pass what is long by stdin or in a file");
+              "cannot start \"true\": Argument list too long; pass long arguments through stdin or in a file");
   CHECK(*error.detail().field("name") == Value("E2BIG"));
 }
 

@@ -84,7 +84,7 @@ TEST_CASE("what cannot be signed is told") {
     CHECK(seen.result == CR_ERROR);
     CHECK(seen.error.empty());
   }
-  const std::string unknown = "the server asks for a key that is derived in a way we do not know";
+  const std::string unknown = "the server requires an unsupported key derivation";
   const std::string salt(18, 's');
   for (const std::string& derivation : {std::string("Q\0", 2) + salt, "P\4" + salt, std::string("P\0", 2)}) {
     const auto seen = authenticate("parsec", {kLongNonce, derivation}, {});

@@ -51,7 +51,7 @@ std::string decrypted(EVP_PKEY* key, const std::string& secret) {
 
 const std::string kRefused =
     "the server asks for the password, and the connection is not encrypted; use TLS, or set get_server_public_key if "
-    "nobody can intercept the connection";
+    "the network is trusted";
 
 }  // namespace
 
@@ -75,7 +75,8 @@ TEST_CASE("the password itself goes out over a private way alone") {
   CHECK(seen.heard == std::vector<std::string>{kWholePassword});
   seen = authenticate("mysql_clear_password", {}, {});
   CHECK(seen.heard.empty());
-  CHECK(seen.error == "the server asks for the password in plain text, which we send over TLS or a Unix socket only");
+  CHECK(seen.error ==
+        "the server asks for the password in plain text, which opshost sends over TLS or a Unix socket only");
 }
 
 TEST_CASE("a server that knows the password needs no more than its proof") {
@@ -121,16 +122,17 @@ TEST_CASE("PAM's first question for a password gets it, any other ends it") {
   CHECK(seen.result == CR_OK);
   seen = authenticate("dialog", {asks}, {});
   CHECK(seen.heard.empty());
-  CHECK(seen.error == "the server asks for the password in plain text, which we send over TLS or a Unix socket only");
+  CHECK(seen.error ==
+        "the server asks for the password in plain text, which opshost sends over TLS or a Unix socket only");
 
   seen = authenticate("dialog", {asks, "\4One-time code: "}, {.private_connection = true});
   CHECK(seen.result == CR_ERROR);
   CHECK(seen.heard.size() == 1);
-  CHECK(seen.error == "the server's PAM asks more than for a password: One-time code: ");
+  CHECK(seen.error == "the server's PAM asks for more than a password: One-time code: ");
   CHECK(authenticate("dialog", {asks, ""}, {.private_connection = true}).result == CR_ERROR);
   seen = authenticate("dialog", {"\2Your name: "}, {.private_connection = true});
   CHECK(seen.heard.empty());
-  CHECK(seen.error == "the server's PAM asks more than for a password: Your name: ");
+  CHECK(seen.error == "the server's PAM asks for more than a password: Your name: ");
 }
 
 TEST_CASE("answers that are none end it, and send nothing more") {

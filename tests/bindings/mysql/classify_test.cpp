@@ -254,8 +254,8 @@ TEST_CASE("what no server could read is refused with its line") {
   CHECK(fault_of("SELECT 1;\nSELECT 'open;\n") == "2: a string that begins with ' is not closed");
   CHECK(fault_of("\n/* open") == "2: a comment that begins with /* is not closed");
   CHECK(fault_of("SELECT `a") == "1: a name that begins with ` is not closed");
-  CHECK(fault_of("SELECT 1;\nsource other.sql\n") == "2: \"source\" is a command of the mysql client, no SQL");
-  CHECK(fault_of("\\. other.sql\n") == "1: \\. is a command of the mysql client, no SQL");
+  CHECK(fault_of("SELECT 1;\nsource other.sql\n") == "2: \"source\" is a command of the mysql client, not SQL");
+  CHECK(fault_of("\\. other.sql\n") == "1: \\. is a command of the mysql client, not SQL");
   CHECK(fault_of("SELECT 1\\G\n") ==
         "1: a backslash outside of a string; \\G and \\g are commands of the mysql client");
   CHECK(fault_of("DELIMITER\nSELECT 1;") == "1: DELIMITER without a delimiter");
@@ -267,7 +267,7 @@ TEST_CASE("with NO_BACKSLASH_ESCAPES a backslash is a character like others") {
   CHECK(texts(paths, Backslash::is_text) ==
         std::vector<std::string>{R"(INSERT INTO t VALUES ('C:\'))", R"(SELECT "D:\")"});
   CHECK(fault_of(paths) ==
-        "1: a string that begins with ' is not closed: a backslash escapes the quote behind it, unless sql_mode has "
+        "1: a string that begins with ' is not closed: a backslash escapes the quote after it, unless sql_mode has "
         "NO_BACKSLASH_ESCAPES");
   CHECK(fault_of(R"(SELECT 'it\'s';)", Backslash::is_text) ==
         "1: a string that begins with ' is not closed: a backslash escapes no quote, since sql_mode has "
@@ -296,10 +296,9 @@ TEST_CASE("a script that sets sql_mode is read on in that mode") {
   CHECK(modes("/*!40101 SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_BACKSLASH_ESCAPES' */; SELECT 'C:\\';"
               "/*!40101 SET SQL_MODE=@OLD_SQL_MODE */") == "ette");
   CHECK(texts("SET sql_mode = DEFAULT; SELECT 'it\\'s'").size() == 2);
-  CHECK(
-      fault_of("SET sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '');\nSELECT 'C:\\';") ==
-      "2: where a string ends depends on NO_BACKSLASH_ESCAPES, and the sql_mode that was set before it cannot be told: "
-      "set it to a text");
+  CHECK(fault_of("SET sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '');\nSELECT 'C:\\';") ==
+        "2: where a string ends depends on NO_BACKSLASH_ESCAPES, and the sql_mode that was set before it is unknown: "
+        "set it to a string literal");
 }
 
 TEST_CASE("one statement, whose session nobody knows yet") {

@@ -85,16 +85,15 @@ TEST_CASE("what a file includes counts where it stands") {
         "the option file \"my.cnf\" is included by itself, or more than 10 files deep");
   write("one.cnf", "[client]\npassword=secret\n", 0644);
   CHECK(refusal_of("!include one.cnf\n") ==
-        "the option file \"one.cnf\" can be read by others than its owner, and it has a password in it; chmod 0600 it");
+        "the option file \"one.cnf\" contains a password and is readable by other users; chmod 0600 it");
 }
 
 TEST_CASE("who may read and write a file") {
   const std::string readable =
-      "the option file \"my.cnf\" can be read by others than its owner, and it has a password in it; chmod 0600 it";
+      "the option file \"my.cnf\" contains a password and is readable by other users; chmod 0600 it";
   CHECK(refusal_of("[client]\npassword=a\n", 0640) == readable);
   CHECK(refusal_of("[client]\nuser=a\n[mysqld]\npassword=a\n", 0644) == "none");
-  CHECK(refusal_of("[client]\nuser=a\n", 0666) ==
-        "the option file \"my.cnf\" can be written by everybody; chmod 0600 it");
+  CHECK(refusal_of("[client]\nuser=a\n", 0666) == "the option file \"my.cnf\" is world-writable; chmod 0600 it");
   CHECK_THROWS_WITH_AS((void)read_defaults("missing.cnf"),
                        "the option file \"missing.cnf\" cannot be read: No such file or directory", Error);
 }

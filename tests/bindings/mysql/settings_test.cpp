@@ -66,16 +66,15 @@ TEST_CASE("what an option file says of TLS is done, or refused") {
 
   const std::string file = "mysql.defaults_file: the option file \"options.cnf\" has ";
   CHECK(settings_refusal("ssl-mode = PREFERRED\n") ==
-        file + "ssl-mode = PREFERRED, which goes on unencrypted where the server has no TLS; say REQUIRED or DISABLED");
+        file + "ssl-mode = PREFERRED, which continues unencrypted if the server has no TLS; use REQUIRED or DISABLED");
   CHECK(settings_refusal("ssl-mode = SOME\n") ==
         file + "ssl-mode = SOME, which is none of DISABLED, REQUIRED, VERIFY_CA, VERIFY_IDENTITY");
   CHECK(settings_refusal("ssl = maybe\n") == file + "ssl = maybe, which is neither 1 nor 0");
   CHECK(settings_refusal("ssl-cipher = AES\n") ==
-        file + "ssl-cipher, which we do not know; say `tls` to connect() in its place");
-  CHECK(
-      settings_refusal("ssl-ca = /ca.pem\nskip-ssl\n") ==
-      "mysql.defaults_file: the option file \"options.cnf\" turns TLS off and has options for it; take out the one or "
-      "the other");
+        file + "ssl-cipher, which is not supported; pass `tls` to connect() instead");
+  CHECK(settings_refusal("ssl-ca = /ca.pem\nskip-ssl\n") ==
+        "mysql.defaults_file: the option file \"options.cnf\" disables TLS but also has TLS options; remove one or "
+        "the other");
   CHECK(settings_refusal("ssl-cert = /c.pem\n") ==
         "usage.argument: `tls`: a certificate and its key go together: give both `cert` and `key`");
 }

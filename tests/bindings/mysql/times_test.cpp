@@ -33,7 +33,7 @@ TEST_CASE("the same clock elsewhere shows another moment") {
   CHECK(to_epoch("2024-02-28 18:30:00", {.utc_offset = "-05:30"}) == 1709164800);
   CHECK(from_epoch(1709164800, {.utc_offset = "+08:00"}) == "2024-02-29 08:00:00");
   CHECK_THROWS_WITH_AS((void)to_epoch("2024-02-29", {.utc_offset = "SYSTEM"}),
-                       "\"SYSTEM\" is no offset of a time zone as the server writes one: \"+08:00\"", Error);
+                       "\"SYSTEM\" is not a valid time zone offset in the server's format: \"+08:00\"", Error);
 }
 
 TEST_CASE("a date that is none has no moment") {
@@ -44,7 +44,7 @@ TEST_CASE("a date that is none has no moment") {
 }
 
 TEST_CASE("what is no date is refused") {
-  const std::string why = " is no DATE, DATETIME or TIMESTAMP as the server writes one";
+  const std::string why = " is not a valid DATE, DATETIME or TIMESTAMP in the server's format";
   for (const char* text : {"", "2024", "2024-02-30", "2023-02-29", "2024-13-01", "24-01-01", "2024-01-01T00:00:00",
                            "2024-01-01 24:00:00", "2024-01-01 00:00", "2024-01-01 00:00:00.",
                            "2024-01-01 00:00:00.1234567", "2024-01-01 ", " 2024-01-01", "12:00:00"}) {
@@ -65,7 +65,8 @@ TEST_CASE("a TIME is a number of seconds, also beyond a day and below zero") {
   CHECK(to_seconds("00:00:01") == 1);
   CHECK(to_seconds("-838:59:59") == -3020399);
   CHECK(to_seconds("26:00:00.25") == 93600.25);
-  CHECK_THROWS_WITH_AS((void)to_seconds("839:00:00"), "\"839:00:00\" is no TIME as the server writes one", Error);
+  CHECK_THROWS_WITH_AS((void)to_seconds("839:00:00"), "\"839:00:00\" is not a valid TIME in the server's format",
+                       Error);
   CHECK_THROWS_AS((void)to_seconds("1:00:00"), Error);
 }
 

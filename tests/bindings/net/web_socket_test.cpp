@@ -96,17 +96,17 @@ TEST_CASE("each form of a length") {
 }
 
 TEST_CASE("what no server may send") {
-  const std::string what = "the answer is no WebSocket message: ";
-  CHECK(refusal_of("\x82\x81mask-x"s) == what + "servers never mask what they send");
-  CHECK(refusal_of("\xc2\x01x"s) == what + "it uses an extension that nobody asked for");
-  CHECK(refusal_of("\x83\x01x"s) == what + "its kind is unknown");
-  CHECK(refusal_of("\x8b\x01x"s) == what + "its kind is unknown");
-  CHECK(refusal_of("\x09\x01x"s) == what + "a control frame is too long or in parts");
-  CHECK(refusal_of("\x89\x7e"s) == what + "a control frame is too long or in parts");
-  CHECK(refusal_of("\x80\x01x"s) == what + "its parts do not fit together");
-  CHECK(refusal_of("\x02\x01x\x82\x01y"s) == what + "its parts do not fit together");
+  const std::string what = "the answer is not a WebSocket message: ";
+  CHECK(refusal_of("\x82\x81mask-x"s) == what + "frames from a server must not be masked");
+  CHECK(refusal_of("\xc2\x01x"s) == what + "it uses an extension that was not negotiated");
+  CHECK(refusal_of("\x83\x01x"s) == what + "its opcode is unknown");
+  CHECK(refusal_of("\x8b\x01x"s) == what + "its opcode is unknown");
+  CHECK(refusal_of("\x09\x01x"s) == what + "a control frame is too long or fragmented");
+  CHECK(refusal_of("\x89\x7e"s) == what + "a control frame is too long or fragmented");
+  CHECK(refusal_of("\x80\x01x"s) == what + "its fragments are out of sequence");
+  CHECK(refusal_of("\x02\x01x\x82\x01y"s) == what + "its fragments are out of sequence");
   CHECK(refusal_of("\x82\x7f\xff\xff\xff\xff\xff\xff\xff\xff"s) == what + "it is too long");
-  CHECK(refusal_of("HTTP/1.1 400 Bad Request"s) == what + "it uses an extension that nobody asked for");
+  CHECK(refusal_of("HTTP/1.1 400 Bad Request"s) == what + "it uses an extension that was not negotiated");
 }
 
 TEST_CASE("an upgrade that the server has not understood is none") {
@@ -143,7 +143,7 @@ TEST_CASE("a connection that ends without a word was lost") {
     FAIL("nothing was thrown");
   } catch (const Failure& failure) {
     CHECK(failure.obstacle() == Obstacle::cut);
-    CHECK(failure.message() == "the connection was lost: the other side ended it without a word");
+    CHECK(failure.message() == "the connection was lost: the other side closed it without a close frame");
   }
 }
 

@@ -48,10 +48,10 @@ TEST_CASE("what names no server is refused") {
   CHECK(hosts_refusal("a:65536") == "hosts: \"a:65536\" has no port from 1 to 65535 after its \":\"");
   CHECK(hosts_refusal("a:12x") == "hosts: \"a:12x\" has no port from 1 to 65535 after its \":\"");
   CHECK(hosts_refusal("[::1") == "hosts: \"[::1\" has a \"[\" without its \"]\"");
-  CHECK(hosts_refusal("[::1]2") == "hosts: \"[::1]2\" has something else than \":\" and a port after its \"]\"");
+  CHECK(hosts_refusal("[::1]2") == "hosts: \"[::1]2\" has something other than \":\" and a port after its \"]\"");
   CHECK(hosts_refusal("[]:1") == "hosts: \"[]:1\" names no server");
   for (const char* odd : {"zk1 zk2", "::1]2", "a\n", "[[::1]:2"})
-    CHECK(hosts_refusal(odd).find("has a character in it that no host's name has") != std::string::npos);
+    CHECK(hosts_refusal(odd).find("has a character that is not allowed in a host name") != std::string::npos);
   CHECK(hosts_refusal("a/b") == "hosts: \"a/b\" contains a path; use chroot = \"/...\" for that");
 }
 

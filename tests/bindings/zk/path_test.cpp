@@ -35,11 +35,12 @@ TEST_CASE("paths that servers refuse, and why") {
   CHECK(path_refusal("/a/") == "\"/a/\" is not a valid path of a node: it ends in \"/\"");
   CHECK(path_refusal("/a//", true) == "\"/a//\" is not a valid path of a node: it has an empty part");
   CHECK(path_refusal("//") == "\"//\" is not a valid path of a node: it has an empty part");
-  CHECK(path_refusal("/./a") == "\"/./a\" is not a valid path of a node: \".\" is no name; give the whole path");
+  CHECK(path_refusal("/./a") ==
+        "\"/./a\" is not a valid path of a node: \".\" is not a valid name; give the whole path");
   CHECK(path_refusal(std::string("/a\0b", 4)).find("byte 3 begins a character") != std::string::npos);
   // C1 controls, private use, specials, what is beyond 16 bits.
   for (const char* path : {"/\x7f", "/\xc2\x80", "/\xee\x80\x80", "/\xef\xbf\xbd", "/\xf0\x9f\x98\x80"})
-    CHECK(path_refusal(path).find("byte 2 begins a character no server takes") != std::string::npos);
+    CHECK(path_refusal(path).find("byte 2 begins a character that ZooKeeper does not allow") != std::string::npos);
   // Overlong, cut off, a surrogate.
   for (const char* path : {"/\xc0\xaf", "/\xe6\xbc", "/\xed\xa0\x80", "/\xff"})
     CHECK(path_refusal(path).find("it is not UTF-8") != std::string::npos);

@@ -124,14 +124,14 @@ exits 2 "a variable that was left out is not taken for nil"
 says <<'END'
 HH:MM:SS warning: group_vars/db/vault.yml is encrypted by ansible-vault and was skipped; its variables for db1 and other hosts are unknown
 opshost: eval:1: hosts.ini.yml:21:9: db_pw of "db1" was left out of this bundle; write its value there [inventory.left_out]
-What to do: write the value at the place in the message, or make the bundle with --variables NAME.
+What to do: write the value at the position in the message, or make the bundle with --variables NAME.
 END
 of_host db1 host.password
 exits 2 "nor is a password"
 says <<'END'
 HH:MM:SS warning: group_vars/db/vault.yml is encrypted by ansible-vault and was skipped; its variables for db1 and other hosts are unknown
-opshost: eval:1: hosts.ini.yml:19:9: password of "db1" was left out of this bundle; say where the secret is: env:NAME, file:PATH, command:PROGRAM or input [inventory.left_out]
-What to do: write the value at the place in the message, or make the bundle with --variables NAME.
+opshost: eval:1: hosts.ini.yml:19:9: password of "db1" was left out of this bundle; use a secret reference: env:NAME, file:PATH, command:PROGRAM or input [inventory.left_out]
+What to do: write the value at the position in the message, or make the bundle with --variables NAME.
 END
 of_host db1 'require("ssh").connect(host)'
 exits 2 "no host is reached in another way than at home"

@@ -108,14 +108,14 @@ END
 run eval 'require("local").read({"env"}, {env = {["A\0B"] = "x"}})'
 exits 1 "a name in the environment"
 says <<'END'
-opshost: eval:1: local.read: env: "A\x00B" is no name of a variable [usage.argument]
+opshost: eval:1: local.read: env: "A\x00B" is not a valid variable name [usage.argument]
 What to do: check the arguments against the help page of the function.
 END
 
 run eval 'require("local").read({"pwd"}, {cwd = "/\0"})'
 exits 1 "a folder to work in"
 says <<'END'
-opshost: eval:1: local.read: cwd is "/\x00", which is no path [usage.argument]
+opshost: eval:1: local.read: cwd is "/\x00", which is not a valid path [usage.argument]
 What to do: check the arguments against the help page of the function.
 END
 

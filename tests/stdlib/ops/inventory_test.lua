@@ -122,7 +122,7 @@ test("ranges count, keep their zeros, have letters and steps", function()
   refused(ini, "h[9-1]\n", "inventory.syntax",
     'site:1:1: "h[9-1]": the range [9-1] is empty: it ends before it begins')
   refused(ini, "h[1-1000][1-1000]\n", "inventory.syntax",
-    'site:1:1: "h[1-1000][1-1000]": its ranges stand for more than 100000 names')
+    'site:1:1: "h[1-1000][1-1000]": its ranges expand to more than 100000 names')
 end)
 
 test("what is nearer to the host wins", function()
@@ -144,8 +144,8 @@ test("a way leads through other hosts, and a group's gateway is not its own", fu
   t.equal({ hop.name, hop.address, hop.user, hop.known_hosts, hop.via }, { "g", "1.2.3.4", "jump", "/k" })
   t.equal(site:host("g").via, nil)
   refused_host(ini, "h1 via=nope\n", "inventory.unknown_host",
-    'site:1:4: via of "h1" names "nope", which is no host of this inventory')
-  refused_host(ini, "h1 via=h2\nh2 via=h1\n", "inventory.circle", 'site:2:4: the way to "h2" goes through "h1" twice')
+    'site:1:4: via of "h1" names "nope", which is not a host in this inventory')
+  refused_host(ini, "h1 via=h2\nh2 via=h1\n", "inventory.circle", 'site:2:4: the route to "h2" goes through "h1" twice')
 end)
 
 test("secrets are by reference", function()
@@ -154,8 +154,9 @@ test("secrets are by reference", function()
   t.equal(site:host("h2").password == "file:/etc/secret", true)
   local hosts = ini("h1\nh2 password=not-for-the-log\nh3 password=env:X\n"):hosts()
   t.equal({ hosts[1].password, hosts[3].password }, { nil, "env:X" })
-  local failure = t.raises("inventory.plain_secret", 'site:2:4: password of "h2" is to say where the secret is, not '
-    .. "what it is: env:NAME, file:PATH, command:PROGRAM or input", function() return hosts[2].password end)
+  local failure = t.raises("inventory.plain_secret",
+    'site:2:4: password of "h2" must be a reference to the secret, not '
+    .. "its value: env:NAME, file:PATH, command:PROGRAM or input", function() return hosts[2].password end)
   t.equal(failure.detail, { file = "site", line = 2, column = 4 })
   t.equal(data.to_json(hosts):find("not-for-the-log", 1, true), nil)
 end)
@@ -181,7 +182,7 @@ test("every variable of a secret's name is by reference, in maps and lists too, 
   local function plain(parse, text, place, name)
     local host = parse(text):host("h1")
     refused(function() return host.vars[name] end, text, "inventory.plain_secret", "site:" .. place .. ": " .. name
-      .. ' of "h1" is to say where the secret is, not what it is: env:NAME, file:PATH, command:PROGRAM or input')
+      .. ' of "h1" must be a reference to the secret, not its value: env:NAME, file:PATH, command:PROGRAM or input')
     t.equal(host.vars.another, nil)
   end
   plain(ini, "h1 mysql_password=hunter2\n", "1:4", "mysql_password")
@@ -205,13 +206,13 @@ test("a way goes through at most 16 hosts, and a long one is refused at once", f
   local host, hops = ini(chain(16)):host("h1"), 0
   while host.via do host, hops = host.via, hops + 1 end
   t.equal({ hops, host.name }, { 16, "h17" })
-  refused_host(ini, chain(17), "inventory.circle", 'site:17:5: the way to "h1" goes through more than 16 hosts')
-  refused_host(ini, chain(20000), "inventory.circle", 'site:17:5: the way to "h1" goes through more than 16 hosts')
+  refused_host(ini, chain(17), "inventory.circle", 'site:17:5: the route to "h1" goes through more than 16 hosts')
+  refused_host(ini, chain(20000), "inventory.circle", 'site:17:5: the route to "h1" goes through more than 16 hosts')
   -- From its end, where each is known when the next is looked at.
   local lines = { "h0\n" }
   for i = 1, 20000 do lines[i + 1] = ("h%d via=h%d\n"):format(i, i - 1) end
   refused_host(ini, table.concat(lines), "inventory.circle",
-    'site:18:5: the way to "h17" goes through more than 16 hosts')
+    'site:18:5: the route to "h17" goes through more than 16 hosts')
 end)
 
 test("groups that contain each other, or are defined nowhere", function()
@@ -220,9 +221,9 @@ test("groups that contain each other, or are defined nowhere", function()
   refused(yaml, "a: {children: {b: {children: {a: }}}}\n", "inventory.circle", "site:1:1: " .. circle)
   refused(ini, "[a:children]\na\n", "inventory.circle", "site:1:2: groups contain each other: a -> a")
   refused(ini, "[web]\nw1\n[a:children]\nwbe\n", "inventory.unknown_group",
-    'site:4:1: nothing defines the group "wbe"; did you mean "web"?')
+    'site:4:1: undefined group "wbe"; did you mean "web"?')
   refused(ini, "[wbe:vars]\nx=1\n[web]\nw1\n", "inventory.unknown_group",
-    'site:1:2: nothing defines the group "wbe"; did you mean "web"?')
+    'site:1:2: undefined group "wbe"; did you mean "web"?')
   local lines = {}
   for i = 1, 200 do lines[i] = "[g" .. i .. ":children]\ng" .. i + 1 .. "\n" end
   t.raises("inventory.circle", "site:201:2: groups nest deeper than 100 levels",
@@ -239,8 +240,8 @@ test("what stands twice counts once, and of two values the last", function()
 end)
 
 test("the row of a spreadsheet is no host; a semicolon still begins a comment", function()
-  refused(ini, "h1,10.0.0.1\n", "inventory.syntax", 'site:1:1: "h1,10.0.0.1" is no name for a host')
-  refused(ini, "h1;10.0.0.1\n", "inventory.syntax", 'site:1:1: "h1;10.0.0.1" is no name for a host')
+  refused(ini, "h1,10.0.0.1\n", "inventory.syntax", 'site:1:1: "h1,10.0.0.1" is not a valid name for a host')
+  refused(ini, "h1;10.0.0.1\n", "inventory.syntax", 'site:1:1: "h1;10.0.0.1" is not a valid name for a host')
   local site = ini("; h0;10.0.0.1\n[web] ; the front\n  ;h2\nh1 path=a;b # c;d\n")
   t.equal({ #site:hosts(), site:host("h1").vars }, { 1, { path = "a;b" } })
 end)
@@ -248,26 +249,26 @@ end)
 test("a text that is no inventory", function()
   refused(ini, "[a", "inventory.syntax", "site:1:1: the section's closing bracket is missing")
   refused(ini, "[a:vrs]\n", "inventory.syntax",
-    'site:1:4: "vrs" is no kind of section; there are [GROUP], [GROUP:children] and [GROUP:vars]')
-  refused(ini, "[a]\n[a:vars]\nx\n", "inventory.syntax", "site:3:1: a line of [GROUP:vars] is NAME=VALUE")
-  refused(ini, "[a:children]\nb c\n", "inventory.syntax", "site:2:3: a line of [GROUP:children] has one group's name")
+    'site:1:4: "vrs" is not a valid section type; use [GROUP], [GROUP:children] or [GROUP:vars]')
+  refused(ini, "[a]\n[a:vars]\nx\n", "inventory.syntax", "site:3:1: a line of [GROUP:vars] must be NAME=VALUE")
+  refused(ini, "[a:children]\nb c\n", "inventory.syntax", "site:2:3: a line of [GROUP:children] must be one group name")
   refused(ini, "h1 'x\n", "inventory.syntax", "site:1:4: the closing quote is missing")
   refused(ini, "h1 x\n", "inventory.syntax",
-    'site:1:4: behind a host stand its variables, NAME=VALUE; "x" is none')
-  refused(ini, "h1 x=a\\", "inventory.syntax", "site:1:7: a backslash stands at the end, with nothing behind it")
-  refused(ini, "[]\n", "inventory.syntax", 'site:1:2: "" is no name for a group')
-  refused(ini, "@x\n", "inventory.syntax", 'site:1:1: "@x" is no name for a host')
+    'site:1:4: expected NAME=VALUE variables after the host; "x" is not one')
+  refused(ini, "h1 x=a\\", "inventory.syntax", "site:1:7: there is a trailing backslash")
+  refused(ini, "[]\n", "inventory.syntax", 'site:1:2: "" is not a valid name for a group')
+  refused(ini, "@x\n", "inventory.syntax", 'site:1:1: "@x" is not a valid name for a host')
   refused(yaml, "- a\n", "inventory.syntax",
-    "site:1:1: an inventory is a map of groups: all: {hosts: ..., children: ...}")
-  refused(yaml, "a: 5\n", "inventory.syntax", 'site:1:4: the group "a" is no map')
+    "site:1:1: an inventory must be a map of groups: all: {hosts: ..., children: ...}")
+  refused(yaml, "a: 5\n", "inventory.syntax", 'site:1:4: the group "a" must be a map')
   refused(yaml, "a: {host: {x: 1}}\n", "inventory.syntax",
     'site:1:5: the group "a" has "host"; a group has hosts, children and vars')
   refused(yaml, "a: {hosts: [[1]]}\n", "inventory.syntax",
-    "site:1:13: a host's name is a text; a map of hosts has their variables")
-  refused(yaml, "a: {hosts: {h: 1}}\n", "inventory.syntax", 'site:1:16: the variables of the host "h" are no map')
-  refused(yaml, "a: {vars: [1]}\n", "inventory.syntax", "site:1:11: vars is a map")
+    "site:1:13: a host name must be a string; to set variables, write the hosts as a map")
+  refused(yaml, "a: {hosts: {h: 1}}\n", "inventory.syntax", 'site:1:16: the variables of the host "h" must be a map')
+  refused(yaml, "a: {vars: [1]}\n", "inventory.syntax", "site:1:11: vars must be a map")
   refused(yaml, "a: {children: 1}\n", "inventory.syntax",
-    "site:1:15: children is a map of groups, or a list of their names")
+    "site:1:15: children must be a map of groups, or a list of their names")
   refused(yaml, "a: [1", "data.syntax", "site:2:1: flow sequence without a closing bracket")
 end)
 
@@ -285,7 +286,7 @@ test("connection details that are none", function()
   refused_host(yaml, "a: {hosts: {h1: {ansible_host: ''}}}\n", "inventory.value",
     'site:1:18: ansible_host of "h1" is ""; expected a name or an IP address')
   refused_host(ini, "h1\n[all:vars]\nuser=deploy # the robot\n", "inventory.value", 'site:3:1: user of "h1" is "deploy'
-    .. ' # the robot"; expected no comment behind it: put the value in quotes, or the comment into a line of its own')
+    .. ' # the robot"; expected no comment after it: put the value in quotes, or the comment on its own line')
   t.equal(ini("h1 port=x\nh2\n"):hosts("h2")[1].name, "h2")
 end)
 
@@ -411,15 +412,16 @@ all:
     h3: {mysql_port: "{{ port }}"}
 ]])
   t.raises("inventory.template", 'site:4:10: ansible_host of "h1" is "{{ ansible_hostname }}.example", a template '
-    .. "that only Ansible fills in; write the value", function() site:hosts() end)
+    .. "that only Ansible can render; write the value", function() site:hosts() end)
   local h2, h3 = site:host("h2"), site:host("h3")
   t.equal({ h2.vars.greeting, h2.vars.ansible_become_password }, { "{{ hello }}", "{{ vault_x }}" })
-  local message = 'site:5:10: ansible_password of "h2" is a template, which only Ansible fills in; say where the secret'
-    .. " is: env:NAME, file:PATH, command:PROGRAM or input"
+  local message = 'site:5:10: ansible_password of "h2" is a template that only Ansible can render; use a secret'
+    .. " reference: env:NAME, file:PATH, command:PROGRAM or input"
   t.raises("inventory.template", message, function() return h2.password end)
   t.raises("inventory.template", message, function() require("ssh").connect(h2) end)
   t.equal(tostring(require("ssh").connect({ host = h2, password = ops.secret.from("env:HOME") })), "<host h2>")
-  t.raises("inventory.template", 'mysql_port of the host "h3" is "{{ port }}", a template that only Ansible fills in; '
+  t.raises("inventory.template",
+    'mysql_port of the host "h3" is "{{ port }}", a template that only Ansible can render; '
     .. "write the value", function() require("mysql").connect(h3) end)
 end)
 
@@ -463,17 +465,19 @@ test("the arguments that Ansible gives ssh are followed", function()
     t.raises(code or "inventory.value", 'site:3:1: ansible_ssh_common_args of "h1": ' .. problem,
       function() require("ssh").connect(host) end)
   end
-  refused_way("'gw'", '"gw" is no option of ssh')
-  refused_way("'-o ProxyJump={{ bastion }}'", '"ProxyJump={{bastion}}" is a template that only Ansible fills in; write '
+  refused_way("'gw'", '"gw" is not an ssh option')
+  refused_way("'-o ProxyJump={{ bastion }}'",
+    '"ProxyJump={{bastion}}" is a template that only Ansible can render; write '
     .. "the value", "inventory.template")
-  refused_way("'-W a:22'", "-W a:22 cannot be followed here; say the way with `via`, or in ~/.ssh/config")
-  refused_way("'-p'", "nothing stands behind -p")
+  refused_way("'-W a:22'", "-W a:22 is not supported here; set the route with `via`, or in ~/.ssh/config")
+  refused_way("'-p'", "missing value after -p")
   -- Who says the way in our words beside it is not asked for Ansible's.
   host = ini("gw\nh1 via=gw\n[all:vars]\nansible_ssh_common_args='-o ProxyJump={{ bastion }}'\n"):host("h1")
   t.equal({ host.via.name, host.vars.ssh_options, host.refused }, { "gw" })
   host = ini("h1 port=22\n[all:vars]\nansible_ssh_args='-o Port=2222'\n"):host("h1")
-  t.raises("inventory.conflict", 'site:3:1: ansible_ssh_args of "h1": Port=2222 contradicts what a variable of its own '
-    .. "says; keep one of the two", function() require("ssh").connect(host) end)
+  t.raises("inventory.conflict",
+    'site:3:1: ansible_ssh_args of "h1": Port=2222 conflicts with the variable for the same '
+    .. "setting; keep one of the two", function() require("ssh").connect(host) end)
 end)
 
 -- Writes files below `folder` by their names, and an inventory "site" there.
@@ -516,8 +520,9 @@ test("a file of variables that is wrong hurts the hosts that need it", function(
     ["host_vars/a1/vars.yml"] = "ansible_port: 2222\n",
     ["host_vars/a1/vault.yml"] = "$ANSIBLE_VAULT;1.1;AES256\n6162\n",
   })
-  t.raises("inventory.encrypted", "wrong/group_vars/db.yml:1:1: the file is encrypted by ansible-vault and may say how"
-    .. ' to reach "db1"; give its password with --vault-password-file', function() site:host("db1") end)
+  t.raises("inventory.encrypted",
+    "wrong/group_vars/db.yml:1:1: the file is encrypted by ansible-vault and may have connection"
+    .. ' settings for "db1"; give its password with --vault-password-file', function() site:host("db1") end)
   t.raises("data.syntax", "wrong/group_vars/web:2:1: flow sequence without a closing bracket",
     function() site:host("w1") end)
   local host = site:host("a1")
@@ -544,7 +549,7 @@ test("an inventory is read as editors save it", function()
   refused(ini, "d\0b\0001\0", "inventory.syntax",
     "site:1:1: the text is UTF-16 without a byte order mark; save it as UTF-8")
   refused(ini, "# caf\233\ndb1 x=caf\233\n", "inventory.syntax",
-    "site:2:10: this byte is no UTF-8; save the file as UTF-8")
+    "site:2:10: this byte is not valid UTF-8; save the file as UTF-8")
 end)
 
 test("a no-break space at the ends of a line is none; within a name or an address it is told", function()

@@ -126,8 +126,8 @@ end
 function Editor:only(found)
   local entry, second = found[1], found[2]
   if second then
-    self.source:fail("data.duplicate_key", second.first, ("%s is in this section already (line %d), and both lines may "
-      .. "count; change the right one by hand"):format(native.describe(second.name), entry.line))
+    self.source:fail("data.duplicate_key", second.first, ("%s is already in this section (line %d), and both lines may "
+      .. "take effect; change the right one by hand"):format(native.describe(second.name), entry.line))
   end
   if entry and entry.has_comment then
     self.source:fail("data.edit", entry.first, ("the value of %s has a comment between its lines, which would be lost; "

@@ -124,10 +124,11 @@ function Reader:take_setting(line, first, after, number)
   local separator = content:find(dialect.separator)
   local indent, name = line:match("^%s*"), trimmed(content:sub(1, (separator or 0) - 1))
   if name == "" or not (separator or dialect.has_flags) then
-    self.source:fail("data.syntax", first, "this line is not NAME=VALUE; add what is missing, or make it a comment")
+    self.source:fail("data.syntax", first,
+      "this line is not NAME=VALUE; add the name or the value, or make it a comment")
   end
   if dialect.needs_section and #self.sections == 1 then
-    self.source:fail("data.syntax", first, "this setting is in no section; add a line [SECTION] above it")
+    self.source:fail("data.syntax", first, "this setting is outside any section; add a line [SECTION] above it")
   end
   local name_after = first + #indent + #name
   ---@type data.IniEntry
@@ -157,7 +158,7 @@ function Reader:take_line(line, first, after, number)
   local stray = line:find("[\r%z]")
   if stray then
     self.source:fail("data.syntax", first + stray - 1,
-      "a carriage return or NUL byte is inside this line; save the text with the line ends of Unix or Windows")
+      "a carriage return or NUL byte is inside this line; save the text with Unix or Windows line endings")
   end
   if content:find("^[#;]") then
     self.comment_seen = self.open ~= nil

@@ -25,20 +25,20 @@ local DELETION = { timeout = 60, every = 5 }
 -- Controllers may write the object between our read of its owners and our write.
 local HAND_OVERS = 5
 
-module.record("ApplyOptions", "How to apply", {
-  { "namespace", "string", "for objects whose manifest names none; default: that of the connection" },
-  { "manager", "string", "the owner of the given fields; apply under the same name takes back what is left out",
+module.record("ApplyOptions", "Options for applying a manifest", {
+  { "namespace", "string", "namespace for objects that have none in the manifest; default: the connection's" },
+  { "manager", "string", "the field manager; a later apply by the same manager removes the fields that it omits",
     default = MANAGER },
-  { "take_over", "string[]", "owners from whom fields may be taken: { \"kubectl\" }. A field that is shared with "
-    .. "them goes when the manifest leaves it out" },
-  { "force", "boolean", "true: take fields from every owner", default = false },
+  { "take_over", "string[]", "field managers whose fields may be taken over: { \"kubectl\" }. A field shared with "
+    .. "them is removed when the manifest omits it" },
+  { "force", "boolean", "true: take over conflicting fields from any field manager", default = false },
 })
-module.record("Applied", "What became of an object", {
+module.record("Applied", "The result for one object", {
   { "kind", "string", "\"deployment\"", required = true },
   { "name", "string", "its name", required = true },
   { "namespace", "string", "its namespace" },
   { "action", '"created"|"configured"|"unchanged"', "what was done, or for `diff` would be done", required = true },
-  { "diff", "string", "the difference in the format of `diff -u`; nil if there is none, or nobody can tell" },
+  { "diff", "string", "the difference in the format of `diff -u`; nil if there is none, or it is unknown" },
 })
 
 --- Returns {before, after, reason, pending, more}: the object now and then, or why the result is unknown; the fields to

@@ -14,18 +14,18 @@ local hidden = native.hidden("k8s")
 
 local change = {}
 
-module.error("k8s.no_namespace", "nobody named the namespace of what is to be changed",
+module.error("k8s.no_namespace", "a change has no explicit namespace",
   "name it in the call or in k8s.connect: { namespace = \"default\" }")
 
 --- Raises unless this object of this cluster may be changed. `object` is the state of a handle.
 function change.admit(object)
   local cluster = object.cluster
   if not cluster.is_named then
-    requests.fail(cluster, "no_context", ("nobody named the cluster to change. The current context is %s now, and may "
-      .. "be another one at any time: write k8s.connect { context = %q }"):format(cluster.name, cluster.name))
+    requests.fail(cluster, "no_context", ("a change needs an explicit cluster. The current context is %s now, and may "
+      .. "change at any time: write k8s.connect { context = %q }"):format(cluster.name, cluster.name))
   end
   if object.is_assumed then
-    requests.fail(cluster, "no_namespace", ("nobody named the namespace of %s %s. If it is the one in %s, write { "
+    requests.fail(cluster, "no_namespace", ("no namespace was given for %s %s. If it is the one in %s, write { "
       .. "namespace = %q }"):format(object.kind.kind:lower(), object.name, object.namespace, object.namespace))
   end
   identity.confirm(cluster)

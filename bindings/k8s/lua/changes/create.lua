@@ -83,7 +83,7 @@ local function plan(cluster, document, options)
 end
 
 module.record("CreateOptions", "Where", {
-  { "namespace", "string", "if the manifest names none; default: that of the connection" },
+  { "namespace", "string", "used if the manifest has no namespace; default: the connection's" },
 })
 
 local function create(self, manifest, options)

@@ -36,7 +36,7 @@ end
 
 local function add(list, document)
   if document == native.null then return end  -- nothing between two "---"
-  if type(document) ~= "table" then refuse("has " .. native.describe(document) .. " in the place of an object") end
+  if type(document) ~= "table" then refuse("has " .. native.describe(document) .. " instead of an object") end
   if is_object_list(document) or is_list(document) then
     for _, item in ipairs(is_object_list(document) and items_of(document) or document) do add(list, item) end
     return
@@ -158,8 +158,8 @@ local function place_of(cluster, kind, document, wanted)
   end
   local namespace = own or wanted or cluster.namespace
   if not namespace then
-    requests.fail(cluster, "no_namespace", ("nobody named the namespace of %s: neither the manifest, nor the call, nor "
-      .. "k8s.connect, nor the context"):format(name))
+    requests.fail(cluster, "no_namespace", ("no namespace was given for %s: set it in the manifest, the call, "
+      .. "k8s.connect or the context"):format(name))
   end
   return namespace
 end

@@ -48,7 +48,7 @@ end
 function noted.of_undone(what)
   local step = (native.step_path() or ""):match("^undo: (.*)$")
   if not step then
-    error(native.new_error("usage.argument", "call this in the `undo` of the step whose changes it takes back"), 0)
+    error(native.new_error("usage.argument", "call this in the `undo` of the step whose changes it reverts"), 0)
   end
   local values = {}
   while true do

@@ -16,10 +16,11 @@ local object_changes = {}
 
 -- set and patch -------------------------------------------------------------------------------------------------------
 
-module.record("SetOptions", "How to merge", {
-  { "lists", '"replace"|"merge"', "replace: a list becomes the given one; merge: by the keys of its elements, such as "
-    .. "the `name` of containers, only for the server's own kinds", default = "replace" },
-  { "timeout", "duration", "default: that of the connection" },
+module.record("SetOptions", "Options for setting fields", {
+  { "lists", '"replace"|"merge"',
+    "replace: the given list replaces the old one; merge: strategic merge by key, such as the `name` of containers, "
+      .. "only for built-in kinds", default = "replace" },
+  { "timeout", "duration", "default: the connection's" },
 })
 
 --- Merges fields into an object.
@@ -31,7 +32,7 @@ function object_changes.set(self, fields, options)
 end
 
 module.record("PatchOptions", "How long to wait", {
-  { "timeout", "duration", "default: that of the connection" },
+  { "timeout", "duration", "default: the connection's" },
 })
 
 local function patch(self, operations, options)
@@ -46,7 +47,7 @@ end
 local EDITS = 5
 
 module.record("EditResult", "The result of an edit", {
-  { "changed", "boolean", "false: the document was already right, nothing was written", required = true },
+  { "changed", "boolean", "false: the document needed no change, so nothing was written", required = true },
   { "diff", "string", "the diff in the format of `diff -u`; nil without differences" },
 })
 
@@ -97,11 +98,11 @@ end
 
 -- delete --------------------------------------------------------------------------------------------------------------
 
-module.record("DeleteOptions", "How to delete", {
-  { "dependents", '"background"|"foreground"|"keep"', "the objects that belong to it: deleted after it, before it, or "
-    .. "kept; default: background" },
-  { "grace", "duration", "time for its programs to end; default: the pod's own" },
-  { "timeout", "duration", "default: that of the connection" },
+module.record("DeleteOptions", "Options for deleting an object", {
+  { "dependents", '"background"|"foreground"|"keep"',
+    "cascading deletion: its dependents are deleted after it, before it, or kept; default: background" },
+  { "grace", "duration", "termination grace period; default: the pod's own" },
+  { "timeout", "duration", "default: the connection's" },
 })
 
 local POLICIES = { background = "Background", foreground = "Foreground", keep = "Orphan" }

@@ -35,8 +35,8 @@ function owners.explain(object, failure)
   local texts, detail = {}, { fields = fields }
   for i, field in ipairs(fields) do texts[i] = ("%s (%s)"):format(field.field, field.manager) end
   for name, value in pairs(failure.detail) do detail[name] = value end
-  return native.new_error(failure.code, ("%s has fields that belong to others: %s; leave them out, or name these "
-    .. "owners in `take_over`"):format(handles.name_of(object), table.concat(texts, ", ")),
+  return native.new_error(failure.code, ("%s has fields that belong to other field managers: %s; leave them out, or "
+    .. "name these owners in `take_over`"):format(handles.name_of(object), table.concat(texts, ", ")),
     { target = failure.target, op = failure.op, detail = detail })
 end
 

@@ -62,7 +62,7 @@ local function state_before(item, manager, before, after, reason)
     if native.blanked_place(documents.for_server(found, item.kind, item.name)) then state.has_secrets = true end
     state[name] = data().to_json(found)
   end
-  if state.has_secrets or native.blanked_place(state) then return { why = "no journal keeps the secrets in it" } end
+  if state.has_secrets or native.blanked_place(state) then return { why = "journals do not store its secrets" } end
   return state
 end
 
@@ -85,7 +85,7 @@ end
 -- Back ----------------------------------------------------------------------------------------------------------------
 
 local function refuse(item, problem)
-  requests.fail(item.cluster, "conflict", ("%s cannot be put back: %s. Write back by hand what the step has changed")
+  requests.fail(item.cluster, "conflict", ("%s cannot be restored: %s. Revert the step's change by hand")
     :format(name_of(item), problem))
 end
 
@@ -93,9 +93,9 @@ end
 local function delete(item, manager, uid)
   local now = preview.current(item.handle)
   if not now or uid and now.metadata.uid ~= uid then return end
-  if not uid and next((owned_fields.of(now, manager))) == nil then refuse(item, "somebody else has made it") end
+  if not uid and next((owned_fields.of(now, manager))) == nil then refuse(item, "another client created it") end
   if STAYS[item.kind.name] then
-    native.warn(name_of(item) .. " stays, as others may have put something into it")
+    native.warn(name_of(item) .. " is kept, because it may now hold data of others")
     return
   end
   object_changes.delete(handles.identify(item.handle, now.metadata.uid), {})
@@ -114,7 +114,7 @@ local function put_back(item, manager, note)
   local now = applied_now(item, manager, note.uid)
   if now == note.start or now == note.back then return end  -- it was never sent, or is back already
   local changed = owned_fields.differences(data().from_json(note.is), data().from_json(now))
-  if #changed > 0 then refuse(item, "somebody has changed it since, in " .. names_of(changed)) end
+  if #changed > 0 then refuse(item, "another client has changed it since, in " .. names_of(changed)) end
   local document = data().from_json(note.back)
   document.apiVersion, document.kind = item.document.apiVersion, item.document.kind
   local body = change.body(documents.for_server(document, item.kind), "the earlier state of " .. name_of(item))
@@ -141,9 +141,9 @@ local function undo(item, manager)
   for i = #notes, 1, -1 do put_back(item, manager, notes[i].value) end
 end
 
-module.record("UndoOptions", "As they were for `apply`", {
-  { "namespace", "string", "for objects whose manifest names none; default: that of the connection" },
-  { "manager", "string", "the owner of the given fields", default = undo_apply.MANAGER },
+module.record("UndoOptions", "The options that were passed to `apply`", {
+  { "namespace", "string", "namespace for objects that have none in the manifest; default: the connection's" },
+  { "manager", "string", "the field manager", default = undo_apply.MANAGER },
 })
 module.method("Cluster", { "undo_apply",
   params = { { "manifest", "any", "the same as for `apply`" }, { "options", "UndoOptions?", "namespace, owner" } },
@@ -153,7 +153,7 @@ module.method("Cluster", { "undo_apply",
   timeout = "60s",
   raises = module.raises("k8s.conflict", "k8s.invalid", "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
   doc = "For the `undo` of a step: restore objects to the state before its `apply`, and delete those that it created, "
-    .. "but no namespaces, CRDs or volumes. Refuses if somebody has changed the same fields since",
+    .. "except namespaces, CRDs and volumes. Refuses if another client has changed the same fields since",
   run = function(self, manifest, options)
     local cluster, items = handles.state_of(self), {}
     for _, document in ipairs(manifests.read(manifest)) do

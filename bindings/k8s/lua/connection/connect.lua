@@ -73,7 +73,7 @@ local function of_context(config, wanted)
   local ca = credentials.pem(entry, "certificate-authority", where)
   local is_unverified = field(entry.value, "insecure-skip-tls-verify") == true
   if ca and is_unverified then
-    fail("config", where .. " has an authority, and insecure-skip-tls-verify too; remove one", context.name)
+    fail("config", where .. " has both a certificate authority and insecure-skip-tls-verify; remove one", context.name)
   end
   return {
     name = context.name, file = context.file,
@@ -94,7 +94,9 @@ local function check(options)
   if options.server and (options.context or options.kubeconfig) then
     refuse("`server` excludes `context` and `kubeconfig`: the credentials of one server would go to another")
   end
-  if (options.cert_file == nil) ~= (options.key_file == nil) then refuse("cert_file and key_file belong together") end
+  if (options.cert_file == nil) ~= (options.key_file == nil) then
+    refuse("cert_file and key_file must be given together")
+  end
   if options.as_groups and not options.as_user then refuse("as_groups needs as_user") end
   if options.ca_file and options.verify == false then refuse("`verify = false` would ignore the ca_file") end
 end
@@ -111,8 +113,8 @@ local function found(options)
   local own = (wants_own or not config) and not options.kubeconfig and own_cluster()
   if own and (wants_own or not options.context) then return own end
   if config then return of_context(config, options.context) end
-  fail("no_context", "there is no kubeconfig (KUBECONFIG, ~/.kube/config), and this is no pod of a cluster; name a"
-    .. " server with `server`", nil)
+  fail("no_context", "there is no kubeconfig (KUBECONFIG, ~/.kube/config), and opshost is not running in a pod; name a "
+    .. "server with `server`", nil)
 end
 
 -- What the script gives comes before the kubeconfig.
@@ -174,14 +176,14 @@ end
 
 local function open(access, options)
   local server, problem = proxies.parse_url(access.server)
-  if server and server.scheme ~= "https" and server.scheme ~= "http" then problem = "is no web address" end
-  if server and server.login then problem = "has a login in it, which no API server takes" end
+  if server and server.scheme ~= "https" and server.scheme ~= "http" then problem = "is not a valid URL" end
+  if server and server.login then problem = "contains credentials, which API servers do not accept in a URL" end
   if problem then
     fail("config", ("the server %q of %s %s"):format(without_login(access.server), access.name, problem), access.name)
   end
   local user = access.user
   if server.scheme == "http" and (user.token or user.token_file or user.plugin or user.oidc or user.certificate) then
-    native.warn(access.name .. ": the server is spoken to without TLS, so no credentials are sent")
+    native.warn(access.name .. ": the connection does not use TLS, so no credentials are sent")
     user = { where = user.where, headers = user.headers }
   end
   local cluster = {
@@ -206,23 +208,25 @@ end
 
 -- Scripts -------------------------------------------------------------------------------------------------------------
 
-module.record("ConnectOptions", "Which cluster, and how to reach it", {
-  { "context", "string", "a context of the kubeconfig, or \"in-cluster\" for the account of this pod; default: the"
-    .. " current context, with which nothing can be changed" },
-  { "kubeconfig", "string", "its file; default: KUBECONFIG, else ~/.kube/config" },
-  { "namespace", "string", "the namespace of what has none; default: that of the context" },
-  { "uid", "string", "the id of the cluster, from `version`: nothing is sent to another one" },
+module.record("ConnectOptions", "Options for connecting to a cluster", {
+  { "context", "string",
+    "a context of the kubeconfig, or \"in-cluster\" for the service account of this pod; default: the current context, "
+      .. "which allows only reads" },
+  { "kubeconfig", "string", "the kubeconfig file; default: KUBECONFIG, else ~/.kube/config" },
+  { "namespace", "string", "the namespace for calls that give none; default: the context's" },
+  { "uid", "string", "the expected cluster id, from `version`; opshost refuses any other cluster" },
   { "server", "string", "\"https://10.0.0.1:6443\", instead of a context" },
   { "token", "secret", "a Bearer token, instead of the credentials of the context" },
-  { "ca_file", "string", "PEM file of trusted authorities" },
+  { "ca_file", "string", "PEM file of trusted CA certificates" },
   { "cert_file", "string", "PEM file of a client certificate, instead of the credentials of the context" },
   { "key_file", "string", "PEM file of its key" },
-  { "as_user", "string", "act as this user, if yours may do that" },
+  { "as_user", "string", "impersonate this user, if your account is allowed to" },
   { "as_groups", "string[]", "groups of that user" },
-  { "via", "Host", "an ssh connection to go through" },
+  { "via", "Host", "an ssh connection to tunnel through" },
   { "proxy", "string", "\"http://proxy:3128\", \"socks5://proxy:1080\" or \"none\"; default: that of the kubeconfig,"
     .. " else HTTPS_PROXY and NO_PROXY" },
-  { "verify", "boolean", "false: do not verify the server, so that anybody can answer in its place", default = true },
+  { "verify", "boolean", "false: skip certificate verification, which allows a man-in-the-middle attack",
+    default = true },
   { "connect_timeout", "duration", "timeout for one attempt to connect", default = "10s" },
   { "timeout", "duration", "default timeout of a call", default = "60s" },
 })
@@ -273,10 +277,10 @@ module.record("Context", "A context of a kubeconfig", {
   { "server", "string", "the address of the server" },
   { "user", "string", "the name of its user" },
   { "namespace", "string", "its namespace" },
-  { "current", "boolean", "true: kubectl uses it now", required = true },
+  { "current", "boolean", "true: it is the current context", required = true },
   { "file", "string", "the file that has it", required = true },
 })
-module.record("ContextsOptions", "Which file", {
+module.record("ContextsOptions", "Options for listing contexts", {
   { "kubeconfig", "string", "default: KUBECONFIG, else ~/.kube/config" },
 })
 module.fn { "contexts",

@@ -52,7 +52,8 @@ end
 local function refuse_password(value, user)
   local has_password = text(value, "username", user.where) or text(value, "password", user.where)
   if has_password and not user.certificate and not user.plugin then
-    fail("config", user.where .. " logs in with a password, which no server since 1.19 takes; use a token or a "
+    fail("config", user.where
+      .. " logs in with a password, which Kubernetes has not supported since 1.19; use a token or a "
       .. "certificate", user.where)
   end
 end
@@ -74,11 +75,11 @@ local function plugin_of(entry, where)
   end
   local mode = text(exec, "interactiveMode", where)
   if not mode and plugin.version == API .. "v1" then
-    fail("config", where .. ": `exec` of version v1 has to say interactiveMode", where)
+    fail("config", where .. ": `exec` of version v1 must set interactiveMode", where)
   end
   if mode == "Always" then
-    fail("credentials", ("%s: the plugin %s always asks at a terminal, which opshost cannot offer it; log in with a"
-      .. " token or another plugin"):format(where, plugin.command), where)
+    fail("credentials", ("%s: the plugin %s requires a terminal, which opshost does not provide; log in with a token "
+      .. "or another plugin"):format(where, plugin.command), where)
   end
   if plugin.command:find("/", 1, true) then plugin.command = kubeconfig.beside(entry.file, plugin.command) end
   for _, argument in ipairs(field(exec, "args") or {}) do plugin.args[#plugin.args + 1] = tostring(argument) end
@@ -149,7 +150,9 @@ local function plugin_problem(failure)
     return ("it ended with exit code %d and wrote: %s"):format(detail.exit_code,
       plain_text.last_line(detail.stderr or "") or "nothing")
   end
-  if failure.code == "local.timeout" then return "nobody logged in within " .. native.duration_text(LOGIN_TIMEOUT) end
+  if failure.code == "local.timeout" then
+    return "the login was not completed within " .. native.duration_text(LOGIN_TIMEOUT)
+  end
   if failure.code == "local.signal" then return "a signal ended it" end
   return failure.message
 end
@@ -196,7 +199,7 @@ local function run_plugin(cluster, plugin)
   end
   local parsed, answer = raw_pcall(data().from_json, result.stdout)
   if not parsed and native.is_stop(answer) then raw_error(answer, 0) end
-  if not parsed or field(answer, "kind") ~= "ExecCredential" then refuse("what it printed is no ExecCredential") end
+  if not parsed or field(answer, "kind") ~= "ExecCredential" then refuse("its output is not an ExecCredential") end
   if field(answer, "apiVersion") ~= plugin.version then
     refuse(("it answered with the version %s, and not %s"):format(native.describe(field(answer, "apiVersion")),
       plugin.version))

@@ -49,7 +49,7 @@ end
 --- `who` says where the expected cluster is from.
 local function refuse(cluster, expected, who)
   -- The cause gives the exit code of a refused change.
-  local cause = native.new_error("procedure.refused", "changes go only to the cluster that was meant")
+  local cause = native.new_error("procedure.refused", "changes are sent only to the intended cluster")
   raw_error(native.new_error("k8s.other_cluster", ("%s (%s) is %s, and %s %s"):format(cluster.name, cluster.server,
     text_of(cluster.identity), who, expected), { target = cluster.name, cause = cause }), 0)
 end
@@ -58,7 +58,7 @@ end
 function requests.make_sure(cluster)
   local uid = identity.of(cluster).uid
   if not uid then
-    requests.fail(cluster, "forbidden", ("nobody can tell whether %s is the cluster %s, which `uid` names: %s"):format(
+    requests.fail(cluster, "forbidden", ("cannot verify whether %s is the cluster %s, which `uid` names: %s"):format(
       cluster.name, cluster.wanted_uid, cluster.unreadable.message), cluster.unreadable.detail)
   end
   if uid ~= cluster.wanted_uid then refuse(cluster, "the cluster " .. cluster.wanted_uid, "`uid` names") end
@@ -99,7 +99,7 @@ local function compare_with_known(cluster)
   if cluster.wanted_uid then return end
   local known = hidden.known(cluster.name_in_file, nil)
   if not known or is_same(read(known[1]), cluster.identity) then return end
-  refuse(cluster, ("%s; if the cluster was made anew, take the line of %s out of %s, or name the cluster with `uid`")
+  refuse(cluster, ("%s; if the cluster was recreated, delete the line of %s from %s, or name the cluster with `uid`")
     :format(text_of(read(known[1])), cluster.name_in_file, known[2]), "earlier changes went to")
 end
 

@@ -51,7 +51,7 @@ local function machine() return native.globals.require("local") end
 local function read_trusted(path)
   local info = machine().stat(path)
   if tonumber(info.mode:sub(-1)) % 4 >= 2 then
-    fail("config", "everybody may write to " .. path .. ", so anybody could redirect connections; chmod o-w " .. path,
+    fail("config", "all users can write to " .. path .. ", so anybody could redirect connections; chmod o-w " .. path,
       path)
   end
   return machine().read_file(path)
@@ -122,7 +122,7 @@ local function parse(content, file)
   end
   local document = result[1]
   if document == nil or document == native.null then document = {} end  -- an empty file
-  if type(document) ~= "table" then fail("config", file .. " is no kubeconfig: it is a single text", file) end
+  if type(document) ~= "table" then fail("config", file .. " is not a kubeconfig: it is a single string", file) end
   local parsed = { file = file, current = text(document, "current-context", file) }
   for _, kind in ipairs(KINDS) do parsed[kind[1]] = by_name(document, file, kind[1], kind[2]) end
   return parsed
@@ -176,8 +176,9 @@ local function entry_of(config, kind, name, what)
       native.nearest(name, names_of(config[kind]))), what)
   end
   if entry.rival then
-    fail("config", ("%s and %s have different entries for the %s %q, and only the first one would count; rename one, or"
-      .. " give one file with `kubeconfig`"):format(entry.file, entry.rival.file, kind:sub(1, -2), name), name)
+    fail("config",
+      ("%s and %s have different entries for the %s %q, and only the first one would be used; rename one, or give one "
+        .. "file with `kubeconfig`"):format(entry.file, entry.rival.file, kind:sub(1, -2), name), name)
   end
   return entry
 end

@@ -26,7 +26,7 @@ function proxy.parse_url(url)
   if not host then return nil, "names no host" end
   local number = port == "" and PORTS[scheme] or tonumber(port)
   if number < 1 or number > 65535 then return nil, "has no port from 1 to 65535" end
-  if path:find("[?#]") then return nil, "has something behind its path" end
+  if path:find("[?#]") then return nil, "has unexpected text after its path" end
   return { scheme = scheme, login = login and unescaped(login), host = host, port = number,
     path = (path:gsub("/+$", "")) }
 end

@@ -28,7 +28,7 @@ function requests.missing() return native.is_plan() and { "k8s.not_found", "k8s.
 --- One part of a path. Without a name the request would be about all objects of the kind.
 function requests.segment(name)
   if name == "" or name == "." or name == ".." then
-    raw_error(native.new_error("usage.argument", ("%q is no name of an object"):format(name)), 0)
+    raw_error(native.new_error("usage.argument", ("%q is not a valid object name"):format(name)), 0)
   end
   return escaped(name)
 end

@@ -11,10 +11,10 @@ local budgets = {}
 module.record("Budget", "A disruption budget", {
   { "name", "string", "its name", required = true },
   { "namespace", "string", "its namespace", required = true },
-  { "needed", "integer", "pods that have to serve", required = true },
-  { "healthy", "integer", "pods that serve", required = true },
+  { "needed", "integer", "number of pods that must be healthy", required = true },
+  { "healthy", "integer", "number of ready pods", required = true },
   { "allowed", "integer", "pods that may be evicted now", required = true },
-  { "pods", "integer", "the pods that it counts", required = true },
+  { "pods", "integer", "the pods that it covers", required = true },
   { "never", "string", "why it will not allow any eviction, even with all pods healthy; nil: it will" },
 })
 

@@ -62,11 +62,11 @@ function pods.evict(self, options)
   if failure.code == "k8s.forbidden" or now and now.metadata.uid == object.uid then raw_error(failure, 0) end
 end
 
-module.record("EvictOptions", "How to evict", {
-  { "grace", "duration", "time for its programs to end; default: the pod's own" },
+module.record("EvictOptions", "Options for evicting a pod", {
+  { "grace", "duration", "termination grace period; default: the pod's own" },
 })
 module.method("Pod", { "evict",
-  params = { { "options", "EvictOptions?", "time to end" } },
+  params = { { "options", "EvictOptions?", "termination grace period" } },
   effect = "change",
   repeatable = true,
   waits = true,
@@ -82,10 +82,10 @@ module.method("Pod", { "evict",
 
 -- Logs ----------------------------------------------------------------------------------------------------------------
 
-module.record("LogOptions", "Which lines, and the timeout", {
+module.record("LogOptions", "Options for reading logs", {
   { "container", "string", "default: the only one, or the one that the pod names as its default" },
-  { "previous", "boolean", "true: of the container before its last restart", default = false },
-  { "follow", "boolean", "true: go on with new lines until the container ends", default = false },
+  { "previous", "boolean", "true: read the log of the container before its last restart", default = false },
+  { "follow", "boolean", "true: follow new lines until the container ends", default = false },
   { "since", "duration", "only lines of the last \"10m\"" },
   { "tail", "integer", "at most this number of lines, from the end" },
   { "timeout", "duration", "timeout for the next line", default = "60s" },
@@ -239,7 +239,7 @@ end
 module.method("Pod", { "logs",
   params = { { "options", "LogOptions?", "which lines, and the timeout" } },
   returns = "function",
-  returns_doc = "an iterator of lines: `text` and `time`. stdout and stderr come mixed",
+  returns_doc = "an iterator of lines: `text` and `time`. stdout and stderr are interleaved",
   waits = true,
   raises = module.raises("k8s.not_found", "k8s.invalid", "k8s.timeout"),
   doc = "Iterate over the lines of a container's log",

@@ -6,11 +6,12 @@ local program = native.internal("k8s/pods/program")
 
 local raw_pcall, raw_error = native.pcall, error
 
-module.record("FileOptions", "In which container", {
+module.record("FileOptions", "Options for a file in a pod", {
   { "container", "string", "default: the only one, or the one that the pod names as its default" },
   { "timeout", "duration", "timeout", default = "60s" },
 })
-module.error("k8s.file", "a file in a pod cannot be read or written", "see the message, which is that of the container")
+module.error("k8s.file", "a file in a pod cannot be read or written",
+  "check the path and its permissions; the message has the container's error")
 
 local LARGEST = 64 * 2 ^ 20
 

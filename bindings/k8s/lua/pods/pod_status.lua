@@ -9,14 +9,15 @@ local pod_status = {}
 module.record("PodStatus", "The state of a pod", {
   { "name", "string", "its name", required = true },
   { "namespace", "string", "its namespace", required = true },
-  { "phase", '"Pending"|"Running"|"Succeeded"|"Failed"|"Unknown"', "the server's word", required = true },
-  { "ready", "boolean", "true: it serves", required = true },
-  { "node", "string", "its machine; nil: it has none yet" },
+  { "phase", '"Pending"|"Running"|"Succeeded"|"Failed"|"Unknown"', "the phase that the server reports",
+    required = true },
+  { "ready", "boolean", "true: it is ready", required = true },
+  { "node", "string", "its node; nil: not scheduled yet" },
   { "ip", "string", "its address" },
-  { "owner", "string", "what brings it back: \"deployment/web\"; nil: nothing does" },
+  { "owner", "string", "its controller: \"deployment/web\"; nil: it has none" },
   { "restarts", "integer", "restarts of its containers", required = true },
-  { "ending", "boolean", "true: it was told to end", required = true },
-  { "problem", "string", "why it does not serve, or nil" },
+  { "ending", "boolean", "true: it is terminating", required = true },
+  { "problem", "string", "why it is not ready, or nil" },
 })
 
 --- "deployment/web" for the pods of its ReplicaSets, whose names end in a hash.
@@ -66,7 +67,7 @@ local function problem_of(document, ready)
   if scheduled and scheduled.status == "False" then
     return with_message(scheduled.reason or "not scheduled", scheduled.message)
   end
-  if document.metadata.deletionTimestamp then return "ending since " .. document.metadata.deletionTimestamp end
+  if document.metadata.deletionTimestamp then return "terminating since " .. document.metadata.deletionTimestamp end
   local waits = conditions.find(status, "Ready")
   return waits and waits.message and waits.message ~= "" and waits.message or "not ready"
 end

@@ -14,9 +14,10 @@ module.record("RunOptions", "Options for running a program", {
   { "accept", "any", "exit codes that count as success, or \"any\"; default: { 0 }" },
   { "max_output", "size", "limit for each output; the end of a longer output is kept", default = "16MiB" },
   { "on_line", "function", "called with each line and \"stdout\" or \"stderr\" while it runs" },
-  { "repeatable", "boolean", "for `run`: true if running it again leads to the same state, so that a resume may do "
-    .. "that", default = false },
-  { "timeout", "duration", "timeout; no server ends the program then, so it may run on", default = "60s" },
+  { "repeatable", "boolean", "for `run`: true if the command is idempotent, so that a resume may run it again",
+    default = false },
+  { "timeout", "duration",
+    "timeout; Kubernetes does not kill the program then, so it may keep running", default = "60s" },
 })
 module.record("ProgramResult", "The result of a program", {
   { "exit_code", "integer", "its exit code", required = true },
@@ -27,7 +28,7 @@ module.record("ProgramResult", "The result of a program", {
   { "duration", "duration", "run time in seconds", required = true },
 })
 module.error("k8s.exit", "a program ended with an exit code that was not accepted",
-  "see what it wrote; `accept` names the codes that are no failure", "ProgramResult")
+  "read its output in the message; add the code to `accept` if it is expected", "ProgramResult")
 module.error("k8s.cannot_start", "a program cannot be started in a container",
   "check that the container runs and has the program; shell lines need ops.shell")
 
@@ -67,7 +68,8 @@ module.method("Pod", { "run",
   waits = true,
   raises = module.raises("k8s.exit", "k8s.cannot_start", "k8s.not_running", "k8s.not_found", "k8s.invalid",
     "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
-  doc = "Run a program that changes something. If the connection is lost, it may still run, which the error says",
+  doc = "Run a program that changes something. If the connection is lost, the error reports that it may still be "
+    .. "running",
   run = function(self, command, options) return program.run(self, "run", command, options) end,
 })
 

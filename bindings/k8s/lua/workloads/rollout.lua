@@ -22,14 +22,14 @@ local MOST_RESTARTS = 3
 
 module.record("StuckPod", "A pod that does not start", {
   { "name", "string", "the pod", required = true },
-  { "problem", "string", "why", required = true },
+  { "problem", "string", "why it does not start", required = true },
 })
 module.record("RolloutFailure", "Why a rollout fails", {
   { "pods", "StuckPod[]", "new pods that do not start", required = true },
 })
-module.error("k8s.rollout_failed", "new pods of a workload will not serve",
-  "correct what the message names, or go back with `roll_back`", "RolloutFailure")
-module.error("k8s.paused", "a Deployment is paused", "go on with `unpause`")
+module.error("k8s.rollout_failed", "new pods of a workload cannot become ready",
+  "fix the cause in the message, or return to the previous revision with `roll_back`", "RolloutFailure")
+module.error("k8s.paused", "a Deployment is paused", "continue the rollout with `unpause`")
 
 local function is_hopeless(pod)
   for _, list in ipairs { pod.status.initContainerStatuses or {}, pod.status.containerStatuses or {} } do
@@ -75,14 +75,15 @@ local function stuck_pods(object, workload, pods, holders, lasts)
       left[#left + 1] = { name = state.name, problem = "of an earlier template" }
     end
     if not state.ready and not state.ending and (is_new or blocks(workload)) then
-      stuck[#stuck + 1] = { name = state.name, problem = (is_new and "" or "of an earlier template, and keeps the next "
-        .. "ones from being replaced: ") .. (state.problem or "it has ended") }
+      stuck[#stuck + 1] = { name = state.name,
+        problem = (is_new and "" or "of an earlier template, and blocks the replacement of the next pods: ")
+          .. (state.problem or "it has ended") }
       failed = lasts(pod.metadata.uid, is_hopeless(pod)) or failed
     end
   end
   if failed then fail(object, nil, stuck) end
   if (workload.spec.updateStrategy or {}).type == "OnDelete" and #left > 0 then
-    fail(object, "its pods are replaced only when somebody deletes them (OnDelete)", left)
+    fail(object, "its pods are replaced only when they are deleted (OnDelete)", left)
   end
   return stuck
 end
@@ -130,12 +131,12 @@ local function count_serving(pods)
   return count
 end
 
-module.record("RolloutOptions", "What to wait for", {
-  { "old_pods", '"gone"|"ignore"', "gone: the old pods have ended too", default = "gone" },
+module.record("RolloutOptions", "Options for waiting for a rollout", {
+  { "old_pods", '"gone"|"ignore"', "gone: also wait until the old pods have terminated", default = "gone" },
   { "patience", "duration", "how long a pod may be unable to start, before the wait ends with k8s.rollout_failed",
     default = "15s" },
-  { "timeout", "duration", "time until wait.timeout is raised; the first look may take 5s", default = "10m" },
-  { "every", "duration", "look again also after this time without a change", default = "5s" },
+  { "timeout", "duration", "time until wait.timeout is raised; the first check may take 5s", default = "10m" },
+  { "every", "duration", "also check at this interval when nothing changes", default = "5s" },
 })
 
 module.method("Workload", { "wait_rolled_out",
@@ -163,7 +164,7 @@ module.method("Workload", { "wait_rolled_out",
       local status, its_pods = workload_status.of(workload), revisions.pods_of(pods or {}, workload, holders or {})
       if not status.rolled_out then return false, progress(object, workload, status, its_pods, holders, lasts) end
       local old = options.old_pods == "gone" and old_pods(workload, its_pods, holders) or {}
-      if #old > 0 then return false, "old pods are still ending: " .. table.concat(old, ", ") end
+      if #old > 0 then return false, "old pods are still terminating: " .. table.concat(old, ", ") end
       local serving = count_serving(its_pods)
       if pods and serving < status.replicas then
         return false, ("%d of %d pods are ready, though its controller still counts %d"):format(serving,

@@ -61,7 +61,7 @@ method { "pods",
 -- How often `from` is compared anew when the object changes meanwhile.
 local TRIES = 10
 
-module.record("ScaleOptions", "Under which condition", {
+module.record("ScaleOptions", "A precondition for scaling", {
   { "from", "integer", "change it only if it has that many replicas" },
 })
 
@@ -81,14 +81,15 @@ local function scalable(self)
 end
 
 method { "scale",
-  params = { { "count", "integer", "the wanted number of pods" }, { "options", "ScaleOptions?", "the number before" } },
+  params = { { "count", "integer", "the desired number of pods" }, { "options", "ScaleOptions?",
+    "the expected current count" } },
   effect = "change",
   says = "scale the {kind} {self} to {count}",
   doc = "Set the number of its pods",
   run = function(self, count, options)
     local object = handles.state_of(self)
-    if object.kind.name == "daemonsets" then refuse(handles.name_of(object) .. " has one pod for each machine") end
-    if count < 0 then refuse(("scale: %d is no number of pods"):format(count)) end
+    if object.kind.name == "daemonsets" then refuse(handles.name_of(object) .. " has one pod for each node") end
+    if count < 0 then refuse(("scale: %d is not a valid replica count"):format(count)) end
     local fields, target = { spec = { replicas = count } }, scalable(self)
     if not options.from or native.is_plan() and object.cluster.planned[object.path] then
       return object_changes.set(target, fields, {})
@@ -133,7 +134,7 @@ method { "set_image",
   params = { { "images", "table<string, string>", "{ web = \"registry/web:2.1\" }, by the names of containers" } },
   effect = "change",
   says = "set images of the {kind} {self}: {images}",
-  doc = "Set the images of containers; the pods are replaced as its strategy says",
+  doc = "Set the images of containers; the pods are replaced according to its update strategy",
   run = function(self, images)
     local document, may_fit = objects.glance(self)
     local lists, names, left = with_images(document and document.spec.template.spec or {}, images)
@@ -189,7 +190,7 @@ method { "restart",
   params = {},
   effect = "change",
   raises = module.raises("k8s.not_found", "k8s.paused", "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
-  doc = "Replace all its pods by new ones, as its strategy says; wait_rolled_out waits for them",
+  doc = "Start a rolling restart of all its pods, according to its update strategy; wait_rolled_out waits for it",
   run = function(self)
     local object, last = handles.state_of(self), last_restart((unpaused(self, "restarted")))
     change.admit(object)
@@ -205,12 +206,12 @@ method { "restart",
 
 -- Revisions -----------------------------------------------------------------------------------------------------------
 
-module.record("Revision", "A template that a workload has or had", {
+module.record("Revision", "A current or earlier pod template of a workload", {
   { "revision", "integer", "its number", required = true },
   { "images", "table<string, string>", "the image of each container", required = true },
-  { "created", "number", "when it came, in seconds since 1970" },
-  { "current", "boolean", "true: the workload has it now", required = true },
-  { "cause", "string", "what was noted of the change (kubernetes.io/change-cause)" },
+  { "created", "number", "creation time, in seconds since 1970" },
+  { "current", "boolean", "true: it is the current revision", required = true },
+  { "cause", "string", "the recorded reason (kubernetes.io/change-cause)" },
 })
 
 method { "revisions",
@@ -231,8 +232,8 @@ method { "revisions",
   end,
 }
 
-module.record("RollBackOptions", "How far", {
-  { "revision", "integer", "the wanted one; default: the one before" },
+module.record("RollBackOptions", "Options for a rollback", {
+  { "revision", "integer", "the target revision; default: the previous one" },
 })
 
 --- Which revision is meant. The roll back gives it a new number, so a step notes the name of the object that holds it.

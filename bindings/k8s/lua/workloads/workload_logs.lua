@@ -230,12 +230,12 @@ end
 module.method("Workload", { "logs",
   params = { { "options", "LogOptions?", "which lines, and the timeout" } },
   returns = "function",
-  returns_doc = "an iterator of lines: `text`, `time` and `pod`. One pod after the other; with `follow` as they come, "
-    .. "also those of new pods, until the workload is deleted",
+  returns_doc = "an iterator of lines: `text`, `time` and `pod`. Pods are read in turn. With `follow`, lines are "
+    .. "returned as they arrive, also from new pods, until the workload is deleted",
   waits = true,
   raises = module.raises("k8s.not_found", "k8s.invalid", "k8s.timeout"),
-  doc = "Iterate over the lines of the logs of all its pods. Without `container` and a default container, of the first "
-    .. "one",
+  doc = "Iterate over the log lines of all its pods. Without `container`, it reads the default container, or else the "
+    .. "first one",
   run = function(self, options)
     if options.container then check_container(self, options.container) end
     return (options.follow and follow or in_turn)(self, options)

@@ -11,14 +11,14 @@ module.record("WorkloadStatus", "The state of a workload", {
   { "kind", '"deployment"|"statefulset"|"daemonset"', "its kind", required = true },
   { "name", "string", "its name", required = true },
   { "namespace", "string", "its namespace", required = true },
-  { "replicas", "integer", "wanted pods", required = true },
-  { "ready", "integer", "pods that serve", required = true },
+  { "replicas", "integer", "desired number of pods", required = true },
+  { "ready", "integer", "number of ready pods", required = true },
   { "updated", "integer", "pods of the newest template", required = true },
-  { "available", "integer", "pods that have served long enough", required = true },
+  { "available", "integer", "pods that have been ready for minReadySeconds", required = true },
   { "images", "table<string, string>", "the image of each container", required = true },
-  { "rolled_out", "boolean", "true: all wanted pods are of the newest template and serve. Old ones may still be ending",
+  { "rolled_out", "boolean", "true: all desired pods are updated and available. Old pods may still be terminating",
     required = true },
-  { "paused", "boolean", "true: changes of its template wait", required = true },
+  { "paused", "boolean", "true: the rollout is paused", required = true },
   { "problem", "string", "why it is not rolled out, or nil" },
 })
 
@@ -36,11 +36,11 @@ function JUDGES.deployment(document, counts)
     return ("%d of %d new pods are there"):format(counts.updated, counts.replicas)
   end
   if counts.total > counts.updated then
-    return ("%d old pods are not ended"):format(counts.total - counts.updated)
+    return ("%d old pods have not terminated"):format(counts.total - counts.updated)
   end
   -- kubectl leaves this out: after a smaller size it says "rolled out" while the surplus pods still serve.
   if counts.total > counts.replicas then
-    return ("%d pods too many are not ended"):format(counts.total - counts.replicas)
+    return ("%d surplus pods have not terminated"):format(counts.total - counts.replicas)
   end
   if counts.available < counts.updated then
     return ("%d of %d new pods are available"):format(counts.available, counts.updated)
@@ -48,7 +48,7 @@ function JUDGES.deployment(document, counts)
 end
 
 -- With the strategy OnDelete nobody replaces the pods.
-local ON_DELETE = "%d of %d pods are of an earlier template, and replaced only when somebody deletes them (OnDelete)"
+local ON_DELETE = "%d of %d pods are of an earlier template, and replaced only when they are deleted (OnDelete)"
 
 --- The number of pods that a StatefulSet does not update.
 function workload_status.partition(document)
@@ -60,7 +60,7 @@ function JUDGES.statefulset(document, counts)
   local strategy, status = document.spec.updateStrategy or {}, document.status
   if counts.ready < counts.replicas then return ("%d of %d pods are ready"):format(counts.ready, counts.replicas) end
   if counts.total > counts.replicas then
-    return ("%d pods too many are not ended"):format(counts.total - counts.replicas)
+    return ("%d surplus pods have not terminated"):format(counts.total - counts.replicas)
   end
   -- currentRevision moves only when an update completes, and with OnDelete never. So it equals updateRevision right
   -- after a roll back, while pods still have the template in between.

@@ -25,16 +25,16 @@ test("another authority, no client certificate, another name, a plain port", fun
     docker.connect(lab.tls_endpoint, { ca_file = lab.other_ca }):ping()
   end)
   t.equal(failure.message, "the certificate of " .. host
-    .. " was issued by CN = opshost lab CA, which is not among the "
-    .. "authorities in " .. lab.other_ca .. ": name the file of the right authority")
+    .. " was issued by CN = opshost lab CA, which is not among the authorities in " .. lab.other_ca
+    .. ": give the right CA file")
   t.equal(failure.detail.problem, "unknown_ca")
-  failure = t.raises("docker.tls", host .. " wants a client certificate, and none was given", function()
+  failure = t.raises("docker.tls", host .. " requires a client certificate, and none was given", function()
     docker.connect(lab.tls_endpoint, { ca_file = lab.cert_path .. "/ca.pem" }):ping()
   end)
   t.equal(failure.detail.problem, "client_wanted")
   -- The lab's own /etc/hosts, which ends with it.
   machine.run(ops.shell "echo 127.0.0.1 another.name >> /etc/hosts")
-  failure = t.raises("docker.tls", "the certificate of another.name is made out to 127.0.0.1, localhost, 10.94.0.31, "
+  failure = t.raises("docker.tls", "the certificate of another.name is issued to 127.0.0.1, localhost, 10.94.0.31, "
     .. "10.95.0.11, 10.95.0.12, 10.95.0.13, not to another.name: connect under one of those names, or have it issued "
     .. "for this one", function()
     docker.connect("tcp://another.name:" .. address:match("%d+$"), { cert_path = lab.cert_path }):ping()
@@ -53,7 +53,7 @@ test("DOCKER_CERT_PATH with ca.pem alone: the engine is verified, and gets no cl
   local script = 'local _, failure = pcall(function() require("docker").connect():ping() end) print(failure.message)'
   local environment = { DOCKER_HOST = lab.tls_endpoint, DOCKER_CERT_PATH = folder, DOCKER_TLS_VERIFY = "1" }
   t.equal(machine.read({ ours, "eval", script }, { env = environment }).stdout,
-    host .. " wants a client certificate, and none was given\n")
+    host .. " requires a client certificate, and none was given\n")
 end)
 
 -- A key and a certificate in a new folder; `how` is what openssl is told of the certificate.
@@ -96,7 +96,7 @@ test("a client certificate of a stranger, an expired one, one for servers", func
     .. "/cert.pem: it expired on %d%d%d%d%-%d%d%-%d%d %d%d:%d%d UTC: renew it %(or set the clock%)$"), failure.message)
   local server = certificate({ name = "server", usage = "serverAuth" })
   t.equal(refusal(server).message, host .. " rejects the client certificate " .. server
-    .. "/cert.pem: it is not made for clients (its extended key usage): have one issued with clientAuth")
+    .. "/cert.pem: it is not valid for clients (its extended key usage): have one issued with clientAuth")
   local fine = certificate({ name = "fine", usage = "clientAuth" })
   docker.connect(lab.tls_endpoint, { ca_file = ca, cert_file = fine .. "/cert.pem", key_file = fine .. "/key.pem" })
     :ping()
@@ -111,11 +111,11 @@ test("keys that do not belong, files that are none, writable by everybody, encry
   t.raises("docker.tls_file", "the client key \"" .. folder .. "/key.pem\" is not the key of the certificate \""
     .. lab.cert_path .. "/cert.pem\"", connect({ cert_file = lab.cert_path .. "/cert.pem",
       key_file = folder .. "/key.pem" }))
-  t.raises("docker.tls_file", "the authorities' file \"/nowhere/ca.pem\": No such file or directory",
+  t.raises("docker.tls_file", "the CA file \"/nowhere/ca.pem\": No such file or directory",
     connect({ ca_file = "/nowhere/ca.pem" }))
   machine.write_file(folder .. "/open.pem", "x", { mode = "0666" })
-  t.raises("docker.tls_file", "the authorities' file \"" .. folder
-    .. "/open.pem\" can be written by everybody, so nobody can trust it: chmod o-w it",
+  t.raises("docker.tls_file", "the CA file \"" .. folder
+    .. "/open.pem\" is world-writable, so it cannot be trusted: chmod o-w it",
       connect({ ca_file = folder .. "/open.pem" }))
   machine.run({ "openssl", "ec", "-in", folder .. "/key.pem", "-aes128", "-passout", "pass:x", "-out", folder
     .. "/locked.pem" })

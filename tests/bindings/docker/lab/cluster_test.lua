@@ -24,14 +24,15 @@ test("a cluster lists the containers of all hosts, and names those that do not a
     t.raises("docker.incomplete",
       "not every engine answered: gone: 127.0.0.1 port 9: connection refused; check that the engine runs",
       function() broken:containers() end)
-    t.raises("docker.incomplete", 'there is a container "' .. name .. '" on left, and not every engine answered, which '
-      .. "may have another one: gone: 127.0.0.1 port 9: connection refused; check that the engine runs; if it is "
-      .. "that one, "
+    t.raises("docker.incomplete", 'there is a container "' .. name .. '" on left, but there '
+      .. "may be another one on an engine that did not answer: gone: 127.0.0.1 port 9: connection refused; check that "
+      .. "the engine runs; if it is that one, "
       .. 'name its engine: cluster:engine("left"):container("' .. name .. '")', function() broken:container(name) end)
     t.equal(broken:engine("left"):container(name):id(), made:id())
     -- Ids are nobody else's.
     t.equal(broken:container(made:id()):name(), name)
-    t.raises("docker.incomplete", 'no container "' .. name .. 'x" on the engines that answered, and not every one did: '
+    t.raises("docker.incomplete", 'no container "' .. name
+      .. 'x" on the engines that answered, but some did not answer: '
       .. "gone: 127.0.0.1 port 9: connection refused; check that the engine runs",
       function() broken:container(name .. "x") end)
     t.raises("docker.ambiguous", 'several engines have a container "' .. name

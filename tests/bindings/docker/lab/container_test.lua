@@ -52,8 +52,8 @@ test("pause, unpause, rename, update", function()
     container:update({ restart = "on-failure:3" })
     local host = container:inspect().HostConfig
     t.equal({ host.RestartPolicy.Name, host.RestartPolicy.MaximumRetryCount }, { "on-failure", 3 })
-    t.raises("usage.argument", "update was given nothing to set", function() container:update({}) end)
-    t.raises("usage.argument", 'restart is "sometimes"; there are "no", "always", "unless-stopped", "on-failure" and '
+    t.raises("usage.argument", "update needs at least one setting", function() container:update({}) end)
+    t.raises("usage.argument", 'restart is "sometimes"; use one of "no", "always", "unless-stopped", "on-failure" and '
       .. '"on-failure:TIMES"', function() container:update({ restart = "sometimes" }) end)
   end)
 end)

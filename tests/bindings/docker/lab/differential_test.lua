@@ -65,7 +65,7 @@ test("a container is not stopped if the one whose network it uses is gone", func
     docker { "run", "-d", "--name", side, "--network", "container:" .. main, lab.image, "sleep", "1000" }
     docker { "rm", "-f", main }
     t.raises("docker.conflict", ("container %s was not recreated: its NetworkMode refers to the container %s, which is "
-      .. "gone, so it would not start again. Nothing was changed; delete it and create it with the present container")
+      .. "gone, so it would not start again. Nothing was changed; delete it and create it with the current container")
       :format(side, id:sub(1, 12)), function() engine:container(side):recreate { grace = 0 } end)
     t.equal(engine:container(side):status().status, "running")
   end)

@@ -73,7 +73,7 @@ end)
 test("wrong arguments are refused before anything is sent", function()
   t.raises("usage.argument", 'the endpoint is "http://h1"; write unix:///PATH or tcp://HOST:PORT',
     function() docker.connect("http://h1") end)
-  t.raises("usage.argument", 'the endpoint "unix://run/x" names no absolute path',
+  t.raises("usage.argument", 'the endpoint "unix://run/x" needs an absolute path',
     function() docker.connect("unix://run/x") end)
   t.raises("usage.argument", 'the endpoint "tcp://h1:99999" has no port from 1 to 65535',
     function() docker.connect("tcp://h1:99999") end)

@@ -138,7 +138,7 @@ end)
 in_container("words no program can be given are refused", function(container)
   t.raises("usage.argument", "word 2 of the command has a NUL byte, which cannot be passed to a program",
     function() container:read({ "echo", "a\0b" }) end)
-  t.raises("usage.argument", 'env: "A=B" is no name of a variable',
+  t.raises("usage.argument", 'env: "A=B" is not a valid variable name',
     function() container:read({ "true" }, { env = { ["A=B"] = "c" } }) end)
 end)
 

@@ -139,7 +139,7 @@ test("a wait whose time ends while the engine is away says both", function()
       local failure = results[1].error
       t.equal({ failure.code, failure.detail.seen.status, stopped }, { "wait.timeout", "created", true })
       t.truthy(failure.message:find("^waited 10s for container .* to run; last seen: status created; since then the "
-        .. "engine is away: "), failure.message)
+        .. "engine is unreachable: "), failure.message)
     end)
   end)
 end)

@@ -63,7 +63,7 @@ test("a file that is mounted by itself, and a path through a file", function()
   lab.with_container({}, function(container)
     local where = " in container " .. container:name()
     local before = container:read_file("/etc/hosts")
-    local failure = t.raises("docker.conflict", '"/etc/hosts"' .. where .. " is mounted by itself, so the engine "
+    local failure = t.raises("docker.conflict", '"/etc/hosts"' .. where .. " is a mount point, so the engine "
       .. "cannot replace it, and nothing was changed: let a program in the container write it, or change it at its "
       .. "source and restart the container",
       function() container:write_file("/etc/hosts", "x") end)
@@ -129,7 +129,7 @@ test("list, checksum, chmod and delete_path, by the container's own programs", f
     container:delete_path("/tmp/dir", { recursive = true })
     t.equal(container:exists("/tmp/dir"), nil)
     t.raises("docker.not_found", '"/tmp/dir" does not exist' .. where, function() container:delete_path("/tmp/dir") end)
-    t.raises("usage.argument", 'path is "//", all there is in the container',
+    t.raises("usage.argument", 'path is "//", the root directory of the container',
       function() container:delete_path("//", { recursive = true }) end)
     container:stop({ grace = 0 })
     t.raises("docker.not_running", nil, function() container:list("/tmp") end)
@@ -142,7 +142,7 @@ test("what is in memory the engine does not see: refused, not lost", function()
       container:run(ops.shell "echo real > /run/y; ln -s /run /link; mkdir /plain; ln -s ../link/sub /plain/deep")
       local function refused(path, fn)
         t.raises("docker.in_memory", '"' .. path .. '" in container ' .. container:name() .. " is in a file system in "
-          .. "memory (tmpfs, /dev, /proc, /sys), which the engine does not see: let a program in the container do it",
+          .. "memory (tmpfs, /dev, /proc, /sys), which the engine cannot access: use a program in the container",
             function() fn(path) end)
       end
       for _, path in ipairs({ "/run/y", "/run", "/mem/x", "/dev/shm/x", "/proc/1/status", "/link/y", "/plain/deep/z",

@@ -215,7 +215,7 @@ test("the image it was made from is gone", function()
       t.raises("docker.not_found", "the image that container " .. container:name() .. " was made from (" .. image
         .. ", " .. id:sub(1, 19) .. ") is gone, so its settings cannot be separated from the container's own; "
         .. "nothing was changed. Load that image again, or make the container with create. An image that is loaded or "
-        .. "built under the same name takes the old one away, unless that has another name, too",
+        .. "built under the same name replaces the old one, unless the old one has a second tag",
           function() container:recreate(how) end)
     end
     refused({})

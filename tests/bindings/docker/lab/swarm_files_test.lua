@@ -21,7 +21,7 @@ end
 
 local function check(container)
   local where = " in container " .. container:name() .. " is a secret or config of Swarm, or an empty file that "
-    .. "looks the same, which the engine does not see: let a program in the container do it"
+    .. "looks the same, which the engine cannot access: use a program in the container"
   for _, path in ipairs({ "/run/secrets/pw", "/etc/app.conf", "/alias/secrets/pw" }) do
     t.raises("docker.in_memory", '"' .. path .. '"' .. where, function() container:read_file(path) end)
     t.raises("docker.in_memory", '"' .. path .. '"' .. where, function() container:write_file(path, "x") end)

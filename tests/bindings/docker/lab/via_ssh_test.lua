@@ -69,7 +69,8 @@ test("the socket, carried by docker system dial-stdio, nc or python where there 
       ping()
     else
       t.raises("docker.unreachable", lab.socket .. " on " .. user .. "@127.9.0.1:" .. port
-        .. " needs socat, python, nc or docker there, to carry its bytes, and none is installed: install one", ping)
+        .. " needs socat, python, nc or docker there, to relay the connection, and none is installed: install "
+        .. "one", ping)
     end
     -- One that knows Unix sockets, as OpenBSD's.
     host:write_file(home .. "/bin/nc",

@@ -57,7 +57,8 @@ test("fields of others are taken only from whom the script names", function()
       "-n", namespace, "apply", "--server-side", "-f", file }
     t.equal(actions(cluster:apply(web)), { "deployment/web configured" })  -- two owners of the same values
     web.spec.replicas = 5
-    local failure = t.raises("k8s.conflict", ("deployment web in %s has fields that belong to others: .spec.replicas "
+    local failure = t.raises("k8s.conflict",
+      ("deployment web in %s has fields that belong to other field managers: .spec.replicas "
       .. "(kubectl); leave them out, or name these owners in `take_over`"):format(namespace),
       function() cluster:apply(web) end)
     t.equal(failure.detail.fields, { { field = ".spec.replicas", manager = "kubectl", operation = "Apply" } })

@@ -176,7 +176,7 @@ test("credential plugins: renewed in time, after a refusal, and what goes wrong 
   t.raises("k8s.unauthorized", nil, function() connect("refused"):nodes() end)
   for how, problem in pairs {
     asks = "a code is needed, and there is no terminal to ask for it", fails = "it ended with exit code 1 and wrote: ",
-    garbage = "what it printed is no ExecCredential", ["other-version"] = "it answered with the version ",
+    garbage = "its output is not an ExecCredential", ["other-version"] = "it answered with the version ",
   } do
     local failure = t.raises("k8s.credentials", nil, function() connect(how):nodes() end)
     t.truthy(failure.message:find(problem, 1, true), failure.message)

@@ -98,12 +98,12 @@ test("what cannot go is named before anything is changed", function()
     cluster:create { apiVersion = "v1", kind = "Pod", metadata = { name = "alone" }, spec = alone }
     cluster:pod("alone"):wait_ready()
     t.equal(fates(node, namespace), {
-      "alone blocked: nobody brings it back: it has no controller",
+      "alone blocked: it has no controller, so it would not be recreated",
       "never blocked: the budget never allows it: it needs its only pod (never)",
       "other evict",
     })
     local failure = t.raises("k8s.not_evictable", nil, function() node:drain() end)
-    t.truthy(failure.message:find("^node " .. NODE .. " cannot be emptied, and nothing was changed: "), failure.message)
+    t.truthy(failure.message:find("^node " .. NODE .. " cannot be drained, and nothing was changed: "), failure.message)
     t.equal({ #failure.detail.pods, node:status().cordoned }, { 2, false })
   end)
 end)
@@ -157,7 +157,7 @@ test("a machine that has gone is not taken for ready because nobody has noticed 
   local ok, failure = pcall(node.wait_ready, node, { timeout = "2s" })
   machine.run { os.getenv "LAB_COMMAND", "start", "k8s-nodes" }
   t.equal({ ok, failure.code, failure.message:match("last seen: (.*)$") },
-    { false, "wait.timeout", "the machine has not told anything since" })
+    { false, "wait.timeout", "the node has sent no heartbeat since" })
 end)
 
 test("pods whose namespace is being deleted go with it", function()

@@ -63,7 +63,8 @@ test("waits end with what was seen, or at once where they are in vain", function
     t.raises("k8s.not_running", ("pod once in %s has failed, and will not be ready"):format(namespace),
       function() cluster:pod("once"):wait_ready() end)
     local conf = cluster:create(support.config_map "conf")
-    t.raises("wait.timeout", ("waited 300ms for configmap conf in %s to be gone; last seen: nobody deletes it"):format(
+    t.raises("wait.timeout",
+      ("waited 300ms for configmap conf in %s to be gone; last seen: its deletion was not requested"):format(
       namespace), function() conf:wait_gone { timeout = "300ms" } end)
     t.raises("wait.timeout", ("waited 300ms for configmap conf in %s to have Ready = True; last seen: it has no "
       .. "condition Ready"):format(namespace), function() conf:wait_condition("Ready", { timeout = "300ms" }) end)

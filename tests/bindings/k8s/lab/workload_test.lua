@@ -23,7 +23,7 @@ test("scale, also only from a known size", function()
     web:scale(1, { from = 3 })
     web:scale(1, { from = 3 })
     t.equal({ web:wait_rolled_out().ready, #web:pods() }, { 1, 1 })
-    t.raises("usage.argument", "scale: -1 is no number of pods", function() web:scale(-1) end)
+    t.raises("usage.argument", "scale: -1 is not a valid replica count", function() web:scale(-1) end)
   end)
 end)
 
@@ -70,7 +70,7 @@ test("a StatefulSet whose bad image was taken back by hand: the wait names the p
     local failure = t.raises("k8s.rollout_failed", nil, function()
       web:wait_rolled_out { patience = "1s", every = "500ms" }
     end)
-    local expected = "web-1: of an earlier template, and keeps the next ones from being replaced: web: ImagePullBackOff"
+    local expected = "web-1: of an earlier template, and blocks the replacement of the next pods: web: ImagePullBackOff"
     t.truthy(failure.message:find(expected, 1, true), failure.message)
   end)
 end)
@@ -178,7 +178,8 @@ test("the roll back of a StatefulSet evicts no pod before the controller has see
       without_controllers(function()
         group:spawn(function() web:roll_back() end)
         ops.wait_until(function() return web:status().images.web == "web:1" end, { every = "50ms" })
-        t.raises("wait.timeout", ("waited 1s for pod web-1 in %s to be gone; last seen: nobody deletes it"):format(
+        t.raises("wait.timeout",
+          ("waited 1s for pod web-1 in %s to be gone; last seen: its deletion was not requested"):format(
           web:status().namespace), function() stuck:wait_gone { timeout = "1s" } end)
       end)
     end)

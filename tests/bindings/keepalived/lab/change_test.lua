@@ -24,7 +24,7 @@ test("a configuration that would end the daemon is refused, and the address stay
   local failure = t.raises("keepalived.conf", nil, function()
     a:edit(function(conf) conf:set({ "vrrp_instance VI_1", "interface" }, "eth9") end)
   end)
-  t.truthy(failure.message:find("^a: keepalived would end with this configuration, and leave its addresses behind: "),
+  t.truthy(failure.message:find("^a: keepalived would exit with this configuration, and leave its addresses behind: "),
     failure.message)
   t.equal({ failure.detail.usable, failure.detail.tested_by, lab.a:read_file(CONF) }, { false, "keepalived", before })
   lab.write_conf("a", { "interface eth0", "interface eth9" })

@@ -26,7 +26,7 @@ test("keepalived would skip a file with an execute bit", lab.mended(function()
   local a = lab.pair().a
   local more = "/etc/keepalived/more.conf"
   local function refused(path)
-    t.raises("keepalived.conf", "a: keepalived would skip a part of its configuration, and give its addresses up: "
+    t.raises("keepalived.conf", "a: keepalived would skip a part of its configuration, and release its addresses: "
       .. path .. " has an execute bit, so keepalived skips it: chmod a-x " .. path, function()
       a:reload { accept_changes = true }
     end)

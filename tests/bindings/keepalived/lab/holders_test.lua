@@ -49,7 +49,7 @@ end))
 
 test("a reload that ends in FAULT", lab.mended(function()
   lab.write_conf("a", { "unicast_src_ip %S+", "unicast_src_ip 10.92.0.77" })
-  t.raises("keepalived.conf", "a: keepalived would take the configuration otherwise than it is written: the host does "
+  t.raises("keepalived.conf", "a: keepalived would alter or ignore a part of the configuration: the host does "
     .. "not have the `unicast_src_ip` 10.92.0.77, so VI_1 cannot send adverts", function() lab.pair().a:reload() end)
   t.raises("keepalived.address_lost", nil, function() lab.pair().a:reload { accept_changes = true } end)
 end))

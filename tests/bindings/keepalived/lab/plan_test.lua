@@ -45,7 +45,7 @@ test("a plan goes on where an earlier change mends the file", lab.mended(functio
   local plan = plan_of [[
 pair.a:edit(function(conf) conf:set({ "vrrp_instance VI_1", "interface" }, "eth0") end)
 pair.a:reload()]]
-  t.truthy(plan:find("before change 1 the file is refused (a: keepalived would end with this", 1, true), plan)
+  t.truthy(plan:find("before change 1 the file is refused (a: keepalived would exit with this", 1, true), plan)
   t.truthy(plan:find("2 changes", 1, true), plan)
 end))
 

@@ -14,8 +14,9 @@ end
 test("a change whose answer cannot be given has been made", function()
   if not support.is_mariadb then return end  -- no statement of MySQL changes something and has rows
   with_table(db, "id INT PRIMARY KEY, text VARCHAR(2000)", function(name)
-    local failure = t.raises("mysql.duplicate_column", 'two columns of the result are called "id", and a row has one '
-      .. "value a name; give them names with AS", function()
+    local failure = t.raises("mysql.duplicate_column",
+      'two columns of the result are called "id", but names in a row must be '
+      .. "unique; rename them with AS", function()
         db:execute("INSERT INTO " .. name .. " (id) VALUES (1) RETURNING id, id")
       end)
     t.equal({ failure.maybe_applied, count(name) }, { true, 1 })
@@ -97,7 +98,7 @@ test("a session whose connection is gone has ended: to go on is the script's cho
       local _, failure = ops.try(function() session:one("SELECT @kept AS kept") end, { "mysql.*" })
       return failure ~= nil and failure.code == "mysql.session_ended", failure and failure.code
     end, { timeout = "20s", every = "20ms", what = "the end of the session" })
-    t.raises("mysql.session_ended", "the session's connection is gone, and with it what it had (temporary tables, "
+    t.raises("mysql.session_ended", "the session's connection was lost with its state (temporary tables, "
       .. "variables, locks, an open transaction); or rows of an earlier query in it were not read to their end",
       function() session:execute("DO 1") end)
   end)

@@ -27,7 +27,8 @@ t.test("PAM gets the password over private ways alone", function()
   admin:execute(("CREATE OR REPLACE USER `%s`@'%%' IDENTIFIED VIA pam USING 'other'"):format(user))
   admin:execute(("GRANT SELECT ON app.* TO `%s`@'%%'"):format(user))
   local said = "the server refused the connection: "
-  t.raises("mysql.refused", said .. "the server asks for the password in plain text, which we send over TLS or a Unix "
+  t.raises("mysql.refused", said
+    .. "the server asks for the password in plain text, which opshost sends over TLS or a Unix "
     .. "socket only [2061 HY000]", function()
     support.connect({ port = PORT, user = user, password = password }):query("SELECT 1")
   end)

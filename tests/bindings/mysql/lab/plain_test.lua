@@ -97,7 +97,7 @@ test("the functions that need a whole server refuse, and send nothing", function
       wait_caught_up = function() db:wait_caught_up(db) end,
     }
     for name, call in pairs(calls) do
-      local failure = t.raises("mysql.plain", ("`%s` needs a whole server, and this connection is `plain`: it has "
+      local failure = t.raises("mysql.plain", ("`%s` needs a full MySQL server, and this connection is `plain`: it has "
         .. "query, one, rows and execute"):format(name), call)
       t.equal(failure.target, target)
     end

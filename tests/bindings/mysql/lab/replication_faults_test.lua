@@ -195,8 +195,8 @@ test("several channels: each is told, and one has to be named", function()
   local seen = mysql.topology({ primary = primary, replica = replica, tls = support.administrator("TLS") })
   t.equal(seen.members[2].primaries, { "primary", "127.0.0.1:" .. support.env("LAB_MYSQL_TLS_PORT") })
   t.equal(seen.problems, { "2 servers are writable: primary, tls",
-    "replica: the thread that fetches from 127.0.0.1:" .. support.env("LAB_MYSQL_TLS_PORT") .. " is stopped, without "
-      .. "an error", "replica: the thread that applies is stopped, without an error" })
+    "replica: the I/O thread for 127.0.0.1:" .. support.env("LAB_MYSQL_TLS_PORT") .. " is stopped, without an error",
+      "replica: the applier thread is stopped, without an error" })
   t.raises("usage.argument", [[the channel "a\\b" has a backslash or NUL byte in its name, which servers ]]
     .. "interpret differently", function() replica:stop_replica({ channel = "a\\b" }) end)
   replica:execute("RESET SLAVE 'other' ALL")

@@ -57,7 +57,7 @@ test("a duplicate key is told with its table, key and entry", function()
   end
   local seen = mysql.topology({ primary = primary, replica = replica })
   t.equal(seen.writable, { "primary" })
-  t.equal({ #seen.problems, seen.problems[1]:sub(1, 46) }, { 1, "replica: the thread that applies is stopped: C" })
+  t.equal({ #seen.problems, seen.problems[1]:sub(1, 46) }, { 1, "replica: the applier thread is stopped: C" })
   replica:session(function(session)
     session:execute("SET sql_log_bin = 0")
     session:execute("DELETE FROM replication_test.t WHERE id = 7")
@@ -95,7 +95,7 @@ test("a binary log that is not there: the io thread stops and says so", function
     { (support.is_mariadb or support.is_mysql57) and 1236 or 13114, "running", false })
   t.truthy(status.io_error.message:find("binary log", 1, true), status.io_error.message)
   local seen = mysql.topology({ primary = primary, replica = replica })
-  t.equal(seen.problems[1]:sub(1, 66), "replica: the thread that fetches from primary is stopped: Got fata")
+  t.equal(seen.problems[1]:sub(1, 66), "replica: the I/O thread for primary is stopped: Got fata")
   support.follow(replica)
   replica:wait_caught_up(primary, { timeout = "20s", every = "50ms" })
 end)
@@ -171,7 +171,7 @@ test("what only the replica has is told, also when later transactions came from 
   local function errant()
     return mysql.topology({ primary = primary, replica = replica }).problems
   end
-  t.truthy(#errant() == 1 and errant()[1]:find("^replica: has transactions that primary has not: " .. pattern .. "$"),
+  t.truthy(#errant() == 1 and errant()[1]:find("^replica: has transactions that primary lacks: " .. pattern .. "$"),
     tostring(errant()[1]))
   primary:execute("INSERT INTO replication_test.lag VALUES (2)")
   replica:wait_caught_up(primary, { timeout = "20s", every = "50ms" })

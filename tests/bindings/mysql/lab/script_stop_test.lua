@@ -48,8 +48,9 @@ end)
 
 test("a transaction that nothing commits is told, for it is rolled back", function()
   support.with_table(db, "id INT PRIMARY KEY", function(name)
-    local failure = t.raises("mysql.script", "line 2: statement 2 of 3 begins a transaction that nothing commits; it "
-      .. "and all after it were rolled back, the 1 before it stay", function()
+    local failure = t.raises("mysql.script",
+      "line 2: statement 2 of 3 begins a transaction that is never committed; it and all after it were rolled back, "
+        .. "the 1 before it stay", function()
         db:script(insert(name, 1) .. "BEGIN;\n" .. insert(name, 2))
       end)
     t.equal({ failure.detail.applied, failure.maybe_applied, count(name) }, { 1, true, 1 })

@@ -100,7 +100,7 @@ test("what cannot be read is refused before anything is sent", function()
       .. "nothing was sent")
     refused("mysql.parse", "/* no end", ":2: a comment that begins with /* is not closed; nothing was sent")
     refused("mysql.parse", "source other.sql",
-      ":2: \"source\" is a command of the mysql client, no SQL; nothing was sent")
+      ":2: \"source\" is a command of the mysql client, not SQL; nothing was sent")
     refused("mysql.bad_text", "INSERT INTO t VALUES ('\xE4');",
       ":2: the text is not UTF-8; convert it, or connect with "
       .. "the `charset` it is in. Nothing was sent")
@@ -117,10 +117,10 @@ test("NO_BACKSLASH_ESCAPES: where a string ends is for the session to say, and f
   local function value(name) return db:one("SELECT text FROM " .. name).text end
   support.with_table(db, "text VARCHAR(20)", function(name)
     local insert = "INSERT INTO " .. name .. " VALUES ('C:\\'); UPDATE " .. name .. " SET text = CONCAT(text, 'x');"
-    t.raises("mysql.parse", "line 1: a string that begins with ' is not closed: a backslash escapes the quote behind "
+    t.raises("mysql.parse", "line 1: a string that begins with ' is not closed: a backslash escapes the quote after "
       .. "it, unless sql_mode has NO_BACKSLASH_ESCAPES; nothing was sent", function() db:script(insert) end)
     t.raises("mysql.parse", "line 2: where a string ends depends on NO_BACKSLASH_ESCAPES, and the sql_mode that was "
-      .. "set before it cannot be told: set it to a text; nothing was sent",
+      .. "set before it is unknown: set it to a string literal; nothing was sent",
       function() db:script("SET sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '');\n" .. insert) end)
     db:script("SET sql_mode = 'NO_BACKSLASH_ESCAPES';" .. insert)
     t.equal(value(name), "C:\\x")
@@ -132,8 +132,8 @@ test("NO_BACKSLASH_ESCAPES: where a string ends is for the session to say, and f
       new:script(insert)
       t.equal(value(name), "C:\\x")
       t.equal(new:one("SELECT 'C:\\' AS text").text, "C:\\")
-      t.raises("mysql.not_a_query", "this is not one statement that only reads: SELECT ... INTO writes a file or "
-        .. "variables; use execute() for what changes something. Statement: SELECT '\\' INTO @x -- '",
+      t.raises("mysql.not_a_query", "this is not a single read-only statement: SELECT ... INTO writes a file or "
+        .. "variables; use execute() for changes. Statement: SELECT '\\' INTO @x -- '",
         function() new:query("SELECT '\\' INTO @x -- '") end)
     end)
     administrator:execute("SET GLOBAL sql_mode = ?", { global })

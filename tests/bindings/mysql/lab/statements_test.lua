@@ -135,8 +135,8 @@ end)
 
 test("query takes only what reads, and its session is READ ONLY", function()
   local db = connect()
-  t.raises("mysql.not_a_query", "this is not one statement that only reads: DELETE is no SELECT, SHOW, DESCRIBE, " ..
-    "EXPLAIN or WITH ... SELECT; use execute() for what changes something. Statement: DELETE FROM t", function()
+  t.raises("mysql.not_a_query", "this is not a single read-only statement: DELETE is not SELECT, SHOW, DESCRIBE, " ..
+    "EXPLAIN or WITH ... SELECT; use execute() for changes. Statement: DELETE FROM t", function()
     db:query("DELETE FROM t")
   end)
   -- The replica executes what it is sent, under its own setting.
@@ -157,11 +157,11 @@ end)
 test("one gives a row or nil, and refuses several", function()
   local db = connect()
   t.equal(db:one("SELECT 1 AS a FROM DUAL WHERE FALSE"), nil)
-  t.raises("mysql.many_rows", "the query has 2 rows, and one() takes none or one; add a WHERE or LIMIT 1", function()
+  t.raises("mysql.many_rows", "the query has 2 rows, and one() accepts at most one; add a WHERE or LIMIT 1", function()
     db:one("SELECT 1 AS a UNION SELECT 2")
   end)
-  t.raises("mysql.duplicate_column", 'two columns of the result are called "a", and a row has one value a name; ' ..
-    "give them names with AS", function()
+  t.raises("mysql.duplicate_column", 'two columns of the result are called "a", but names in a row must be unique; ' ..
+    "rename them with AS", function()
     db:one("SELECT 1 AS a, 2 AS a")
   end)
   t.equal(db:one("SELECT 1 AS a").a, 1)
@@ -391,8 +391,9 @@ test("an option file gives what is not said", function()
     HOST, PORT), { mode = "0600" })
   t.equal(mysql.connect({ defaults_file = path }):one("SELECT CURRENT_USER() AS me").me, "app@%")
   machine.chmod(path, "0644")
-  t.raises("mysql.defaults_file", ("the option file %q can be read by others than its owner, and it has a password in "
-    .. "it; chmod 0600 it"):format(path), function() mysql.connect({ defaults_file = path }) end)
+  t.raises("mysql.defaults_file",
+    ("the option file %q contains a password and is readable by other users; chmod 0600 it"):format(path),
+    function() mysql.connect({ defaults_file = path }) end)
 end)
 
 test("a host of an inventory, with its variables for mysql", function()

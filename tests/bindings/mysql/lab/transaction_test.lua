@@ -165,7 +165,7 @@ test("many rows into a table without transactions: what stays is told", function
   for i = 1, 5 do rows[i] = { id = i == 5 and 1 or i } end
   local failure = t.raises("mysql.duplicate", "Duplicate entry '1' for key " .. support.key("transaction_myisam")
       .. " [1062 23000]; statement: INSERT "
-    .. "INTO `transaction_myisam` (`id`) VALUES (?); rows that were inserted before stay: Some non-transactional "
+    .. "INTO `transaction_myisam` (`id`) VALUES (?); rows that were already inserted remain: Some non-transactional "
     .. "changed tables couldn't be rolled back", function()
       db:insert_many("transaction_myisam", rows, { rows_per_statement = 2 })
     end)

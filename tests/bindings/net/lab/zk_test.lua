@@ -61,7 +61,8 @@ end)
 test("what keeps the way from being there is said", function()
   local z = zk.connect({ hosts = "127.0.0.1:1", via = lab.connect(), connect_timeout = "2s" })
   local failure = t.raises("zk.unreachable", nil, function() z:get("/") end)
-  t.truthy(failure.message:find("no server accepted us within 2s: 127.0.0.1:1: port 1 of 127.0.0.1, asked for through "
+  t.truthy(failure.message:find("no server accepted the session within 2s: 127.0.0.1:1: port 1 of 127.0.0.1, asked for "
+    .. "through "
     .. WAY .. ": it cannot connect there", 1, true), failure.message)
   local host = lab.connect()
   local closed = zk.connect({ hosts = support.hosts, via = host, fresh = true, connect_timeout = "2s" })

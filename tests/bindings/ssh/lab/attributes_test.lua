@@ -30,7 +30,7 @@ test("an attribute, a group or a mode that the login cannot set", function()
   refuses(host, { attributes = { "security.lab" } }, "ssh.attributes",
     "lose an ACL, a label or an attribute: cp: setting attribute 'security.lab'")
   refuses(host, { gid = 0 }, "ssh.permission",
-    'lose its group 0, of which the login is no member: write it with as_user = "root", or name another `group`')
+    'lose its group 0, of which the login is not a member: write it with as_user = "root", or name another `group`')
   -- In a setgid directory the file gets that group, and chmod drops the bit of a user who is no member.
   local path, state = file_with { gid = 0, mode = "2755" }
   local folder = path:match "(.*)/"

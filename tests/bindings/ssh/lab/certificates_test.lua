@@ -105,7 +105,7 @@ test("a FIDO key is named, nobody has to touch its token, and the next way logs 
       t.equal(login "127.9.0.52", "keyonly\n")
     end)
     lab.with_config("IdentitiesOnly yes\n" .. lines, function()
-      t.raises("ssh.auth", "keyonly@127.9.0.52:12222: auth: there was nothing to log in with" .. takes .. file
+      t.raises("ssh.auth", "keyonly@127.9.0.52:12222: auth: no key or password was available" .. takes .. file
         .. advice, function() login "127.9.0.52" end)
       t.raises("ssh.key", "keyonly@127.9.0.52:12222: config: key " .. file .. advice,
         function() login("127.9.0.52", { key = file }) end)
@@ -113,7 +113,7 @@ test("a FIDO key is named, nobody has to touch its token, and the next way logs 
     t.equal(touched(), false)
   end)
   with_token({}, function(agent, touched)
-    t.raises("ssh.auth", "keyonly@127.9.0.52:12222: auth: there was nothing to log in with" .. takes
+    t.raises("ssh.auth", "keyonly@127.9.0.52:12222: auth: no key or password was available" .. takes
       .. "agent key token (sk-ssh-ed25519@openssh.com)" .. no_fido, function()
       lab.connect_bare({ host = "127.9.0.52", user = "keyonly", agent = agent }):alive()
     end)

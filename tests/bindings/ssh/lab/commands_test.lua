@@ -197,14 +197,14 @@ end)
 test("what no shell can be given is refused before anything is sent", function()
   t.raises("usage.argument", "word 2 of the command has a NUL byte, which cannot be passed to a program",
     function() host:run({ "echo", "a\0b" }) end)
-  t.raises("usage.argument", 'env: "A-B" is no name of a variable', function()
+  t.raises("usage.argument", 'env: "A-B" is not a valid variable name', function()
     host:run({ "true" }, { env = { ["A-B"] = "x" } })
   end)
 end)
 
 test("a command that is too long to be sent", function()
-  t.raises("usage.argument", "the command is 40213B with all that goes with it, and 32KiB can be sent: give what is "
-    .. "large by stdin or in a file", function() host:run({ "echo", ("x"):rep(40000) }) end)
+  t.raises("usage.argument", "the command is 40213B with its environment and wrapper, and only 32KiB can be sent: pass "
+    .. "large data through stdin or in a file", function() host:run({ "echo", ("x"):rep(40000) }) end)
   t.equal(#host:run({ "echo", ("x"):rep(32000) }).stdout, 32001)
 end)
 

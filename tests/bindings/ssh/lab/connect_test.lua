@@ -36,7 +36,7 @@ test("keys that cannot be used say why", function()
   local folder = machine.temp()
   local open = folder .. "/open"
   machine.write_file(open, machine.read_file(lab.env "LAB_SSH_KEY"), { mode = "0644" })
-  t.raises("ssh.key", named .. "key " .. open .. ": others may read it (mode 0644), so it is no secret any more: "
+  t.raises("ssh.key", named .. "key " .. open .. ": others may read it (mode 0644), so it may be compromised: "
     .. "chmod 600 " .. open .. ", or make a new key", function() lab.connect { key = open }:alive() end)
   t.raises("ssh.key", named .. "key /no/such: it cannot be read: No such file or directory",
     function() lab.connect { key = "/no/such" }:alive() end)
@@ -71,8 +71,8 @@ end
 
 local function changed(line)
   return "host key: its host key changed: it shows ssh-ed25519 " .. fingerprint "host_ed25519.pub" .. ", " .. line
-    .. " has ssh-ed25519 " .. fingerprint "user_ed25519.pub" .. ": someone may listen in. Ask who runs it; if it was "
-    .. "reinstalled, delete that line"
+    .. " has ssh-ed25519 " .. fingerprint "user_ed25519.pub: this may be a man-in-the-middle attack. Ask its "
+    .. "administrator; if it was reinstalled, delete that line"
 end
 
 test("a changed host key is fatal, whatever host_key says", function()
@@ -131,8 +131,10 @@ test("ssh_config: HostKeyAlias, ConnectTimeout, ServerAliveInterval, and values 
     end)
   end)
   with_config("Port 12222\nConnectTimeout soon\n", function()
-    t.raises("ssh.config", "keyonly@127.9.0.16:12222: config: " .. os.getenv "HOME" .. '/.ssh/config:2: "soon" is no '
-      .. 'time (as "90", "1m", "1h30m"); correct it', function() lab.connect { host = "127.9.0.16" }:alive() end)
+    t.raises("ssh.config", "keyonly@127.9.0.16:12222: config: " .. os.getenv "HOME"
+      .. '/.ssh/config:2: "soon" is not a valid '
+      .. 'time (such as "90", "1m", "1h30m"); `man ssh_config` lists the valid values',
+      function() lab.connect { host = "127.9.0.16" }:alive() end)
   end)
   -- As in OpenSSH: none of its own, not none at all.
   with_config("ConnectTimeout 0\n", function() t.equal(lab.connect { host = "127.9.0.16" }:alive(), true) end)
@@ -153,7 +155,7 @@ test("ssh_config that leads through itself", function()
   with_config(("Host *\n  ProxyJump ring\n  User keyonly\n  Port 12222\n  UserKnownHostsFile %s\n"):format(
     lab.env "LAB_SSH_KNOWN_HOSTS"), function()
     t.raises("ssh.config", "keyonly@ring:12222: config: ssh_config reaches it through ring, which is reached through "
-      .. "itself (ProxyJump): say `ProxyJump none` for that host (on the way to 127.9.0.17 port 12222)",
+      .. "itself (ProxyJump): set `ProxyJump none` for that host (on the way to 127.9.0.17 port 12222)",
       function() ssh.connect { host = "127.9.0.17" }:read { "true" } end)
   end)
 end)
@@ -176,8 +178,8 @@ test("keys that an agent has; one that it refuses to sign with does not end the 
     t.equal(lab.connect_bare { host = "127.9.0.18", user = "keyonly", agent = willing }:alive(), true)
     with_config("Host 127.9.0.19\n  IdentityAgent " .. willing .. "\nHost *\n  IdentityAgent none\n", function()
       t.equal(lab.connect_bare { host = "127.9.0.19", user = "keyonly" }:alive(), true)
-      t.raises("ssh.auth", "keyonly@127.9.0.20:12222: auth: there was nothing to log in with; it takes publickey,"
-        .. "password,keyboard-interactive",
+      t.raises("ssh.auth", "keyonly@127.9.0.20:12222: auth: no key or password was available; it takes "
+        .. "publickey,password,keyboard-interactive",
         function() lab.connect_bare { host = "127.9.0.20", user = "keyonly" }:alive() end)
     end)
     t.equal(lab.connect_bare { host = "127.9.0.18", user = "keyonly", agent = refusing }:alive(), true)
@@ -215,7 +217,7 @@ test("more keys than the server lets us try: it says so, and which it had", func
     .. "\n", function()
     local failure = t.raises("ssh.auth", 'keyonly@127.0.0.1:12226: auth: the server ended the login: "Too many '
       .. 'authentication failures"; it refused key ' .. one .. " (ssh-ed25519); and key " .. two .. " (ssh-ed25519); "
-      .. "give the `key` that is right, or agent = false, so that fewer are tried (MaxAuthTries there)", function()
+      .. "give the right `key`, or agent = false, so that fewer are tried (MaxAuthTries there)", function()
       lab.connect_bare { host = "127.0.0.1", port = 12226, user = "keyonly", host_key = "accept-new",
         known_hosts = folder .. "/known" }:read { "true" }
     end)
@@ -243,9 +245,9 @@ test("a server that keeps out who failed to log in: it says so, and what to do",
   end, { timeout = "20s", every = "50ms" })
   options.key = nil
   local failure = refused("ssh.unreachable", "keyonly@127.0.0.1:" .. port .. ': key exchange: it answers "Not allowed '
-    .. 'at this time": logins from here failed, and it keeps us out for a while (PerSourcePenalties there): '
-    .. "correct the login, then try again later; or too many are logging in at once (MaxStartups there): take a "
-    .. "smaller `parallel`")
+    .. 'at this time": logins from here failed, and it blocks this address for a while (PerSourcePenalties there): '
+    .. "fix the credentials, then try again later; or too many clients are logging in at once (MaxStartups there): use "
+    .. "a smaller `parallel`")
   t.equal(failure.retryable, true)
   t.equal(lab.connect(options):alive(), false)
 end)
@@ -259,8 +261,9 @@ test("known only by its RSA key, which it does not show the old way, libssh2's b
   machine.write_file(known, "[127.9.0.2]:12222 " .. machine.read_file(lab.key "host_rsa.pub"))
   local function look() return lab.connect({ host = "127.9.0.2", known_hosts = known }):alive() end
   if not lab.refuses_rsa() then return t.equal(look(), true) end
-  t.raises("ssh.protocol", "keyonly@127.9.0.2:12222: key exchange: known_hosts has its key of type ssh-rsa, and it "
-    .. "does not show that one to us (" .. lab.library() .. " checks RSA keys only in the old way, SHA-1); let "
+  t.raises("ssh.protocol",
+    "keyonly@127.9.0.2:12222: key exchange: known_hosts has its key of type ssh-rsa, and the host "
+    .. "does not offer that key (" .. lab.library() .. " checks RSA keys only with SHA-1); let "
     .. "`opshost hosts scan` add its other keys",
     look)
 end)
@@ -285,7 +288,7 @@ test("a pinned key does not bring back what known_hosts says of a key", function
   machine.write_file(known, "@revoked * " .. key .. "\n")
   for _, rule in ipairs { "strict", "accept-new", pin } do
     t.raises("ssh.host_key_changed", "keyonly@127.9.0.19:12222: host key: it shows the key ssh-ed25519 " .. pin
-      .. ", which " .. known .. ":1 marks as revoked: do not connect; find out who answers",
+      .. ", which " .. known .. ":1 marks as revoked: do not connect; find out which machine answers",
       function() lab.connect { host = "127.9.0.19", known_hosts = known, host_key = rule }:alive() end)
   end
   local other = machine.read_file(lab.key "user_ed25519.pub"):match("^%S+ %S+")
@@ -294,7 +297,7 @@ test("a pinned key does not bring back what known_hosts says of a key", function
     lab.connect { host = "127.9.0.19", known_hosts = known, host_key = pin }:alive()
   end)
   t.raises("ssh.host_key_changed", "keyonly@127.9.0.19:12222: host key: it shows the key ssh-ed25519 " .. pin
-    .. ", and host_key asks for SHA256:x: do not connect; find out who answers",
+    .. ", and host_key asks for SHA256:x: do not connect; find out which machine answers",
     function() lab.connect { host = "127.9.0.19", host_key = "SHA256:x" }:alive() end)
 end)
 
@@ -320,11 +323,11 @@ test("through other hosts, as many as it takes", function()
 end)
 
 test("arguments that cannot be right", function()
-  t.raises("usage.argument", 'host is "", which is no name or address of a host', function()
+  t.raises("usage.argument", 'host is "", which is not a valid host name or address', function()
     ssh.connect { host = "" }
   end)
-  t.raises("usage.argument", 'host_key is "yes"; it may be "strict", "accept-new", or the fingerprint that has to be '
-    .. 'there: "SHA256:..."', function() ssh.connect { host = "x", host_key = "yes" } end)
+  t.raises("usage.argument", 'host_key is "yes"; it may be "strict", "accept-new", or the expected fingerprint: '
+    .. '"SHA256:..."', function() ssh.connect { host = "x", host_key = "yes" } end)
 end)
 
 test("hosts of an inventory, also through one another", function()

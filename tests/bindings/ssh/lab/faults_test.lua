@@ -145,7 +145,7 @@ test("cut in mid-command: the sign of life stays out", function()
     host:run(ops.shell "echo begun; sleep 1000", { on_line = function() lab.lab("cut", "127.9.0.23") end })
   end)
   lab.lab("join", "127.9.0.23")
-  t.equal(failure.message, "keyonly@127.9.0.23:12222: command: the connection was lost: no sign of life for 800ms; the "
+  t.equal(failure.message, "keyonly@127.9.0.23:12222: command: the connection was lost: no response for 800ms; the "
     .. "command had been sent: it may have run, and may still run")
   t.equal(failure.maybe_applied, true)
 end)
@@ -177,8 +177,8 @@ test("a silent host behind a jump host holds up none of the others", function()
       -- Whoever comes to a forwarded port is not kept for ever either.
       local port = forward:port()
       t.raises("ssh.unreachable", "keyonly@127.0.0.1:" .. port .. ": key exchange: it closed the connection before "
-        .. "it identified itself: too many may be logging in at once (MaxStartups), or it takes no connections from "
-        .. "here",
+        .. "it identified itself: too many clients may be logging in at once (MaxStartups), or it accepts no "
+        .. "connections from here",
         function() lab.connect { host = "127.0.0.1", port = port, connect_timeout = "40s" }:read { "true" } end)
     end)
     group:spawn(function()
@@ -264,10 +264,10 @@ for kind, words in pairs {
   SILENT = "no answer within 1s (connect_timeout)",
   HALF = "no answer within 1s (connect_timeout)",
   SLOW = "no answer within 1s (connect_timeout)",
-  RESET = "it closed the connection before it identified itself: too many may be logging in at once (MaxStartups), "
-    .. "or it takes no connections from here",
-  CLOSING = "it closed the connection before it identified itself: too many may be logging in at once (MaxStartups), "
-    .. "or it takes no connections from here",
+  RESET = "it closed the connection before it identified itself: too many clients may be logging in at once "
+    .. "(MaxStartups), or it accepts no connections from here",
+  CLOSING = "it closed the connection before it identified itself: too many clients may be logging in at once "
+    .. "(MaxStartups), or it accepts no connections from here",
   PARTING = "the connection with SSH-2.0-rude was cut: the other side closed the connection",
 } do
   test("what answers there is no sshd: " .. kind:lower(), function()
@@ -333,10 +333,9 @@ test("a hardened server that libssh2 has no MAC for says so, and blames no known
   machine.write_file(known, ("[127.0.0.1]:%d "):format(port) .. machine.read_file(lab.key "host_ed25519.pub"))
   local failure = t.raises("ssh.protocol", nil, log_in)
   local message = failure.message:gsub("with SSH%-.-:", "with SSH:")
-  t.equal(message, ("keyonly@127.0.0.1:%d: key exchange: no agreement with "
-    .. "SSH: it takes only the MACs hmac-sha2-512-etm@openssh.com,hmac-sha2-256-etm@openssh.com,"
-    .. "umac-128-etm@openssh.com, and %s has none of them; add one to MACs in its sshd_config: "
-    .. "hmac-sha2-256"):format(port, lab.library()))
+  t.equal(message, ("keyonly@127.0.0.1:%d: key exchange: negotiation failed with SSH: it supports only the MACs "
+    .. "hmac-sha2-512-etm@openssh.com,hmac-sha2-256-etm@openssh.com,umac-128-etm@openssh.com, and %s has none of them; "
+    .. "add one to MACs in its sshd_config: hmac-sha2-256"):format(port, lab.library()))
 end)
 
 test("MaxStartups: who is turned away says so, and can come again", function()
@@ -396,11 +395,11 @@ test("files: a reply that is lost or late says that it may have happened, and wh
   ops.wait_until(function() return other:exists(folder .. "/made") ~= nil end, { every = "50ms" })
 
   local cut = lab.connect { host = "127.9.0.29", keepalive = "200ms" }
-  local lost = while_cut(cut, "keyonly@127.9.0.29:12222: channel: the connection was lost: no sign of life for "
+  local lost = while_cut(cut, "keyonly@127.9.0.29:12222: channel: the connection was lost: no response for "
     .. "800ms; the request had been sent: it may have been executed",
     function(n) cut:mkdir(folder .. "/cut" .. n) end)
   t.equal({ lost.maybe_applied, lost.retryable, lost.target }, { true, false, "keyonly@127.9.0.29:12222" })
-  local read = while_cut(cut, "keyonly@127.9.0.29:12222: channel: the connection was lost: no sign of life for "
+  local read = while_cut(cut, "keyonly@127.9.0.29:12222: channel: the connection was lost: no response for "
     .. "800ms", function() cut:stat("/") end)
   t.equal({ read.maybe_applied, read.retryable }, { false, true })
 end)

@@ -70,7 +70,7 @@ test("errors name the host, the file and what the server said", function()
   failure = t.raises("ssh.file", name .. ': cannot look at "' .. long .. '": the server says "Bad message"',
     function() host:read_file(long) end)
   t.equal(failure.detail, { path = long, status = 5, said = "Bad message" })
-  t.raises("ssh.wrong_type", name .. ': "' .. folder .. '/d/b.log" is there and no directory',
+  t.raises("ssh.wrong_type", name .. ': "' .. folder .. '/d/b.log" exists and is not a directory',
     function() host:mkdir(folder .. "/d/b.log") end)
   t.raises("ssh.too_large", name .. ': "' .. folder .. '/d" has more entries than max_entries',
     function() host:list(folder .. "/d", { max_entries = 2 }) end)
@@ -226,7 +226,7 @@ test("a copy that differs is not put in place", function()
   host:delete(home .. "/.bashrc")
   t.equal({ ok, not ok and failure.code }, { false, "ssh.checksum" })
   t.equal(failure.message, name .. ': "' .. place .. '/file" has SHA-256 ' .. zeros .. " there, "
-    .. "11507a0e2f5e69d5dfa40a62a1bd7b6ee57e6bcd85c67c9b8431b36fff21c437 here: it was changed on the way or meanwhile")
+    .. "11507a0e2f5e69d5dfa40a62a1bd7b6ee57e6bcd85c67c9b8431b36fff21c437 here: it changed during the transfer")
   t.equal(host:read_file(place .. "/file"), "old")
   t.equal(#host:list(place), 1)
 end)
@@ -285,16 +285,18 @@ test("a full disk there: the old file stays, nothing is left behind", function()
   machine.run({ "sh", "-c", "head -c 70000000 /dev/zero >" .. here .. "/big" })
   host:write_file(disk .. "/file", "old")
   local before = #host:list(disk)
-  t.raises("ssh.no_space", name .. ': cannot write "' .. disk .. '/file": the file system there is full: make room',
+  t.raises("ssh.no_space", name .. ': cannot write "' .. disk
+    .. '/file": the file system there is full: free some space',
     function() host:put(here .. "/big", disk .. "/file") end)
   -- The disk is the one that a link leads to.
   host:run { "ln", "-s", disk .. "/file", folder .. "/to-disk" }
   lab.lab("fill", "ssh")
   local ok, failure = pcall(function()
-    t.raises("ssh.no_space", name .. ': cannot write "' .. disk .. '/file": the file system there is full: make room',
+    t.raises("ssh.no_space", name .. ': cannot write "' .. disk
+      .. '/file": the file system there is full: free some space',
       function() host:write_file(disk .. "/file", ("x"):rep(1000000)) end)
-    t.raises("ssh.no_space", name .. ': cannot write "' .. folder .. '/to-disk": the file system there is full: make '
-      .. "room", function() host:put(here .. "/big", folder .. "/to-disk") end)
+    t.raises("ssh.no_space", name .. ': cannot write "' .. folder .. '/to-disk": the file system there is full: free '
+      .. "some space", function() host:put(here .. "/big", folder .. "/to-disk") end)
   end)
   lab.lab("empty", "ssh")
   if not ok then error(failure, 0) end

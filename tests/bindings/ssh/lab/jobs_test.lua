@@ -22,7 +22,8 @@ test("a job that never began, that runs, that ended", function()
   t.equal({ running.state, running.exit_code, running.pid ~= nil }, { "running", nil, true })
   t.raises("ssh.job_running", name .. ": job " .. key .. " runs (pid " .. running.pid .. "): stop it first",
     function() job:delete() end)
-  t.raises("wait.timeout", name .. ": job " .. key .. " had not ended after 2s; it runs on (pid " .. running.pid
+  t.raises("wait.timeout", name .. ": job " .. key .. " had not ended after 2s; it is still running (pid "
+    .. running.pid
     .. ")", function() job:wait_exited { timeout = "2s", every = "1s" } end)
   host:write_file(folder .. "/go", "")
   local result = lab.connect():job(key):wait_exited { accept = { 3 }, every = "50ms" }
@@ -206,8 +207,8 @@ test("killed from outside without an exit code: nobody can tell", function()
   ops.wait_until(function() return job:status().state ~= "running" end, { every = "50ms" })
   local status = job:status()
   t.equal({ status.state, status.reason }, { "unknown", "its processes are gone, and it left no exit code" })
-  t.raises("ssh.job_unknown", name .. ": job " .. key .. ": its processes are gone, and it left no exit code; look "
-    .. "there what it has done", function() job:wait_exited() end)
+  t.raises("ssh.job_unknown", name .. ": job " .. key .. ": its processes are gone, and it left no exit code; check "
+    .. "its effects on the host", function() job:wait_exited() end)
 end)
 
 test("follow gives the lines from the beginning on, while it runs, to its end", function()
@@ -228,7 +229,7 @@ end)
 
 test("a job that never began has no end to wait for and no lines to follow", function()
   local key = unique "never"
-  local answer = name .. ": job " .. key .. ": nothing of that name is there: it never began, or was deleted"
+  local answer = name .. ": job " .. key .. ": no job has that name: it never started, or was deleted"
   t.raises("ssh.job_unknown", answer, function() host:job(key):wait_exited() end)
   t.raises("ssh.job_unknown", answer, function()
     for _ in host:job(key):follow() do t.truthy(false, "of a job that never began") end
@@ -255,8 +256,8 @@ test("follow of a job that nobody can tell of raises, after its lines", function
   local key = unique "followed"
   local job = host:start_job(key, ops.shell "echo begun; exec sleep 1000")
   local lines = {}
-  t.raises("ssh.job_unknown", name .. ": job " .. key .. ": its processes are gone, and it left no exit code; look "
-    .. "there what it has done", function()
+  t.raises("ssh.job_unknown", name .. ": job " .. key .. ": its processes are gone, and it left no exit code; check "
+    .. "its effects on the host", function()
     for line in job:follow { every = "50ms" } do
       lines[#lines + 1] = line.text
       host:run({ "kill", "-9", "--", "-" .. job:status().pid })

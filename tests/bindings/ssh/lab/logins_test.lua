@@ -107,7 +107,7 @@ test("a certificate that does not vouch for the host is refused, with the reason
     ["(its certificate has expired)"] = { sign = { "-h", "-n", "127.0.0.1", "-V", "-2d:-1d" } },
     ["(its certificate is not valid yet"] = { sign = { "-h", "-n", "127.0.0.1", "-V", "+1d:+2d" } },
     ["(its certificate is for db1, db2, not for 127.0.0.1)"] = { sign = { "-h", "-n", "db1,db2" } },
-    [", which is no @cert-authority for it)"] = { trusted = "ecdsa" },
+    [", which is not a @cert-authority for it)"] = { trusted = "ecdsa" },
     ["(its certificate has critical options"] = { sign = { "-h", "-n", "127.0.0.1", "-O", "critical:a@b=c" } },
     ["or made with SHA-1"] = { authority = "rsa", sign = { "-h", "-n", "127.0.0.1", "-t", "ssh-rsa" } },
     ["(it has no certificate for the @cert-authority)"] = { damaged = true },  -- sshd does not load it

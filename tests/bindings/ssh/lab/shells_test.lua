@@ -101,7 +101,7 @@ test("a full disk never cuts the output of a tracked command silently", function
     host:delete "filler"
     local folder = home .. "/.opshost/jobs/" .. machine.read({ "uname", "-n" }).stdout:gsub("\n", "") .. "/list"
     local failure = t.raises("ssh.no_space", NAME .. ": job list ended with exit code 0, but its output may be "
-      .. "incomplete: the disk of " .. folder .. " was full; make room there, or run it with tracked = false",
+      .. "incomplete: the disk of " .. folder .. " was full; free some space there, or run it with tracked = false",
       function() host:run(ops.shell "seq 100000; true", { tracked = "list" }) end)
     t.equal(failure.maybe_applied, true)
     t.raises("ssh.no_space", nil, function() host:job("list"):wait_exited() end)

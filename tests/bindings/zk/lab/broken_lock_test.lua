@@ -23,8 +23,8 @@ test("a way that lets in and breaks again: the lock is lost by our clock, and th
     t.equal({ ok, failure.code, reached }, { false, "zk.lock_lost", nil })
     -- The way is still broken, so the place could not be given back.
     t.truthy(failure.message:find('the lock "' .. path .. '" was lost while its function ran: no server has answered '
-      .. "for the 4s after which they give it to the next. The function was stopped in the middle; check what it "
-      .. 'changed. Besides, the lock "' .. path .. '" could not be given back: its node "' .. path .. "/_c_", 1, true),
+      .. "for the 4s after which they pass it to the next client. The function was stopped in the middle; check what "
+      .. 'it changed. Besides, the lock "' .. path .. '" could not be released: its node "' .. path .. "/_c_", 1, true),
       failure.message)
     t.truthy(seconds < 25, "seconds: " .. seconds)
   end)
@@ -113,7 +113,7 @@ test("who waits for a lock when the servers are gone is told in time, and which 
       t.equal({ ok, failure.code }, { false, "zk.lock_left" })
       plain:sync(path)
       local left = plain:contenders(path)[2].node
-      t.equal(failure.message, 'the lock "' .. path .. '" could not be given back: its node "' .. left
+      t.equal(failure.message, 'the lock "' .. path .. '" could not be released: its node "' .. left
         .. '" may still be there, and keeps it until our session ends (30s after this process). Delete that node to '
         .. "free it")
       t.truthy(left ~= held.node and seconds < 15, "seconds: " .. seconds)

@@ -26,8 +26,8 @@ test("a healthy ensemble has a leader, a quorum, and survives the loss of any on
   end, { timeout = "20s", every = "100ms", what = "servers in one epoch" })
   t.equal({ report.quorum, report.voters, report.voters_known, report.serving, #report.servers },
     { true, 3, tells_voters, 3, 3 })
-  t.equal(report.problem, not tells_voters and "no server reports the number of voters, so it is unknown which losses "
-    .. 'it survives: allow "conf" in 4lw.commands.whitelist (ZooKeeper 3.4 does not report it)' or nil)
+  t.equal(report.problem, not tells_voters and "no server reports the number of voters, so it is unknown which server "
+    .. 'failures it tolerates: allow "conf" in 4lw.commands.whitelist (ZooKeeper 3.4 does not report it)' or nil)
   local modes = {}
   for _, server in ipairs(report.servers) do
     modes[server.mode] = (modes[server.mode] or 0) + 1
@@ -158,7 +158,8 @@ test("where votes are grouped or weighted, no majority is counted", function()
   support.with_words({ words_of(1, "leader", groups), words_of(2, "follower", groups) }, function(names)
     local report = zk.ensemble(names)
     t.equal({ report.quorum, report.leader, report.servers[1].survives_loss, report.problem },
-      { true, names[1], nil, "its servers vote in groups or with weights, so it is unknown which losses it survives" })
+      { true, names[1], nil,
+        "its servers vote in groups or with weights, so it is unknown which server failures it tolerates" })
   end)
 end)
 
@@ -178,7 +179,7 @@ test("words are asked one by one; a wrong one is said", function()
   t.equal(zk.ask("127.0.0.1:" .. support.ports[1], "ruok"), "imok")
   t.truthy(zk.ask("127.0.0.1:" .. support.ports[1], "cons"):find("queued=", 1, true))
   t.truthy(zk.ask("127.0.0.1:" .. support.ports[1], "stat"):find("Clients:", 1, true))
-  t.raises("usage.argument", '"status" is not a command of four letters, like "mntr"', function()
+  t.raises("usage.argument", '"status" is not a four-letter command, like "mntr"', function()
     zk.ask("127.0.0.1:" .. support.ports[1], "status")
   end)
   t.raises("usage.argument", '"' .. support.hosts .. '" names more than one server', function()

@@ -5,7 +5,7 @@ local t = require "testing"
 local test = t.test
 
 local function expired(id)
-  return "the servers ended our session " .. id .. ": they had not heard from us for 2s, or it was closed; its "
+  return "the servers ended our session " .. id .. ": they got no heartbeat for 2s, or it was closed; its "
     .. "ephemeral nodes and locks are gone. The next call begins a new session"
 end
 

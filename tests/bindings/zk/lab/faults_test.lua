@@ -9,7 +9,7 @@ test("no server at all: the error names each and what it did", function()
   local z = zk.connect({ hosts = "127.0.0.1:1,127.0.0.1:2", connect_timeout = "300ms" })
   local began = os.time()
   local failure = t.raises("zk.unreachable", nil, function() z:get("/a") end)
-  t.equal(failure.message, "no server accepted us within 300ms: 127.0.0.1:1: Connection refused; 127.0.0.1:2: "
+  t.equal(failure.message, "no server accepted the session within 300ms: 127.0.0.1:1: Connection refused; 127.0.0.1:2: "
     .. "Connection "
     .. "refused. Check the addresses, and whether the servers have a quorum")
   t.equal({ failure.target, failure.retryable, failure.maybe_applied }, { "127.0.0.1:1,127.0.0.1:2", true, false })
@@ -37,7 +37,7 @@ test("a name that nobody knows is an error of its own", function()
   -- The lab of the group "net" has a name server, others have none.
   local known = {
     ['the name "no-such-host.invalid" has no address: neither /etc/hosts nor the name servers know it'] = true,
-    ['no name server answered the question for "no-such-host.invalid" (Could not contact DNS servers); look at '
+    ['no name server answered the query for "no-such-host.invalid" (Could not contact DNS servers); check '
       .. "/etc/resolv.conf, or give an address"] = true,
   }
   t.truthy(known[failure.message], failure.message)
@@ -144,7 +144,7 @@ test("a quorum lost and regained: calls wait, the state is visible, nothing is l
     local seen = failure.message:match("^no answer within 500ms; last seen: (.*)$")
     for what in ((seen or failure.message) .. "; "):gmatch("(.-); ") do
       t.truthy(what:find("^127%.0%.0%.1:%d+: Connection refused$")
-        or what:find("^127%.0%.0%.1:%d+: closed the connection %(a server without a quorum does%)$")
+        or what:find("^127%.0%.0%.1:%d+: closed the connection %(as a server without a quorum does%)$")
         or what:find("^waiting for 127%.0%.0%.1:%d+$"), failure.message)
     end
     local value
@@ -267,9 +267,10 @@ test("holders cut off: one is stopped when its session may be over, one cannot g
     end)
     for _, port in ipairs(support.ports) do support.lab("join", "127.0.0.1:" .. port) end
     t.equal({ lost.code, left.code, reached }, { "zk.lock_lost", "zk.lock_left", nil })
-    t.truthy(lost.message:find("no server has answered for the 3s after which they give it to the next", 1, true),
+    t.truthy(lost.message:find("no server has answered for the 3s after which they pass it to the next "
+      .. "client", 1, true),
       lost.message)
-    t.equal(left.message, 'the lock "' .. root .. '/two" could not be given back: its node "' .. kept
+    t.equal(left.message, 'the lock "' .. root .. '/two" could not be released: its node "' .. kept
       .. '" may still be there, and keeps it until our session ends (40s after this process). Delete that node to '
       .. "free it")
     patient:close()

@@ -53,7 +53,7 @@ test("contenders are listed with owner and age; who waits too long is told who i
         other:lock(path, { owner = "second", timeout = "3s" }, function() end)
       end)
       local expected = 'the lock "' .. path
-        .. '" was not free within 3s: "first" is before us, for '
+        .. '" was not free within 3s: "first" is ahead in the queue, for '
       t.equal(failure.message:sub(1, #expected), expected)
       t.equal(failure.retryable, true)
       -- The other one gave up through its server; ours may not have heard of it yet.
@@ -103,7 +103,7 @@ test("a lock whose node somebody deletes is lost: its function is stopped where 
         reached = true
       end)
     end)
-    t.truthy(failure.message:find("was lost while its function ran: somebody deleted its node " .. path, 1, true),
+    t.truthy(failure.message:find("was lost while its function ran: another client deleted its node " .. path, 1, true),
       failure.message)
     t.equal(reached, nil)
   end)

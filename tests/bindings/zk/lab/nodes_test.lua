@@ -94,7 +94,8 @@ test("what is not there is named, with the nearest there is", function()
     t.raises("zk.not_found", '"' .. root .. '/a/b/c" does not exist; the nearest node above it is "' .. root .. '"',
       function() z:set(root .. "/a/b/c", "") end)
     local failure = t.raises("zk.not_found", '"' .. root .. '/a/b" cannot be created: "' .. root
-      .. '/a" does not exist; say makepath = true to create what is missing', function() z:create(root .. "/a/b") end)
+      .. '/a" does not exist; set makepath = true to create the missing parents',
+      function() z:create(root .. "/a/b") end)
     t.equal({ failure.target, failure.op, failure.maybe_applied, failure.retryable },
       { support.hosts, "Client:create", false, false })
     t.raises("zk.not_found", '"' .. root .. '/gone" does not exist', function()
@@ -110,11 +111,11 @@ test("what is in the way is named", function()
     t.raises("zk.not_empty", '"' .. root .. '/a" has children; use recursive = true to delete its content too',
       function() z:delete(root .. "/a") end)
     t.raises("zk.bad_version", '"' .. root
-      .. '/a" was changed by somebody else: its version is no longer the given one',
+      .. '/a" was changed by another client: its version is no longer the given one',
       function() z:set(root .. "/a", "", { version = 3 }) end)
     z:create(root .. "/short", "", { ephemeral = true })
     t.raises("zk.ephemeral_parent", '"' .. root
-      .. '/short/a" cannot be created: the node above it is ephemeral, and an ephemeral node cannot have children',
+      .. '/short/a" cannot be created: its parent is ephemeral, and an ephemeral node cannot have children',
       function() z:create(root .. "/short/a") end)
   end)
 end)
@@ -129,11 +130,11 @@ test("paths no server takes are refused before anything is sent", function()
   refused("a", 'it has to begin with "/"')
   refused("/a/", 'it ends in "/"')
   refused("/a//b", "it has an empty part")
-  refused("/a/../b", '".." is no name; give the whole path')
-  refused("/.", '"." is no name; give the whole path')
-  refused("/a\1", "byte 3 begins a character no server takes")
+  refused("/a/../b", '".." is not a valid name; give the whole path')
+  refused("/.", '"." is not a valid name; give the whole path')
+  refused("/a\1", "byte 3 begins a character that ZooKeeper does not allow")
   refused("/a\255", "it is not UTF-8")
-  refused("/\240\159\152\128", "byte 2 begins a character no server takes")
+  refused("/\240\159\152\128", "byte 2 begins a character that ZooKeeper does not allow")
   support.with_root({}, function(client, root)
     local odd = root .. '/a b"\'$*\\ é 漢 %00'
     client:create(odd, "odd")
@@ -148,9 +149,9 @@ test("data beyond what the servers take is refused before it is sent, just below
     z:create(path, ("x"):rep(1000000))
     t.equal(#z:get(path).data, 1000000)
     local failure = t.raises("zk.too_large", nil, function() z:set(path, ("x"):rep(1048576)) end)
-    t.equal(failure.message, 'set "' .. path .. '": ' .. (1048576 + #path) .. " bytes are more than a request may have "
-      .. "(1048575); the servers would close the connection (jute.maxbuffer). Keep less in it, or raise max_request "
-      .. "together with theirs")
+    t.equal(failure.message, 'set "' .. path .. '": ' .. (1048576 + #path) .. " bytes exceed the request size limit "
+      .. "(1048575); the servers would close the connection (jute.maxbuffer). Store less data, or raise max_request "
+      .. "together with that setting")
     t.equal(failure.maybe_applied, false)
     -- What the check is there for.
     local careless = support.connect({ max_request = "8MiB" })
@@ -194,9 +195,9 @@ test("a chroot stands for the root", function()
     inside:close()
     local wrong = support.connect({ chroot = root .. "/ap" })
     t.raises("zk.not_found", '"/a" does not exist, as the chroot "' .. root
-      .. '/ap" does not: create that, or correct `chroot`', function() wrong:get("/a") end)
+      .. '/ap" does not: create that, or change `chroot`', function() wrong:get("/a") end)
     t.raises("zk.not_found", '"/a" cannot be created: "/" does not exist, as the chroot "' .. root
-      .. '/ap" does not: create that, or correct `chroot`', function() wrong:create("/a", "", { makepath = true }) end)
+      .. '/ap" does not: create that, or change `chroot`', function() wrong:create("/a", "", { makepath = true }) end)
     wrong:close()
   end)
 end)
@@ -214,7 +215,7 @@ test("an access list says who may do what", function()
       function() z:set(root .. "/fixed", "x") end)
     z:set_acl(path, { { scheme = "world", id = "anyone", permissions = "rd" } })
     t.equal(z:acl(path), { { scheme = "world", id = "anyone", permissions = "dr" } })
-    t.raises("usage.argument", 'acl: "rx" are no permissions; they are letters of "rwcda": read, write, create, '
+    t.raises("usage.argument", 'acl: "rx" are not valid permissions; use letters of "rwcda": read, write, create, '
       .. "delete, admin", function() z:set_acl(path, { { permissions = "rx" } }) end)
     t.raises("usage.argument", "acl: an empty list would allow nothing, which servers refuse", function()
       z:set_acl(path, {})
@@ -228,7 +229,7 @@ test("the version of set_acl is that of the access list, not that of the data", 
     z:set(path, "1")
     z:set(path, "2")
     local acl = { { scheme = "world", id = "anyone", permissions = "ar" } }
-    t.raises("zk.bad_version", '"' .. path .. '" was changed by somebody else: its version is no longer the given one',
+    t.raises("zk.bad_version", '"' .. path .. '" was changed by another client: its version is no longer the given one',
       function() z:set_acl(path, acl, { version = 2 }) end)
     z:set_acl(path, acl, { version = 0 })
     local node = z:exists(path)
@@ -247,7 +248,7 @@ test("a transaction happens as a whole or not at all", function()
     t.equal({ results[1].path, results[2].path, results[3].stat.version, #results },
       { root .. "/a", root .. "/s-0000000001", 1, 4 })
     local failure = t.raises("zk.transaction", 'step 2 of 3, set "' .. root .. '/a", failed: "' .. root
-      .. '/a" was changed by somebody else: its version is no longer the given one. Nothing was changed', function()
+      .. '/a" was changed by another client: its version is no longer the given one. Nothing was changed', function()
       z:transaction({
         { op = "create", path = root .. "/b" },
         { op = "set", path = root .. "/a", data = "3", version = 0 },

@@ -22,7 +22,8 @@ test("reads are answered and changes refused, until there is a quorum again", fu
     local refused = t.raises("zk.unreachable", nil, function()
       support.connect({ hosts = pair.hosts[1], connect_timeout = "2s" }):exists("/a")
     end)
-    t.truthy(refused.message:find("closed the connection (a server without a quorum does)", 1, true), refused.message)
+    t.truthy(refused.message:find("closed the connection (as a server without a quorum does)", 1, true),
+      refused.message)
 
     local z = support.connect({ hosts = pair.hosts, read_only = true, connect_timeout = "40s" })
     t.equal(z:children("/"), { "zookeeper" })

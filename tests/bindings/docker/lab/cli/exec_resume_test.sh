@@ -72,7 +72,7 @@ wait_until has_ended
 run resume last
 exits 2 "one that ended with another code: the step fails with it"
 hide_ids
-holds "says so" grep -q 'Container:run: the program that was run in container CONTAINER (exec ID) ended with exit code 7 after opshost had gone; what it wrote is not known' "$TMPDIR/stderr"
+holds "says so" grep -q 'Container:run: the program that was run in container CONTAINER (exec ID) ended with exit code 7 after opshost had exited; its output is unknown' "$TMPDIR/stderr"
 holds "it is not run again" effects 1
 
 # Nobody can tell ------------------------------------------------------------------------------------------------------
@@ -84,7 +84,7 @@ begin_container
 run resume last
 exits 3 "one that the engine has forgotten: a person has to"
 hide_ids
-holds "what the engine said is shown" grep -q 'asked "the engine has forgotten it: it ended minutes ago, or its container stopped"' "$TMPDIR/stderr"
+holds "what the engine said is shown" grep -q 'asked "the engine has no record of it: it ended minutes ago, or its container stopped"' "$TMPDIR/stderr"
 holds "it is not run again" effects 0
 run resume --in-doubt skip last
 exits 0 "taken as done"

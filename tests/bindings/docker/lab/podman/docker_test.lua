@@ -21,8 +21,8 @@ test("a file keeps its owner, which only the container itself knows", function()
     container:write_file("/tmp/conf", "new", { gid = 7 })
     t.equal(owner(), "33:7 640\n")
     container:stop({ grace = 0 })
-    t.raises("docker.not_running", 'nothing was written: Podman does not tell whose "/tmp/conf" in container '
-      .. container:name() .. " is, and the container does not run, so it cannot be asked; give `owner` and `group`",
+    t.raises("docker.not_running", 'nothing was written: Podman does not report whose "/tmp/conf" in container '
+      .. container:name() .. " is, and the container does not run, so it cannot be queried; give `owner` and `group`",
       function() container:write_file("/tmp/conf", "newer") end)
     container:write_file("/tmp/conf", "newer", { uid = 5, gid = 6 })
     container:write_file("/tmp/new", "x")

@@ -121,8 +121,8 @@ sed -i "s/$other/OTHER/g; s/$run_id/RUN/g" "$TMPDIR/stderr"
 hide
 says <<'END'
 opshost: release.lua:27: admin (https://127.0.0.1:16443) is the cluster OTHER, and this run began with the cluster UID [k8s.other_cluster]
-  because: changes go only to the cluster that was meant [procedure.refused]
-What to do: correct the context; if the cluster was made anew, give its new `uid`, or follow the message.
+  because: changes are sent only to the intended cluster [procedure.refused]
+What to do: select the right context; if the cluster was recreated, give its new `uid`, or follow the message.
 Step: size  (release.lua:27)
   it sent no change
 The run RUN is not finished. To continue: opshost resume RUN

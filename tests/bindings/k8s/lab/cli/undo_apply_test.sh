@@ -63,6 +63,6 @@ done
 
 run run "$procedure" --namespace "$namespace" --manifest "$PWD/manifest.yaml" --meanwhile "'$LAB_K8S_KUBECTL' --cache-dir '$TMPDIR/kubectl' -n $namespace scale deployment web --replicas 7"
 exits 2 "a rollback where somebody has changed the same field"
-holds "says which" grep -F "deployment web in $namespace cannot be put back: somebody has changed it since, in .spec.replicas. Write back by hand what the step has changed (on admin) [k8s.conflict]" "$TMPDIR/stderr"
+holds "says which" grep -F "deployment web in $namespace cannot be restored: another client has changed it since, in .spec.replicas. Revert the step's change by hand (on admin) [k8s.conflict]" "$TMPDIR/stderr"
 holds "and leaves it" [ "$(kubectl -n "$namespace" get deployment web -o 'jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}')" = "7 web:2" ]
 finish

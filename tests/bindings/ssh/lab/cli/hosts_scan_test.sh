@@ -40,7 +40,7 @@ if grep -qE '  (new|known)$' <<<"$output"; then fail "keys beside none that is k
 grep -qF "None of these is stored" err || fail "$(<err)"
 
 # An RSA key that is known and that this libssh2 cannot ask for says nothing of the others: they are new, and that they
-# were compared with nothing is told. Where it can be asked for it is compared.
+# were not verified is told. Where it can be asked for it is compared.
 library="libssh2 $("$OPSHOST" version --libs | sed -nE 's/^ *libssh2-1-dev ([0-9.]+).*/\1/p')"
 rsa=$(cut -d' ' -f1,2 "$LAB_SSH_KEYS/host_rsa.pub")
 echo "[127.9.0.1]:$LAB_SSH_PORT $rsa" >known
@@ -49,13 +49,13 @@ grep -qF "$wanted  new" <<<"$output" || fail "a key beside an RSA one: $output"
 if [[ $library != "libssh2 1.10."* ]]; then
   grep -q "  ssh-rsa  .*  known$" <<<"$output" || fail "a known RSA key: $output"
 else
-  grep -qxF "[127.9.0.1]:$LAB_SSH_PORT: known_hosts has its key of type ssh-rsa only, which $library cannot check (RSA keys only in the old way, SHA-1): the keys above were compared with nothing" err || fail "$(<err)"
+  grep -qxF "[127.9.0.1]:$LAB_SSH_PORT: known_hosts has its key of type ssh-rsa only, which $library cannot check (RSA keys only with SHA-1): the keys above were not verified" err || fail "$(<err)"
 fi
 legacy() { "$OPSHOST" hosts scan "127.0.0.1:$LAB_SSH_LEGACY_PORT" --known-hosts "$PWD/known"; }
 echo "[127.0.0.1]:$LAB_SSH_LEGACY_PORT $rsa" >known
 output=$(legacy 2>err) || fail "exit code $? of a known RSA key that is shown: $output"
 grep -q "  ssh-rsa  .*  known$" <<<"$output" || fail "a known RSA key: $output"
-if grep -q "compared with nothing" err; then fail "it was compared: $(<err)"; fi
+if grep -q "were not verified" err; then fail "it was compared: $(<err)"; fi
 ssh-keygen -q -t rsa -N '' -f other_rsa
 echo "[127.0.0.1]:$LAB_SSH_LEGACY_PORT $(cut -d' ' -f1,2 other_rsa.pub)" >known
 code=0
@@ -79,13 +79,13 @@ echo "two words" >hosts
 code=0
 "$OPSHOST" hosts scan --file hosts 2>err || code=$?
 [[ $code == 1 ]] || fail "exit code $code of a line that is no host"
-grep -qF 'host is "two words", which is no name or address of a host' err || fail "$(<err)"
+grep -qF 'host is "two words", which is not a valid host name or address' err || fail "$(<err)"
 
 for word in 127.9.0.1:abc 127.9.0.1:99999 127.9.0.1: a,b; do
   code=0
   "$OPSHOST" hosts scan "$word" 2>err || code=$?
   [[ $code == 1 ]] || fail "exit code $code of $word"
-  grep -qF "\"$word\" is no host: give NAME or NAME:PORT" err || fail "$(<err)"
+  grep -qF "\"$word\" is not a valid host: give NAME or NAME:PORT" err || fail "$(<err)"
 done
 for word in db1:0 "a b@db1" @db1; do
   code=0

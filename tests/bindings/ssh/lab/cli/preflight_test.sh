@@ -55,7 +55,7 @@ not ok  host elsewhere: it is not in the inventory site.yaml
 ok      host good, ssh: host key and credentials accepted
 ok      host good, clock: within 2 s of this machine's
 not ok  host stranger, ssh: $LAB_SSH_KEY_USER@127.9.0.2:$LAB_SSH_PORT: host key: its host key is unknown: ssh-ed25519 $shown is not in $PWD/no_keys. Compare it with what the host's console shows (ssh-keygen -lf /etc/ssh/ssh_host_*_key.pub), then store it: opshost hosts scan [127.9.0.2]:$LAB_SSH_PORT --known-hosts $PWD/no_keys --store, or host_key = \"accept-new\" for this connection
-not ok  host changed, ssh: $LAB_SSH_KEY_USER@127.9.0.3:$LAB_SSH_PORT: host key: its host key changed: it shows ssh-ed25519 $shown, $PWD/wrong_keys:1 has ssh-ed25519 $(fingerprint "$LAB_SSH_KEYS/user_ed25519.pub"): someone may listen in. Ask who runs it; if it was reinstalled, delete that line
+not ok  host changed, ssh: $LAB_SSH_KEY_USER@127.9.0.3:$LAB_SSH_PORT: host key: its host key changed: it shows ssh-ed25519 $shown, $PWD/wrong_keys:1 has ssh-ed25519 $(fingerprint "$LAB_SSH_KEYS/user_ed25519.pub"): this may be a man-in-the-middle attack. Ask its administrator; if it was reinstalled, delete that line
 not ok  host refused, ssh: nosuchuser@127.9.0.4:$LAB_SSH_PORT: auth: the server refused key $LAB_SSH_KEY (ssh-ed25519); it takes publickey,password,keyboard-interactive
 not ok  host closed, ssh: $LAB_SSH_KEY_USER@127.9.0.5:1: connect: 127.9.0.5 port 1: connection refused"
 

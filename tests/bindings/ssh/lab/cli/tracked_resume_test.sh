@@ -43,7 +43,7 @@ killed_in --line "$slow" --timeout 3s
 run resume last
 exits 2 "one that runs on beyond the step's time"
 hide_ids
-holds "says so" grep -q 'one_command.lua:19: Host:run: keyonly@127.9.0.1:12222: job opshost.RUN.1 had not ended after 3s; it runs on (pid 1)' "$TMPDIR/stderr"
+holds "says so" grep -q 'one_command.lua:19: Host:run: keyonly@127.9.0.1:12222: job opshost.RUN.1 had not ended after 3s; it is still running (pid 1)' "$TMPDIR/stderr"
 touch "$world/go"
 run resume last
 exits 0 "and the next resume finds its end"
@@ -60,7 +60,7 @@ status=0
 wait "$pid" || status=$?
 exits 130 "a run that is interrupted while its command runs"
 hide_ids
-holds "the error says that it goes on" grep -qF "; last seen: it goes on there, as the job opshost.RUN.1; it may have been applied [interrupted]" "$TMPDIR/stderr"
+holds "the error says that it goes on" grep -qF "; last seen: it continues on the host, as the job opshost.RUN.1; it may have been applied [interrupted]" "$TMPDIR/stderr"
 holds "so does the report" grep -q '^  Host:run(.*): may have been applied: cancelled$' "$TMPDIR/stderr"
 touch "$world/go"
 run resume last

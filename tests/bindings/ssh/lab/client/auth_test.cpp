@@ -34,7 +34,7 @@ TEST_CASE_FIXTURE(Fixture, "an encrypted key: its passphrase, and a wrong one") 
   const Error error = error_of([&] { output(options, {"true"}); });
   CHECK(error.code() == "ssh.key");
   CHECK(error.message() ==
-        "keyonly@127.9.0.1:12222: config: key " + *options.key + ": the passphrase does not open the key");
+        "keyonly@127.9.0.1:12222: config: key " + *options.key + ": the passphrase does not decrypt the key");
 }
 
 TEST_CASE("a wrong passphrase is tried once, for however many hosts") {
@@ -49,13 +49,13 @@ TEST_CASE("a wrong passphrase is tried once, for however many hosts") {
   LocalFiles files;
   const auto said = [&] { return error_of([&] { files.plan_for(options, true); }).message(); };
   const std::string start = "keyonly@127.9.0.1:12222: config: key " + file + ": ";
-  CHECK(said() == start + "the passphrase does not open the key");
+  CHECK(said() == start + "the passphrase does not decrypt the key");
 
   // By all that tells of a change it is the same file, so it is not looked at again.
   std::ofstream(file) << std::string(static_cast<std::size_t>(before.st_size), 'x');
   const std::array<timespec, 2> times{before.st_atim, before.st_mtim};
   REQUIRE(utimensat(AT_FDCWD, file.c_str(), times.data(), 0) == 0);
-  CHECK(said() == start + "the passphrase does not open the key");
+  CHECK(said() == start + "the passphrase does not decrypt the key");
   REQUIRE(utimensat(AT_FDCWD, file.c_str(), nullptr, 0) == 0);
   CHECK(said() == start + "this is not a private key: neither OpenSSH's format nor PEM");
 }

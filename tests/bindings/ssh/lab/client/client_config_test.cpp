@@ -113,7 +113,7 @@ TEST_CASE("ssh_config: Match final and canonical count when the files are read a
 
 TEST_CASE("ssh_config: a Match that nobody can tell refuses what it would decide, and nothing else") {
   CHECK(refusal_of("\nMatch command \"rsync *\"\n  User backup\n") ==
-        "/home/ops/.ssh/config:2: `command` chooses by the command, and one connection of opshost carries many; so it "
+        "/home/ops/.ssh/config:2: `command` matches on the command, and one connection of opshost carries many; so it "
         "is unclear whether /home/ops/.ssh/config:3 counts");
   CHECK(config_of("Match command \"rsync *\"\n  User backup\n", {.host = "db1", .user = "ops"}).user == "ops");
   CHECK(config_of("Match command \"rsync *\"\n  Compression yes\n").host == "db1");
@@ -122,11 +122,11 @@ TEST_CASE("ssh_config: a Match that nobody can tell refuses what it would decide
         "/home/ops/.ssh/config:1: \"weather\" is a criterion that opshost does not know; so it is unclear whether "
         "/home/ops/.ssh/config:2 counts");
   CHECK(refusal_of("Match localnetwork 10.1.2.3/8\n  Port 1\n") ==
-        "/home/ops/.ssh/config:1: `localnetwork` takes networks as 10.0.0.0/8, and \"10.1.2.3/8\" is none; so it is "
-        "unclear whether /home/ops/.ssh/config:2 counts");
+        "/home/ops/.ssh/config:1: `localnetwork` takes networks such as 10.0.0.0/8, and \"10.1.2.3/8\" is not one; so "
+        "it is unclear whether /home/ops/.ssh/config:2 counts");
   CHECK(refusal_of("Match exec \"yes %h\"\n  Port 1\n", {.host = "db1;reboot"}) ==
-        "/home/ops/.ssh/config:1: `exec` fills \"db1;reboot\" into a command, and that is no host; so it is unclear "
-        "whether /home/ops/.ssh/config:2 counts");
+        "/home/ops/.ssh/config:1: `exec` inserts \"db1;reboot\" into a command, and that is not a valid host; so it is "
+        "unclear whether /home/ops/.ssh/config:2 counts");
 }
 
 TEST_CASE("ssh_config: tokens and variables") {
@@ -148,7 +148,7 @@ TEST_CASE("ssh_config: tokens and variables") {
         "/home/ops/.ssh/config:1: \"${OPSHOST_TEST_FOLDER}/key\" names the variable OPSHOST_TEST_FOLDER, which is not "
         "set here");
   CHECK(refusal_of("IdentityFile /%x\n") ==
-        "/home/ops/.ssh/config:1: \"/%x\" has %x, which stands for nothing here; write %% for a % that is meant");
+        "/home/ops/.ssh/config:1: \"/%x\" has %x, which is not a valid token here; write %% for a literal %");
   CHECK(refusal_of("IdentityFile ~nobody-here/key\n") ==
         "/home/ops/.ssh/config:1: \"~nobody-here/key\" is in the home of nobody-here, and there is no such user here");
 }
@@ -196,10 +196,11 @@ TEST_CASE("ssh_config: times, ports and choices") {
   for (const char* text : {"m", "1x", "-1", "1.5"}) {
     CHECK(refusal_of(std::string("ConnectTimeout ") + text + "\n") ==
           std::string("/home/ops/.ssh/config:1: \"") + text +
-              "\" is no time (as \"90\", \"1m\", \"1h30m\"); correct it");
+              "\" is not a valid time (such as \"90\", \"1m\", \"1h30m\"); `man ssh_config` lists the valid values");
   }
   CHECK(config_of("Port ssh\n").port == 22);
-  CHECK(refusal_of("Port 99999\n") == "/home/ops/.ssh/config:1: \"99999\" is no port; correct it");
+  CHECK(refusal_of("Port 99999\n") ==
+        "/home/ops/.ssh/config:1: \"99999\" is not a valid port; `man ssh_config` lists the valid values");
   CHECK(config_of("Port 99999\n", {.host = "db1", .port = 7}).port == 7);
   CHECK(config_of("IdentitiesOnly no\nIdentitiesOnly yes\n").identities_only == false);
   CHECK(config_of("IdentitiesOnly true\n").identities_only);
@@ -231,7 +232,7 @@ TEST_CASE("ssh_config: canonical names") {
   CHECK(config_of(rules + "CanonicalizePermittedCNAMEs *.example.net:*.hosting.example\n", {.host = "www"}).host ==
         "web7.hosting.example");
   CHECK(refusal_of(rules + "CanonicalizeFallbackLocal no\n", {.host = "db9"}) ==
-        "\"db9\" is in none of CanonicalDomains, and CanonicalizeFallbackLocal wants it there");
+        "\"db9\" is in none of CanonicalDomains, and CanonicalizeFallbackLocal forbids a fallback");
   CHECK(config_of("", {.host = "127.1"}).host == "127.0.0.1");
 }
 
@@ -263,15 +264,15 @@ TEST_CASE("options count before the files, as ssh -o has them") {
   CHECK(config.host == "found");
   CHECK(config.identity_files == std::vector<std::string>{"/a", "/b"});
   CHECK(refusal_of("", {.host = "db1", .options = {"Port=soon"}}) ==
-        "options \"Port=soon\": \"soon\" is no port; correct it");
+        "options \"Port=soon\": \"soon\" is not a valid port; `man ssh_config` lists the valid values");
   const auto refused = [](const std::string& option) {
     const Error error = error_of([&] { check_config_option(option); });
     CHECK(error.code() == "usage.argument");
     return error.message();
   };
   CHECK(refused("Prot=22") == "options: \"Prot=22\" names no setting of ssh_config; did you mean Port?");
-  CHECK(refused("Port") == "options: \"Port\" is no setting of ssh_config: \"ProxyJump=gw\"");
-  CHECK(refused("Host db1") == "options: \"Host db1\" belongs into a file: give that file as `config`");
+  CHECK(refused("Port") == "options: \"Port\" is not an ssh_config setting such as \"ProxyJump=gw\"");
+  CHECK(refused("Host db1") == "options: \"Host db1\" is only allowed in a file: give that file as `config`");
   check_config_option("ControlMaster=auto");
 }
 

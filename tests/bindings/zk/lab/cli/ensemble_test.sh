@@ -14,7 +14,7 @@ shape() {
 without_it=yes problem="" voters="3 of 3 voters serve" of_one="[13] of 3 voters serve (1 asked)"
 if [[ $(exec 3<>"/dev/tcp/127.0.0.1/$LAB_ZK_PORT_1" && printf srvr >&3 && head -n 1 <&3) == *" 3.4."* ]]; then
   without_it=unknown problem="
-no server reports the number of voters, so it is unknown which losses it survives: allow \"conf\" in 4lw.commands.whitelist (ZooKeeper 3.4 does not report it)"
+no server reports the number of voters, so it is unknown which server failures it tolerates: allow \"conf\" in 4lw.commands.whitelist (ZooKeeper 3.4 does not report it)"
   voters="3 of 3 asked serve" of_one="1 of 1 asked serve"
 fi
 
