@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Every example the reference shows runs as it stands: a declaration's example is what people copy.
+# Every function of a binding has an example that passes `opshost check`. The examples in declarations run here. Those of
+# stdlib/internal/help/examples may need servers: the tests of each binding run them with tests/bindings/examples.lua.
 set -euo pipefail
 
 "$OPSHOST" types --reference reference >/dev/null
@@ -18,9 +19,20 @@ for page in reference/*.md; do
     inside { text = text $0 "\n" }' "$page"
 done
 
+"$OPSHOST" check reference/*.lua
+
+# The section of a function has a Lua block with its signature, and a second one with its example.
+awk 'function finish() { if (blocks == 1 && name != "") { print "not ok  no example for " name; bad = 1 } }
+  /^#+ / { finish(); blocks = 0; name = $1 == "###" ? $2 " in " FILENAME : "" }
+  /^```lua$|^An old name/ { blocks++ }
+  END { finish(); exit bad }' reference/*.md
+
 ran=0
 failed=0
 for example in reference/*.lua; do
+  name=${example#reference/}
+  listed=$OPSHOST_SOURCE/stdlib/internal/help/examples/${name%%.*}.txt
+  if [[ -e $listed ]] && ! grep -qvxFf "$listed" "$example"; then continue; fi
   ran=$((ran + 1))
   if ! output=$("$OPSHOST" run "$example" 2>&1); then
     failed=$((failed + 1))

@@ -281,3 +281,17 @@ server_test("answers reports the status instead of raising", function(base)
   t.equal({ http.answers(base .. "/status?code=503", { accept = { 503 } }) }, { true, "HTTP 503" })
   t.equal((pcall(http.answers, base, { timout = 1 })), false)
 end)
+
+server_test("the examples in the reference run", function(base)
+  local run_examples = require "bindings.examples"
+  run_examples("http", {
+    replace = { ["https://shop.example"] = base .. "/echo?path=",
+      ['env("SHOP_TOKEN")'] = 'command { "printf", "shop-token" }' },
+    after = { ["http.get"] = function(output) t.truthy(output:find("^200 .*/maintenance"), output) end },
+  })
+  -- The example of local.port_answers needs a server too.
+  run_examples("local", {
+    replace = { ['"db1", 3306'] = '"127.0.0.1", ' .. base:match("%d+$") },
+    after = { ["local.read_file"] = "8", ["local.list"] = "conf/shop.conf 12" },
+  })
+end)

@@ -58,13 +58,13 @@ run run tail.lua frame
 exits 2 "a call that is returned, inside a function that is called"
 says <<'END'
 opshost: tail.lua:5: local.read_file: "nonexistent" does not exist [local.not_found]
-What to do: correct the name.
+What to do: check the spelling.
 END
 run run tail.lua
 exits 2 "a call that the file returns"
 says <<'END'
 opshost: tail.lua: local.read_file: "nonexistent" does not exist [local.not_found]
-What to do: correct the name.
+What to do: check the spelling.
 END
 run run tail.lua item
 exits 2 "a call that the function of a fan-out returns"
@@ -72,7 +72,7 @@ says <<'END'
 opshost: tail.lua:7: 1 item of 1 failed:
   nonexistent: "nonexistent" does not exist [group.failed]
   because: local.read_file: "nonexistent" does not exist [local.not_found]
-What to do: correct the name.
+What to do: check the spelling.
 END
 
 # Frames inside of what raises an error again.
@@ -186,14 +186,14 @@ run eval 'require("local").read({"/nonexistent/program"})'
 exits 2 "a program that is not there"
 says <<'END'
 opshost: eval:1: local.read: no program "/nonexistent/program"; there is no "/nonexistent" [local.not_found]
-What to do: correct the name.
+What to do: check the spelling.
 END
 
 run eval 'require("local").read_file("nonexistent")'
 exits 2 "a file that is not there"
 says <<'END'
 opshost: eval:1: local.read_file: "nonexistent" does not exist [local.not_found]
-What to do: correct the name.
+What to do: check the spelling.
 END
 
 run eval --observe-only 'require("local").run({"touch", "changed"})'

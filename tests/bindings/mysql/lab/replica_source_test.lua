@@ -20,11 +20,5 @@ t.test("a replica forgets its primary, and then continues where it stopped", fun
   end
   t.equal(replica:one("SELECT COUNT(*) AS count FROM " .. name).count, 2)
   db:execute("DROP TABLE repointed")
-
-  -- The reset has removed these settings of the lab.
-  replica:stop_replica()
-  replica:execute((support.is_mariadb or support.is_mysql57)
-    and "CHANGE MASTER TO MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1, MASTER_SSL_VERIFY_SERVER_CERT = 0"
-    or "CHANGE REPLICATION SOURCE TO SOURCE_CONNECT_RETRY = 1, SOURCE_HEARTBEAT_PERIOD = 1")
-  replica:start_replica()
+  support.restore_replica_settings(replica)
 end)

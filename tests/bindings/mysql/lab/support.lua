@@ -121,4 +121,13 @@ function support.wait_nothing_left(admin, pattern)
   end, { timeout = "20s", every = "50ms", what = "the server to end them" })
 end
 
+--- Restores the settings of the lab that reset_replica removes.
+function support.restore_replica_settings(replica)
+  replica:stop_replica()
+  replica:execute((support.is_mariadb or support.is_mysql57)
+    and "CHANGE MASTER TO MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1, MASTER_SSL_VERIFY_SERVER_CERT = 0"
+    or "CHANGE REPLICATION SOURCE TO SOURCE_CONNECT_RETRY = 1, SOURCE_HEARTBEAT_PERIOD = 1")
+  replica:start_replica()
+end
+
 return support

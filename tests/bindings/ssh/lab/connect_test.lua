@@ -71,7 +71,7 @@ end
 
 local function changed(line)
   return "host key: its host key changed: it shows ssh-ed25519 " .. fingerprint "host_ed25519.pub" .. ", " .. line
-    .. " has ssh-ed25519 " .. fingerprint "user_ed25519.pub: this may be a man-in-the-middle attack. Ask its "
+    .. " has ssh-ed25519 " .. fingerprint "user_ed25519.pub" .. ": this may be a man-in-the-middle attack. Ask its "
     .. "administrator; if it was reinstalled, delete that line"
 end
 

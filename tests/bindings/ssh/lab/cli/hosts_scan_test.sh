@@ -40,7 +40,7 @@ if grep -qE '  (new|known)$' <<<"$output"; then fail "keys beside none that is k
 grep -qF "None of these is stored" err || fail "$(<err)"
 
 # An RSA key that is known and that this libssh2 cannot ask for says nothing of the others: they are new, and that they
-# were not verified is told. Where it can be asked for it is compared.
+# were compared with nothing is told. Where it can be asked for it is compared.
 library="libssh2 $("$OPSHOST" version --libs | sed -nE 's/^ *libssh2-1-dev ([0-9.]+).*/\1/p')"
 rsa=$(cut -d' ' -f1,2 "$LAB_SSH_KEYS/host_rsa.pub")
 echo "[127.9.0.1]:$LAB_SSH_PORT $rsa" >known
