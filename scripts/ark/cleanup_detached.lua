@@ -56,7 +56,7 @@ local function find(ctx, world, host, name)
   local list = survey.containers(world.swarm)
   local silent = world.swarm:silent()
   if #silent > 0 then
-    ctx:refuse(("Docker does not answer on %s, so nobody knows what belongs to it; recover it first"):format(
+    ctx:refuse(("Docker does not answer on %s, so its containers are unknown; recover it first"):format(
       table.concat(silent, ", ")))
   end
   local found, all = {}, containers(list)

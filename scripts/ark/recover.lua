@@ -255,7 +255,7 @@ local function look_at_butler(ctx, world)
   -- In a plan the site's function would see the alarms that there are now.
   if world.is_planned and site_hooks.find("ark.butler.green") then return end
   ctx:manual("Butler", {
-    text = "In Butler's console look at every product: all rows are green, and the alarm has cleared.",
+    text = "In Butler's console check every product: all rows are green, and the alarm has cleared.",
     answer = "green",
     hook = "ark.butler.green",
     args = { host = world.target and world.target.host },
@@ -279,20 +279,20 @@ local function conclude(ctx, world)
       seen.others))
   end
   local broken, problems, unseen = agenda:open(seen.findings), {}, table.concat(seen.unseen, "; ")
-  if #agenda.left > 0 then problems[1] = "this was left as it is, and the rest went on:\n" .. agenda:text() end
+  if #agenda.left > 0 then problems[1] = "these parts were skipped, and the others continued:\n" .. agenda:text() end
   for _, text in ipairs(seen.left_alone or {}) do problems[#problems + 1] = text end
   if #broken > 0 then
     problems[#problems + 1] = "this is still broken:\n" .. table_of(broken)
   end
   if unseen ~= "" then
-    problems[#problems + 1] = (#problems == 0 and "nothing broken was found of " .. title .. ", but this" or "this")
-      .. " could not be looked at: " .. unseen
+    problems[#problems + 1] = (#problems == 0 and "no fault was found in " .. title .. ", but this" or "this")
+      .. " could not be checked: " .. unseen
   end
   local text = table.concat(problems, "\n")
   if #agenda.left > 0 then error(agenda:failure(text), 0) end
   if text ~= "" then ctx:fail(text) end
-  ctx:log(("%s %s: %d containers were looked at"):format(title, is_there(world) and "is well"
-    or "is not there any more, and nothing lacks it", seen.count))
+  ctx:log(("%s %s: %d containers were checked"):format(title, is_there(world) and "is healthy"
+    or "no longer exists, and is not needed", seen.count))
   if world.has_recovered then look_at_butler(ctx, world) end
 end
 

@@ -42,7 +42,9 @@ local function read(ctx, cdn, name)
     for _, one in ipairs(pod.spec.containers) do
       if one.name == name then container = name end
     end
-    if not app then ctx:refuse("the pods of " .. name .. " have no label `app`, by which they are told apart") end
+    if not app then
+      ctx:refuse("the pods of " .. name .. " have no label `app`, which is needed to distinguish them")
+    end
     return { app = app, container = container, strategy = spec.strategy, affinity = pod.spec.affinity or false }
   end)
 end
@@ -66,7 +68,7 @@ local function owners(ctx, world, spec)
   if #found.names > 0 then
     ctx:confirm("take over", {
       text = "These fields of the deployment were set by others: " .. table.concat(found.fields, ", ")
-        .. ". Set them all the same? A rollback puts the old values back.",
+        .. ". Set them anyway? A rollback puts the old values back.",
     })
   end
   return found.names
@@ -84,6 +86,7 @@ local function change(ctx, world, cdn, before)
   local spec = wanted(before)
   local options = { manager = MANAGER, take_over = owners(ctx, world, spec) }
   ctx:step("keep the cache on the machines", {
+    impact = "the pods of the CDN are replaced",
     done = function()
       -- A conflict: others have set something else.
       local results = ops.try(function() return world.cluster:diff(manifest(spec), options) end, { "k8s.conflict" })

@@ -31,7 +31,7 @@ return procedure.define {
     old_folder = param.string {
       optional = true, doc = "where the package of the version that runs is unpacked; default: its usual folder",
     },
-    first = param.string { optional = true, doc = "the version that was installed first; default: it is asked" },
+    first = param.string { optional = true, doc = "the version that was installed first; default: the run asks" },
     backup = param.string { default = site.data, doc = "the folder for the installer's backup; none: without one" },
   },
   uses = { ssh = "observe", k8s = "observe", ["local"] = "observe" },

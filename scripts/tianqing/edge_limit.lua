@@ -24,7 +24,7 @@ local function run(ctx, p)
   end
   ctx:confirm("limit", {
     text = ("All pods of %s are replaced, so clients reconnect. Beyond %d connections Edge2 refuses them: port "
-      .. "30080 (6781) then looks dead, which is no fault. Limit it?"):format(name, p.connections),
+      .. "30080 (6781) then looks dead, which is expected. Limit it?"):format(name, p.connections),
   })
   deployment_steps.set_flag(ctx, edge, name, FLAG, wanted)
 end
@@ -35,7 +35,7 @@ return procedure.define {
   api = 1,
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
-    connections = param.integer { doc = "most connections to one pod" },
+    connections = param.integer { doc = "maximum connections to one pod" },
   },
   uses = { ssh = "observe", k8s = "change", ["local"] = "observe" },
   run = run,

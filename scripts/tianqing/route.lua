@@ -35,7 +35,7 @@ end
 local function current_version(ctx, found, given)
   if given or found.agreed then return given or found.newest end
   return ctx:choose("current version", {
-    text = "It is not clear which version runs, perhaps because an upgrade did not come to its end (" .. found.seen
+    text = "It is not clear which version runs, perhaps because an upgrade did not finish (" .. found.seen
       .. "). Which one do the console and its servers have?",
     choices = choices(found.newest, versions.target), assume = found.newest,
   })
@@ -70,7 +70,7 @@ end
 
 -- What no machine tells.
 local function check_with_person(ctx, first, current)
-  ask(ctx, "clients", ("Look in the console: has any client version %s or an earlier one?"):format(
+  ask(ctx, "clients", ("Check in the console: does any client have version %s or an earlier one?"):format(
     versions.last_client_with_hotfix), "none", "some",
     ("clients up to version %s need a hotfix before the servers are upgraded; ask the vendor for it (KB62463), and "
       .. "install it on all of them"):format(versions.last_client_with_hotfix))
@@ -82,9 +82,9 @@ local function check_with_person(ctx, first, current)
     .. "site in one place (its first version counts) and excludes it in another (only first installations).")
     :format(first)
     or ""
-  ask(ctx, "route", ("Look at the vendor's routes of upgrades (KB45768): do they allow to go from %s to %s at once?%s")
+  ask(ctx, "route", ("Check the vendor's upgrade paths (KB45768): do they allow an upgrade from %s to %s at once?%s")
     :format(current, versions.target, upgraded), "direct", "not direct",
-    ("the vendor's routes do not lead from %s to %s at once; follow them, or ask the vendor"):format(current,
+    ("the vendor's upgrade paths do not lead from %s to %s at once; follow them, or ask the vendor"):format(current,
       versions.target))
 end
 
@@ -117,7 +117,7 @@ return procedure.define {
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
     current = param.string { optional = true, doc = "the running version; default: read from the site" },
-    first = param.string { optional = true, doc = "the version that was installed first; default: it is asked" },
+    first = param.string { optional = true, doc = "the version that was installed first; default: the run asks" },
   },
   uses = { ssh = "observe", k8s = "observe", ["local"] = "observe" },
   run = run,

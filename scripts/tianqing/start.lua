@@ -14,7 +14,8 @@ local param = procedure.param
 local function last_stop(ctx, target)
   local stop = ctx:last("tianqing.stop", { target = target })
   if not stop or not stop.facts.before then
-    ctx:refuse(("no run of tianqing.stop is known here that stopped anything of %s, so nobody knows what ran; run "
+    ctx:refuse(("no run of tianqing.stop is known here that stopped anything of %s, so the services that ran are "
+      .. "unknown; run "
       .. "tianqing.start where tianqing.stop ran (`opshost runs` lists its runs), or start the site by hand"):format(
       target))
   end
@@ -106,7 +107,7 @@ local function tell_differences(ctx, world, before)
     ctx:log("pods that failed or were evicted meanwhile: " .. table.concat(found.ended, ", "))
   end
   if #found.missing > 0 then
-    ctx:log("look whether something still has to be started: before the stop something listened on port "
+    ctx:log("check whether something still has to be started: before the stop something listened on port "
       .. table.concat(found.missing, ", "))
   end
 end

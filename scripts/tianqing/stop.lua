@@ -54,7 +54,7 @@ local function look_at_site(ctx, world)
     if #state.idle > 0 then
       local idle = table.concat(state.idle, ", ")
       local answer = ctx:choose("not all runs", {
-        text = ("Now %s. tianqing.start will bring back only what runs now. Stop the site all the same?"):format(idle),
+        text = ("Now %s. tianqing.start will bring back only what runs now. Stop the site anyway?"):format(idle),
         choices = { "stop it", "leave it" }, assume = "stop it",
       })
       if answer == "leave it" then ctx:refuse("not all of the site runs, and the choice was to leave it", idle) end
@@ -69,7 +69,7 @@ local function state_before(ctx, world, earlier)
   if not earlier then return look_at_site(ctx, world) end
   return acceptance.look(ctx, "earlier stop", function()
     local answer = ctx:choose("state", {
-      text = ("Run %s stopped %s%s, and no start came to its end since. Is it still as that run left it, or was it "
+      text = ("Run %s stopped %s%s, and no start has finished since. Is it still as that run left it, or was it "
         .. "brought back by hand?"):format(earlier.run, earlier.done and "" or "a part of ", world.name),
       choices = { "as it was left", "brought back" }, assume = "as it was left",
     })
@@ -137,7 +137,7 @@ end
 local function tell_what_is_left(ctx, world)
   local left = ctx:fact("what still listens", function() return levels.listeners(world.all) end)
   if #left > 0 then
-    ctx:log("look whether one of these belongs to the product and should have stopped, too: port "
+    ctx:log("check whether one of these belongs to the product and should have stopped, too: port "
       .. table.concat(left, ", "))
   end
   ctx:log(("all known services are stopped. Switch off first %s, then %s. After the snapshots switch on only %s, and "

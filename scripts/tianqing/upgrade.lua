@@ -20,7 +20,8 @@ local param = procedure.param
 local function choose_way_back(ctx, p)
   local stop = ctx:last("tianqing.stop", { target = p.target })
   local way = ctx:choose("way back", {
-    text = ("If the upgrade fails, what is there to go back to? Snapshots count only if all services were stopped "
+    text = ("If the upgrade fails, what can you restore the site from? Snapshots count only if all services were "
+      .. "stopped "
       .. "before they were made, as tianqing.stop does; %s."):format(stop and stop.state == "done"
       and "the last time it did that here was run " .. stop.run or "no such run is known here"),
     choices = { "snapshots", "the installer's backup", "nothing" }, assume = "the installer's backup",
@@ -98,7 +99,7 @@ end
 
 local function give_updates_back(ctx, p)
   ctx:manual("some clients", {
-    text = "In the console let some clients update themselves (update management), and look whether they work.",
+    text = "In the console let some clients update themselves (update management), and check that they work.",
     answer = "they work", hook = "tianqing.updates.some", args = { target = p.target },
   })
   ctx:manual("all clients", {
@@ -184,7 +185,7 @@ return procedure.define {
     old_folder = param.string {
       optional = true, doc = "where the package of the version that runs is unpacked; default: its usual folder",
     },
-    first = param.string { optional = true, doc = "the version that was installed first; default: it is asked" },
+    first = param.string { optional = true, doc = "the version that was installed first; default: the run asks" },
   },
   uses = { ssh = "change", k8s = "destroy", http = "observe", ["local"] = "change" },
   run = run,

@@ -24,7 +24,7 @@ local function conclude(ctx, world, name)
   end
   if left_alone and #left_alone > 0 then ctx:fail(table.concat(left_alone, "; ")) end
   if #unseen > 0 then
-    ctx:fail(("nothing broken was found on %s, but this could not be looked at: %s"):format(name,
+    ctx:fail(("nothing broken was found on %s, but this could not be checked: %s"):format(name,
       table.concat(unseen, "; ")))
   end
   ctx:log("nothing is broken on " .. name)

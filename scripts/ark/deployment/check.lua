@@ -85,7 +85,7 @@ local function ask_person(ctx, rows, hosts)
       })
       for _, cell in ipairs(cells) do
         if answer == "yes" then cell.state, cell.seen = "ok", nil end
-        if answer == "no" then cell.state, cell.seen = "fail", "a person says so" end
+        if answer == "no" then cell.state, cell.seen = "fail", "confirmed by the operator" end
       end
     end
   end
@@ -111,7 +111,7 @@ local function print_hints(rows)
     end
   end
   local lines = {}
-  if #open > 0 then lines[1] = ("A person has to tell about %s: --ask"):format(table.concat(open, ", ")) end
+  if #open > 0 then lines[1] = ("The operator must confirm %s: --ask"):format(table.concat(open, ", ")) end
   if #fixable > 0 then lines[#lines + 1] = ("opshost can correct %s: --fix"):format(table.concat(fixable, ", ")) end
   if #lines > 0 then ops.print(lines) end
 end
@@ -137,10 +137,11 @@ return procedure.define {
   source = "Ark deployment guide 3.2",
   api = 1,
   params = {
-    mode = param.choice { choices = { "physical", "virtual" }, doc = "kind of the machines" },
+    mode = param.choice { choices = { "physical", "virtual" }, doc = "machine type" },
     products = param.strings { optional = true, doc = "only what these products need; default is all" },
     version = param.string { optional = true, doc = "version of Aliware, such as 3.1.0; default is the newest" },
-    fix = param.boolean { default = false, doc = "correct what opshost can; asks before it stops a protection" },
+    fix = param.boolean { default = false,
+      doc = "correct what opshost can; asks before it disables the firewall or SELinux" },
     ask = param.boolean { default = false, doc = "ask a person about what cannot be checked automatically" },
     ntp = param.string { optional = true, doc = "the NTP server" },
     subnet = param.string { optional = true, doc = "subnet of the containers, such as 10.0.1.0/24" },
@@ -148,7 +149,7 @@ return procedure.define {
     sms = param.string { optional = true, doc = "HOST:PORT of the SMS gateway" },
     mail = param.string { optional = true, doc = "HOST:PORT of the mail server" },
     sudo_password = param.string { optional = true, doc = "where sudo's password is: env:NAME, file:PATH or input" },
-    format = param.choice { choices = { "table", "json", "csv" }, default = "table", doc = "form of the output" },
+    format = param.choice { choices = { "table", "json", "csv" }, default = "table", doc = "output format" },
   },
   uses = { ssh = "change", mysql = "observe" },
   run = run,

@@ -97,7 +97,7 @@ return procedure.define {
     target = param.host { doc = "the client host" },
     folder = param.string { doc = "folder of Ark on it, with bin/ark.properties and tasks/task_ID.tgz" },
     installer = param.choice { choices = { "vendor", "opshost" }, optional = true,
-      doc = "vendor: guide through bin/setup.sh; if the folder has it, a terminal is asked; default is opshost" },
+      doc = "vendor: guide through bin/setup.sh; default: ask on a terminal if that file exists, else opshost" },
     task = param.string { optional = true, doc = "number of the task, if there are several" },
     steps = param.strings { default = NAMES, doc = "only these, always in the order " .. table.concat(NAMES, ", ") },
     accept = param.strings { default = {}, doc = "numbers of requirements (ark.deployment.check) that may fail" },

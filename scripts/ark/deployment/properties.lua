@@ -38,7 +38,7 @@ return procedure.define {
   api = 1,
   params = {
     file = param.string { doc = "the file, or the folder of Ark that has it" },
-    mode = param.choice { choices = { "physical", "virtual" }, doc = "kind of the machines" },
+    mode = param.choice { choices = { "physical", "virtual" }, doc = "machine type" },
     host = param.host { optional = true, doc = "the client host that has the file; default is this machine" },
   },
   uses = { ["local"] = "observe", ssh = "observe" },

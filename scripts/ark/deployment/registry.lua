@@ -17,7 +17,7 @@ local function read_package(ctx, machine, path)
   if not machine:exists(path) then ctx:refuse(("%s does not exist on %s"):format(path, machine.name)) end
   local listed = machine:read({ "bash", "-c", packages.NEWEST_TAG, path }, { timeout = site.times.unpack }).stdout
   local date, above = packages.read_tag(listed)
-  if not date then ctx:refuse(path .. " is no package of images: it has no tag below docker/registry/v2") end
+  if not date then ctx:refuse(path .. " is not an image package: it has no tag below docker/registry/v2") end
   return {
     path = path, name = path:match("[^/]*$"), size = machine.ssh:stat(path, { as_user = machine.root }).size,
     date = date, above = above,
@@ -101,7 +101,7 @@ local function has_all(machine, root, url)
     return content.missing(url, { via = machine.ssh, proxy = "none" }, tags)
   end, { "http.*" })
   if failure then
-    return false, failure.message .. "; the registry starts with the base platform, and this can be run again then"
+    return false, failure.message .. "; the registry starts with the base platform, so run this again after that"
   end
   return #missing == 0, #missing == 0 and ("%d images"):format(#tags) or table.concat(missing, "; ")
 end
@@ -125,7 +125,7 @@ local function run(ctx, p)
 end
 
 return procedure.define {
-  summary = "Fill the image registry of an Ark site without outside access",
+  summary = "Fill the image registry of an Ark site without internet access",
   source = "Ark deployment guide 7.1",
   api = 1,
   params = {

@@ -69,11 +69,11 @@ return procedure.define {
   api = 1,
   params = {
     products = param.strings { doc = "any of " .. table.concat(tables.products, ", ") },
-    mode = param.choice { choices = { "physical", "virtual" }, doc = "kind of the machines" },
+    mode = param.choice { choices = { "physical", "virtual" }, doc = "machine type" },
     edition = param.choice {
       choices = { "trial", "poc", "production" }, doc = "trial: 5 machines for a first look; poc: a proof of concept",
     },
-    format = param.choice { choices = { "table", "json", "csv" }, default = "table", doc = "form of the output" },
+    format = param.choice { choices = { "table", "json", "csv" }, default = "table", doc = "output format" },
   },
   uses = {},
   run = run,

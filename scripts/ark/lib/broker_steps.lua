@@ -51,7 +51,7 @@ function M.stop(ctx, world, container)
     container_steps.hold_back(ctx, world.machine, container)
     container_steps.stop(ctx, world.machine, container, world.mq_grace, function()
       local entry, is_known = M.entry_of(world, container)
-      return is_known and not entry, is_known and "the brokers the name servers list" or "no name server can be asked"
+      return is_known and not entry, is_known and "the brokers the name servers list" or "no name server can be queried"
     end)
   end)
 end
@@ -63,7 +63,7 @@ function M.await_registration(ctx, world, container)
     done = function()
       local entry, is_known = M.entry_of(world, container)
       if not entry then
-        return false, is_known and "no name server lists " .. container.address or "no name server can be asked"
+        return false, is_known and "no name server lists " .. container.address or "no name server can be queried"
       end
       return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
     end,

@@ -84,9 +84,10 @@ local function class_of_site(container)
   local class = entry.class or class_of_component(component, product)
   local pair = class == "database" and M.database_of(component, product) or nil
   if class == "database" and not pair then
-    return { class = "unknown", why = "it is in no pair; give it a component and a product in `classes` of ark.site" }
+    return { class = "unknown",
+      why = "it is not part of a pair; give it a component and a product in `classes` of ark.site" }
   end
-  return { class = class, why = "ark.site says so", component = component, product = product, number = named.number,
+  return { class = class, why = "set in ark.site", component = component, product = product, number = named.number,
     pair = pair }
 end
 
@@ -126,7 +127,7 @@ local function class_by_text(container, from)
       if (one.is_database or class ~= "middleware") and texts[where]:find(one.text, 1, true) then doubt = why end
     end
   end
-  return doubt and { class = "unknown", why = doubt .. "; say what it is in `classes` of ark.site" }
+  return doubt and { class = "unknown", why = doubt .. "; set its class in `classes` of ark.site" }
 end
 
 local function has_recovery(component)
@@ -145,7 +146,7 @@ local function class_without_labels(container)
   local is_registrator = found and found.component == settings.components.registrator
   for network in pairs(container.addresses or {}) do is_registrator = is_registrator and not network:find(site.vlan) end
   if where == "name" or is_registrator then return found end
-  return { class = "unknown", why = "no label and no name of the platform, and nothing of the base in it",
+  return { class = "unknown", why = "its labels, name and image match no rule",
     is_foreign = true }
 end
 
@@ -156,7 +157,7 @@ function M.of(container)
   local decided = class_of_site(container)
   if decided then return decided end
   if is_beside(container.name) then
-    return { class = "middleware", why = "it stands beside the one with its name", is_kept = true }
+    return { class = "middleware", why = "it is a spare copy of the container with that name", is_kept = true }
   end
   local named = M.parse_name(container.name)
   local labelled = {

@@ -36,7 +36,7 @@ function M.set_policy(ctx, machine, name, step, policy)
       local seen = snapshot.policy(machine:container(name):inspect())
       return seen == policy, "restart policy " .. seen
     end,
-    run = function() machine:container(name):update({ restart = policy }) end,
+    run = function() machine:container_to_change(name):update({ restart = policy }) end,
   })
 end
 
@@ -63,8 +63,9 @@ end
 --- Starts the container, if it does not run. Its probe is checked later, when the containers that it may need run too.
 function M.start(ctx, machine, container)
   ctx:step("start " .. container.name, {
+    title = machine.planned[container.name] and "start the new container " .. container.name,
     done = function() return machine:runs(container.name) end,
-    run = function() machine:container(container.name):start() end,
+    run = function() machine:container_to_change(container.name):start() end,
   })
 end
 

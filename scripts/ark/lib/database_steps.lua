@@ -56,10 +56,11 @@ function M.survivor(world, of)
   return holds, seen
 end
 
-local function stop_both(ctx, world, name)
+local function stop_both(ctx, world, name, impact)
   local container = snapshot.container(world.before, name)
   ctx:step("stop the server in " .. name, {
     title = "stop MySQL in " .. name,
+    impact = impact,
     done = function()
       local runs, seen = M.server_runs(world.machine, name)
       return not runs, seen
@@ -75,12 +76,13 @@ local function stop_both(ctx, world, name)
 end
 
 --- Stops the server, then the container, while the other side serves the database. `alone`: do not check the other
---- side.
-function M.stop(ctx, world, of, alone)
+--- side. `is_switched`: the other server has become the primary before.
+function M.stop(ctx, world, of, alone, is_switched)
   local name = of.side.container
-  if alone then return stop_both(ctx, world, name) end
+  if alone then return stop_both(ctx, world, name, of.pair.name .. " is down until the host is back") end
+  local impact = of.side.role == "RW" and not is_switched and of.pair.name .. " is read-only until the host is back"
   ctx:guard("the other side of " .. of.pair.name .. " carries it", function() return M.survivor(world, of) end,
-    function() stop_both(ctx, world, name) end)
+    function() stop_both(ctx, world, name, impact or nil) end)
 end
 
 -- Start ---------------------------------------------------------------------------------------------------------------
@@ -120,7 +122,7 @@ end
 --- Whether both replication threads of a side run, and what they do.
 function M.threads(side)
   local replication = side.replication
-  if not replication then return false, "it replicates from nobody" end
+  if not replication then return false, "it has no replication source" end
   if replication.errno then
     return false, ("error %d: %s"):format(replication.errno, replication.error or "no text")
   end
@@ -135,7 +137,7 @@ local function level(side)
   local both, seen = M.threads(side)
   local lag = side.replication and side.replication.lag
   if not both then return false, seen end
-  return lag == 0, lag and lag .. " s behind" or "it does not know how far behind it is"
+  return lag == 0, lag and lag .. " s behind" or "it does not report its replication lag"
 end
 
 --- Runs START SLAVE also on the side that will write, because each side replicates from the other. `nobody`: the other
@@ -167,7 +169,7 @@ local function has_all(replication, partner_engine, partner)
   local result, problem = survey.ask(partner_engine, partner, survey.client("SHOW MASTER STATUS\\G"))
   local log, position = answers.written(result and result.stdout or "")
   if not log then
-    return false, ("%s does not tell the end of its binary log%s"):format(place(partner),
+    return false, ("%s does not report its binary log position%s"):format(place(partner),
       problem and ": " .. problem or "")
   end
   return replication.log == log and (replication.position or 0) >= position,
@@ -182,7 +184,7 @@ local function apart(world, of, other)
     { side = other, partner = here, engine = world.machine.engine } } do
     local is_level, seen = level(one.side)
     if is_level then is_level, seen = has_all(one.side.replication, one.engine, one.partner) end
-    if not is_level then return ("%s is not level: %s"):format(place(one.side), seen) end
+    if not is_level then return ("%s is not in sync: %s"):format(place(one.side), seen) end
   end
   return nil
 end
@@ -190,9 +192,9 @@ end
 --- Whether this side may become writable: the other side has to answer and be read-only. `levelled`: both sides were up
 --- to date, and have to be so still.
 function M.may_write(world, of, partner_dead, levelled)
-  if not of.other then return true, "there is no other side" end
+  if not of.other then return true, "there is no second server" end
   local other = M.look(world.swarm, of.other)
-  if other.role == "RW" then return false, place(other) .. " is writable: two writable sides would diverge" end
+  if other.role == "RW" then return false, place(other) .. " is writable: two primaries would diverge" end
   if other.is_unknown then return false, place(other) .. ": " .. other.error end
   if other.role ~= "RO" then
     return partner_dead, place(other) .. " does not answer" .. (other.error and ": " .. other.error or "")

@@ -20,7 +20,7 @@ local UNITS = { [""] = 1, k = 1024, m = 1024 ^ 2, g = 1024 ^ 3, t = 1024 ^ 4 }
 ---@return any
 local function bytes(text, option)
   local amount, unit = text:lower():match("^(%d+%.?%d*) ?([kmgt]?)i?b?$")
-  if not amount then error(("%s %s is no size"):format(option, text), 0) end
+  if not amount then error(("%s %s is not a size"):format(option, text), 0) end
   return math.floor(tonumber(amount) * UNITS[unit])
 end
 

@@ -61,7 +61,7 @@ local function await_end_of_containers(ctx, world)
       table.sort(left)
       -- A plan sees all containers of the machine here.
       local more = #left > 5 and (" and %d more"):format(#left - 5) or ""
-      return false, "these run on without Docker: " .. table.concat(left, ", ", 1, math.min(#left, 5)) .. more
+      return false, "these still run without Docker: " .. table.concat(left, ", ", 1, math.min(#left, 5)) .. more
     end,
     run = function() end,
     timeout = site.times.grace,
@@ -73,7 +73,8 @@ function M.ends_what_is_left(machine, excluded)
   if next(excluded) == nil then return true, "nothing is left to Docker's own stop" end
   if not machine:docker_runs() then return true, "Docker is stopped" end
   if not machine.engine:info().LiveRestoreEnabled then return true, "it has no live-restore" end
-  return false, "Docker has live-restore there, so its stop ends no container; stop them by hand, or leave --exclude "
+  return false, "Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or "
+    .. "leave --exclude "
     .. "out"
 end
 

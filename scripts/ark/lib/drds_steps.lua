@@ -114,8 +114,8 @@ function M.drain(ctx, world, earlier)
     return
   end
   local capacity = ctx:choose("capacity", {
-    text = ("%d DRDS node(s) leave their instances with %s. Bring a stand-in up for each first, or run with one node "
-      .. "less meanwhile?"):format(#nodes, world.machine.name),
+    text = ("%d DRDS node(s) leave their instances with %s. Add a replacement (stand-in) for each first, or run with "
+      .. "one node less meanwhile?"):format(#nodes, world.machine.name),
     choices = { "stand-in", "one less" },
     assume = "one less",
   })

@@ -85,9 +85,9 @@ local function led(health)
       followers = followers + 1
     end
   end
-  if #leaders ~= 1 then return false, "servers that lead: " .. named(leaders) .. "; there has to be one" end
+  if #leaders ~= 1 then return false, "leaders: " .. named(leaders) .. "; there has to be one" end
   if in_step and in_step < followers then
-    return false, ("%d of %d followers are in step with the leader %s"):format(in_step, followers, leaders[1])
+    return false, ("%d of %d followers are in sync with the leader %s"):format(in_step, followers, leaders[1])
   end
   return true, leaders[1] .. " leads"
 end
@@ -113,7 +113,7 @@ function M.none_paused(containers)
     if container.status == "paused" then paused[#paused + 1] = container.name end
   end
   return #paused == 0, #paused == 0 and "none is" or "paused: " .. table.concat(paused, ", ")
-    .. "; nothing in them can end properly, so unpause them first"
+    .. "; their processes cannot shut down cleanly, so unpause them first"
 end
 
 local function place(side) return side.host .. "/" .. side.container end
@@ -121,7 +121,7 @@ local function place(side) return side.host .. "/" .. side.container end
 --- Whether the remaining side can serve a control database alone: it answers, and replication has not failed. While the
 --- other side still runs, it also has to be up to date and connected. Afterwards a missing connection is no error.
 function M.survivor(side, goes_runs)
-  if not side then return false, "the database has no other side" end
+  if not side then return false, "the database has no second server" end
   if side.is_unknown or side.error and not side.container_runs then return false, place(side) .. ": " .. side.error end
   if not side.container_runs then return false, place(side) .. ": its container does not run" end
   if not side.server_runs then return false, place(side) .. ": " .. (side.error or "its server does not run") end

@@ -62,7 +62,7 @@ function M.reaches_gateway(machine, container)
   if not routes then return false, container.name .. ": " .. state end
   local gateway, is_unknown = answers.gateway(routes.stdout)
   if is_unknown then return false, container.name .. ": " .. answers.unexpected(site.commands.routes, routes), true end
-  if not gateway then return false, container.name .. " has no way out" end
+  if not gateway then return false, container.name .. " has no default route" end
   local command = {}
   for _, word in ipairs(site.commands.ping) do command[#command + 1] = word end
   command[#command + 1] = gateway
@@ -77,6 +77,7 @@ end
 --- Waits until a container reaches its gateway.
 function M.await_gateway(ctx, world, container)
   ctx:step("look at the network", {
+    title = "wait until " .. container.name .. " reaches its gateway",
     done = function() return M.reaches_gateway(world.machine, container) end,
     run = function() end,
     timeout = site.times.start,

@@ -5,14 +5,14 @@ local function name_of(side) return side.container .. " on " .. side.host end
 
 local function thread_problem(side)
   local replication = side.replication
-  if not replication then return "replicates from nobody" end
+  if not replication then return "has no replication source" end
   if replication.errno then
     return ("does not replicate: error %d, %s"):format(replication.errno, replication.error or "no text")
   end
   if replication.connecting then return "does not reach " .. (replication.from or "its partner") end
-  if not replication.io then return "has its receiving thread stopped" end
-  if not replication.sql then return "has its applying thread stopped" end
-  if not replication.lag then return "does not know how far behind it is" end
+  if not replication.io then return "has its I/O thread stopped" end
+  if not replication.sql then return "has its SQL thread stopped" end
+  if not replication.lag then return "does not report its replication lag" end
   if replication.lag > 0 then return ("is %d s behind"):format(replication.lag) end
   return nil
 end
@@ -36,15 +36,15 @@ end
 
 -- "No side is writable" is only certain if both roles are known.
 local function role_problem(writable, read_only)
-  if #writable > 1 then return "both sides are writable" end
-  if #read_only > 1 then return "no side is writable" end
+  if #writable > 1 then return "both servers are writable" end
+  if #read_only > 1 then return "no server is writable" end
   return nil
 end
 
 -- Problems of the layout, which do not change when servers are stopped or started.
 local function layout_problem(sides)
-  if #sides ~= 2 then return ("it has %d side%s instead of 2"):format(#sides, #sides == 1 and "" or "s") end
-  if sides[1].host == sides[2].host then return "both sides are on " .. sides[1].host end
+  if #sides ~= 2 then return ("it has %d server%s instead of 2"):format(#sides, #sides == 1 and "" or "s") end
+  if sides[1].host == sides[2].host then return "both servers are on " .. sides[1].host end
   return nil
 end
 

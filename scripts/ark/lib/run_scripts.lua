@@ -195,12 +195,12 @@ function M.find(world, name, host)
   for _, script in ipairs(scripts) do
     local fits = script.name == name and is_for(script, host)
     if fits and found then
-      return nil, ("%s and %s both make it; delete the one that does not count"):format(found.path, script.path)
+      return nil, ("%s and %s both create it; delete the outdated one"):format(found.path, script.path)
     elseif fits then
       found = script
     end
   end
-  return found, ("no run script makes a container %s on %s"):format(name, host)
+  return found, ("no run script creates a container %s on %s"):format(name, host)
 end
 
 --- A container as ark.snapshot would have it, from its script alone: without its variables and its command, which may

@@ -9,7 +9,7 @@ local PLAIN, PLAIN_IN_QUOTES = "^[^%s;$`&|<>()'\"\\]+", '^[^"$`\\]+'
 local function fail(text, at)
   local line = 1
   for _ in text:sub(1, at):gmatch("\n") do line = line + 1 end
-  error(("line %d: %s has a meaning for the shell that is not understood here"):format(line, text:sub(at, at)), 0)
+  error(("line %d: %s is shell syntax that is not supported here"):format(line, text:sub(at, at)), 0)
 end
 
 -- The text in double quotes, and the position behind it.

@@ -124,7 +124,7 @@ end
 -- Why the client's output says nothing about replication; nil: it does. A server without replication prints nothing,
 -- and so does a client that ignores -e.
 local function status_problem(engine, container, status)
-  if status.exit_code ~= 0 then return "its replication could not be asked: " .. status.stderr:gsub("%s+$", "") end
+  if status.exit_code ~= 0 then return "its replication could not be queried: " .. status.stderr:gsub("%s+$", "") end
   local replication, is_unknown = answers.replication(status.stdout)
   if replication then return nil end
   if is_unknown then return answers.unexpected(M.client(STATUS), status) end
@@ -219,7 +219,7 @@ function M.brokers(engine, containers, said)
       report.problems[#report.problems + 1] = broker.address .. " is not listed by every name server"
     end
   end
-  if #report.asked == 0 then report.problems[#report.problems + 1] = "no name server could be asked" end
+  if #report.asked == 0 then report.problems[#report.problems + 1] = "no name server could be queried" end
   return report
 end
 

@@ -20,7 +20,7 @@ local function stop_of(ctx, target)
   local stop = ctx:last("ark.maintenance.stop", { target = target })
   if not stop or not stop.facts.before then
     ctx:refuse("no run of ark.maintenance.stop is known here that stopped anything on " .. target
-      .. ", so nobody knows what ran there and which side of a database wrote; start on the machine that stopped it "
+      .. ", so its running containers and primaries are unknown; start on the machine that stopped it "
       .. "(`opshost runs` lists them)")
   end
   return {
@@ -177,7 +177,7 @@ local function compare(ctx, world)
   await(ctx, "the brokers are as before", function() return comparison.brokers(world) end)
   await(ctx, "the DRDS nodes are as before", function() return comparison.drds(world) end)
   ctx:manual("Butler", {
-    text = "In Butler's console look at every product: all rows are green, no alarm is open.",
+    text = "In Butler's console check every product: all rows are green, no alarm is open.",
     answer = "green",
     hook = "ark.butler.green",
     args = { host = world.machine.name },
@@ -225,8 +225,8 @@ return procedure.define {
   params = {
     target = param.host { doc = "host of the inventory to bring back" },
     swarm = param.string { optional = true, doc = "HOST:PORT of a Swarm manager on another host; found by default" },
-    grace = param.duration { default = site.times.grace, doc = "time to exit for a container that is restarted" },
-    mq_grace = param.duration { default = site.times.broker_grace, doc = "time to exit for a message broker" },
+    grace = param.duration { default = site.times.grace, doc = "stop timeout of a container that is restarted" },
+    mq_grace = param.duration { default = site.times.broker_grace, doc = "stop timeout of a message broker" },
   },
   -- http is for the site's own functions.
   uses = { docker = "change", ssh = "change", zk = "observe", http = "change" },

@@ -35,8 +35,8 @@ local function earlier_stop(ctx, world)
   local runs = ctx:fact("Docker runs", function() return world.machine:docker_runs() end)
   if not earlier.done or not runs then return earlier end
   local answer = ctx:choose("earlier stop", {
-    text = ("Run %s stopped %s, no start followed, and Docker runs there again. Is the host still out of the site, so "
-      .. "that what ran before that run is to be brought back, or was it brought back by hand?"):format(earlier.run,
+    text = ("Run %s stopped %s, no start followed, and Docker runs there again. Is the host still out of service (the "
+      .. "next start then restores the state before that run), or was it brought back by hand?"):format(earlier.run,
       world.machine.name),
     choices = { "still out", "brought back" },
     assume = "still out",
@@ -106,7 +106,7 @@ local function say_what_it_is(ctx, world)
   end
   for _, pair in ipairs(before.databases) do
     if not pair.healthy and not pair.partly_stopped then
-      ctx:log(pair.name .. " is not well: " .. table.concat(pair.problems, "; "))
+      ctx:log(pair.name .. " is not healthy: " .. table.concat(pair.problems, "; "))
     end
   end
   if before.machine.client_node then words[#words + 1] = "it is a client node" end
@@ -220,7 +220,7 @@ local function stop_databases(ctx, world)
     ctx:group(name, function()
       for _, of in ipairs(sides) do
         if world.decided[name] == "switch" then switch(ctx, world, of) end
-        database_steps.stop(ctx, world, of, world.decided[name] == "both")
+        database_steps.stop(ctx, world, of, world.decided[name] == "both", world.decided[name] == "switch")
       end
     end)
   end
@@ -240,7 +240,7 @@ local function excluded_names(ctx, before, list)
     local container = snapshot.container(before, name)
     if not container then ctx:refuse("--exclude names a container the host does not have: " .. name) end
     if container.class ~= "middleware" then
-      ctx:refuse(("--exclude is for middleware, and %s is %s (%s): it has an order of its own to stop in"):format(name,
+      ctx:refuse(("--exclude is for middleware, and %s is %s (%s): it must stop in a fixed order"):format(name,
         CLASS_WORDS[container.class], container.why))
     end
     names[name] = true
@@ -333,8 +333,8 @@ return procedure.define {
   params = {
     target = param.host { doc = "host of the inventory to stop" },
     swarm = param.string { optional = true, doc = "HOST:PORT of a Swarm manager on another host; found by default" },
-    grace = param.duration { default = site.times.grace, doc = "time to exit for a container" },
-    mq_grace = param.duration { default = site.times.broker_grace, doc = "time to exit for a message broker" },
+    grace = param.duration { default = site.times.grace, doc = "stop timeout of a container" },
+    mq_grace = param.duration { default = site.times.broker_grace, doc = "stop timeout of a message broker" },
     exclude = param.strings { default = {}, doc = "middleware containers to leave for Docker's own stop" },
     writable_side = param.choice {
       choices = { "ask", "outage", "switch", "stop" }, default = "ask",

@@ -24,7 +24,7 @@ local function look(world, container)
     return entry ~= nil or not is_known, entry, is_known
   end)
   if entry then return state end
-  if not is_known then return { is = "unknown", seen = state.seen .. ", but no name server can be asked for it" } end
+  if not is_known then return { is = "unknown", seen = state.seen .. ", but no name server can be queried for it" } end
   local doubt = container.address == world.machine.address and broker_steps.unclaimed_entry(world)
   return doubt and { is = "unknown", seen = doubt } or { is = "failing", seen = "no name server lists it" }
 end
@@ -44,7 +44,7 @@ local function group_of(ctx, world, container)
   local group, problem = broker_group.find(world, container.address)
   if not group then ctx:fail(problem) end
   if not group.role then
-    ctx:fail(("ZooKeeper does not tell whether the broker %s is the primary of %s/%s: call the support of MQ"):format(
+    ctx:fail(("ZooKeeper does not show whether the broker %s is the primary of %s/%s: call MQ support"):format(
       container.address, group.cluster, group.name))
   end
   local peer = group.peer and broker_group.container_of(world, group.peer)
@@ -75,7 +75,7 @@ local ORIGINS = {
 local function prepare(ctx, world, container)
   local group = ctx:fact("group", function() return group_of(ctx, world, container) end)
   local answer = ctx:choose("messages", {
-    text = ("The broker %s is the %s of the group %s/%s. Its store comes from %s, and so %s.%s Go on?"):format(
+    text = ("The broker %s is the %s of the group %s/%s. Its store comes from %s, and so %s.%s Continue?"):format(
       container.address, group.role, group.cluster, group.name, ORIGINS[group.source](group),
       broker_store.loss(group.role, group.source), group.has_copy and group.source ~= "unfinished"
       and " What an earlier recovery had copied is kept in a container beside the new one." or ""),

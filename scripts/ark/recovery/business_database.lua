@@ -31,7 +31,7 @@ local function pairs_of(ctx, world, port)
       local pair = { own = own }
       for _, other in ipairs(list) do
         if other ~= own and other.pair == own.pair then
-          if pair.other then ctx:fail(named(own) .. " has several other sides, so nobody knows its partner") end
+          if pair.other then ctx:fail(named(own) .. " has several possible partners") end
           pair.other = other
         end
       end
@@ -55,7 +55,7 @@ end
 
 -- {is, seen}: `is` is "RW", "RO", "incomplete", "down" or "unknown".
 local function look(world, instance)
-  if not instance then return { is = "down", seen = "it has no other side" } end
+  if not instance then return { is = "down", seen = "it has no partner" } end
   if not instance.host then
     return { is = "unknown", seen = named(instance) .. " is unknown, because the inventory has no such host" }
   end
@@ -115,13 +115,13 @@ local function force_switch(ctx, world, pair)
     if answer == "it writes" then return end
   end
   if not ANSWERS[now.own] and not ANSWERS[now.other] then
-    ctx:fail(("no side of %s can become writable: %s"):format(named(pair.own), now.seen))
+    ctx:fail(("no server of %s can become writable: %s"):format(named(pair.own), now.seen))
   end
   local to, from = successor(pair, now)
   ctx:manual("force the switch", {
     text = ("The business database %s has no writable primary (%s), and ADHA has not switched it over%s. In the "
       .. "console of DBPaaS, under database instances, AliSQL, choose more, switch, method forced, so that %s writes. "
-      .. "What %s had not replicated yet stays behind there."):format(named(pair.own), now.seen,
+      .. "What %s had not replicated yet remains only there."):format(named(pair.own), now.seen,
       #now.log > 0 and ":\n  " .. table.concat(now.log, "\n  ") or "", named(to), named(from)),
     answer = "switched",
     hook = "ark.business_database.switch",
@@ -255,7 +255,7 @@ end
 
 local function service_of(now)
   if now.own == "RW" or now.other == "RW" then return "its clients can write" end
-  if now.own == "unknown" or now.other == "unknown" then return "nobody knows whether its clients can write" end
+  if now.own == "unknown" or now.other == "unknown" then return "it is unknown whether its clients can write" end
   return "NOBODY CAN WRITE"
 end
 

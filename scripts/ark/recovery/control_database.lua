@@ -27,7 +27,7 @@ end
 -- Its own side first: {name, side, other, healthy, silent, wrote}. `silent`: hosts that may have the other side;
 -- `wrote`: whether its own side did, only for one that is down while the other one is read-only.
 local function pair_of(ctx, world, container)
-  if not container.pair then ctx:fail(container.name .. " is of no control database that ark.site lists") end
+  if not container.pair then ctx:fail(container.name .. " belongs to no control database that ark.site lists") end
   local found = survey_pair(world, container.pair)
   local pair = { name = container.pair, healthy = found.healthy, silent = table.concat(world.swarm:silent(), ", ") }
   for _, side in ipairs(found.sides) do
@@ -35,7 +35,7 @@ local function pair_of(ctx, world, container)
     if side.container == container.name and side.host == world.machine.name then
       pair.side = side
     elseif pair.other then
-      ctx:fail(("%s has %d sides, so nobody knows its partner"):format(pair.name, #found.sides))
+      ctx:fail(("%s has %d servers, so its partner is unknown"):format(pair.name, #found.sides))
     else
       pair.other = side
     end
@@ -67,7 +67,7 @@ end
 
 local function ask_for_role(ctx, pair)
   local unknown = pair.other and place(pair.other) .. " does not answer" or pair.silent ~= ""
-    and "it may be on " .. pair.silent .. ", where Docker does not answer" or "it is nowhere"
+    and "it may be on " .. pair.silent .. ", where Docker does not answer" or "it was not found"
   local answer = ctx:choose("the role of " .. pair.side.container, {
     text = ("The role of the other server of %s is unknown: %s. Make %s the primary? Only if the other is dead or "
       .. "read-only: two primaries diverge. Its last writes may exist only there."):format(pair.name, unknown,
@@ -195,7 +195,7 @@ local function recover(ctx, world, container, fault)
   local is_lost = lacks_data(ctx, world, pair, container, fault)
   if is_lost then pair.side.role, pair.healthy = nil, false end
   if pair.healthy then
-    ctx:log(("%s is well: %s writes"):format(pair.name, place(pair.side.role == "RW" and pair.side or pair.other)))
+    ctx:log(("%s is healthy: %s writes"):format(pair.name, place(pair.side.role == "RW" and pair.side or pair.other)))
   elseif pair.side.role == "RW" and pair.other and pair.other.role == "RW" then
     ctx:fail(("%s and %s are both writable, and their data diverges. Find out which one the clients use, make the "
       .. "other read-only (SET GLOBAL read_only = 1), and run this again"):format(place(pair.side), place(pair.other)))
@@ -206,7 +206,7 @@ end
 
 return component.define {
   name = "control_database",
-  summary = "Recover the sides of control databases on a host of an Ark site",
+  summary = "Recover the servers of control databases on a host of an Ark site",
   source = "Ark fault recovery guide 1.7-1.11, 2.8-2.12, 4.2",
   can_be_remade = true,
   assumes = { "sudo", "database tools" },

@@ -55,7 +55,7 @@ local function restore_domains(ctx, world)
       local read = domains.read(world, survey.containers(world.swarm))
       if read.silent[1] then return false, read.silent[1].name .. " prints no list of domains" end
       local complete = not read.missing and #read.behind == 0
-      return complete, complete and read.count .. " domains" or read.missing and "nobody knows " .. read.missing
+      return complete, complete and read.count .. " domains" or read.missing and "no node knows " .. read.missing
         or read.behind[1].node.name .. " does not know " .. read.behind[1].domain
     end,
     run = function() end,

@@ -126,13 +126,13 @@ local function recover(ctx, world, container, fault)
     return now.is ~= "unknown" and now or ctx:fail(("the state of %s is unknown: %s"):format(container.name, now.seen))
   end)
   if state.is == "well" then
-    ctx:log(("%s on %s is well: %s"):format(container.name, world.machine.name, state.seen))
+    ctx:log(("%s on %s is healthy: %s"):format(container.name, world.machine.name, state.seen))
     return
   end
   -- After a crash the node comes back with its host, and a lost one has nothing to start.
   local way = (fault == "hardware" or state.is == "gone") and "replace" or fault == "crash" and "start"
     or ctx:choose("the way back", {
-      text = ("The DRDS node %s on %s is not well: %s. Replace it by another node, as the guide has it, or start its "
+      text = ("The DRDS node %s on %s is not healthy: %s. Replace it by another node, as the guide says, or start its "
         .. "container again?"):format(container.address, world.machine.name, state.seen),
       choices = { "replace", "start" },
       assume = "replace",

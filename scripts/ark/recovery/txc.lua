@@ -9,9 +9,10 @@ local function ask_about_transactions(ctx, world, container)
   local down = ctx:fact("other nodes that are not well", function() return other_nodes.unwell(world, container) end)
   if #down == 0 then return end
   local answer = ctx:choose("transactions", {
-    text = ("TXC on %s lost its disk, and %s is not well either. If both disks are lost, the transactions that ran "
-      .. "then can neither be committed nor rolled back: the business side has to check and repair its data, with the "
-      .. "support of GTS. Go on?"):format(world.machine.name, table.concat(down, ", ")),
+    text = ("TXC on %s lost its disk, and %s is not healthy either. If both disks are lost, the transactions that ran "
+      .. "then can neither be committed nor rolled back: the application team has to check and repair its data, with "
+      .. "the "
+      .. "support of GTS. Continue?"):format(world.machine.name, table.concat(down, ", ")),
     choices = { "go on", "leave it" },
     assume = "go on",
   })

@@ -17,7 +17,7 @@ end
 
 local function start_by_hand(ctx, world, servers)
   ctx:manual("start Swarm's ZooKeeper", {
-    text = ("Swarm's ZooKeeper on %s is no service called %s: start it by hand, so that it serves at %s."):format(
+    text = ("Swarm's ZooKeeper on %s is not a service called %s: start it by hand, so that it serves at %s."):format(
       world.machine.name, settings.swarm_zookeeper, world.machine.address),
     answer = "started",
     hook = "ark.swarm.start_zookeeper",

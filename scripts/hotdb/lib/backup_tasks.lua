@@ -43,8 +43,8 @@ function M.check(ctx, machines, platform)
     return
   end
   local answer = ctx:choose("backup tasks", {
-    text = ("Look at the backup tasks on the page of the management platform (%s), also at those that will begin soon. "
-      .. "Can the upgrade begin (none), or has one of them to end first (unfinished)?"):format(platform),
+    text = ("Check the backup tasks on the page of the management platform (%s), including those that start soon. "
+      .. "Can the upgrade begin (none), or must one of them finish first (unfinished)?"):format(platform),
     choices = { "none", "unfinished" },
     assume = "none",
   })

@@ -36,7 +36,7 @@ local function problem_of(view, views, names)
   local missing, strangers, primaries = read_view(view, views, names)
   if #missing > 0 then return ("%s does not see %s"):format(view.name, table.concat(missing, ", ")) end
   if #strangers > 0 then
-    return ("%s also sees %s, which is none of the given nodes"):format(view.name, table.concat(strangers, ", "))
+    return ("%s also sees %s, which is not one of the given nodes"):format(view.name, table.concat(strangers, ", "))
   end
   if #primaries == 0 then return view.name .. " sees no primary" end
   if #primaries > 1 then return ("%s sees several primaries: %s"):format(view.name, table.concat(primaries, ", ")) end
@@ -73,7 +73,7 @@ function M.are_one(states)
   local first = states[1]
   for _, state in ipairs(states) do
     if not state.cluster then
-      return false, ("%s is no member of a cluster (haMode in its server.xml); use hotdb.upgrade.pair or "
+      return false, ("%s is not a member of a cluster (haMode in its server.xml); use hotdb.upgrade.pair or "
         .. "hotdb.upgrade.node"):format(state.name)
     end
     if state.cluster.name ~= first.cluster.name or state.cluster.size ~= first.cluster.size then

@@ -50,7 +50,8 @@ local function connect(program, settings, place, about, has_journal)
   -- The journal hides passwords wherever they are, also in the name of the database.
   if has_journal and type(password) == "string" and password ~= ""
     and (about.database .. " " .. user):find(password, 1, true) then
-    error(("the password of %s for %s is a part of that name or of the database's, so the journal could keep neither; "
+    error(("the password of %s for %s is a part of that name or of the database's, so the journal would have to hide "
+      .. "that name too; "
       .. "name another account in hotdb_config_user and hotdb_config_password of the inventory"):format(user,
       about.host), 0)
   end
@@ -173,7 +174,7 @@ local function group_state(self, name)
     return "does not show its group to the account; grant it SELECT on performance_schema.replication_group_members, "
       .. "or name another one in hotdb_config_user of the inventory", false
   end
-  if failure then return "does not tell its state in the group: " .. failure.message, false end
+  if failure then return "does not report its state in the group: " .. failure.message, false end
   local state = row and row.state or "OFFLINE"
   return "is " .. state .. " in its group", state == "ONLINE"
 end
@@ -239,14 +240,14 @@ end
 local function problem_of(member, may_lead)
   if not member.reachable then return "does not answer: " .. member.error.message end
   if member.error then return "does not report its replication: " .. member.error.message end
-  if #member.replicas == 0 then return not may_lead and "replicates from nobody" or nil end
+  if #member.replicas == 0 then return not may_lead and "has no replication source" or nil end
   for _, status in ipairs(member.replicas) do
     if status.io ~= "running" or status.applier ~= "running" then
       local failure = status.applier_error or status.io_error
       return ("does not replicate (receiver %s, applier %s%s)"):format(status.io, status.applier,
         failure and ": " .. failure.message or "")
     end
-    if status.lag ~= 0 then return status.lag and status.lag .. " s behind" or "does not know how far it is behind" end
+    if status.lag ~= 0 then return status.lag and status.lag .. " s behind" or "does not report its replication lag" end
   end
   return nil
 end
@@ -266,7 +267,7 @@ function ConfigDb:is_level()
     if problem then problems[#problems + 1] = member.name .. " " .. problem end
   end
   if #problems > 0 then return false, table.concat(problems, "; ") end
-  return true, table.concat(self.names, " and ") .. (#self.names > 1 and " are level" or " is level")
+  return true, table.concat(self.names, " and ") .. (#self.names > 1 and " are in sync" or " is in sync")
 end
 
 --- Whether a server can be written to. Returns a boolean and what was seen.

@@ -113,7 +113,8 @@ function M.check_rule(ctx, verdicts, allowed)
   local asked = sql_files.select(verdicts, "ask", allowed)
   if #asked == 0 then return end
   ctx:confirm("SQL that may disturb running nodes", {
-    text = ("Nodes of the old version run on while this is in the config database:\n%s\nDo they work with that?")
+    text = ("Nodes of the old version keep running with these changes in the config database:\n%s\nAre they "
+      .. "compatible?")
       :format(sql_files.text(asked)),
   })
 end

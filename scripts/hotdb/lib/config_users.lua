@@ -32,7 +32,7 @@ local function look(node, db, is_client, is_silent)
     return { name = node.name, works = works, runs = not seen or seen.runs, is_silent = not seen, about = about }
   end
   if not seen then
-    return answer(is_client, "cannot be asked, and is " .. (is_client and "" or "not ") .. "connected with it")
+    return answer(is_client, "cannot be queried, and is " .. (is_client and "" or "not ") .. "connected with it")
   end
   if not seen.is_named and not (is_client and seen.runs) then return nil end
   if seen.room == "recovery" and not seen.serves then
@@ -109,7 +109,8 @@ end
 function M.ask_about(ctx, unknown, shown)
   if not unknown.sees_others then
     ctx:confirm("all compute nodes are known", {
-      text = ("The account for %s sees no connection of another one; it needs the right PROCESS for that. Does the "
+      text = ("The account for %s sees no connections of other accounts; it needs the PROCESS privilege for that. Does "
+        .. "the "
         .. "inventory have all compute nodes that use this database?"):format(shown),
     })
   end

@@ -63,7 +63,8 @@ function M.find_version(program, new, given)
   local package = M.find_package(program, new)
   if package then return { version = package.version, package = package } end
   if given then return { version = given } end
-  return nil, ("nothing tells the version of the %s on %s: no package beside %s has its files. Put its package there, "
+  return nil, ("cannot determine the version of the %s on %s: no package beside %s has its files. Put its package "
+    .. "there, "
     .. "or name it with --from VERSION"):format(program.title, program.name, new.name)
 end
 

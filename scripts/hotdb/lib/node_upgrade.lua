@@ -268,8 +268,8 @@ function M.end_way_back(ctx, upgrade, way_on)
     if upgrade.has_just_started then return end
     local serving = M.serving(upgrade.nodes, upgrade.before, upgrade.to, upgrade.package)
     if serving then
-      ctx:refuse(("clients are served with version %s, and the config database of before lacks what they have defined "
-        .. "since; so nothing is rolled back. Abandon this run%s. If the old version has to come back all the same, "
+      ctx:refuse(("clients are served with version %s, and the backup of the config database lacks their later "
+        .. "changes; so nothing is rolled back. Abandon this run%s. If the old version has to come back all the same, "
         .. "stop the compute nodes first, then resume; the database as it is then is kept in %s"):format(upgrade.to,
         way_on, upgrade.copy), serving)
     end

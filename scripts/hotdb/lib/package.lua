@@ -79,10 +79,12 @@ function M.parse_name(file)
   local stem = name:match("^(.+)%.tar%.gz$") or name:match("^(.+)%.tgz$") or name:match("^(.+)%.tar$")
   if not stem then return nil, name .. " is not a package: its name does not end with .tar.gz, .tgz or .tar" end
   local program, rest = program_of(stem)
-  if not program then return nil, name .. " is no package of HotDB; the name of a node's begins with hotdb-server-" end
+  if not program then
+    return nil, name .. " is not a HotDB package; the name of a compute node's package begins with hotdb-server-"
+  end
   local text, build_date = parse_version(rest:match("^%-(.+)$") or "")
   if not text then
-    return nil, name .. " does not tell the version; give the file the name that the vendor gave it, such as "
+    return nil, name .. " does not contain the version; give the file the name that the vendor gave it, such as "
       .. site.programs[program].folder .. "-2.5.4-ga-20190805.tar.gz"
   end
   return { program = program, version = text, build_date = build_date }

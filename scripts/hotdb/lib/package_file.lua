@@ -73,7 +73,7 @@ end
 --- Raises if the file of a package is another one than when it was opened: a resume has to go on with the same.
 function M.require_same(package)
   if machine.checksum(package.path, { timeout = PATIENCE }) == package.sha256 then return end
-  error(("%s is another file than when the run began; put it back, or abandon the run and begin again"):format(
+  error(("%s has changed since the run began; put it back, or abandon the run and begin again"):format(
     package.path), 0)
 end
 

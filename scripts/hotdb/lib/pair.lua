@@ -118,7 +118,7 @@ local function keepalived_problems(self, primary, add)
   for _, member in ipairs(seen.members) do
     local node = self:node(member.name)
     if not member.status then
-      add(node, "keepalived cannot be asked: " .. tostring(member.error))
+      add(node, "keepalived cannot be queried: " .. tostring(member.error))
     elseif not member.status.running then
       add(node, "keepalived does not run")
     else

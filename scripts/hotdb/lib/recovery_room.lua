@@ -130,8 +130,9 @@ function M.upgrade(ctx, upgrade, world)
     timeout = site.times.config_db_level,
   })
   local off = switched_off.names(upgrade.pending, upgrade.before)
-  node_upgrade.confirm(ctx, upgrade, "nothing: this room serves nobody. Until it has the new version, it may not be "
-    .. "able to take over from the center. Look first whether clients work with the new version there",
+  node_upgrade.confirm(ctx, upgrade,
+    "nothing: this room serves no clients. Until it has the new version, it may not be "
+    .. "able to take over from the center. First check whether clients work with the new version there",
     off and { "Nodes that are switched off, and stay so:", off .. "\nWhether the new version starts there, and whether "
       .. "its licence is enough, is known only when somebody starts it" })
   local function check() return M.serves_nobody(world) end

@@ -178,7 +178,7 @@ end
 --- written in place.
 function File:write(entry, value)
   local own = self.entries[entry.key]
-  if entry.is_repeated or own and own.is_repeated then return "it is there more than once" end
+  if entry.is_repeated or own and own.is_repeated then return "it appears more than once" end
   local _, failure = ops.try(function()
     if value == nil then self.editor:delete(entry.path) else self.editor:set(entry.path, value) end
   end, { "data.*" })

@@ -13,7 +13,7 @@ M.verdicts = { "allowed", "ask", "refused" }
 
 local ALLOWED = { "allowed" }
 local MAY_REFUSE_ROWS = { "ask", "it may refuse rows that the old version writes" }
-local UNSEEN = { "refused", "what it runs is not in the text" }
+local UNSEEN = { "refused", "its statements are not in the file" }
 local CHANGES_ROWS = { "refused", "it changes rows that the old version works with" }
 local ACCOUNTS = { "ask", "it changes accounts or rights" }
 
@@ -34,7 +34,7 @@ M.variables = {
 
 local function call(action)
   if M.functions[action.name:upper()] then return "allowed" end
-  return "refused", ("%s() may be a stored function, and what it runs is not in the text"):format(action.name)
+  return "refused", ("%s() may be a stored function, and its statements are not in the file"):format(action.name)
 end
 
 local function set_variable(action) return unpack(M.variables[action.name:lower()] or ALLOWED) end
@@ -45,7 +45,7 @@ end
 
 local function add_column(action)
   if action.stored then
-    return "ask", ("%s is stored, so the server writes the whole table anew, while the old version works with it")
+    return "ask", ("%s is stored, so the server rebuilds the whole table, while the old version works with it")
       :format(action.column)
   end
   local has_value = action.nullable ~= false or action.default or action.auto_increment or action.generated
@@ -119,7 +119,7 @@ M.alter_table = {
   set_default = { "refused", "the old version relies on the default" },
   drop_default = { "refused", "the old version relies on the default" },
   convert_charset = { "refused", "it changes the texts of all columns" },
-  engine = { "refused", "it writes the whole table anew, while the old version works with it" },
+  engine = { "refused", "it rebuilds the whole table, while the old version works with it" },
   partition = { "refused", "it moves or deletes rows" },
 }
 
@@ -129,7 +129,7 @@ M.create_table = {
   add_foreign_key = refer, add_check = ALLOWED, engine = ALLOWED, table_option = ALLOWED, default_charset = ALLOWED,
   partition = ALLOWED, like = ALLOWED,
   or_replace = { "refused", "it deletes the table that is there" },
-  select = { "refused", "it copies rows that the old version goes on changing" },
+  select = { "refused", "it copies rows that the old version continues to change" },
 }
 
 M.rows = {

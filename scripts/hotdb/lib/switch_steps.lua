@@ -18,8 +18,9 @@ end
 
 --- What clients notice of a switch, as text.
 function M.effects(sessions)
-  return ("Every connection is lost once: there are %d now, %d of them with a statement or transaction under way. "
-    .. "Nobody can connect until the virtual address has moved (timeout %s) and the other node has opened its storage "
+  return ("Every connection is lost once: there are %d now, %d of them with an active statement or transaction. "
+    .. "No client can connect until the virtual address has moved (timeout %s) and the other node has opened its "
+    .. "storage "
     .. "(timeout %s)."):format(sessions.count, sessions.running, site.times.switch, site.times.storage)
 end
 
@@ -118,7 +119,7 @@ function M.switch(ctx, pair, from, goal, ports, way_on)
   local world = { ports = ports, address = ctx:fact("address", function() return pair:address() end) }
   goal.may_undo = M.only_before_switch(ctx, pair, from)
   goal.title = "switch over to " .. to.name .. ": stop the compute node"
-  goal.impact = "all connections are lost, and nobody can connect until " .. to.name .. " serves"
+  goal.impact = "all connections are lost, and no client can connect until " .. to.name .. " serves"
   goal.irreversible = "the switchover to " .. to.name .. "; after it, a rollback is refused"
   ctx:guard(("%s can take over"):format(to.name), function() return M.can_take_over(pair, from, ports) end, function()
     program_steps.stop(ctx, from, goal)

@@ -61,7 +61,7 @@ end
 
 local function values_problem(new, old)
   for i, value in ipairs(old.values) do
-    if new.values[i] ~= value then return ("its value '%s' is gone or at another place"):format(value) end
+    if new.values[i] ~= value then return ("its value '%s' is removed or reordered"):format(value) end
   end
   return nil
 end
@@ -171,7 +171,7 @@ end
 local function place_problem(new, live)
   local before = live.column_before and live.column_before:lower()
   local moves = new.first and before or new.after and new.after:lower() ~= before
-  return moves and "it moves to another place" or nil
+  return moves and "it moves to another position" or nil
 end
 
 --- Why a definition does more to a live column than widen it; nil: it only widens it. `new`: an action of

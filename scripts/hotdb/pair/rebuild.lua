@@ -9,11 +9,12 @@ local function run(ctx, p)
   local primary, backup = world.primary, world.backup
   local problems = ctx:fact("problems", function() return world.pair:problems(primary, world.ports) end)
   if #problems == 0 then
-    ctx:log(("the pair is well: %s serves, and %s can take over"):format(primary.name, backup.name))
+    ctx:log(("the pair is healthy: %s serves, and %s can take over"):format(primary.name, backup.name))
     return
   end
   ctx:confirm("begin", {
-    text = ("%s has the virtual address and becomes the primary for good; its connections stay. %s is restarted as its "
+    text = ("%s has the virtual address and becomes the permanent primary; its connections stay. %s is restarted as "
+      .. "its "
       .. "backup. What is wrong now:\n  %s\nBegin?"):format(primary.name, backup.name, table.concat(problems, "\n  ")),
   })
   pair_steps.rebuild(ctx, world.pair, primary,

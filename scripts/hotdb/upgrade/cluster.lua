@@ -100,7 +100,7 @@ local function drain(ctx, upgrade, node)
   local args = balancer_args(upgrade, node)
   ctx:manual("out of the balancer", {
     text = ("Have the load balancer send no new connections to %s (%s:%d), and wait until the clients' sessions there "
-      .. "have ended, as far as they do."):format(args.host, args.address, args.port),
+      .. "have ended or no longer decrease."):format(args.host, args.address, args.port),
     answer = "out",
     hook = "hotdb.balancer.drain",
     args = args,
@@ -110,7 +110,7 @@ local function drain(ctx, upgrade, node)
   end)
   if sessions.count == 0 then return end
   ctx:confirm("end sessions", {
-    text = ("%s still has %d sessions, %d of them with a statement or transaction under way. They will break. Stop the "
+    text = ("%s still has %d sessions, %d of them with an active statement or transaction. They will break. Stop the "
       .. "node?"):format(node.name, sessions.count, sessions.running),
   })
 end
@@ -198,9 +198,9 @@ local function effects(upgrade, primary, downtime)
   for _, state in pairs(upgrade.before) do
     sessions, running = sessions + state.sessions.count, running + state.sessions.running
   end
-  local count = ("%d sessions, %d of them with a statement or transaction under way"):format(sessions, running)
+  local count = ("%d sessions, %d of them with an active statement or transaction"):format(sessions, running)
   if downtime then
-    return "all nodes are stopped: " .. count .. ", end; nobody can connect until the new version serves"
+    return "all nodes are stopped: " .. count .. ", end; no client can connect until the new version serves"
   end
   return ("each node is stopped once, %s as the primary last: the sessions there break, and for a moment there is no "
     .. "primary; now there are %s. Choose a time of low traffic"):format(primary, count)
@@ -237,7 +237,8 @@ local params = node_upgrade.params()
 params.nodes = param.hosts { default = { "@" .. site.groups.nodes }, doc = "all compute nodes of the cluster" }
 params.downtime = param.boolean { default = false, doc = "stop all nodes at once" }
 params.allow = param.strings {
-  default = {}, doc = "without downtime: statements to accept, though the rule refuses them, as FILE:LINE",
+  default = {}, doc = "without downtime: statements to accept although the compatibility check refuses them, as "
+    .. "FILE:LINE",
 }
 
 return procedure.define {

@@ -86,7 +86,8 @@ return procedure.define {
     to = param.string { doc = "the version to upgrade to, such as 2.5.4" },
     sql = param.strings { doc = "the vendor's SQL files, in their order" },
     allow = param.strings {
-      default = {}, doc = "while nodes run: statements to accept, though the rule refuses them, as FILE:LINE",
+      default = {}, doc = "while nodes run: statements to accept although the compatibility check refuses them, as "
+        .. "FILE:LINE",
     },
   },
   uses = { ssh = "change", mysql = "change", ["local"] = "observe" },

@@ -52,7 +52,7 @@ local function is_idle(nodes)
     if sessions[i].running > 0 then busy[#busy + 1] = ("%d on %s"):format(sessions[i].running, one.name) end
   end
   if #busy == 0 then return true, "no statement or transaction is under way" end
-  return false, ("sessions with a statement or transaction under way: %s; stop the clients first"):format(
+  return false, ("sessions with an active statement or transaction: %s; stop the clients first"):format(
     table.concat(busy, ", "))
 end
 
@@ -77,7 +77,7 @@ end
 local function connected_now(ctx, program, nodes, port)
   return ctx:fact("connections on " .. program.name, function()
     local now, problem = links(nodes)
-    if not now then ctx:refuse("a compute node does not tell its listeners", problem) end
+    if not now then ctx:refuse("a compute node does not report its listeners", problem) end
     return { links = now, clients = connections.clients(program.machine, port) }
   end)
 end

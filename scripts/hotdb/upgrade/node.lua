@@ -60,7 +60,7 @@ local function effects(upgrade)
     local state = upgrade.before[node.name]
     sessions, running = sessions + state.sessions.count, running + state.sessions.running
   end
-  return ("%d sessions end, %d of them with a statement or transaction under way; nobody can connect until the new "
+  return ("%d sessions end, %d of them with an active statement or transaction; no client can connect until the new "
     .. "version serves"):format(sessions, running)
 end
 

@@ -69,7 +69,7 @@ local function with_downtime(ctx, world, upgrade)
   world.problems = ctx:fact("problems before", function() return world.pair:problems(world.primary, world.ports) end)
   ctx:require("the nodes keep their roles", function() return world.pair:has_roles(world.primary, world.ports) end)
   node_upgrade.require_alone(ctx, upgrade, world.hosts, "stop it first")
-  node_upgrade.confirm(ctx, upgrade, ("%d sessions end, %d of them with a statement or transaction under way; nobody "
+  node_upgrade.confirm(ctx, upgrade, ("%d sessions end, %d of them with an active statement or transaction; no client "
     .. "can connect until the new version serves"):format(sessions.count, sessions.running))
   ctx:group("stop", function() stop_both(ctx, world, upgrade) end)
   node_upgrade.replace_together(ctx, upgrade)
@@ -151,7 +151,8 @@ local params = node_upgrade.params()
 params.nodes = param.hosts { doc = "both compute nodes of the pair" }
 params.downtime = param.boolean { default = false, doc = "stop both nodes meanwhile" }
 params.allow = param.strings {
-  default = {}, doc = "without downtime: statements to accept, though the rule refuses them, as FILE:LINE",
+  default = {}, doc = "without downtime: statements to accept although the compatibility check refuses them, as "
+    .. "FILE:LINE",
 }
 
 return procedure.define {

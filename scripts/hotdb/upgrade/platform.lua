@@ -17,7 +17,8 @@ local secrets = require "hotdb.lib.secrets"
 local site_access = require "hotdb.lib.site_access"
 local param = procedure.param
 
-local EFFECTS = "nobody can use the page, and no backup begins, until the new version serves; compute nodes serve on"
+local EFFECTS = "nobody can use the page, and no backup begins, until the new version serves; compute nodes keep "
+  .. "serving"
 
 -- Whether the page answers, and {page, errors}: what its logs call an error since they had the sizes `since`.
 local function look_at_page(platform, port, since)

@@ -117,7 +117,7 @@ local function end_way_back(ctx, nodes, world, package, has_sql, way_on)
       local serving = node_upgrade.serving(world.center, world.before, package.version, package)
       if not serving then return end
       ctx:refuse(("clients are served with version %s, and %s; so the rollback leaves the center as it is. %s"):format(
-        package.version, has_sql and "the config database of before lacks what they have defined since"
+        package.version, has_sql and "the backup of the config database lacks their later changes"
         or "it would end their sessions", way_on), serving)
     end)
   end
@@ -133,8 +133,8 @@ local function run(ctx, p)
   confirm(ctx, world, package)
   upgrade_center(ctx, world, p)
   end_way_back(ctx, world.center, world, package, #p.sql > 0, "The recovery room has its old version, and may not "
-    .. "be able to take over. Abandon this run, remove what kept that room from the new version, and run "
-    .. "hotdb.upgrade.rooms again: it goes on there")
+    .. "be able to take over. Abandon this run, fix the cause of that room's failure, and run "
+    .. "hotdb.upgrade.rooms again: it continues with that room")
   local off = switched_off.names(world.recovery, world.before)
   local note = off and "; these are switched off: " .. off or ""
   if #upgrade.pending == 0 then
@@ -155,7 +155,8 @@ params.from = param.string {
   doc = "the old version with its build date; needed only if its package is not beside the new one",
 }
 params.allow = param.strings {
-  default = {}, doc = "without downtime: statements to accept, though the rule refuses them, as FILE:LINE",
+  default = {}, doc = "without downtime: statements to accept although the compatibility check refuses them, as "
+    .. "FILE:LINE",
 }
 
 return procedure.define {

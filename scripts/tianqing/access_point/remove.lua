@@ -67,7 +67,7 @@ local function find_folder(ctx, found)
     end
   end
   if #folders == 1 then return folders[1] end
-  return ctx:refuse(#folders == 0 and "no container tells the folder of the access point"
+  return ctx:refuse(#folders == 0 and "no container shows the folder of the access point"
     or "the containers use several folders: " .. table.concat(folders, ", "))
 end
 
@@ -85,6 +85,8 @@ end
 
 local function delete_container(ctx, one, name)
   ctx:step("delete the container " .. name, {
+    impact = "the clients of this access point have no service",
+    irreversible = "the containers of the access point are deleted",
     done = function()
       local there = one:read({ "docker", "ps", "-aq", "--filter", ("name=^/%s$"):format(name) }).stdout ~= ""
       return not there, there and "it is there" or "it is gone"
@@ -100,6 +102,7 @@ local function restart_docker(ctx, one)
   end
   local before = ctx:fact("start of Docker", started)
   ctx:step("restart Docker", {
+    impact = "Docker restarts, which may stop other containers",
     done = function()
       local state = one:unit("docker")
       return state == "running" and started() ~= before, state
@@ -126,7 +129,7 @@ local function run(ctx, p)
     return
   end
   ctx:manual("remove it", {
-    text = ("The access point on %s is removed for good: the containers %s, and %s with all that is in it. Type the "
+    text = ("The access point on %s is removed permanently: the containers %s, and %s with all that is in it. Type the "
       .. "name of the host if that is right."):format(one.name, table.concat(found.names, ", "), found.folder),
     answer = one.name,
   })

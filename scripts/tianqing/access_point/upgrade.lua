@@ -75,7 +75,7 @@ local function is_installed(ctx, world, new)
   end)
   if state == "by others" then
     ctx:confirm("install again", {
-      text = ("%s says that version %s was installed already, perhaps not to its end. Install it again?"):format(
+      text = ("%s says that version %s was installed already, perhaps incompletely. Install it again?"):format(
         paths.of(new).log, new),
     })
   end
@@ -84,6 +84,8 @@ end
 
 local function install(ctx, world, new, path, before)
   ctx:step("install the new services", {
+    impact = "the clients of this access point have no service during the installation",
+    irreversible = "the installation of the new services",
     run = function()
       world.first:run({ "./darwin-client", "install", "--data.source=local", "--execute.type=k8s",
         "--template.file=" .. path }, { cwd = paths.of(new).saas, timeout = site.times.install, max_output = "64KiB" })

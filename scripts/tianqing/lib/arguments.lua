@@ -68,7 +68,7 @@ local function place_for(document, name)
   end
   local field = container.args and "args" or container.command and "command"
   -- Words of our own would replace those of the image.
-  if not field then return nil, "its words come from the image" end
+  if not field then return nil, "its arguments come from the image" end
   return new_place(container, field)
 end
 
@@ -77,7 +77,7 @@ end
 function M.change(document, name, value)
   local place, problem = place_for(document, name)
   if not place then return nil, problem end
-  if has_shell_line(place) then return nil, "its words are a line for a shell" end
+  if has_shell_line(place) then return nil, "its arguments are a shell command line" end
   local _, at = value_in(place.list, name)
   local list = {}
   for i, word in ipairs(place.list) do

@@ -42,7 +42,7 @@ local function after_question(look)
   return function(s)
     local is_first = s and s.attempt == 0 or not s and not is_asked
     is_asked = true
-    if is_first then return false, "nobody has done it yet" end
+    if is_first then return false, "not confirmed yet" end
     return look()
   end
 end
@@ -68,7 +68,7 @@ end
 function M.start(ctx, world, before)
   ask(ctx, world, before, "open", {
     text = "In the BM platform start all services (cluster monitor, service monitor, start all), and wait until all "
-      .. "are well.",
+      .. "are healthy.",
     answer = "well", hook = "tianqing.bm.start_all", timeout = site.times.start,
   })
 end

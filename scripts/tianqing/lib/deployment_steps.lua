@@ -37,6 +37,7 @@ function M.set_flag(ctx, workload, name, flag, value)
     end)
   end
   ctx:step(("set -%s of %s"):format(flag, name), {
+    impact = ("the pods of %s are replaced"):format(name),
     done = function()
       local now = arguments.get(workload:inspect(), flag)
       return now == value, now or "it is not set"

@@ -77,7 +77,7 @@ function M.leave_check_out(ctx, world, version)
       if not text then return false, script .. " is not there yet" end
       if M.without_check(text) ~= text then return false, script .. " checks the platform" end
       if text:find(UNCHECKED, 1, true) then return true, script end
-      return false, script .. " has no check that is known; ask the vendor how to leave it out"
+      return false, script .. " has no known check; ask the vendor how to skip it"
     end,
     run = function()
       world.first.ssh:edit(script, M.without_check, { repeatable = true, as_user = world.first.root })
@@ -162,12 +162,14 @@ end
 ---   before               the workloads before
 function M.run(ctx, world, about)
   ctx:step("run the installer", {
+    impact = "console and clients have no service for about an hour",
+    irreversible = "the installer's changes; only snapshots or the vendor can restore the old version",
     run = function()
       local showing, failure = ops.try(function() return install_and_watch(world, about) end,
         { "ssh.exit", "ssh.signal" })
       if not failure then return tell_of_password(ctx, showing) end
-      ctx:fail(("the installer did not come to its end: %s. It cannot go on, and must not run again before somebody "
-        .. "has looked: its log is %s on %s. The way back is the vendor's, or the snapshots. %s"):format(
+      ctx:fail(("the installer did not finish: %s. It cannot continue, and must not run again before you have read its "
+        .. "log, which is %s on %s. To go back, ask the vendor or restore the snapshots. %s"):format(
         failure.message, paths.of(about.to).log, world.first.name, changes_so_far(world, about.before)))
     end,
     timeout = site.times.install,

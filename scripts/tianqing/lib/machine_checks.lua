@@ -68,7 +68,7 @@ local function check_clocks(ctx, world)
       -- The machines answer in any order.
       if not named or machine.name < named then zones[zone] = machine.name end
       if math.abs(offset) <= ops.seconds(site.times.clocks) + exactness then return nil end
-      return ("its clock is %.1f s %s that of this machine; set it right first"):format(math.abs(offset),
+      return ("its clock is %.1f s %s that of this machine; synchronise it first"):format(math.abs(offset),
         offset > 0 and "ahead of" or "behind")
     end)
     if #names <= 1 or not holds then return holds, seen end

@@ -51,7 +51,7 @@ local function make_again(ctx, world, kind)
   if object and not object:inspect().metadata.deletionTimestamp then return end
   if installer.has_begun(world, versions.target) then
     ctx:refuse(("the %s of the old sabre is not made again: the installer has begun since, and the ports of the old "
-      .. "and the new one clash. The way back is the vendor's, or the snapshots; abandon this run"):format(kind))
+      .. "and the new one clash. To go back, ask the vendor or restore the snapshots; abandon this run"):format(kind))
   end
   local text = world.first:text(copy_of(kind))
     or ctx:refuse(("%s has no %s, from which the %s of the old sabre would be made again"):format(world.first.name,

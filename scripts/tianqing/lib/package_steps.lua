@@ -35,7 +35,8 @@ function M.find(ctx, world, version, path)
     end
     local name = path:match("[^/]*$")
     if not name:find(version, 1, true) or not name:find("%.tar") then
-      ctx:refuse(("%s is no package of version %s: the vendor's file names tell the version"):format(name, version))
+      ctx:refuse(("%s is not a package of version %s: the vendor's file names contain the version"):format(name,
+        version))
     end
     return { name = name, path = path, size = machine.stat(path).size }
   end)

@@ -54,7 +54,8 @@ local function failing(ctx, answer)
   local found = M.read(answer.output)
   if #found.unknown == 0 and #found.good > 0 and (answer.exit_code == 0) == (#found.bad == 0) then return found.bad end
   local choice = ctx:choose("what it says", {
-    text = ("The check of the platform ended with exit code %s. It calls these broken: %s. %s:\n%s\nWhat does it say?")
+    text = ("The check of the platform ended with exit code %s. It reports these as failing: %s. %s:\n%s\nWhat does it "
+      .. "say?")
       :format(tostring(answer.exit_code), #found.bad > 0 and table.concat(found.bad, ", ") or "none",
         #answer.output > MOST_SHOWN and "The end of its output" or "Its output", answer.output:sub(-MOST_SHOWN)),
     choices = { "all well", "only es, flink or sabre fail", "others fail" }, assume = "all well",
@@ -71,7 +72,8 @@ local function accept(ctx, answer)
   if not is_minor then
     local minor, other = only_for_edr(bad)
     if not minor then
-      ctx:refuse(("the platform is not well: the check says that %s fails; repair it, or ask the vendor"):format(other),
+      ctx:refuse(("the platform is not healthy: the check says that %s fails; repair it, or ask the "
+        .. "vendor"):format(other),
         answer.output)
     end
   end

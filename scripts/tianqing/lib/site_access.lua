@@ -51,12 +51,12 @@ function M.nodes_match(world)
   for _, one in ipairs(world.app) do wanted[one.address] = one.name end
   for _, node in ipairs(world.cluster:nodes()) do
     if not wanted[node.address] then
-      problems[#problems + 1] = ("the node %s (%s) is none of them"):format(node.name, node.address or "no address")
+      problems[#problems + 1] = ("the node %s (%s) is not one of them"):format(node.name, node.address or "no address")
     end
     wanted[node.address or ""] = nil
   end
   for address, name in pairs(wanted) do
-    problems[#problems + 1] = ("%s (%s) is no node"):format(name, address)
+    problems[#problems + 1] = ("%s (%s) is not a node"):format(name, address)
   end
   table.sort(problems)
   return #problems == 0, #problems == 0 and ("%d nodes"):format(#world.app) or table.concat(problems, "; ")

@@ -5,11 +5,13 @@ local site = require "tianqing.site"
 local M = {}
 
 -- With live-restore, containers run on without Docker.
+local OUTAGE = "the product is down until tianqing.start has run"
+
 local function is_stopped(machine, unit)
   local state = machine:unit(unit) or "not there"
   if state ~= "not there" and state ~= "stopped" and state ~= "failed" then return false, state end
   local count = (unit == "docker" or unit == "docker.service") and machine:containers() or 0
-  return count == 0, count == 0 and state or ("%s, but %d containers run on"):format(state, count)
+  return count == 0, count == 0 and state or ("%s, but %d containers still run"):format(state, count)
 end
 
 --- Whether none of these units runs. Returns a boolean and what was seen.
@@ -75,6 +77,7 @@ end
 --- `units`: all that stop on this machine. The end of one may be that of another: docker.socket takes docker with it.
 function M.stop(ctx, machine, unit, units)
   ctx:step("stop " .. unit, {
+    impact = OUTAGE,
     done = function() return is_stopped(machine, unit) end,
     run = function()
       be_patient(machine, units)
@@ -88,6 +91,7 @@ end
 --- script stops more than the units that are known here, so it runs even if these are stopped.
 function M.stop_by_script(ctx, machine, script, units)
   ctx:step("stop all services", {
+    impact = OUTAGE,
     run = function()
       be_patient(machine, units)
       machine:run({ "bash", script }, { cwd = site.stop_scripts, repeatable = true, timeout = site.times.stop_script })

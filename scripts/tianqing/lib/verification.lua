@@ -60,7 +60,7 @@ local function look_at_workloads(world, before, from)
   end
   local left = left_behind(before, now, from)
   if #left == 0 then return true, ("%d workloads"):format(#now) end
-  return false, table.concat(left, "; ") .. "; if the new version is meant to be so, name them in left_behind of "
+  return false, table.concat(left, "; ") .. "; if this is expected for the new version, name them in left_behind of "
     .. "tianqing.site, and resume"
 end
 

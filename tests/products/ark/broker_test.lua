@@ -7,13 +7,13 @@ local test = t.test
 local RECOVER = "products.ark.drivers.recover"
 local BROKER = "task_7_g0_middleware-mq-deploy-broker_mq_1"
 
-test("a broker is not restarted because no name server can be asked", function(site)
+test("a broker is not restarted because no name server can be queried", function(site)
   local name_server = { name = "task_7_g0_middleware-mq-deploy-namesrv_mq_1", status = "running", answers = {} }
   local world = fake_site.world(fake_site.machine { name = "h1", containers = {
     { name = BROKER, status = "running", address = "10.0.1.33" }, name_server } })
   local run = driver.run(site, { RECOVER, "broker", world, { name = BROKER, address = "10.0.1.33", labels = {} } },
     { fails = "procedure.failed" })
-  t.equal(run.message, "the state of " .. BROKER .. " is unknown: no probe, but no name server can be asked for it")
+  t.equal(run.message, "the state of " .. BROKER .. " is unknown: no probe, but no name server can be queried for it")
   t.equal(world.machine.did, {})
 end)
 
@@ -48,12 +48,13 @@ test("a new broker that was never finished is not deleted if it has the only cop
   t.equal(did, { ("rename %s.new %s"):format(BROKER, BROKER) })
   t.equal(asked, "The broker 10.0.1.33 is the primary of the group c/a. Its store comes from a copy in the new "
     .. "container that an earlier recovery has not finished, because no other broker of the group runs any more, and "
-    .. "so messages may be lost: all that the copy lacks, which may have been broken off. Go on?")
+    .. "so messages may be lost: those missing from the copy, which may be incomplete. Continue?")
 end)
 
 test("and it is kept beside the new one if another broker of the group runs, which may have less", function(site)
   local asked, did = replace(site, true, "peer")
-  t.truthy(asked:find("What an earlier recovery had copied is kept in a container beside the new one. Go on?", 1, true))
+  t.truthy(asked:find("What an earlier recovery had copied is kept in a container beside the new one. Continue?", 1,
+    true))
   t.equal({ (did[1]:gsub("%x+$", "ID")), did[2] }, { ("rename %s.new %s.new.old-ID"):format(BROKER, BROKER),
     ("create %s.new"):format(BROKER) })
 end)
@@ -114,6 +115,6 @@ test("ZooKeeper is asked from where it can be reached: this machine, or a host",
   local is_whole = groups.watch(world, "10.0.1.33")
   t.equal({ { is_whole() }, { is_whole() }, #used }, { { false, "no group has 10.0.1.33" },
     { false, "no group has 10.0.1.33" }, 1 })
-  t.equal({ groups_with({}).find(world, "10.0.1.33") }, { nil, "nobody knows the group of the broker 10.0.1.33: no "
+  t.equal({ groups_with({}).find(world, "10.0.1.33") }, { nil, "cannot find the group of the broker 10.0.1.33: no "
     .. "ZooKeeper of the middleware serves, neither from h1, h2 nor from this machine: 10.0.1.21:2188" })
 end)

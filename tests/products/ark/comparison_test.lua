@@ -32,7 +32,7 @@ end)
 
 test("both sides on one host, where they were on two", function()
   t.equal(compared({ side("h1", "RW"), side("h2", "RO") }, { side("h1", "RW"), side("h1", "RO") }),
-    { false, "pair: both sides are on h1" })
+    { false, "pair: both servers are on h1" })
 end)
 
 test("the other side writes", function()

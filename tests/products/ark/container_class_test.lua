@@ -121,7 +121,7 @@ end)
 test("what nothing is known of", function()
   local is, found = class { name = "debug" }
   t.equal({ is, found.why },
-    { "unknown", "no label and no name of the platform, and nothing of the base in it" })
+    { "unknown", "its labels, name and image match no rule" })
 end)
 
 test("one that stands beside its new one, or is not finished, is not taken for it", function()

@@ -97,16 +97,16 @@ end)
 
 test("whole: nobody leads, or two do", function()
   t.equal({ guards.whole(ensemble("follower", "follower", "follower"), { "10.0.0.1" }) },
-    { false, "servers that lead: none; there has to be one" })
+    { false, "leaders: none; there has to be one" })
   t.equal({ guards.whole(ensemble("leader", "leader", "follower"), { "10.0.0.3" }) },
-    { false, "servers that lead: 10.0.0.1:2181, 10.0.0.2:2181; there has to be one" })
+    { false, "leaders: 10.0.0.1:2181, 10.0.0.2:2181; there has to be one" })
 end)
 
 test("whole: a follower that is not in step with the leader", function()
   local one = ensemble("follower", "leader", "follower")
   one.health.servers[2].followers = 1
   t.equal({ guards.whole(one, { "10.0.0.1" }) },
-    { false, "1 of 2 followers are in step with the leader 10.0.0.2:2181" })
+    { false, "1 of 2 followers are in sync with the leader 10.0.0.2:2181" })
   one.health.servers[2].followers = 2
   t.equal(guards.whole(one, { "10.0.0.1" }), true)
 end)
@@ -121,7 +121,8 @@ test("a paused container", function()
   t.equal({ guards.none_paused { { name = "one", status = "running" }, { name = "two", status = "exited" } } },
     { true, "none is" })
   t.equal({ guards.none_paused { { name = "one", status = "paused" }, { name = "two" }, { name = "three",
-    status = "paused" } } }, { false, "paused: one, three; nothing in them can end properly, so unpause them first" })
+    status = "paused" } } },
+      { false, "paused: one, three; their processes cannot shut down cleanly, so unpause them first" })
 end)
 
 local function side(changes)
@@ -138,13 +139,13 @@ end)
 
 test("survivor: broken in every way", function()
   for _, case in ipairs {
-    { nil, "the database has no other side" },
+    { nil, "the database has no second server" },
     { side { container_runs = false }, "h2/db: its container does not run" },
     { side { server_runs = false }, "h2/db: its server does not run" },
     { side { replication = { io = true, sql = true, lag = 7 } }, "h2/db: it is 7 s behind" },
     { side { replication = { io = true, sql = false, errno = 1062, error = "Duplicate" } },
       "h2/db: it does not replicate: error 1062, Duplicate" },
-    { side { role = "RW", replication = { io = false, sql = true } }, "h2/db: it has its receiving thread stopped" },
+    { side { role = "RW", replication = { io = false, sql = true } }, "h2/db: it has its I/O thread stopped" },
   } do
     t.equal({ guards.survivor(case[1], true) }, { false, case[2] })
   end

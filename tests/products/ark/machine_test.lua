@@ -64,5 +64,5 @@ test("the site's own word on a container comes first", function()
   site.classes = { odd = "middleware" }
   local class = container_class.of { name = "odd", image = "x", command = "", labels = {} }
   site.classes = known
-  t.equal({ class.class, class.why }, { "middleware", "ark.site says so" })
+  t.equal({ class.class, class.why }, { "middleware", "set in ark.site" })
 end)

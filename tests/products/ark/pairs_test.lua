@@ -28,11 +28,11 @@ test("one writable side, both replicating and level, on two hosts", function()
 end)
 
 test("what is wrong with the sides together", function()
-  t.equal(problems(side("h1", "RW")), { "it has 1 side instead of 2" })
-  t.equal(problems(), { "it has 0 sides instead of 2" })
-  t.equal(problems(side("h1", "RW"), side("h1", "RO")), { "both sides are on h1" })
-  t.equal(problems(side("h1", "RW"), side("h2", "RW")), { "both sides are writable" })
-  t.equal(problems(side("h1", "RO"), side("h2", "RO")), { "no side is writable" })
+  t.equal(problems(side("h1", "RW")), { "it has 1 server instead of 2" })
+  t.equal(problems(), { "it has 0 servers instead of 2" })
+  t.equal(problems(side("h1", "RW"), side("h1", "RO")), { "both servers are on h1" })
+  t.equal(problems(side("h1", "RW"), side("h2", "RW")), { "both servers are writable" })
+  t.equal(problems(side("h1", "RO"), side("h2", "RO")), { "no server is writable" })
 end)
 
 test("neither side is called writable where both are", function()
@@ -47,8 +47,8 @@ test("what is wrong with one side", function()
     { { error = "it did not answer" }, "it did not answer" },
     { replicating { errno = 1062, error = "Duplicate entry" }, "does not replicate: error 1062, Duplicate entry" },
     { replicating { io = false, connecting = true }, "does not reach 10.0.0.9:3306" },
-    { replicating { io = false }, "has its receiving thread stopped" },
-    { replicating { sql = false }, "has its applying thread stopped" },
+    { replicating { io = false }, "has its I/O thread stopped" },
+    { replicating { sql = false }, "has its SQL thread stopped" },
     { replicating { lag = 7 }, "is 7 s behind" },
   }
   for _, case in ipairs(cases) do
@@ -56,10 +56,10 @@ test("what is wrong with one side", function()
   end
   local without = side("h2", "RO")
   without.replication = nil
-  t.equal(problems(side("h1", "RW"), without), { "db on h2: replicates from nobody" })
+  t.equal(problems(side("h1", "RW"), without), { "db on h2: has no replication source" })
   without = side("h2", "RO")
   without.replication.lag = nil
-  t.equal(problems(side("h1", "RW"), without), { "db on h2: does not know how far behind it is" })
+  t.equal(problems(side("h1", "RW"), without), { "db on h2: does not report its replication lag" })
 end)
 
 test("a side whose role is not known says nothing about the other's", function()

@@ -105,15 +105,15 @@ local function refuse_row(position)
   end
 end
 
-test("a row that exists already is replaced if a person says so", function(site)
+test("a row that exists already is replaced if confirmed by the operator", function(site)
   local server = new_server { on_start = refuse_row(150) }
   local said = restore(site, server, new_server { name = "b" }, { { "the refused row", "replace" } }).said
   t.equal(server.did, { "start", "stop", "slave_parallel_workers = 0", "slave_exec_mode = IDEMPOTENT",
     "until bin.000001:150", "stop", "slave_parallel_workers = 16", "slave_exec_mode = STRICT", "start" })
-  t.equal(said[#said], "log lab.note is equal on both sides")
+  t.equal(said[#said], "log lab.note is equal on both servers")
 end)
 
-test("a row stays as it is if a person says so, and no setting is changed", function(site)
+test("a row stays as it is if confirmed by the operator, and no setting is changed", function(site)
   local server = new_server { on_start = refuse_row(150) }
   local failure = restore(site, server, new_server { name = "b" }, { { "the refused row", "leave it" } },
     "procedure.failed")
@@ -133,11 +133,11 @@ test("what the guide cannot repair, or what comes again, is for people", functio
   local other = new_server { on_start = function(server) server.stop_with(1146, "Table 'lab.x' doesn't exist") end }
   local asked = restore(site, other, new_server { name = "b" }, { { "have it repaired" } }).asked
   t.equal(asked[1], "a does not replicate, and the guide has no repair for that: error "
-    .. "1146, Table 'lab.x' doesn't exist. Call the support of the databases; the run's journal has the state of its "
+    .. "1146, Table 'lab.x' doesn't exist. Call database support; the run's journal has the state of its "
     .. "replication.")
   local again = new_server { on_start = function(server) server.stop_with(1755, PARALLEL) end }
   asked = restore(site, again, new_server { name = "b" }, { { "have it repaired" } }).asked
-  t.equal(asked[1]:match("and (it stopped at the same place again after its repair)"),
-    "it stopped at the same place again after its repair")
+  t.equal(asked[1]:match("and (it stopped at the same position again after its repair)"),
+    "it stopped at the same position again after its repair")
   t.equal(again.variables.slave_parallel_workers, "16")
 end)

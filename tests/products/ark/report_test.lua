@@ -34,7 +34,7 @@ test("a site with one thing of each kind wrong", function()
     } } } },
     databases = { pairs_of_databases.judge("one", { side("h1", "RW", 0), side("h2", "RO", 4) }) },
     brokers = { brokers = { { cluster = "c", name = "b", id = "1", address = "10.0.1.34:10911" } },
-      problems = { "no name server could be asked" } },
+      problems = { "no name server could be queried" } },
   }
   t.equal(text, [[
 host  address   state            base  database  broker  drds  middleware  unknown  stopped
@@ -54,7 +54,7 @@ one: db_RO on h2: is 4 s behind
 
 cluster  broker  id  address
 c        b       1   10.0.1.34:10911
-no name server could be asked
+no name server could be queried
 
 host  container  class   state
 h1    broker     broker  exited

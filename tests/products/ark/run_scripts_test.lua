@@ -49,12 +49,12 @@ test("what is not understood is named", function()
   for text, message in pairs {
     ["docker run --gpus=all image"] = "the option --gpus of `docker run` is not understood",
     ["docker run -e HOME image"] = "the variable HOME has no value there",
-    ["docker run --memory=much image"] = "--memory much is no size",
+    ["docker run --memory=much image"] = "--memory much is not a size",
     ["docker run --name"] = "--name has no value",
     ["docker run -d"] = "`docker run` names no image",
-    ["\ndocker run -e a=$HOME image"] = "line 2: $ has a meaning for the shell that is not understood here",
-    ['docker run -e a="`date`" image'] = "line 1: ` has a meaning for the shell that is not understood here",
-    ["docker run image | tee log"] = "line 1: | has a meaning for the shell that is not understood here",
+    ["\ndocker run -e a=$HOME image"] = "line 2: $ is shell syntax that is not supported here",
+    ['docker run -e a="`date`" image'] = "line 1: ` is shell syntax that is not supported here",
+    ["docker run image | tee log"] = "line 1: | is shell syntax that is not supported here",
     ["docker run 'image"] = "a single quote is not closed",
     ['docker run "image'] = "a double quote is not closed",
   } do
@@ -109,7 +109,7 @@ end)
 
 test("a wrong value of an option is refused", function()
   for option, message in pairs {
-    ["--cpus many"] = "--cpus many is not a number", ["-m 4x"] = "-m 4x is no size",
+    ["--cpus many"] = "--cpus many is not a number", ["-m 4x"] = "-m 4x is not a size",
     ["-p localhost:80:80"] = "-p: localhost is not an IP address", ["--tty=yes"] = "--tty takes true or false",
     ["-p 1-2:1-3"] = "-p 1-2:1-3: the two ranges have different sizes",
     ["--expose 1-99999999"] = "--expose: 1-99999999 is not a port or a range of ports",

@@ -37,7 +37,7 @@ test("with Docker stopped all of it is what was before", function()
     { before.containers, before.brokers, before.drds, { module = true, socket = true } })
 end)
 
-test("a database keeps the role it had, and its side that is in no list", function()
+test("a database keeps the role it had, and its server that is in no list", function()
   local function pair(...) return { { name = "p", problems = {}, sides = { ... } } } end
   local gone = { container = "one", host = "h1", role = "RW", container_runs = true, server_runs = true }
   local other = { container = "two", host = "h2", role = "RO", container_runs = true, server_runs = true }

@@ -117,7 +117,7 @@ end)
 
 test("a side that answers, but not what it replicates from", function()
   local side = database_with("dbs() { echo 'mysql 3306 [RW]'; }\nmy() { echo 'ERROR 1227: denied' >&2; return 1; }")
-  t.equal(side.error, "its replication could not be asked: ERROR 1227: denied")
+  t.equal(side.error, "its replication could not be queried: ERROR 1227: denied")
 end)
 
 test("each plausible output of dbs gives the role, and none hides a dead server", function()
@@ -188,7 +188,7 @@ test("a name server that does not answer, and none at all", function()
   t.equal({ #found.brokers, found.problems },
     { 2, { "task_1_g0_middleware-mq-deploy-namesrv_mq_2: `sh /home/admin/rmq/bin/mqadmin clusterList` exited with 1 "
       .. 'and printed "connect failed"' } })
-  t.equal(brokers().problems, { "no name server could be asked" })
+  t.equal(brokers().problems, { "no name server could be queried" })
 end)
 
 test("mqadmin exits with 0 after a failure: only a complete list counts", function()

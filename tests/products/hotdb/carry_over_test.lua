@@ -269,7 +269,7 @@ test("what cannot be written in place is left to a person", function()
       .. " the top level can be read and changed; change it by hand" },
   })
   t.equal(decisions("node", "bin/hotdb_server", { old = "A=1\nA=2\n", live = "A=5\nA=2\n", new = "A=1\nA=2\n" }).A,
-    { "by hand", "1\n2", "changed by the site; it is there more than once" })
+    { "by hand", "1\n2", "changed by the site; it appears more than once" })
 end)
 
 test("other lines that the site changed in a start script are told", function()
@@ -318,7 +318,7 @@ test("elements that nothing tells apart are compared as a whole", function()
   texts.live = LOG:format("warn", two:format "error")
   t.equal(decisions("node", file, texts), {
     ["Loggers/Root/Filter"] = { "by hand", 'Filter level="info"\nFilter level="warn"',
-      "changed by the site; it is there more than once" },
+      "changed by the site; it appears more than once" },
   })
 end)
 
@@ -334,10 +334,10 @@ test("an element that one side has twice is one entry", function()
     return decisions("node", file, { old = old, live = live, new = new })
   end
   t.equal(decided(single, twice, single),
-    { ["Loggers/Root/Filter"] = { "by hand", shown, "changed by the site; it is there more than once" } })
+    { ["Loggers/Root/Filter"] = { "by hand", shown, "changed by the site; it appears more than once" } })
   t.equal(decided(single, single, twice), { ["Loggers/Root/Filter"] = { "new", two, "new default" } })
   t.equal(decided(single, other, twice), { ["Loggers/Root/Filter"] = { "by hand", two,
-    "belongs to the site; the new version has another default; it is there more than once" } })
+    "belongs to the site; the new version has another default; it appears more than once" } })
 end)
 
 test("files that one version does not have", function()

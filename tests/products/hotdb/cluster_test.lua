@@ -27,7 +27,7 @@ test("members that do not agree", function()
     ["node1 sees no primary; node2 sees no primary"] = { view(1, "1", "2"), view(2, "1", "2") },
     ["node1 sees several primaries: node1, node2"] = { view(1, "1*", "2*"), view(2, "1*", "2") },
     ["node2 has node2 as its primary, others have node1"] = { view(1, "1*", "2"), view(2, "1", "2*") },
-    ["node1 also sees 10.0.0.4, which is none of the given nodes"] = { view(1, "1*", "2", "4"), view(2, "1*", "2") },
+    ["node1 also sees 10.0.0.4, which is not one of the given nodes"] = { view(1, "1*", "2", "4"), view(2, "1*", "2") },
     ["node3 does not answer (no answer within 10s)"] = { view(1, "1*", "2", "3"), view(2, "1*", "2", "3"), silent },
   } do
     t.equal({ cluster.agree(views) }, { false, problem })
@@ -59,5 +59,5 @@ test("the nodes of one cluster", function()
   t.equal({ cluster.are_one { state(1, "a", 2), state(2, "b", 2) } },
     { false, "node1 is a member of a with 2 members, node2 one of b with 2" })
   t.equal({ cluster.are_one { state(1, "a", 2), state(2) } }, { false,
-    "node2 is no member of a cluster (haMode in its server.xml); use hotdb.upgrade.pair or hotdb.upgrade.node" })
+    "node2 is not a member of a cluster (haMode in its server.xml); use hotdb.upgrade.pair or hotdb.upgrade.node" })
 end)

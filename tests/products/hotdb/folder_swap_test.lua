@@ -43,7 +43,7 @@ test("a setting that cannot be written in place is a manual step", function(site
   local list = carry_over.compare("node", { old = script "4G", live = script "32G", new = script "4G" }, VERSIONS)
   t.equal(select(2, replace(site, "node", "2.5.3", "2.5.4", { list[1] })), [[
 On db1, copy these settings from the files in /old to those in /new. Do not start the node.
-  bin/hotdb_server: JAVA_OPTS (changed by the site; it is there more than once)
+  bin/hotdb_server: JAVA_OPTS (changed by the site; it appears more than once)
     -Xmx32G
     -Da]])
 end)

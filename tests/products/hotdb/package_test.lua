@@ -18,11 +18,11 @@ test("the names of packages", function()
 end)
 
 test("names that tell no version are refused", function()
-  local no_version = " does not tell the version; give the file the name that the vendor gave it, such as "
+  local no_version = " does not contain the version; give the file the name that the vendor gave it, such as "
     .. "hotdb-server-2.5.4-ga-20190805.tar.gz"
   for name, problem in pairs {
     ["hotdb-server-2.5.4.zip"] = " is not a package: its name does not end with .tar.gz, .tgz or .tar",
-    ["mysql-8.0.36.tar.gz"] = " is no package of HotDB; the name of a node's begins with hotdb-server-",
+    ["mysql-8.0.36.tar.gz"] = " is not a HotDB package; the name of a compute node's package begins with hotdb-server-",
     ["hotdb-server.tar.gz"] = no_version,
     ["hotdb-server-latest.tar.gz"] = no_version,
     ["hotdb-server2.5.4.tar.gz"] = no_version,

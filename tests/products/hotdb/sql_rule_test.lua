@@ -43,7 +43,7 @@ end
 
 local MAY_REFUSE = "it may refuse rows that the old version writes"
 local CHANGES_ROWS = "it changes rows that the old version works with"
-local UNSEEN = "what it runs is not in the text"
+local UNSEEN = "its statements are not in the file"
 local ACCOUNTS = "it changes accounts or rights"
 local NO_BINARY_LOG = "without the binary log the other config database does not get the changes"
 
@@ -55,7 +55,7 @@ test("new tables and indexes", function()
     { "CREATE OR REPLACE TABLE t (a INT)", "refused", "CREATE table: or_replace",
       "it deletes the table that is there" },
     { "CREATE TABLE n AS SELECT a FROM t", "refused", "CREATE table: select",
-      "it copies rows that the old version goes on changing" },
+      "it copies rows that the old version continues to change" },
     { "CREATE INDEX i ON t (a)", "allowed", "CREATE index: add_index" },
     { "ALTER TABLE t ADD INDEX (a)", "allowed", "ALTER table: add_index" },
     { "CREATE TEMPORARY TABLE n (a INT)", "refused", "CREATE", "no rule allows this statement" },
@@ -88,7 +88,7 @@ test("new columns", function()
       "n is NOT NULL without a default, so inserts of the old version fail" },
     { "ALTER TABLE t ADD n INT AS (a + 1)", "allowed", "ALTER table: add_column" },
     { "ALTER TABLE t ADD n INT AS (a + 1) STORED", "ask", "ALTER table: add_column",
-      "n is stored, so the server writes the whole table anew, while the old version works with it" },
+      "n is stored, so the server rebuilds the whole table, while the old version works with it" },
   }
 end)
 
@@ -151,7 +151,7 @@ test("what the old version uses stays", function()
     { "ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4", "refused", "ALTER table: convert_charset",
       "it changes the texts of all columns" },
     { "ALTER TABLE t ENGINE=InnoDB", "refused", "ALTER table: engine",
-      "it writes the whole table anew, while the old version works with it" },
+      "it rebuilds the whole table, while the old version works with it" },
     { "ALTER TABLE t DROP PARTITION p", "refused", "ALTER table: partition", "it moves or deletes rows" },
     { "ALTER TABLE t ALTER a SET DEFAULT 1", "refused", "ALTER table: set_default",
       "the old version relies on the default" },
@@ -168,7 +168,7 @@ test("rows", function()
     { "INSERT INTO t VALUES (1, 'x') ON DUPLICATE KEY UPDATE a = 2", "refused", "INSERT: on_duplicate_key_update",
       CHANGES_ROWS },
     { "INSERT INTO t VALUES (own(1), 'x')", "refused", "INSERT: call_function",
-      "own() may be a stored function, and what it runs is not in the text" },
+      "own() may be a stored function, and its statements are not in the file" },
     { "UPDATE t SET a = 1", "refused", "UPDATE", CHANGES_ROWS },
     { "DELETE FROM t", "refused", "DELETE", CHANGES_ROWS },
     { "WITH c AS (SELECT 1) DELETE FROM t WHERE a IN (SELECT * FROM c)", "refused", "DELETE", CHANGES_ROWS },
@@ -186,7 +186,7 @@ test("what runs unseen", function()
     { "EXECUTE s", "refused", "EXECUTE", UNSEEN },
     { "DO f(1)", "refused", "DO", UNSEEN },
     { "SELECT app.f(1)", "refused", "SELECT: call_function",
-      "app.f() may be a stored function, and what it runs is not in the text" },
+      "app.f() may be a stored function, and its statements are not in the file" },
   }
 end)
 

@@ -52,7 +52,8 @@ test("a person names the version of files that no package has", function()
   local node, package = site_with()
   local state = install(node, "2.5.3")
   machine.write_file(site.root .. "/hotdb-server/lib/hotdb.jar", "repaired")
-  t.equal({ switched_off.read(node, state, package) }, { false, "nothing tells the version of the compute node on db3: "
+  t.equal({ switched_off.read(node, state, package) },
+    { false, "cannot determine the version of the compute node on db3: "
     .. "no package beside hotdb-server-2.5.4-20200320.tar.gz has its files. Put its package there, or name it with "
     .. "--from VERSION" })
   t.equal(state.version, nil)

@@ -74,9 +74,9 @@ test("values of ENUM and SET are only added at the end", function()
   all {
     { "enum('a','b''c')", "ENUM('a', 'b''c', 'd')" },
     { "set('a','b')", "SET('a', 'b')" },
-    { "enum('a','b')", "ENUM('b', 'a')", "its value 'a' is gone or at another place" },
-    { "enum('a','b')", "ENUM('a', 'c', 'b')", "its value 'b' is gone or at another place", is_asked = true },
-    { "enum('a','b')", "ENUM('a')", "its value 'b' is gone or at another place" },
+    { "enum('a','b')", "ENUM('b', 'a')", "its value 'a' is removed or reordered" },
+    { "enum('a','b')", "ENUM('a', 'c', 'b')", "its value 'b' is removed or reordered", is_asked = true },
+    { "enum('a','b')", "ENUM('a')", "its value 'b' is removed or reordered" },
   }
 end)
 
@@ -112,9 +112,9 @@ test("columns stay where they are", function()
   all {
     { "int(11)", "BIGINT AFTER a", nil, { column_before = "A" } },
     { "int(11)", "BIGINT FIRST" },
-    { "int(11)", "BIGINT AFTER b", "it moves to another place", { column_before = "a" } },
-    { "int(11)", "BIGINT AFTER b", "it moves to another place" },
-    { "int(11)", "BIGINT FIRST", "it moves to another place", { column_before = "a" } },
+    { "int(11)", "BIGINT AFTER b", "it moves to another position", { column_before = "a" } },
+    { "int(11)", "BIGINT AFTER b", "it moves to another position" },
+    { "int(11)", "BIGINT FIRST", "it moves to another position", { column_before = "a" } },
   }
 end)
 

@@ -40,13 +40,13 @@ test("a flag is changed in its place, added at the end, and taken out with its v
 end)
 
 test("where the place of a flag is not known, nothing is guessed", function()
-  t.equal(changed({}, "config"), "its words come from the image")
+  t.equal(changed({}, "config"), "its arguments come from the image")
   for _, container in ipairs {
     { command = { "sh", "-c", "server -a" } }, { args = { "server -a" } }, { args = { "-c", "exec server -a" } },
     { command = { "sh" }, args = { "-c", "start" } }, { command = { "/bin/bash", "-ec" }, args = { "start" } },
     { command = { "sh", "-c", "start" }, args = { "-a" } },
   } do
-    t.equal(changed(container, "config"), "its words are a line for a shell")
+    t.equal(changed(container, "config"), "its arguments are a shell command line")
   end
   t.equal(changed({ command = { "server" }, args = { "-c", "site.conf" } }, "config"),
     { { name = "web", args = { "-c", "site.conf", "-control.type=config" } } })

@@ -73,7 +73,8 @@ end)
 test("containers that outlive Docker", function()
   local one = machine { docker = "stopped" }
   one.count = 2
-  t.equal({ unit_steps.are_stopped(one, { "docker" }) }, { false, "docker on h1 is stopped, but 2 containers run on" })
+  t.equal({ unit_steps.are_stopped(one, { "docker" }) },
+    { false, "docker on h1 is stopped, but 2 containers still run" })
 end)
 
 test("a unit serves when its port is open, if it was open before", function(site)

@@ -39,6 +39,7 @@ function M.await(ctx, world)
   local machines = {}
   for index, host in ipairs(world.hosts) do machines[index] = world.of[host.name] end
   ctx:step("the site is well", {
+    title = "wait until the site is healthy",
     done = function()
       local problems, failure = ops.try(function() return look(engines.open(machines)) end, { "docker.*", "zk.*" })
       if failure then return false, failure.message end

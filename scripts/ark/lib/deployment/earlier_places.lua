@@ -47,23 +47,23 @@ end
 local function problem_of(world, script, existing, kept)
   local hosts = existing[script.name]
   if hosts then
-    return #hosts > 1 and ("it is on %s; delete the one that does not count"):format(table.concat(hosts, " and on "))
+    return #hosts > 1 and ("it is on %s; delete the outdated one"):format(table.concat(hosts, " and on "))
       or nil
   end
   local other = of_other_task(script.name, existing)
   if other then
-    return ("%s on %s has its place; delete that container, or take this script out of the archive"):format(other,
+    return ("%s on %s replaces it; delete that container, or take this script out of the archive"):format(other,
       existing[other][1])
   end
   hosts = kept[script.name] or {}
   -- There ark.recovery.drds_server puts the script of a node that is not to come back.
   local released = ("%s/released/%s.sh"):format(recovery_settings.work_folder, script.name)
   if #hosts == 0 and script.class == "drds_server" and world.client.ssh:exists(released, ROOT) then
-    return ("a recovery has released it; take its script out of the archive, or delete %s to have it made again")
+    return ("a recovery has released it; take its script out of the archive, or delete %s to recreate it")
       :format(released)
   end
   if #hosts < 2 then return nil end
-  return ("it is gone, and %s has run scripts of it for %s; delete the one that does not count"):format(
+  return ("it is gone, and %s has run scripts of it for %s; delete the outdated one"):format(
     world.scripts_folder, table.concat(hosts, " and for "))
 end
 

@@ -55,7 +55,7 @@ end
 --- The settings of its unit with which Docker listens at `endpoint` ("tcp://10.0.0.1:2376"), too; nil: it does.
 --- `shown`: what `systemctl show --property=ExecStart docker` prints.
 function M.unit(shown, endpoint)
-  local command = shown:match("argv%[%]=(.-) ; ") or error("systemctl does not tell how Docker is started", 0)
+  local command = shown:match("argv%[%]=(.-) ; ") or error("systemctl does not show how Docker is started", 0)
   if (command .. " "):find(endpoint .. " ", 1, true) then return nil end
   local listens = command:find("%s%-H[%s=]") or command:find("%s%-%-host[%s=]")
   return ("[Service]\nExecStart=\nExecStart=%s%s -H %s\n"):format(command,

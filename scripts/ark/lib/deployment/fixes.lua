@@ -90,9 +90,9 @@ end
 -- By the number of the requirement. `ask`: the question before it, about the hosts in "%s"; `name`: its name.
 local FIXES = {
   [5] = { run = stop_firewalls, name = "stop the firewall",
-    ask = "Stop the firewall on %s, and keep it off at boot? Everything that listens there can be reached then." },
+    ask = "Stop the firewall on %s, and keep it off at boot? All its listening ports become reachable." },
   [6] = { run = switch_selinux_off, name = "switch SELinux off",
-    ask = "Switch SELinux off on %s? It protects nothing then: at once it only warns, after the next boot it is off." },
+    ask = "Switch SELinux off on %s? It becomes permissive now, and disabled after the next boot." },
   [9] = { run = function(ctx, host, seen) set_parameter(ctx, host, seen, "net.ipv4.ip_forward") end },
   [23] = { run = function(ctx, host, seen) set_parameter(ctx, host, seen, "vm.max_map_count") end },
 }
@@ -141,8 +141,8 @@ local function confirm_hosts(ctx, rows, hosts)
   for j in ipairs(hosts) do indexes[#indexes + 1] = is_failing[j] and j or nil end
   if #indexes == 0 then return end
   ctx:confirm("hosts of the platform", {
-    text = ("No group %s of the inventory says which hosts get the platform. Do all of these, and may they be "
-      .. "changed: %s?"):format(site.groups.hosts, findings.each_name(hosts, indexes)),
+    text = ("No group %s of the inventory lists the platform's hosts. Are these its hosts, and may they be changed: "
+      .. "%s?"):format(site.groups.hosts, findings.each_name(hosts, indexes)),
   })
 end
 

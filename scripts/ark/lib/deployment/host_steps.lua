@@ -57,7 +57,7 @@ local function set_time(ctx, machine, server)
     return {}
   end)
   if not found.unit then
-    ctx:log(machine.name .. " has no service that keeps its clock right; install chrony there")
+    ctx:log(machine.name .. " has no time synchronisation service; install chrony there")
     return
   end
   ctx:step("time from " .. server, {

@@ -23,7 +23,7 @@ function M.subnet(text)
   local address, bits = text:match("^([%d.]+)/(%d+)$")
   local number = address and M.number(address)
   bits = tonumber(bits)
-  if not number or bits > 32 then return nil, "it is no subnet, such as 10.0.1.0/24" end
+  if not number or bits > 32 then return nil, "it is not a subnet, such as 10.0.1.0/24" end
   local size = 2 ^ (32 - bits)
   if number % size ~= 0 then
     return nil, ("the subnet of this address begins at %s"):format(M.text(number - number % size))
@@ -34,7 +34,7 @@ end
 --- The addresses of containers, {first, last}, of which only the last numbers are given; nil and why there are none.
 function M.pool(subnet, first, last)
   if subnet.bits < 24 then
-    return nil, "only the last numbers of the first and the last address are given, so the subnet has to be a /24"
+    return nil, "only the last octets of the first and the last address are given, so the subnet has to be a /24"
   end
   if first > last then return nil, "the last address is before the first one" end
   local network = subnet.first - subnet.first % 256

@@ -56,7 +56,7 @@ function M.states(ctx, world, scripts)
         replicates = replicates or side.replication ~= nil
       end
       if replicates and lost then
-        ctx:refuse(("%s is in use, and its side %s is gone; a new container would lack its data. Run ark.recover")
+        ctx:refuse(("%s is in use, and its server %s is gone; a new container would lack its data. Run ark.recover")
           :format(pair.name, lost))
       end
       states[pair.name] = replicates and "old" or is_there and "unknown" or "new"
@@ -91,7 +91,7 @@ local function join(ctx, world, pair)
   ctx:step("join", {
     done = function()
       for _, side in ipairs(look(world, pair)) do
-        if not side.replication then return false, side.container .. " replicates from nobody" end
+        if not side.replication then return false, side.container .. " has no replication source" end
       end
       return true, "each replicates from the other"
     end,
@@ -127,9 +127,10 @@ end
 -- A site that was there before has its databases as its operators left them.
 local function await_well(ctx, world, pair)
   ctx:step("it is well", {
+    title = "wait until " .. pair.name .. " is healthy",
     done = function()
       local judged = pairs_of_databases.judge(pair.name, look(world, pair))
-      return judged.healthy, judged.healthy and "both sides replicate"
+      return judged.healthy, judged.healthy and "both servers replicate"
         or table.concat(judged.problems, "; ") .. "; ark.recover repairs it"
     end,
     run = function() end,
@@ -165,8 +166,8 @@ end
 
 local function is_empty(ctx, pair, state)
   return state == "new" or ctx:choose("an earlier installation", {
-    text = ("The containers of %s are there, and do not replicate. Did an earlier installation end before it had "
-      .. "joined them, so that both are empty (join), or have they data (stop)?"):format(pair.name),
+    text = ("The containers of %s exist, but do not replicate. Are both empty, left by an interrupted installation "
+      .. "(join), or do they have data (stop)?"):format(pair.name),
     choices = { "join", "stop" },
     assume = "stop",
   }) == "join"
@@ -179,7 +180,7 @@ function M.run(ctx, world, scripts, states)
   ctx:each(pairs_here, { parallel = math.max(#pairs_here, 1) }, function(pair)
     if states[pair.name] == "old" then return await_well(ctx, world, pair) end
     if not is_empty(ctx, pair, states[pair.name]) then
-      ctx:refuse(pair.name .. " has data and does not replicate; have its servers joined first")
+      ctx:refuse(pair.name .. " has data and does not replicate; set up its replication first")
     end
     return start_new(ctx, world, pair)
   end)

@@ -22,10 +22,10 @@ function forms.text(value) return value end
 
 function forms.version(value)
   local read = ops.try(function() return version.parse(value) end, { "version.syntax" })
-  return read, "it is no version, such as 3.1.0"
+  return read, "it is not a version, such as 3.1.0"
 end
 
-function forms.address(value) return ipv4.number(value), "it is no address, such as 10.0.0.1" end
+function forms.address(value) return ipv4.number(value), "it is not an address, such as 10.0.0.1" end
 
 function forms.host(value)
   if value:find("^[%d.]+$") then return forms.address(value) end
@@ -37,8 +37,8 @@ function forms.addresses(value)
   for word in value:gsub("，", ","):gmatch("[^,%s]+") do
     list[#list + 1] = ipv4.number(word)
     if not list[#list] or value:find("，", 1, true) then
-      return nil, value:find("，", 1, true) and "a wide comma separates nothing; type ordinary ones"
-        or word .. " is no address"
+      return nil, value:find("，", 1, true) and "a full-width comma is not a separator; use ASCII commas"
+        or word .. " is not an address"
     end
   end
   return #list > 0 and list or nil, "there is no address in it"
@@ -49,21 +49,21 @@ function forms.subnet(value) return ipv4.subnet(value) end
 function forms.last_number(value)
   local number = value:find("^%d+$") and tonumber(value)
   if number and number <= 255 then return number end
-  return nil, "it is not the last number of an address; write 10 for 10.0.1.10"
+  return nil, "it is not the last octet of an address; write 10 for 10.0.1.10"
 end
 
 function forms.port(value)
   local number = value:find("^%d+$") and tonumber(value)
-  return number and number > 0 and number <= 65535 and number or nil, "it is no port"
+  return number and number > 0 and number <= 65535 and number or nil, "it is not a port"
 end
 
 function forms.vlan(value)
   local number = tonumber(value:match("^vlan(%d+)$") or value:match("^%d+$"))
-  return number and number > 0 and number < 4095 and number or nil, "it is no VLAN, which has a number from 1 to 4094"
+  return number and number > 0 and number < 4095 and number or nil, "it is not a VLAN ID (1 to 4094)"
 end
 
 function forms.folder(value)
-  return value:find("^/.") and value or nil, "it is no absolute path"
+  return value:find("^/.") and value or nil, "it is not an absolute path"
 end
 
 local ANSWERS = { yes = true, ["true"] = true, on = true, ["1"] = true, y = true,
@@ -77,7 +77,7 @@ end
 
 function forms.labels(value)
   local labels = ops.try(function() return data.from_json(value) end, { "data.*" })
-  return type(labels) == "table" and labels or nil, 'they are no JSON, such as {"nodetype":"drds"}'
+  return type(labels) == "table" and labels or nil, 'they are not JSON, such as {"nodetype":"drds"}'
 end
 
 -- Keys that belong to a parameter by their whole names.
@@ -162,13 +162,13 @@ local function check_hosts(values, wrong)
   if not hosts then return end
   local known = {}
   for _, host in ipairs(hosts) do
-    if known[host] then wrong("hosts", ipv4.text(host) .. " is there twice") end
+    if known[host] then wrong("hosts", ipv4.text(host) .. " appears twice") end
     known[host] = true
     if subnet and ipv4.is_in(subnet, host) then
       wrong("hosts", ("%s is in the subnet of the containers, which needs a VLAN of its own"):format(ipv4.text(host)))
     end
   end
-  if client and not known[client] then wrong("client", "it is none of the hosts") end
+  if client and not known[client] then wrong("client", "it is not one of the hosts") end
 end
 
 -- Up to 3.0 the platform can bring its own database; from 3.1 on the customer does.

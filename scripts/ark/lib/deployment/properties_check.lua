@@ -48,12 +48,12 @@ end
 local function add_problems_around(list, files, values, place, host)
   for i = 2, #files do
     if files[i].bytes ~= files[1].bytes then
-      list[#list + 1] = { text = files[i].path .. " has another text; delete the one that is not valid" }
+      list[#list + 1] = { text = files[i].path .. " has different content; delete the outdated file" }
     end
   end
   local registry, outside = values["image registry"], values["outside access"]
   if host and registry and outside and not outside.yes and not place.exists(registry) then
-    list[#list + 1] = { text = ("image registry: %s does not exist on %s, and without outside access the images have "
+    list[#list + 1] = { text = ("image registry: %s does not exist on %s, and without internet access the images have "
       .. "to be there"):format(registry, host) }
   end
 end

@@ -35,7 +35,7 @@ local function decoded(bytes, name, add)
     bytes = bytes:sub(4)
   end
   if is_utf8(bytes) then return bytes end
-  add("warning", nil, "the file is in GBK; what is not ASCII may be read as other characters")
+  add("warning", nil, "the file is in GBK; non-ASCII characters may be misread")
   return converted(bytes, CHINESE, name)
 end
 
@@ -58,7 +58,7 @@ local function mended(text, failure)
   end
   if text:sub(at, at + 1) == "\\u" then
     return text:sub(1, at) .. text:sub(at),
-      "a backslash and a u begin a character with four digits; write a backslash itself as \\\\"
+      "a backslash before u starts a Unicode escape with four hex digits; write a backslash itself as \\\\"
   end
   return nil
 end
@@ -82,7 +82,7 @@ local function split_at_wide_sign(property, add)
   for wide, sign in pairs(WIDE_SIGNS) do
     local first, last = property.name:find(wide, 1, true)
     if first then
-      add("problem", property.line, ('the wide sign "%s" separates nothing; type "%s"'):format(wide, sign))
+      add("problem", property.line, ('the full-width character "%s" is not a separator; type "%s"'):format(wide, sign))
       return { name = property.name:sub(1, first - 1), line = property.line,
         value = property.name:sub(last + 1) .. property.value }
     end
@@ -99,17 +99,18 @@ local function joined(properties, add)
     local before = list[#list]
     property = split_at_wide_sign(property, add)
     if before and property.value == "" and is_address(property.name) then
-      add("problem", property.line, ("%s stands alone; write all addresses behind %s=, with commas"):format(
+      add("problem", property.line, ("%s has no key; write all addresses after %s=, with commas"):format(
         property.name, before.name))
       before.value = before.value .. "," .. property.name
     else
       local earlier = by_name[property.name]
       if earlier then
-        add("problem", property.line, ("%s is there twice, also in line %d; delete one"):format(property.name,
+        add("problem", property.line, ("%s appears twice, also in line %d; delete one"):format(property.name,
           earlier.line))
       end
       if property.value:find("%s$") then
-        add("warning", property.line, ("the value of %s ends with a blank, which belongs to it"):format(property.name))
+        add("warning", property.line,
+          ("the value of %s has a trailing space, which becomes part of the value"):format(property.name))
       end
       list[#list + 1], by_name[property.name] = property, property
     end
@@ -127,7 +128,7 @@ function M.read(bytes, name)
   local function add(kind, line, text) table.insert(found[kind], { line = line, text = text }) end
   local text = decoded(bytes, name, add)
   if text:find("\r\n", 1, true) then
-    add("warning", nil, "the lines end as on Windows; a shell script takes the carriage return for a part of a value")
+    add("warning", nil, "the file has Windows line endings; shell scripts read the carriage return as part of a value")
   end
   local properties, by_name = joined(parsed(text, name, add), add)
   table.sort(found.problem, function(one, other) return one.line < other.line end)

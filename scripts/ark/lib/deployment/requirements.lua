@@ -77,7 +77,7 @@ end
 
 local function firewall(host)
   local firewalls = host.seen.firewalls
-  if not firewalls.is_known then return "ask", "systemctl tells nothing" end
+  if not firewalls.is_known then return "ask", "systemctl prints nothing" end
   if #firewalls.running > 0 then return "fail", table.concat(firewalls.running, ", ") .. " runs" end
   if #firewalls.enabled > 0 then return "fail", table.concat(firewalls.enabled, ", ") .. " starts at boot" end
   return "ok"
@@ -122,13 +122,13 @@ local function vlan(host, world)
   end
   if not host.seen.has_ping then return "ask", "the host has no ping" end
   if not host.seen.reaches_gateway then return "fail", gateway .. " does not answer" end
-  if not world.others.used then return "ask", "the VLAN has too many addresses to look at them all" end
+  if not world.others.used then return "ask", "the VLAN has too many addresses to check them all" end
   local used = {}
   for _, address in ipairs(world.others.used) do
     if address ~= gateway then used[#used + 1] = address end
   end
   if #used > 0 then return "fail", table.concat(used, ", ") .. (#used == 1 and " is" or " are") .. " in use" end
-  return "ask", "no other address answers a ping, which some machines never do"
+  return "ask", "no other address answers a ping, but some machines ignore pings"
 end
 
 local function database(world)
@@ -149,10 +149,10 @@ end
 local function disks(host)
   local sum, is_raid10 = host.seen.disks.sum, host.seen.raid.raid10
   if sum < (is_raid10 and site.sizes.raw or site.sizes.usable) then
-    return "fail", ("%s of disks%s"):format(size_text(sum), is_raid10 and ", of which a RAID10 has the half" or "")
+    return "fail", ("%s of disks%s"):format(size_text(sum), is_raid10 and ", of which RAID10 leaves half" or "")
   end
   if is_raid10 then return "ok" end
-  return "ask", ("%s of disks; their controller knows whether they are a RAID10"):format(size_text(sum))
+  return "ask", ("%s of disks; check the RAID10 setup in their controller"):format(size_text(sum))
 end
 
 -- Machines beside the hosts, of a group of the inventory.
@@ -183,7 +183,7 @@ local function mail_server(host, world)
   local name = world.about.mail and world.about.mail:gsub(" ", ":")
   if not name then return "ask", "name it with --mail, or answer that there is none" end
   if host.seen.mail == "yes" then return "ok" end
-  if host.seen.mail == "open" then return "ask", name .. " answers, but does not greet as a mail server without TLS" end
+  if host.seen.mail == "open" then return "ask", name .. " answers, but sends no plain SMTP greeting" end
   return "fail", name .. " does not answer"
 end
 
@@ -208,7 +208,7 @@ M.list = {
   { number = 3, name = "time of an NTP server", look = clock,
     question = "Do all hosts get their time from an NTP server?" },
   { number = 4, name = "the same login everywhere, with sudo", look = login,
-    question = "Has the login the same password on all hosts?" },
+    question = "Does the login have the same password on all hosts?" },
   { number = 5, name = "no firewall", look = firewall, question = "Is the firewall of these hosts off?" },
   { number = 6, name = "no SELinux", look = selinux },
   { number = 7, name = "host names, all different", look = host_name },
@@ -224,8 +224,8 @@ M.list = {
   { number = 13, name = "MySQL 5.6 with UTF-8", mode = "physical", look = database, is_of_site = true,
     question = "Is there a MySQL 5.6 or later, with UTF-8, that ignores the case of table names?" },
   { number = 14, name = "a root account", mode = "physical",
-    question = "Is there a root account for the deployment? The guide does not say whether it means the hosts', "
-      .. "whose logins must not be root, or MySQL's." },
+    question = "Is there a root account for the deployment? The guide does not say whether it means root on the hosts, "
+      .. "where the login must not be root, or root in MySQL." },
   { number = 15, name = "a jump host with outside access", mode = "physical",
     question = "Is there a jump host that reaches the package store and can copy packages to the hosts?" },
   { number = 16, name = "disks of 2.4 TB, in a RAID10", mode = "physical", look = disks,

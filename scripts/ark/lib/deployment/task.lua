@@ -35,7 +35,7 @@ function M.files(output)
   local files, at = {}, 1
   while at <= #output do
     local size, path, behind = output:match("^(%d+) ([^\n]*)\n()", at)
-    if not size then error("the archive of the task cannot be read: tar is no GNU tar", 0) end
+    if not size then error("the archive of the task cannot be read: tar is not GNU tar", 0) end
     at = behind + tonumber(size)
     files[#files + 1] = { path = path, text = output:sub(behind, at - 1) }
   end
@@ -60,10 +60,10 @@ end
 local function parse(text)
   local spec, count = run_scripts.parse(text), count_runs(text)
   if count > 1 then error(("it makes %d containers; give each a script of its own"):format(count), 0) end
-  if count == 1 and not spec then error("its container is not made by a plain `docker run`", 0) end
+  if count == 1 and not spec then error("its container is not created by a plain `docker run`", 0) end
   -- The name becomes that of a file.
   if spec and not (spec.name or ""):find("^%w[%w_.-]*$") then
-    error("its container has no --name that Docker takes", 0)
+    error("its container has no valid --name", 0)
   end
   return spec
 end
@@ -103,7 +103,7 @@ function M.problems(scripts, network)
   for _, script in ipairs(scripts) do
     local address = script.address
     if is_known[script.name] then
-      add(script, "two run scripts make it")
+      add(script, "two run scripts create it")
     elseif address and script.spec.network ~= network.name then
       add(script, "its network is %s, and not %s", script.spec.network or "Docker's own", network.name)
     elseif address and not ipv4.is_in(network.pool, ipv4.number(address) or -1) then

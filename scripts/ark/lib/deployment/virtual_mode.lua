@@ -18,7 +18,7 @@ function M.bind(scripts, hosts)
   for _, script in ipairs(scripts) do
     local address = script.spec.env.RequestedIP
     if is_known[script.name] then
-      add(script, "two run scripts make it")
+      add(script, "two run scripts create it")
     elseif script.spec.network ~= "host" or script.spec.ip then
       add(script, "on virtual machines it needs --net=host, and no --ip")
     elseif address and not host_at[address] then

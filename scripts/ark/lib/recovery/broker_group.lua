@@ -64,7 +64,7 @@ function M.find(world, address)
     return nil, "the broker's address is unknown; put its run script in a folder with the name of its host"
   end
   local client, problem = zookeepers.connect(world)
-  if not client then return nil, ("nobody knows the group of the broker %s: %s"):format(address, problem) end
+  if not client then return nil, ("cannot find the group of the broker %s: %s"):format(address, problem) end
   local group, peer = path_of(client, address)
   if not group then return nil, "no group in ZooKeeper has the broker " .. address end
   local cluster, name = group:match("^/([^/]+)/(.+)$")

@@ -13,13 +13,14 @@ local LOSSES = {
   primary = {
     volume = "no message is lost", own = "no message is lost",
     peer = "the last messages before the loss may be lost: those that the replica had not copied yet",
-    unfinished = "messages may be lost: all that the copy lacks, which may have been broken off",
-    nothing = "ALL messages of the group that nobody has fetched yet are lost",
+    unfinished = "messages may be lost: those missing from the copy, which may be incomplete",
+    nothing = "ALL unconsumed messages of the group are lost",
   },
   replica = {
     volume = "no message is lost", own = "no message is lost", peer = "no message is lost",
-    unfinished = "no message is lost if the primary comes back; else all that the copy lacks",
-    nothing = "no message is lost if the primary comes back, from which it copies them; else ALL of the group are",
+    unfinished = "no message is lost if the primary comes back; otherwise those missing from the copy are lost",
+    nothing = "no message is lost if the primary comes back, from which it copies them; otherwise ALL messages of the "
+      .. "group are lost",
   },
 }
 
@@ -161,7 +162,8 @@ function M.give_to(ctx, on, container, owner, on_host)
       if on_host then
         on.ssh:run(command, as_root({ repeatable = true }))
       else
-        on:container(container):run(command, { as_user = "0", repeatable = true, timeout = settings.times.store })
+        on:container_to_change(container):run(command,
+          { as_user = "0", repeatable = true, timeout = settings.times.store })
       end
     end,
     repeatable = true,

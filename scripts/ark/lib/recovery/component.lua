@@ -127,7 +127,7 @@ local function recover_after_crash(ctx, world, container, about)
   end)
   if type(differs) == "table" then ctx:fail(("%s\n%s"):format(failure.message, differs.problem)) end
   local answer = ctx:choose("make it anew", {
-    text = ("%s on %s does not come back: %s\nRecreate it from its run script? The old one is kept beside it.%s")
+    text = ("%s on %s does not recover: %s\nRecreate it from its run script? The old one is kept beside it.%s")
       :format(container.name, world.machine.name, failure.message, differs == "" and ""
       or " It differs from the script: " .. differs .. "."),
     choices = { "make it anew", "leave it" },

@@ -45,7 +45,7 @@ function M.hosts(world, found)
     local look = state_of(world, machine.name)
     states[machine.name], listed[machine.name] = look.state, look.state == "up" and not look.problem or nil
     if look.state == "unknown" then
-      found:miss(("%s cannot be asked: %s"):format(machine.name, look.problem), machine.name)
+      found:miss(("%s cannot be queried: %s"):format(machine.name, look.problem), machine.name)
     elseif look.problem then
       found:add_host(machine.name, look.problem)
     end
@@ -186,7 +186,7 @@ end
 function M.lost(world, containers, found, states, listed)
   local lost, problem = run_scripts.lost(world, containers)
   if not lost then
-    local control, text = run_scripts.control(world), "containers that are gone were not looked for: " .. problem
+    local control, text = run_scripts.control(world), "the search for missing containers was skipped: " .. problem
     if control and states[control.name] == "up" then found:miss(text, control.name) else found:note(text) end
     return {}
   end

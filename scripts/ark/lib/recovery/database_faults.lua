@@ -39,7 +39,7 @@ end
 
 local function role_problem(sides)
   if #sides ~= 2 or not sides[1].role or sides[1].role ~= sides[2].role then return nil end
-  return sides[1].role == "RW" and "both sides are writable" or "no side is writable"
+  return sides[1].role == "RW" and "both servers are writable" or "no server is writable"
 end
 
 -- Whether the data of a side is gone. A server that replicates has it.
@@ -53,7 +53,7 @@ local function control(world, containers, found)
   local databases = judge(world, containers)
   for _, pair in ipairs(databases) do
     if #pair.sides == 1 and pair.sides[1].role == "RO" then
-      found:miss(("the writable side of %s, which is on no host that answers"):format(pair.name), pair.sides[1].host,
+      found:miss(("the primary of %s, which is on no host that answers"):format(pair.name), pair.sides[1].host,
         pair.name)
     end
     for index, side in ipairs(pair.sides) do
@@ -73,7 +73,7 @@ end
 
 -- Rebuilds ------------------------------------------------------------------------------------------------------------
 
-local UNFINISHED = "a rebuild of its data was begun, and no run has seen the end"
+local UNFINISHED = "a rebuild of its data was started, and is not confirmed as complete"
 
 --- Databases with a rebuild that no run has seen end, whatever they look like: its mark would make good data doubtful
 --- later. `states`: of the hosts, from ark.lib.recovery.container_faults.
@@ -129,7 +129,7 @@ local function look_at_pairs(world, list, states)
   return order
 end
 
-local NO_WRITER = "no side is writable"
+local NO_WRITER = "no server is writable"
 
 -- What is wrong with the roles of a pair; nil: nothing, or nobody knows. A host that is down has no writable side.
 local function role_of_pair(pair, states)
@@ -139,7 +139,7 @@ local function role_of_pair(pair, states)
     if one.side and one.side.role == "RW" then writable = writable + 1 end
     if not is_known then return nil end
   end
-  return writable > 1 and "both sides are writable" or writable == 0 and NO_WRITER or nil
+  return writable > 1 and "both servers are writable" or writable == 0 and NO_WRITER or nil
 end
 
 -- How soon a side can be made writable without a loss; nil: never. One that answers and replicates from nobody may lack
@@ -181,7 +181,7 @@ end
 -- Returns whether somebody could be asked which ones there are.
 local function business(world, databases, found, states)
   if not world.hosts[1] or not instances.has_account(world.hosts[1]) then
-    found:note("the business databases were not looked at: the inventory names no account for them (dbnode_user, "
+    found:note("the business databases were not checked: the inventory names no account for them (dbnode_user, "
       .. "dbnode_password)")
     return true
   end

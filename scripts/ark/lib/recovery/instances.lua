@@ -30,7 +30,7 @@ function M.platform(world, databases)
         server.listed = said and said.exit_code == 0 and database_server.rows(said.stdout) or nil
         return server
       end
-      return nil, ("no side of %s answers; recover it first"):format(pair.name)
+      return nil, ("no server of %s answers; recover it first"):format(pair.name)
     end
   end
   return nil, "the site has no database " .. settings.platform_database.pair
@@ -124,7 +124,7 @@ local function look(db, instance)
   end, { "mysql.*", "ssh.*" })
   if failure then
     side.is_unknown = not DOWN[failure.code]
-    side.error = side.is_unknown and "it cannot be asked: " .. failure.message or "its server does not answer"
+    side.error = side.is_unknown and "it cannot be queried: " .. failure.message or "its server does not answer"
     return side
   end
   side.server_runs, side.replication = true, row.replication

@@ -33,8 +33,9 @@ function M.describe(world, machine)
   local over = metrics.overload(read)
   if not over then return machine.name .. " was not overloaded in the last three days, by its metrics" end
   local found, without = culprits(world, machine)
-  return ("%s was overloaded: %s. By their metrics responsible: %s (%d containers have none)"):format(machine.name,
-    over, #found > 0 and table.concat(found, ", ") or "no container; look at its other programs and its disks",
+  return ("%s was overloaded: %s. Likely cause, by the containers' metrics: %s (%d containers have "
+    .. "none)"):format(machine.name,
+    over, #found > 0 and table.concat(found, ", ") or "no container; check its other programs and its disks",
     without), true
 end
 

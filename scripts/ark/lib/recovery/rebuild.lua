@@ -61,8 +61,8 @@ function M.is_needed(ctx, machine, name, is_reported, has_data)
   end)
   if not data.is_there or not data.is_open then return not data.is_there or is_reported end
   local answer = ctx:choose("the data of " .. name, {
-    text = ("A rebuild of %s on %s was begun, and no run has seen its end. Is its data complete, so that its server "
-      .. "can start with it, or has it still to be rebuilt?"):format(name, machine.name),
+    text = ("A rebuild of %s on %s was started, and is not confirmed as complete. Is its data complete, so that its "
+      .. "server can start, or does it still need the rebuild?"):format(name, machine.name),
     choices = { "complete", "rebuild it" },
     assume = "rebuild it",
   })
@@ -86,10 +86,10 @@ end
 function M.ask(ctx, machine, name, lost, partner, look)
   ctx:manual("rebuild " .. name, {
     text = ("The data of %s on %s is lost, and the guide has no procedure that brings it back. If only its disk is not "
-      .. "mounted, do not go on: mount it, restart what uses it, and run this again. Else call the support of the "
-      .. "databases: it has to become a read-only copy of %s. Do not make it writable."):format(name, lost.host,
+      .. "mounted, do not continue: mount it, restart what uses it, and run this again. Otherwise call database "
+      .. "support: it has to become a read-only copy of %s. Do not make it writable."):format(name, lost.host,
       partner and ("%s on %s"):format(partner.container or "port " .. partner.port, partner.host)
-      or "its other side, which does not answer either: find its data first"),
+      or "its partner, which does not answer either: find its data first"),
     answer = "rebuilt",
     hook = "ark.support.rebuild_database",
     args = { lost = lost, partner = partner },
@@ -97,7 +97,7 @@ function M.ask(ctx, machine, name, lost, partner, look)
     done = function()
       local side = look()
       if not side.server_runs then return false, side.error or "its server does not run" end
-      return side.replication ~= nil, side.replication and "it replicates" or "it replicates from nobody"
+      return side.replication ~= nil, side.replication and "it replicates" or "it has no replication source"
     end,
     timeout = settings.times.rebuild,
   })

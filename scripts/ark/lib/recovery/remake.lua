@@ -98,7 +98,8 @@ local function clear_unfinished(ctx, world, name, id, has_data)
       run = function() world.machine.engine:container(id):rename(kept) end,
       repeatable = true,
     })
-    ctx:log(("%s on %s has data that an earlier recovery had copied. Delete it when nothing lacks that"):format(kept,
+    ctx:log(("%s on %s has data that an earlier recovery had copied. Delete it when that data is no longer "
+      .. "needed"):format(kept,
       world.machine.name))
     return
   end
@@ -113,6 +114,7 @@ end
 local function set_aside(ctx, world, container, id, grace)
   local name = aside(container.name, id)
   ctx:step("keep it as " .. name, {
+    title = "rename the old container to " .. name,
     done = function() return world.machine.engine:find_container(name) ~= nil, name end,
     run = function() world.machine.engine:container(id):rename(name) end,
     -- The name tells whether it was renamed.
@@ -154,7 +156,9 @@ local function create(ctx, world, container, before, grace, has_data)
       local id = find_new(world, container, before)
       return id ~= "", id == "" and "there is none" or id:sub(1, 12)
     end,
-    run = function() world.machine.engine:create(run_scripts.options(spec)) end,
+    run = function()
+      world.machine:note_created(container.name, world.machine.engine:create(run_scripts.options(spec)))
+    end,
     -- Its name is taken once it is there.
     repeatable = true,
     sensitive = true,
@@ -168,7 +172,10 @@ local function finish(ctx, world, container)
   ctx:step("name it " .. container.name, {
     title = "rename the new container to " .. container.name,
     done = function() return world.machine.engine:find_container(container.name) ~= nil, container.name end,
-    run = function() world.machine.engine:container(unfinished(container.name)):rename(container.name) end,
+    run = function()
+      local new = world.machine.planned[container.name] or world.machine.engine:container(unfinished(container.name))
+      new:rename(container.name)
+    end,
     repeatable = true,
   })
   world.machine:forget(container.name)
@@ -210,7 +217,7 @@ function M.make(ctx, world, container, grace, data)
       return { old = id_of(world, container.name), unfinished = id_of(world, unfinished(container.name)) }
     end)
     if container.is_gone and before.old ~= "" then
-      ctx:fail(("%s is on %s again, and so it is not made anew"):format(container.name, world.machine.name))
+      ctx:fail(("%s is on %s again, so it is not recreated"):format(container.name, world.machine.name))
     end
     local prepared, unfinished_one
     if data and data.prepare then prepared, unfinished_one = data.prepare() end
@@ -233,8 +240,8 @@ function M.discard(ctx, world, container, kept)
     return
   end
   local answer = ctx:choose("the old container", {
-    text = ("The new container is well. Delete the old one, %s on %s, with the data that is in no volume, or keep it?")
-      :format(kept, world.machine.name),
+    text = ("The new container is healthy. Delete the old one, %s on %s, with the data that is in no volume, or keep "
+      .. "it?"):format(kept, world.machine.name),
     choices = { "delete", "keep" },
     assume = "keep",
   })

@@ -92,8 +92,8 @@ end
 local function mode_afterwards(ctx, server, mode)
   if mode.value == "STRICT" then return mode.value end
   return ctx:choose("the mode afterwards", {
-    text = ("%s has %s = %s, with which conflicts pass in silence. A repair that was given up may have left it so. "
-      .. "Which mode shall it have afterwards?"):format(server.name, mode.name, mode.value),
+    text = ("%s has %s = %s, which silently ignores conflicts. An abandoned repair may have left this setting. Which "
+      .. "mode should it have afterwards?"):format(server.name, mode.name, mode.value),
     choices = { "STRICT", mode.value },
     assume = "STRICT",
   })
@@ -189,9 +189,9 @@ end
 
 local function repair_duplicate(ctx, server, partner, refused, rows)
   local answer = ctx:choose("the refused row", {
-    text = ("%s stopped at a row whose key it has already: %s, key %s, value %s, in the event that ends at %s:%d of "
+    text = ("%s stopped at a duplicate key: %s, key %s, value %s, in the event that ends at %s:%d of "
       .. "its source's binary log.\n  %s has: %s\n  %s has: %s\nReplace the first by the second (slave_exec_mode = "
-      .. "%s)? That holds for all rows of the same transaction, and for no other.%s"):format(server.name, refused.table,
+      .. "%s)? This applies to all rows of that transaction only.%s"):format(server.name, refused.table,
       refused.key, refused.entry, refused.log, refused.position, server.name, rows.here, partner.name, rows.there,
       rows.mode, rows.is_writable and (" %s is the primary: clients may have seen its row, and written "
         .. "it last."):format(server.name) or ""),
@@ -217,12 +217,12 @@ local function compare_table(ctx, server, partner, name)
     end, { "docker.timeout", "mysql.timeout" })) or false
   end)
   if is_equal then
-    ctx:log(("%s is equal on both sides"):format(name))
+    ctx:log(("%s is equal on both servers"):format(name))
     return
   end
   ctx:manual("compare the table", {
-    text = ("%s could not be seen to be equal on %s and %s: it differs, or is written to or too large for a comparison "
-      .. "here. Have its rows compared."):format(name, server.name, partner.name),
+    text = ("%s could not be verified as equal on %s and %s: it differs, is being written to, or is too large. Compare "
+      .. "its rows yourself."):format(name, server.name, partner.name),
     answer = "noted",
     hook = "ark.support.compare_table",
     args = { table = name, server = server.name, partner = partner.name },
@@ -233,7 +233,7 @@ end
 
 local function escalate(ctx, server, state, why)
   ctx:manual("have it repaired", {
-    text = ("%s does not replicate, and %s: error %s, %s. Call the support of the databases; the run's journal has the "
+    text = ("%s does not replicate, and %s: error %s, %s. Call database support; the run's journal has the "
       .. "state of its replication."):format(server.name, why, state.errno or "unknown", state.error or "no text"),
     answer = "repaired",
     hook = "ark.support.repair_replication",
@@ -288,7 +288,7 @@ function M.restore(ctx, server, partner)
       -- An error also ends the wait, so a plan would list a broken replica as caught up.
       if partner and ctx.planning and not is_stuck(state) then catch_up(ctx, server, partner) end
       if not is_stuck(state) then return end
-      local why_not = is_same(state, earlier) and "it stopped at the same place again after its repair"
+      local why_not = is_same(state, earlier) and "it stopped at the same position again after its repair"
         or round > settings.replication_repairs and ("it stopped again after %d repairs"):format(round - 1) or nil
       earlier = state
       result = repair(ctx, server, partner, state, why_not)

@@ -20,7 +20,7 @@ local function serve(ctx, world, container)
   local command = site.commands.after_start[container.component]
   if not command then return end
   ctx:step("start the server in " .. container.name, {
-    run = function() world.machine:container(container.name):run(command, { repeatable = true }) end,
+    run = function() world.machine:container_to_change(container.name):run(command, { repeatable = true }) end,
   })
 end
 
@@ -41,7 +41,7 @@ function M.restart(ctx, world, container, grace, needed)
         local is_needed, seen = needed()
         return not is_needed, seen
       end,
-      run = function() world.machine:container(container.name):stop({ grace = grace }) end,
+      run = function() world.machine:container_to_change(container.name):stop({ grace = grace }) end,
     })
     start(ctx, world, container)
   end)
@@ -94,6 +94,10 @@ end
 ---   settled   the same for one that was started; default is M.look
 --- Returns false if nothing was wrong.
 function M.revive(ctx, world, container, options)
+  if world.machine.planned[container.name] then
+    start(ctx, world, container)
+    return true
+  end
   options = options or {}
   local look, settled = options.look or M.look, options.settled or M.look
   local state = ctx:fact("state of " .. container.name, function()
@@ -101,7 +105,7 @@ function M.revive(ctx, world, container, options)
     return now.is ~= "unknown" and now or ctx:fail(("the state of %s is unknown: %s"):format(container.name, now.seen))
   end)
   if state.is == "well" then
-    ctx:log(("%s on %s is well: %s"):format(container.name, world.machine.name, state.seen))
+    ctx:log(("%s on %s is healthy: %s"):format(container.name, world.machine.name, state.seen))
     return false
   end
   if state.is == "gone" then

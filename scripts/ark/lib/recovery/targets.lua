@@ -31,7 +31,7 @@ local function find_instance(ctx, world, containers, host, port)
   local databases = survey.databases(world.swarm, survey.select(containers, { pair = settings.platform_database.pair }))
   local platform, problem = instances.platform(world, databases)
   if not platform then
-    ctx:fail(("nobody knows whether port %d of %s is a business database: %s"):format(port, host, problem))
+    ctx:fail(("cannot determine whether port %d of %s is a business database: %s"):format(port, host, problem))
   end
   local list, unknown = instances.list(world, platform)
   if unknown then ctx:fail(unknown) end

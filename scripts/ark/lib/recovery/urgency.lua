@@ -30,7 +30,7 @@ local function add_survivors(found, databases, containers)
     local side = lost and survivor(pair, lost)
     if side then
       found:add_container(survey.select(containers, { id = side.id })[1],
-        pair.name .. ": no side is writable, and the other one has lost its data",
+        pair.name .. ": no server is writable, and the other one has lost its data",
         { takes_over = { host = lost.host } })
     end
   end

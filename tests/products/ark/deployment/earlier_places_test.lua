@@ -34,14 +34,14 @@ test("a container stays where it is, and a lost one comes back where its run scr
 end)
 
 test("a container with two hosts is refused", function(site)
-  t.equal(refusal(site, { h1 = ZK, h2 = ZK }), ZK .. ": it is on h1 and on h2; delete the one that does not count")
+  t.equal(refusal(site, { h1 = ZK, h2 = ZK }), ZK .. ": it is on h1 and on h2; delete the outdated one")
   t.equal(refusal(site, { kept = ("h2/%s.sh\nh1/%s.sh\n"):format(ZK, ZK) }),
-    ZK .. ": it is gone, and /task_7 has run scripts of it for h1 and for h2; delete the one that does not count")
+    ZK .. ": it is gone, and /task_7 has run scripts of it for h1 and for h2; delete the outdated one")
 end)
 
 test("a container that another task has replaced is not made beside its successor", function(site)
   t.equal(refusal(site, { kept = "h1/" .. ZK .. ".sh\n", h2 = "task_9_g0_zk_ark_1\n" }),
-    ZK .. ": task_9_g0_zk_ark_1 on h2 has its place; delete that container, or take this script out of the archive")
+    ZK .. ": task_9_g0_zk_ark_1 on h2 replaces it; delete that container, or take this script out of the archive")
   t.equal(read(site, { h2 = "task_9_g0_zk_ark_2\ntask_9_g0_zk_mq_1\ntask_7_g1_zk_ark_1\n" }), {})
 end)
 
@@ -53,5 +53,5 @@ test("a DRDS node that a recovery has released does not come back", function(sit
   world.client.files[released] = {}
   local failure = driver.run(site, { READ, world }, REFUSED)
   t.equal(failure.message, "the task does not fit the site:\n  " .. node .. ": a recovery has released it; take its "
-    .. "script out of the archive, or delete " .. released .. " to have it made again")
+    .. "script out of the archive, or delete " .. released .. " to recreate it")
 end)

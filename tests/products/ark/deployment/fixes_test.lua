@@ -25,8 +25,7 @@ local function run(site, is_named, failures)
     { inventory = "fixes_hosts.ini", questions = questions, fails = failures and "procedure.failed" })
 end
 
-local FIREWALL = "Stop the firewall on jump, node, and keep it off at boot? Everything that listens "
-  .. "there can be reached then."
+local FIREWALL = "Stop the firewall on jump, node, and keep it off at boot? All its listening ports become reachable."
 
 test("questions name the hosts, and their names are not those of the questions of --ask", function(site)
   local result = run(site, true)
@@ -36,8 +35,8 @@ end)
 
 test("without a group for the platform's hosts a person confirms them first", function(site)
   local result = run(site, false)
-  t.equal(result.asked, { "No group ark_hosts of the inventory says which hosts get the platform. "
-    .. "Do all of these, and may they be changed: jump, node?", FIREWALL })
+  t.equal(result.asked, { "No group ark_hosts of the inventory lists the platform's hosts. Are these its hosts, and "
+    .. "may they be changed: jump, node?", FIREWALL })
 end)
 
 test("the hosts themselves are worked on, which locks them", function(site)

@@ -41,7 +41,7 @@ test("new containers on the volumes of a pair in use keep their logs, and no sid
   for _, first in ipairs { { role = "RO" }, { role = "RO", replication = REPLICATES } } do
     local world, call = site_of(first, { role = "RO", replication = REPLICATES })
     local failure = driver.run(site, call, { fails = "procedure.goal" })
-    t.truthy(failure.message:find("no side is writable.*ark.recover repairs it"), failure.message)
+    t.truthy(failure.message:find("no server is writable.*ark.recover repairs it"), failure.message)
     t.equal({ world.of.h1.did, world.of.h2.did }, { {}, {} })
   end
 end)
@@ -49,6 +49,6 @@ end)
 test("a server that does not tell about its replication is not taken for a new one", function(site)
   local world, call = site_of({ role = "RO" }, { role = "RO", is_mute = true })
   local failure = driver.run(site, call, { fails = "procedure.failed" })
-  t.equal(failure.message, "db_2: its replication could not be asked: too many connections")
+  t.equal(failure.message, "db_2: its replication could not be queried: too many connections")
   t.equal({ world.of.h1.did, world.of.h2.did }, { {}, {} })
 end)

@@ -17,8 +17,8 @@ local function values(file)
 end
 
 local BYTE_ORDER_MARK = "1 a byte-order mark becomes a part of the first name; save the file without one"
-local IN_GBK = "- the file is in GBK; what is not ASCII may be read as other characters"
-local OF_WINDOWS = "- the lines end as on Windows; a shell script takes the carriage return for a part of a value"
+local IN_GBK = "- the file is in GBK; non-ASCII characters may be misread"
+local OF_WINDOWS = "- the file has Windows line endings; shell scripts read the carriage return as part of a value"
 
 test("GBK, with a character whose second byte is a backslash, and lines of Windows", function()
   -- 0xB8 0x5C is a character of GBK; 0xB1 0xB1 0xBE 0xA9 is Beijing.
@@ -42,26 +42,26 @@ test("blanks that only look like blanks, backslashes of Windows, wide signs: all
   t.equal(values(file), { vlan_id = "7", folder = "C:\\users\\up", ntp = "a", gateway = "b" })
   t.equal(texts(file.problems), {
     "1 a no-break space (U+00A0) stands here; type an ordinary space instead, or write it as \\uXXXX",
-    "2 a backslash and a u begin a character with four digits; write a backslash itself as \\\\",
-    "2 a backslash and a u begin a character with four digits; write a backslash itself as \\\\",
+    "2 a backslash before u starts a Unicode escape with four hex digits; write a backslash itself as \\\\",
+    "2 a backslash before u starts a Unicode escape with four hex digits; write a backslash itself as \\\\",
     "3 a wide space (U+3000) stands here; type an ordinary space instead, or write it as \\uXXXX",
-    '4 the wide sign "＝" separates nothing; type "="',
+    '4 the full-width character "＝" is not a separator; type "="',
   })
 end)
 
 test("a blank at the end of a value", function()
   t.equal(texts(properties_file.read("vlan_id=7 \nntp=a", "f").warnings),
-    { "1 the value of vlan_id ends with a blank, which belongs to it" })
+    { "1 the value of vlan_id has a trailing space, which becomes part of the value" })
 end)
 
-test("addresses below each other, and a key that is there twice", function()
+test("addresses below each other, and a key that appears twice", function()
   local file = properties_file.read("hosts=192.0.2.1\n192.0.2.2\n192.0.2.3\nvlan_id=1\nvlan_id=2\n", "f")
   t.equal(file.by_name.hosts.value, "192.0.2.1,192.0.2.2,192.0.2.3")
   t.equal(file.by_name.vlan_id.value, "2")
   t.equal(texts(file.problems), {
-    "2 192.0.2.2 stands alone; write all addresses behind hosts=, with commas",
-    "3 192.0.2.3 stands alone; write all addresses behind hosts=, with commas",
-    "5 vlan_id is there twice, also in line 4; delete one",
+    "2 192.0.2.2 has no key; write all addresses after hosts=, with commas",
+    "3 192.0.2.3 has no key; write all addresses after hosts=, with commas",
+    "5 vlan_id appears twice, also in line 4; delete one",
   })
 end)
 
@@ -109,22 +109,22 @@ end)
 
 test("every wrong value is named", function()
   local function is(key, value, parameter, problem) t.equal(problems { [key] = value }, { [parameter] = problem }) end
-  is("aliware_version", "new", "version", "it is no version, such as 3.1.0")
-  is("vlan_id", "4095", "VLAN id", "it is no VLAN, which has a number from 1 to 4094")
-  is("registry_dir", "var/images", "image registry", "it is no absolute path")
-  is("ntp_server", "192.0.2.300", "NTP server", "it is no address, such as 10.0.0.1")
+  is("aliware_version", "new", "version", "it is not a version, such as 3.1.0")
+  is("vlan_id", "4095", "VLAN id", "it is not a VLAN ID (1 to 4094)")
+  is("registry_dir", "var/images", "image registry", "it is not an absolute path")
+  is("ntp_server", "192.0.2.300", "NTP server", "it is not an address, such as 10.0.0.1")
   is("internet", "perhaps", "outside access", "it is neither true nor false")
-  is("labels", "nodetype=drds", "labels", 'they are no JSON, such as {"nodetype":"drds"}')
+  is("labels", "nodetype=drds", "labels", 'they are not JSON, such as {"nodetype":"drds"}')
   is("ip_subnet", "198.51.100.5/24", "subnet", "the subnet of this address begins at 198.51.100.0")
   is("end_ip", "198.51.100.100", "last address",
-    "it is not the last number of an address; write 10 for 10.0.1.10")
-  is("host_ips", "192.0.2.11，192.0.2.12", "hosts", "a wide comma separates nothing; type ordinary ones")
-  is("metadb_port", "0", "metadata port", "it is no port")
+    "it is not the last octet of an address; write 10 for 10.0.1.10")
+  is("host_ips", "192.0.2.11，192.0.2.12", "hosts", "a full-width comma is not a separator; use ASCII commas")
+  is("metadb_port", "0", "metadata port", "it is not a port")
 end)
 
 test("values that do not fit together are named", function()
   local function is(changes, parameter, problem) t.equal(problems(changes), { [parameter] = problem }) end
-  is({ client_ip = "192.0.2.13" }, "client", "it is none of the hosts")
+  is({ client_ip = "192.0.2.13" }, "client", "it is not one of the hosts")
   is({ start_ip = "101" }, "last address", "the last address is before the first one")
   is({ gateway = "198.51.101.254" }, "gateway", "it is not in the subnet")
   is({ gateway = "198.51.100.20" }, "gateway",
@@ -136,10 +136,10 @@ test("values that do not fit together are named", function()
     t.truthy((problems(changes)["last address"] or ""):find("the subnet has 198.51.100.1 to 198.51.100.254", 1, true))
   end
   is({ ip_subnet = "198.51.100.0/22" }, "subnet",
-    "only the last numbers of the first and the last address are given, so the subnet has to be a /24")
+    "only the last octets of the first and the last address are given, so the subnet has to be a /24")
   is({ host_ips = "192.0.2.11,198.51.100.7" }, "hosts",
     "198.51.100.7 is in the subnet of the containers, which needs a VLAN of its own")
-  is({ host_ips = "192.0.2.11,192.0.2.11" }, "hosts", "192.0.2.11 is there twice")
+  is({ host_ips = "192.0.2.11,192.0.2.11" }, "hosts", "192.0.2.11 appears twice")
 end)
 
 test("whose database has the metadata depends on the version", function()

@@ -158,9 +158,9 @@ test("10: the VLAN of the containers", function()
   is(10, "fail", "198.51.100.14 does not answer", { reaches_gateway = false })
   is(10, "fail", "198.51.100.5, 198.51.100.6 are in use", nil, nil,
     { used = { "198.51.100.5", "198.51.100.6", "198.51.100.14" } })
-  is(10, "ask", "no other address answers a ping, which some machines never do")
+  is(10, "ask", "no other address answers a ping, but some machines ignore pings")
   is(10, "ask", "the host has no ping", { has_ping = false })
-  is(10, "ask", "the VLAN has too many addresses to look at them all", nil, nil, { used = false })
+  is(10, "ask", "the VLAN has too many addresses to check them all", nil, nil, { used = false })
   t.equal(judge(10, nil, { mode = "virtual" }), nil)
 end)
 
@@ -175,8 +175,8 @@ test("13 and 16: database and disks", function()
   is(13, "fail", "refused", nil, nil, { database = { problem = "refused" } })
   is(13, "ask", "put the server into the group ark_metadb of the inventory", nil, nil, { database = false })
   is(16, "fail", "0.6 TB of disks", { disks = { sum = 6e11, largest = 6e11 }, raid = {} })
-  is(16, "fail", "1.2 TB of disks, of which a RAID10 has the half", { disks = { sum = 1.2e12, largest = 6e11 } })
-  is(16, "ask", "1.2 TB of disks; their controller knows whether they are a RAID10",
+  is(16, "fail", "1.2 TB of disks, of which RAID10 leaves half", { disks = { sum = 1.2e12, largest = 6e11 } })
+  is(16, "ask", "1.2 TB of disks; check the RAID10 setup in their controller",
     { disks = { sum = 1.2e12, largest = 1.2e12 }, raid = {} })
 end)
 
@@ -187,7 +187,7 @@ test("18 to 22: machines for tests, gateways for alarms, disks for ARMS", functi
   is(20, "fail", "sms.test:80 does not answer", { sms = "no" })
   is(20, "ask", "sms.test:80 answers; no message was sent to it")
   is(21, "fail", "mail.test:25 does not answer", { mail = "no" })
-  is(21, "ask", "mail.test:25 answers, but does not greet as a mail server without TLS", { mail = "open" })
+  is(21, "ask", "mail.test:25 answers, but sends no plain SMTP greeting", { mail = "open" })
   is(22, "fail", "the largest disk has 0.6 TB", { disks = { sum = 6e11, largest = 6e11 } })
   is(22, "ask", "the largest disk has 0.6 TB", { disks = { sum = 6e11, largest = 6e11 } }, { mode = "virtual" })
   is(22, "ask", "put the hosts for ARMS into the group ark_arms of the inventory", nil, nil, { has_arms = false })
@@ -217,7 +217,7 @@ test("of many hosts some are named, unless a person has to decide about them", f
   t.equal(findings.names(hosts, indexes), "h1, h2, h3, h4, h5, h6, h7, h8, h9, h10, h11, h12, h13")
 end)
 
-test("a file of kernel parameters is corrected where it is wrong, and nothing is there twice", function()
+test("a file of kernel parameters is corrected where it is wrong, and nothing appears twice", function()
   local key = "net.ipv4.ip_forward"
   t.equal(sysctl.corrected("", key), "net.ipv4.ip_forward = 1\n")
   t.equal(sysctl.corrected("a = 1", key), "a = 1\nnet.ipv4.ip_forward = 1\n")

@@ -28,9 +28,9 @@ test("no container of an archive is left out in silence", function(site)
   t.equal(failure.message, [[
 run scripts of task_7.tgz are not understood:
   1.sh: it makes 2 containers; give each a script of its own
-  2.sh: its container is not made by a plain `docker run`
-  3.sh: its container has no --name that Docker takes
-  4.sh: its container has no --name that Docker takes]])
+  2.sh: its container is not created by a plain `docker run`
+  3.sh: its container has no valid --name
+  4.sh: its container has no valid --name]])
 end)
 
 local function script(component, number, fields)
@@ -92,7 +92,7 @@ test("a task that does not fit the network is told all of it", function()
   t.equal(task.problems({ at(1, "10.0.1.10"), at(2, "10.0.1.20"), at(3, nil, "host") }, network), {})
   t.equal(task.problems({ at(1, "10.0.1.10"), at(1, "10.0.1.11"), at(2, "10.0.1.10"), at(3, "10.0.1.21"),
     at(4, "10.0.1.12", "vlan8") }, network), {
-    "a_1: two run scripts make it",
+    "a_1: two run scripts create it",
     "a_2: a_1 has the address 10.0.1.10, too",
     "a_3: its address 10.0.1.21 is not among 10.0.1.10 to 10.0.1.20",
     "a_4: its network is vlan8, and not vlan7",

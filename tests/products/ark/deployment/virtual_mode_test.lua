@@ -26,7 +26,7 @@ test("a requested address chooses the host, and what needs a network of its own 
     script("a", "--net=host") }
   t.equal(virtual_mode.bind(scripts, HOSTS), { "b: on virtual machines it needs --net=host, and no --ip",
     "c: no host of the inventory has its address 10.0.0.3",
-    "d: its address 10.0.0.2 is not that of h1, in whose folder it is", "a: two run scripts make it" })
+    "d: its address 10.0.0.2 is not that of h1, in whose folder it is", "a: two run scripts create it" })
   t.equal(scripts[1].host, "h2")
 end)
 

@@ -100,8 +100,8 @@ before=$(sha256sum of_windows.properties)
 properties of_windows.properties
 exits 0 "the same in GBK, with lines of Windows"
 holds "values are the same" grep -Eqx 'region +region +北京 +ok' "$TMPDIR/stdout"
-same "what to know of it" "the file is in GBK; what is not ASCII may be read as other characters
-the lines end as on Windows; a shell script takes the carriage return for a part of a value" "$(tail -n 2 "$TMPDIR/stdout")"
+same "what to know of it" "the file is in GBK; non-ASCII characters may be misread
+the file has Windows line endings; shell scripts read the carriage return as part of a value" "$(tail -n 2 "$TMPDIR/stdout")"
 same "the file" "$before" "$(sha256sum of_windows.properties)"
 
 {
@@ -113,13 +113,13 @@ properties ark/conf/ark.properties
 # shellcheck disable=SC2016  # a name in backquotes
 refused "every mistake at once" 2 'ark/conf/ark.properties has 5 mistakes:
   line 1: a byte-order mark becomes a part of the first name; save the file without one
-  line 6: client (client_ip): it is none of the hosts
-  line 12: VLAN id (vlan_id): it is no VLAN, which has a number from 1 to 4094
+  line 6: client (client_ip): it is not one of the hosts
+  line 12: VLAN id (vlan_id): it is not a VLAN ID (1 to 4094)
   line 13: a no-break space (U+00A0) stands here; type an ordinary space instead, or write it as \uXXXX
   region: missing: no key looks like it; if it has another name, set its `key` in ark.deployment.site [procedure.failed]'
 properties ark
 refused "two files that differ" 2 'ark/bin/ark.properties has 1 mistake:
-  ark/conf/ark.properties has another text; delete the one that is not valid [procedure.failed]'
+  ark/conf/ark.properties has different content; delete the outdated file [procedure.failed]'
 
 # --- place ------------------------------------------------------------------------------------------------------------
 

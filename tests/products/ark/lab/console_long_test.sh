@@ -10,7 +10,7 @@ source "$OPSHOST_SOURCE/tests/support/shell_screen.sh"
 # Which Swarm manager leads differs from run to run, and so do the numbers of processes, which move the line breaks.
 screen() {
   captured | sed -E "$SAME_EACH_TIME; /^the Swarm manager on ark1 leads/d" |
-    sed -zE 's/(run on without)[^"]*"\);\s+checked\s+again/\1 ..."); checked again/'
+    sed -zE 's/(still run without)[^"]*"\);\s+checked\s+again/\1 ..."); checked again/'
 }
 # ends: the command has ended. A stop takes longer than wait_until waits; its own timeouts bound it.
 ends() { until is_back; do sleep 0.1; done; }

@@ -88,7 +88,7 @@ engine ark3 start "$(container zk_middleWare_3)" >/dev/null
 
 "$LAB_COMMAND" break ark replication-stopped >/dev/null
 stop_is_refused "the side that stays is broken" \
-  "$(unmet "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it has its applying thread stopped")"
+  "$(unmet "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it has its SQL thread stopped")"
 "$LAB_COMMAND" mend ark replication-stopped >/dev/null
 
 # Behind by as much as the applier is told to wait.
@@ -116,7 +116,7 @@ stop_is_refused "the group's other broker is not listed" \
 image=$(engine ark1 inspect -f '{{.Config.Image}}' "$(container csb-broker_csb_1)")
 engine ark1 create --name odd "$image" >/dev/null
 stop_is_refused "a container nobody can class" \
-  "$(unmet "every container of the host has a class" "odd (no label and no name of the platform, and nothing of the base in it)")"
+  "$(unmet "every container of the host has a class" "odd (its labels, name and image match no rule)")"
 engine ark1 rm odd >/dev/null
 
 # --- only the writable side is on the host: three choices --------------------------------------------------------------

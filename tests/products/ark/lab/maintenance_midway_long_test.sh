@@ -93,7 +93,7 @@ partner=$(container dbpaas-metadb_minidbpaas_2)
 stops_with "the side that stays breaks" 5 "$(held \
   "databases/dbpaas-metadb_minidbpaas/the other side of dbpaas-metadb_minidbpaas carries it" \
   'Container:run({"myadm", "stop"}, {repeatable = true, timeout = "15s"})' "$(container dbpaas-metadb_minidbpaas_1)" \
-  "ark3/$partner: it has its applying thread stopped")"
+  "ark3/$partner: it has its SQL thread stopped")"
 same "what ended of those it holds back" "" "$(ended 'dbpaas-metadb_minidbpaas|swarm|vlan|ovs')"
 sql ark3 dbpaas-metadb_minidbpaas_2 "START SLAVE"
 resume
@@ -122,7 +122,7 @@ stops_with "the other side of a database became writable" 5 "$(held \
   "databases/hitsdb-mysql_minidbpaas RW/only one side of hitsdb-mysql_minidbpaas is writable" \
   'Container:run({"my", "3306", "-e", "SET GLOBAL read_only = 0"}, {repeatable = true})' \
   "$(container hitsdb-mysql_minidbpaas_1)" \
-  "ark2/$(container hitsdb-mysql_minidbpaas_2) is writable: two writable sides would diverge")"
+  "ark2/$(container hitsdb-mysql_minidbpaas_2) is writable: two primaries would diverge")"
 same "its partner is read-only" 1 "$(sql ark1 hitsdb-mysql_minidbpaas_1 'SELECT @@read_only')"
 sql ark2 hitsdb-mysql_minidbpaas_2 "SET GLOBAL read_only = 1"
 resume

@@ -27,10 +27,10 @@ put_back() {
 }
 move ark3 ark2
 trap put_back EXIT
-both_are_level() { ! facts ark3 | grep -E '^hitsdb-mysql_dbpaas: ' | grep -qv 'both sides are on ark2'; }
+both_are_level() { ! facts ark3 | grep -E '^hitsdb-mysql_dbpaas: ' | grep -qv 'both servers are on ark2'; }
 wait_until both_are_level
 lasting_facts ark3 >before.txt
-holds "both sides are on one host" grep -qx 'hitsdb-mysql_dbpaas: both sides are on ark2' before.txt
+holds "both servers are on one host" grep -qx 'hitsdb-mysql_dbpaas: both servers are on ark2' before.txt
 
 watch ark2 events.txt
 procedure run stop ark2 --writable-side outage

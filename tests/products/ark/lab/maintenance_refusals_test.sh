@@ -29,7 +29,7 @@ watch ark1 events.txt
 
 for verb in plan run; do
   procedure "$verb" start ark1
-  refusal "$verb, a start without a stop" "no run of ark.maintenance.stop is known here that stopped anything on ark1, so nobody knows what ran there and which side of a database wrote; start on the machine that stopped it (\`opshost runs\` lists them) [procedure.refused]"
+  refusal "$verb, a start without a stop" "no run of ark.maintenance.stop is known here that stopped anything on ark1, so its running containers and primaries are unknown; start on the machine that stopped it (\`opshost runs\` lists them) [procedure.refused]"
 done
 sed '/^ *ark2:$/,$d' "$LAB_ARK_INVENTORY" >alone.yml
 long run --inventory alone.yml --answers answers.json ark.maintenance.stop --target ark1
@@ -42,9 +42,9 @@ refusal "a host of no inventory" 'the inventory has no host nosuch; seen: "ark1,
 procedure run stop ark1 --exclude nosuch
 refusal "an unknown container is excluded" "--exclude names a container the host does not have: nosuch [procedure.refused]"
 procedure run stop ark1 --exclude swarm-manager
-refusal "a container of the base is excluded" "--exclude is for middleware, and swarm-manager is part of the base (its image has swarm in it): it has an order of its own to stop in [procedure.refused]"
+refusal "a container of the base is excluded" "--exclude is for middleware, and swarm-manager is part of the base (its image has swarm in it): it must stop in a fixed order [procedure.refused]"
 procedure run stop ark1 --exclude "$database"
-refusal "a database is excluded" "--exclude is for middleware, and $database is a control database (its label says ark-metadb): it has an order of its own to stop in [procedure.refused]"
+refusal "a database is excluded" "--exclude is for middleware, and $database is a control database (its label says ark-metadb): it must stop in a fixed order [procedure.refused]"
 
 # The backup of a client node is a person's, where the site has no function for it.
 mkdir -p bare
@@ -57,13 +57,13 @@ holds "it says where the answer goes" grep -qF '{"back up the client node": ...}
 
 engine ark1 pause "$database" >/dev/null
 procedure run stop ark1 --writable-side outage
-refusal "a database's container is paused" "the precondition \"no container of the host is paused\" does not hold; seen: \"paused: $database; nothing in them can end properly, so unpause them first\"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]"
+refusal "a database's container is paused" "the precondition \"no container of the host is paused\" does not hold; seen: \"paused: $database; their processes cannot shut down cleanly, so unpause them first\"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]"
 engine ark1 unpause "$database" >/dev/null
 
 # With live-restore Docker's own stop ends nothing.
 live_restore true
 procedure run stop ark1 --writable-side outage --exclude "$(container csb-broker_csb_1)"
-refusal "Docker would leave what is excluded running" "the precondition \"Docker's own stop ends what is excluded\" does not hold; seen: \"Docker has live-restore there, so its stop ends no container; stop them by hand, or leave --exclude out\"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]"
+refusal "Docker would leave what is excluded running" "the precondition \"Docker's own stop ends what is excluded\" does not hold; seen: \"Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or leave --exclude out\"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]"
 live_restore false
 same "what happened until then" "pause $database
 unpause $database" "$(seen events.txt)"

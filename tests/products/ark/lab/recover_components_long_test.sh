@@ -40,11 +40,11 @@ on_machine ark1 sh -c 'echo 71.5 0.42 12.3K >/tmp/tsar-load'
 engine ark1 exec "$arms" sh -c 'echo 64 0.42 12.3K >/tmp/tsar-load'
 component arms ark1 --fault hardware
 exits 0 "an overloaded host"
-holds "it names the container" grep -qF "ark1 was overloaded: cpu 71.5 %. By their metrics responsible: $arms (cpu 64 %) (" "$TMPDIR/stdout"
+holds "it names the container" grep -qF "ark1 was overloaded: cpu 71.5 %. Likely cause, by the containers' metrics: $arms (cpu 64 %) (" "$TMPDIR/stdout"
 same "its changes" "" "$(changes_of last)"
 recover run --target 10.96.14.71
 exits 0 "an alarm of its console"
-holds "it names the container" grep -qF "By their metrics responsible: $arms (cpu 64 %)" "$TMPDIR/stdout"
+holds "it names the container" grep -qF "Likely cause, by the containers' metrics: $arms (cpu 64 %)" "$TMPDIR/stdout"
 
 # --- a detached container -----------------------------------------------------------------------------------------------------
 
@@ -78,9 +78,9 @@ anew() {
   same "the site" "$(cat before.txt)" "$(lasting_facts ark1)"
 }
 for text in one two three; do count=$(messages ark2 1 put "$text"); done
-anew ark2 1 "is the primary of the group ark-cluster/broker-a. Its store comes from its old container, and so no message is lost. Go on?"
+anew ark2 1 "is the primary of the group ark-cluster/broker-a. Its store comes from its old container, and so no message is lost. Continue?"
 engine ark3 rm -f "$(broker 2)" >/dev/null
-anew ark3 2 "is the replica of the group ark-cluster/broker-a. Its store comes from $(broker 1) on ark2, and so no message is lost. Go on?"
+anew ark3 2 "is the replica of the group ark-cluster/broker-a. Its store comes from $(broker 1) on ark2, and so no message is lost. Continue?"
 
 # --- a business database that nobody has switched -------------------------------------------------------------------------------
 

@@ -25,10 +25,10 @@ console=$(container tlog-console_tlog)
 inspected() { engine ark2 inspect "$console" | jq -S '.[0] | [.Config.Image, .Config.Labels, (.Config.Env | sort), .HostConfig.Binds, .HostConfig.RestartPolicy, .HostConfig.Memory, (.NetworkSettings.Networks | map_values(.IPAMConfig))]'; }
 inspected >console.before
 lab break ark "$broken"
-recover plan --target 10.96.14.72
+recover plan --target 10.96.14.72 --save console.json
 exits 10 "a plan for a container that is gone"
 holds "it says so" grep -q "ark2  $console  lost hardware  it is gone" "$TMPDIR/stdout"
-recover run --target 10.96.14.72
+recover run --target 10.96.14.72 --as-planned console.json
 exits 0 "a container that is gone"
 same "the new one" "$(cat console.before)" "$(inspected)"
 same "the site" "$(cat before.txt)" "$(lasting_facts ark3)"
@@ -50,10 +50,14 @@ lab break ark "$broken"
 zookeeper_out_of_reach -I
 long run --inventory "$LAB_ARK_INVENTORY" --answers <(echo '{ "begin": "yes" }') ark.recover --target 10.96.14.33
 exits 3 "nobody agreed to what happens to the messages"
-holds "it says what that is" grep -qF "The broker 10.96.14.33 is the primary of the group ark-cluster/broker-a. Its store comes from $(container middleware-mq-deploy-broker_mq_2) on ark3, and so the last messages before the loss may be lost: those that the replica had not copied yet. Go on?" "$TMPDIR/stderr"
+holds "it says what that is" grep -qF "The broker 10.96.14.33 is the primary of the group ark-cluster/broker-a. Its store comes from $(container middleware-mq-deploy-broker_mq_2) on ark3, and so the last messages before the loss may be lost: those that the replica had not copied yet. Continue?" "$TMPDIR/stderr"
 primary=$(container middleware-mq-deploy-broker_mq_1)
 echo "{ \"ark2 $primary/recovery/ark.recovery.broker/anew/messages\": \"go on\" }" >answers.json
-recover run --target 10.96.14.33
+recover plan --target 10.96.14.33 --page --save broker.json
+exits 10 "its plan"
+cat "$TMPDIR/stdout"
+same "parts that are not planned" "" "$(grep 'not planned' "$TMPDIR/stdout")"
+recover run --target 10.96.14.33 --as-planned broker.json
 exits 0 "a broker that is gone"
 cat "$TMPDIR/stdout"
 zookeeper_out_of_reach -D
@@ -124,7 +128,7 @@ exits 0 "on another host"
 prints "nothing is detached on ark1"
 cleanup
 exits 0 "somebody keeps it"
-holds "it is listed" grep -Eq '^ark2  container  left-over  10\.96\.14\.99  no label and no name' "$TMPDIR/stdout"
+holds "it is listed" grep -Eq '^ark2  container  left-over  10\.96\.14\.99  its labels, name and image' "$TMPDIR/stdout"
 same "changes" "" "$(changes_of last)"
 echo '{ "ark2 left-over/remove it": "remove" }' >answers.json
 cleanup

@@ -16,12 +16,12 @@ trap put_back EXIT
 lasting_facts ark3 >before.txt
 recover run
 exits 0 "a site that is well"
-prints "the site is well: 50 containers were looked at"
+prints "the site is healthy: 50 containers were checked"
 recover plan
 exits 0 "its plan"
 recover run --target 10.96.14.64
 exits 0 "a container that is well, by its address"
-prints "$csb on ark1 is well: 50 containers were looked at"
+prints "$csb on ark1 is healthy: 50 containers were checked"
 recover run --target 10.96.14.250
 exits 5 "an address of nobody"
 holds "it says so" grep -qF "no host and no container of the site is called 10.96.14.250 or has this address [procedure.refused]" "$TMPDIR/stderr"
@@ -55,7 +55,7 @@ same "what happened until then" "" "$(seen events.txt)"
 recover run --target 10.96.14.64
 exits 0 "the recovery"
 prints "ark1 $csb: it does not run (exited) (software)
-$csb on ark1 is well: 50 containers were looked at"
+$csb on ark1 is healthy: 50 containers were checked"
 same "what happened to containers" "start $csb" "$(seen events.txt)"
 same "the site" "$(cat before.txt)" "$(lasting_facts ark3)"
 recover run --target 10.96.14.64

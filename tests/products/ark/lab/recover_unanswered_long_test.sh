@@ -20,12 +20,12 @@ echo "{ \"$question\": \"no\" }" >answers.json
 recover run
 exits 5 "an answer that is none"
 holds "the rest went on" csb_runs
-holds "it says what was left, and why" grep -qF "this was left as it is, and the rest went on:
+holds "it says what was left, and why" grep -qF "these parts were skipped, and the others continued:
   ark3 $duplicate: the answer \"no\" given for \"$question\" is not valid; nothing that depends on it was started" "$TMPDIR/stderr"
 
 long resume --yes last
 exits 3 "no answer"
-holds "it says which one is missing" grep -qF "  ark3 $duplicate: the question \"$question\" needs an answer: $duplicate stopped at a row" "$TMPDIR/stderr"
+holds "it says which one is missing" grep -qF "  ark3 $duplicate: the question \"$question\" needs an answer: $duplicate stopped at a duplicate key" "$TMPDIR/stderr"
 
 echo "{ \"$question\": \"replace\" }" >answers.json
 long resume --yes --answers answers.json last

@@ -100,7 +100,7 @@ test("the other side that does not follow holds it back", function(site)
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 3 })
   local failure = driver.run(site, { START, one, of_pair(), true, false }, { fails = "procedure.goal" })
   t.equal({ failure.message, one.machine.did },
-    { 'the step "both sides of pair are level" waited; last seen: h2/other is not level: 3 s behind', {} })
+    { 'the step "both sides of pair are level" waited; last seen: h2/other is not in sync: 3 s behind', {} })
 end)
 
 test("a receiver that has just connected knows of no lag: what it has applied counts", function(site)
@@ -112,18 +112,18 @@ test("a receiver that has just connected knows of no lag: what it has applied co
   own.applied, own.role = 97, "RO"
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 })
   t.equal({ database_steps.may_write(one, of_pair(), false, true) },
-    { false, "h1/own is not level: it has applied bin.1:97, and h2/other has written bin.1:100" })
+    { false, "h1/own is not in sync: it has applied bin.1:97, and h2/other has written bin.1:100" })
 end)
 
 test("whatever breaks between the look and the change holds it back", function(site)
   for _, case in ipairs {
-    { function(_, other) other.role = "RW" end, "h2/other is writable: two writable sides would diverge" },
+    { function(_, other) other.role = "RW" end, "h2/other is writable: two primaries would diverge" },
     { function(_, other) other.runs = false end, "h2/other does not answer" },
-    { function(_, other) other.lag = 2 end, "h2/other is not level: 2 s behind" },
+    { function(_, other) other.lag = 2 end, "h2/other is not in sync: 2 s behind" },
     { function(_, other) other.threads, other.errno = false, 1062 end,
-      "h2/other is not level: error 1062: Duplicate" },
-    { function(own) own.lag = 4 end, "h1/own is not level: 4 s behind" },
-    { function(own) own.threads = false end, "h1/own is not level: receiver stopped, applier stopped" },
+      "h2/other is not in sync: error 1062: Duplicate" },
+    { function(own) own.lag = 4 end, "h1/own is not in sync: 4 s behind" },
+    { function(own) own.threads = false end, "h1/own is not in sync: receiver stopped, applier stopped" },
   } do
     local own = { runs = true, role = "RO", threads = true, lag = 0 }
     local other = { runs = true, role = "RO", threads = true, lag = 0 }

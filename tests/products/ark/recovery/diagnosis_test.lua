@@ -6,7 +6,7 @@ local t = require "testing"
 local targets = require "ark.lib.recovery.targets"
 local test = t.test
 
-test("a look at a site: what does not run, what is gone, and what could not be looked at", function()
+test("a look at a site: what does not run, what is gone, and what could not be checked", function()
   local csb, txc = "task_7_g0_csb-broker_csb_1", "task_7_g0_txc-server_txc_1"
   local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
     answers = fake_site.run_scripts { ["/s/h1/a.sh"] = "docker run --name " .. txc .. " txc:1" },
@@ -101,7 +101,7 @@ test("what is not recognised is unknown, and nothing is restarted for it", funct
   t.equal(targets.unseen(seen.unseen), {
     'task_7_g0_ark-metadb_ark_1 on h1: its role is unknown: `dbs` exited with 0 and printed "mysql 3306 [online]"',
     "the registration of the brokers: task_7_g0_middleware-mq-deploy-namesrv_mq_1: `sh /home/admin/rmq/bin/mqadmin "
-      .. "clusterList` exited with 0 and printed nothing; no name server could be asked",
+      .. "clusterList` exited with 0 and printed nothing; no name server could be queried",
     "stranger on h1 has no known class: add it to `classes` of ark.site" })
 end)
 
@@ -146,7 +146,7 @@ end
 
 test("a business database that nobody can write to: its switch comes first, and the lost side last", function()
   t.equal(business({ h1 = LOST, h2 = REPLICA }, { "RW", "RO" }), {
-    "h2 3701 at -1.000: business database 3701: no side is writable",
+    "h2 3701 at -1.000: business database 3701: no server is writable",
     "h1 3701 at 1000.000: business database 3701: its data is gone, or its disk is not mounted",
   })
   t.equal(business({ h1 = DEAD, h2 = REPLICA }, { "RW", "RO" })[2],
@@ -154,12 +154,12 @@ test("a business database that nobody can write to: its switch comes first, and 
   t.equal(business({ h1 = LOST, h2 = WRITER }, { "RW", "RO" }), {
     "h1 3701 at 1000.000: business database 3701: its data is gone, or its disk is not mounted" })
   t.equal(business({ h2 = REPLICA }, { "RW", "RO" })[1],
-    "h2 3701 at -1.000: business database 3701: no side is writable")
+    "h2 3701 at -1.000: business database 3701: no server is writable")
 end)
 
 test("if both sides are down, the one with its data comes first", function()
   t.equal(business({ h1 = LOST, h2 = DEAD }, { "RW", "RO" }), {
-    "h2 3701 at -1.000: business database 3701: its server does not answer; no side is writable",
+    "h2 3701 at -1.000: business database 3701: its server does not answer; no server is writable",
     "h1 3701 at 1000.000: business database 3701: its data is gone, or its disk is not mounted",
   })
 end)
@@ -176,9 +176,9 @@ test("what a switch needs comes before it: the platform's database and ADHA", fu
   local more = { { name = "task_7_g0_adha-console_adha", status = "exited" },
     { name = "task_7_g0_csb-broker_csb_1", status = "exited" } }
   t.equal(business({ h1 = DEAD, h2 = REPLICA }, { "RO", "RO" }, more), {
-    "h1 task_7_g0_dbpaas-metadb_dbpaas_1 at -1.998: dbpaas-metadb_dbpaas: no side is writable",
+    "h1 task_7_g0_dbpaas-metadb_dbpaas_1 at -1.998: dbpaas-metadb_dbpaas: no server is writable",
     "h1 task_7_g0_adha-console_adha at -1.997: it does not run (exited)",
-    "h2 3701 at -1.000: business database 3701: no side is writable",
+    "h2 3701 at -1.000: business database 3701: no server is writable",
     "h1 task_7_g0_csb-broker_csb_1 at 8.010: it does not run (exited)",
     "h1 3701 at 10.000: business database 3701: its server does not answer",
   })
@@ -201,7 +201,7 @@ end)
 test("a read-only side whose partner is nowhere is not called well", function()
   local seen = diagnosis.read(fake_site.world(fake_site.machine { name = "h1",
     containers = { side("ark-metadb_ark_1", "RO") } }))
-  local missed = { "the writable side of ark-metadb, which is on no host that answers" }
+  local missed = { "the primary of ark-metadb, which is on no host that answers" }
   t.equal(targets.unseen(seen.unseen), missed)
   t.equal(targets.unseen(seen.unseen, { host = "h2", container = "x", pair = "ark-metadb" }), missed)
   t.equal(targets.unseen(seen.unseen, { host = "h1", container = "csb" }), {})

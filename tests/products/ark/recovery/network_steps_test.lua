@@ -70,7 +70,7 @@ test("a gateway that does not answer, no way out, and a container that ended: no
     { { ["cat /proc/net/route"] = ROUTES, [PING] = { exit_code = 1, stdout = "", stderr = "" } },
       "one does not reach its gateway 10.96.14.1" },
     { { ["cat /proc/net/route"] = { exit_code = 0, stdout = "Iface\tDestination\n", stderr = "" } },
-      "one has no way out" },
+      "one has no default route" },
   } do
     local machine = fake.machine { containers = { one = container(case[1]) } }
     local failure = driver.run(site, { START, { machine = machine, witness = { name = "one" } }, { name = "one" } },
@@ -99,7 +99,7 @@ end)
 test("a container that outlives the daemon is named", function(site)
   local failure = driver.run(site, { "ark.lib.docker_steps.stop", world { processes = SHIM } },
     { fails = "procedure.goal" })
-  t.equal(failure.message, 'the step "no container outlives docker" waited; last seen: these run on without Docker: '
+  t.equal(failure.message, 'the step "no container outlives docker" waited; last seen: these still run without Docker: '
     .. "left (process 44)")
 end)
 
@@ -108,6 +108,7 @@ test("with live-restore nothing can be left to Docker's own stop", function()
   t.equal({ docker_steps.ends_what_is_left(live, {}) }, { true, "nothing is left to Docker's own stop" })
   t.equal({ docker_steps.ends_what_is_left(plain, { one = true }) }, { true, "it has no live-restore" })
   t.equal({ docker_steps.ends_what_is_left(live, { one = true }) },
-    { false, "Docker has live-restore there, so its stop ends no container; stop them by hand, or leave --exclude "
+    { false, "Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or leave "
+      .. "--exclude "
       .. "out" })
 end)

@@ -176,7 +176,7 @@ end)
 test("a rebuild without an end is found also if its database is well, and its mark is removed then", function(site)
   local world, container, own = pair(5, 1000, false, true)
   own.runs, own.role, own.replicates = true, "RW", true
-  t.equal(seen_of(world), "hardware at 1000: a rebuild of its data was begun, and no run has seen the end")
+  t.equal(seen_of(world), "hardware at 1000: a rebuild of its data was started, and is not confirmed as complete")
   world.machine.files[MARK] = {}
   recover(site, world, container, "hardware")
   t.equal({ own.role, world.machine.files[MARK] }, { "RW" })
@@ -192,7 +192,7 @@ test("a server that replicates has not lost its data, whatever the alarm says", 
   local world, container, own = pair(5, 1000)
   own.runs, own.role, own.replicates = true, "RW", true
   local run = recover(site, world, container, "hardware")
-  t.equal({ run.said, own.role }, { { ("log ark-metadb is well: h1/%s1 writes"):format(PAIR) }, "RW" })
+  t.equal({ run.said, own.role }, { { ("log ark-metadb is healthy: h1/%s1 writes"):format(PAIR) }, "RW" })
 end)
 
 -- Containers ----------------------------------------------------------------------------------------------------------

@@ -60,7 +60,7 @@ end)
 test("one that came back meanwhile is not made anew", function(site)
   local world = world_of { name = NAME, status = "running", address = "10.0.1.5" }
   local run = driver.run(site, { MAKE, world, { name = NAME, is_gone = true }, 30 }, { fails = "procedure.failed" })
-  t.equal(run.message, NAME .. " is on h1 again, and so it is not made anew")
+  t.equal(run.message, NAME .. " is on h1 again, so it is not recreated")
   t.equal(world.machine.did, {})
 end)
 
@@ -74,7 +74,7 @@ test("a container of the base is made by the script of its own host", function(s
   local world = fake_site.world(fake_site.machine { name = "h2" }, fake_site.machine { name = "h1",
     vars = { run_scripts = "/s", control_host = "h1" }, answers = fake_site.run_scripts(scripts) })
   t.equal(run_scripts.find(world, "ovs", "h2").path, "/s/h2/ovs.sh")
-  t.equal({ run_scripts.find(world, "ovs", "h3") }, { nil, "no run script makes a container ovs on h3" })
+  t.equal({ run_scripts.find(world, "ovs", "h3") }, { nil, "no run script creates a container ovs on h3" })
   driver.run(site, { MAKE, world, { name = "ovs", host = "h2", is_gone = true }, 30 })
   t.equal(world.machine.did, { "create ovs.new", "rename ovs.new ovs" })
 end)

@@ -24,7 +24,7 @@ exec 3>statements
 echo 'BEGIN;' >&3
 wait_until client_works
 procedure run upgrade.listener "${upgrade[@]}"
-refusal "a client works" "$(not_held "no SQL is under way" "sessions with a statement or transaction under way: 1 on hotdb1; stop the clients first")"
+refusal "a client works" "$(not_held "no SQL is under way" "sessions with an active statement or transaction: 1 on hotdb1; stop the clients first")"
 exec 3>&-
 wait "$client"
 

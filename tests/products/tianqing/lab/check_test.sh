@@ -67,7 +67,7 @@ kubectl uncordon node2 >/dev/null
 kubectl set image deployment/web web=tianqing/web:bad >/dev/null
 check
 exits 3 "a workload that is broken already"
-holds "it asks" grep -qF 'deployment/web in default is not well before the upgrade: ' "$TMPDIR/stderr"
+holds "it asks" grep -qF 'deployment/web in default is not healthy before the upgrade: ' "$TMPDIR/stderr"
 answers "workloads before/deployment/web in default" stop
 check
 exits 5 "the answer is to stop"
@@ -82,7 +82,7 @@ lab() { "$LAB_COMMAND" "$1" tianqing "$2" >/dev/null; }
 lab break mongo-fails
 check
 exits 5 "a component that everybody needs fails"
-holds "it says so" grep -qF 'the platform is not well: the check says that mongo fails; repair it, or ask the vendor' "$TMPDIR/stderr"
+holds "it says so" grep -qF 'the platform is not healthy: the check says that mongo fails; repair it, or ask the vendor' "$TMPDIR/stderr"
 lab mend mongo-fails
 resume
 exits 0 "a resume sees that it is repaired"

@@ -88,5 +88,5 @@ refusal "more pods than machines" "$(not_held "there is a machine for each pod o
 sed 's/127\.10\.0\.3/127.10.0.9/' "$LAB_TIANQING_INVENTORY" >other.yml
 LAB_TIANQING_INVENTORY=other.yml procedure run edge_limit --connections 5
 refusal "another cluster than that of the inventory" "$(not_held "the nodes of the cluster are the application servers" \
-  "app3 (127.10.0.9) is no node; the node node3 (127.10.0.3) is none of them; check --inventory, --limit, k8s_context, and tianqing_address of the hosts")"
+  "app3 (127.10.0.9) is not a node; the node node3 (127.10.0.3) is not one of them; check --inventory, --limit, k8s_context, and tianqing_address of the hosts")"
 finish

@@ -30,7 +30,7 @@ procedure run route
 refusal "an old Xinghai" "Xinghai before XH6.8.0 without ttl_only_drop_parts and materialize_ttl_after_modify: have the vendor change its ClickHouse first [procedure.refused]"
 answers route "not direct"
 procedure run route
-refusal "no direct way" "the vendor's routes do not lead from 10.6.0.2600 to 10.7.0.2800 at once; follow them, or ask the vendor [procedure.refused]"
+refusal "no direct way" "the vendor's upgrade paths do not lead from 10.6.0.2600 to 10.7.0.2800 at once; follow them, or ask the vendor [procedure.refused]"
 answers
 
 procedure run route --first 10.2.0.1000
@@ -51,7 +51,7 @@ refusal "a site of five machines" "the site has 5 machines, and this procedure i
 on app1 "mkdir -p /qaxdata/cli/10.7.0.2800/tq_saas && touch /qaxdata/cli/10.7.0.2800/tq_saas/install_saas.log"
 procedure run route
 exits 3 "the log of a failed upgrade"
-holds "it asks for the version" grep -qF 'perhaps because an upgrade did not come to its end (installed from /qaxdata/cli: 10.6.0.2600, 10.7.0.2800; in names of images: 10.6.0.2600 (6 workloads))' "$TMPDIR/stderr"
+holds "it asks for the version" grep -qF 'perhaps because an upgrade did not finish (installed from /qaxdata/cli: 10.6.0.2600, 10.7.0.2800; in names of images: 10.6.0.2600 (6 workloads))' "$TMPDIR/stderr"
 answers "current version" 10.6.0.2600
 procedure run route
 exits 0 "with an answer"

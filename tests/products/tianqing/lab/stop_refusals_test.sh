@@ -16,7 +16,7 @@ trap 'live_restore false' EXIT
 
 for verb in plan run; do
   procedure "$verb" start
-  refusal "$verb, a start without a stop" "no run of tianqing.stop is known here that stopped anything of tianqing, so nobody knows what ran; run tianqing.start where tianqing.stop ran (\`opshost runs\` lists its runs), or start the site by hand [procedure.refused]"
+  refusal "$verb, a start without a stop" "no run of tianqing.stop is known here that stopped anything of tianqing, so the services that ran are unknown; run tianqing.start where tianqing.stop ran (\`opshost runs\` lists its runs), or start the site by hand [procedure.refused]"
 done
 
 sed '/^    db:$/,$d' "$LAB_TIANQING_INVENTORY" >other.yml
@@ -25,7 +25,7 @@ refusal "an inventory without databases" "the groups db and bigdata of the inven
 sed 's/127\.10\.0\.3/127.10.0.9/' "$LAB_TIANQING_INVENTORY" >other.yml
 LAB_TIANQING_INVENTORY=other.yml procedure run stop
 exits 5 "another cluster than that of the inventory"
-holds "it says so" grep -qF 'the node node3 (127.10.0.3) is none of them' "$TMPDIR/stderr"
+holds "it says so" grep -qF 'the node node3 (127.10.0.3) is not one of them' "$TMPDIR/stderr"
 
 live_restore true
 procedure run stop

@@ -10,7 +10,7 @@ LAB_TIANQING_PASSWORD='' procedure run upgrade "${upgrade[@]}"
 exits 2 "no password"
 cp "$LAB_TIANQING_PACKAGE" tianqing-server_10.7.0.2704.tar.gz
 procedure run upgrade "${upgrade[@]:2}" --package tianqing-server_10.7.0.2704.tar.gz
-refusal "another package" "tianqing-server_10.7.0.2704.tar.gz is no package of version 10.7.0.2800: the vendor's file names tell the version [procedure.refused]"
+refusal "another package" "tianqing-server_10.7.0.2704.tar.gz is not a package of version 10.7.0.2800: the vendor's file names contain the version [procedure.refused]"
 procedure run upgrade "${upgrade[@]:2}"
 refusal "no package" "no package was given with --package, and /qaxdata/cli/10.7.0.2800 does not exist [procedure.refused]"
 jq '. + {"way back": "nothing"}' answers.json >more.json && mv more.json answers.json
@@ -33,7 +33,7 @@ kubectl uncordon node2 >/dev/null
 "$LAB_COMMAND" break tianqing installer-ends >/dev/null
 long resume --yes --answers answers.json last
 exits 2 "the installer ends"
-holds "it says why" grep -qE 'the installer did not come to its end: .* ended with exit code 3; .*no space left on device' "$TMPDIR/stderr"
+holds "it says why" grep -qE 'the installer did not finish: .* ended with exit code 3; .*no space left on device' "$TMPDIR/stderr"
 holds "it says what has changed" grep -qxF 'deployment/edge2 in default: image of edge2: tianqing/edge2:10.6.0.2600 -> tianqing/edge2:10.7.0.2800' "$TMPDIR/stderr"
 "$LAB_COMMAND" mend tianqing installer-ends >/dev/null
 long resume --yes --answers answers.json last

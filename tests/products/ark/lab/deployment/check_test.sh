@@ -31,13 +31,13 @@ same "what it tells" 'NO REQUIREMENT NODE1, NODE2, NODE3
 7 host names, all different ok
 8 the same name of the network card ok
 9 IPv4 forwarding ok
-10 a free VLAN for the containers ask: no other address answers a ping, which some machines never do
+10 a free VLAN for the containers ask: no other address answers a ping, but some machines ignore pings
 11 switch ports in trunk mode ask
 12 network cards in tagged mode ask
 13 MySQL 5.6 with UTF-8 ask: put the server into the group ark_metadb of the inventory
 14 a root account ask
 15 a jump host with outside access ask
-16 disks of 2.4 TB, in a RAID10 ask: 2.4 TB of disks; their controller knows whether they are a RAID10
+16 disks of 2.4 TB, in a RAID10 ask: 2.4 TB of disks; check the RAID10 setup in their controller
 17 a root domain, and how its names are found ask
 18 two machines for the test of DRDS ask: put them into the group ark_drds_test of the inventory
 19 two machines for the test of EDAS ask: put them into the group ark_edas_test of the inventory
@@ -46,18 +46,18 @@ same "what it tells" 'NO REQUIREMENT NODE1, NODE2, NODE3
 22 large disks for ARMS ask: put the hosts for ARMS into the group ark_arms of the inventory
 23 vm.max_map_count for Elasticsearch ok
 24 Linux 3.10 or newer ok
-A person has to tell about 4, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 22: --ask' \
+The operator must confirm 4, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 22: --ask' \
   "$(sed -E 's/ +/ /g; s/^ //; /^2[568] /d' "$TMPDIR/stdout")"
 holds "the cores of this machine" grep -Eq "^25 .* (ok|warn: $(getconf _NPROCESSORS_ONLN) of 56 cores)" "$TMPDIR/stdout"
 holds "its memory" grep -Eq '^26 .* (ok|warn: [0-9]+ of 192 GiB)' "$TMPDIR/stdout"
 
 check ark.deployment.check "${vlan[@]}" --mail "127.9.0.2:$LAB_SSH_PORT"
-holds "a port that is no mail server" grep -q "ask: 127.9.0.2:$LAB_SSH_PORT answers, but does not greet as a mail server" \
+holds "a port that is no mail server" grep -q "ask: 127.9.0.2:$LAB_SSH_PORT answers, but sends no plain SMTP greeting" \
   "$TMPDIR/stdout"
 
 check ark.deployment.check "${known[@]}" --ask
 exits 3 "a person is asked"
-holds "the first question" grep -q 'Has the login the same password on all hosts' "$TMPDIR/stderr"
+holds "the first question" grep -q 'Does the login have the same password on all hosts' "$TMPDIR/stderr"
 run plan --inventory site.yml ark.deployment.check "${known[@]}" --ask
 holds "a plan answers for nobody" grep -Eq '^11 +switch ports in trunk mode +ask' "$TMPDIR/stdout"
 
@@ -90,7 +90,7 @@ holds "it says why" grep -qx '  13 MySQL 5.6 with UTF-8: its character set is la
 answer no
 check --answers answers.json ark.deployment.check "${known[@]}" --ask
 exits 2 "a person says no"
-holds "each is named" test "$(grep -c ': a person says so' "$TMPDIR/stderr")" = 9
+holds "each is named" test "$(grep -c ': confirmed by the operator' "$TMPDIR/stderr")" = 9
 
 # --- nothing is as it should be on one host ---------------------------------------------------------------------------
 

@@ -31,7 +31,7 @@ link() { cat "images/docker/registry/v2/repositories/$1/_manifests/tags/$2/curre
 
 fill new.tar.gz,old.tar.gz
 exits 2 "without a registry that runs"
-holds "it says when it will" grep -q 'the registry starts with the base platform, and this can be run again then' \
+holds "it says when it will" grep -q 'the registry starts with the base platform, so run this again after that' \
   "$TMPDIR/stderr"
 same "the newest image counts" new "$(link mq/broker latest)"
 
@@ -61,7 +61,7 @@ holds "it says so" grep -qF "$images/lost.tar.gz does not exist on node1" "$TMPD
 tar -czf images/none.tar.gz site.yml
 fill none.tar.gz
 exits 5 "no package of images"
-holds "it says so" grep -qF "$images/none.tar.gz is no package of images: it has no tag below docker/registry/v2" \
+holds "it says so" grep -qF "$images/none.tar.gz is not an image package: it has no tag below docker/registry/v2" \
   "$TMPDIR/stderr"
 mkdir -p images/data/docker/registry
 fill new.tar.gz

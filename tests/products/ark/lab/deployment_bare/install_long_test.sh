@@ -72,7 +72,7 @@ on_machine ark2 docker exec "$writing" my 3306 -e 'CREATE DATABASE orders'
 on_machine ark3 sh -c "docker rm -f $reading && rm -r /var/docker/volumes/$reading" >/dev/null
 install run --steps middleware
 refused "a database has lost a side" <<END
-ark-metadb is in use, and its side $reading is gone; a new container would lack its data. Run ark.recover [procedure.refused]
+ark-metadb is in use, and its server $reading is gone; a new container would lack its data. Run ark.recover [procedure.refused]
 What to do: remove the reason in the message, then run or resume it.
 END
 

@@ -25,5 +25,5 @@ prints "hotdb2 and hotdb1 have version 2.5.4-20200320-linux already"
 same "its changes" 0 "$(changes_of last)"
 procedure run pair.rebuild --nodes "hotdb1,hotdb2"
 exits 0 "a rebuild of a pair that is well"
-prints "the pair is well: hotdb2 serves, and hotdb1 can take over"
+prints "the pair is healthy: hotdb2 serves, and hotdb1 can take over"
 finish
