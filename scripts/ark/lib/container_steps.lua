@@ -1,6 +1,7 @@
 -- Steps for a container: stop it, start it, prevent it from starting with Docker. `machine` comes from ark.lib.machine,
 -- `container` from a snapshot.
 local health = require "ark.lib.health"
+local planned_containers = require "ark.lib.planned_containers"
 local site = require "ark.site"
 local snapshot = require "ark.lib.snapshot"
 
@@ -36,7 +37,7 @@ function M.set_policy(ctx, machine, name, step, policy)
       local seen = snapshot.policy(machine:container(name):inspect())
       return seen == policy, "restart policy " .. seen
     end,
-    run = function() machine:container_to_change(name):update({ restart = policy }) end,
+    run = function() planned_containers.handle(machine, name):update({ restart = policy }) end,
   })
 end
 
@@ -63,9 +64,9 @@ end
 --- Starts the container, if it does not run. Its probe is checked later, when the containers that it may need run too.
 function M.start(ctx, machine, container)
   ctx:step("start " .. container.name, {
-    title = machine.planned[container.name] and "start the new container " .. container.name,
+    title = planned_containers.find(machine, container.name) and "start the new container " .. container.name,
     done = function() return machine:runs(container.name) end,
-    run = function() machine:container_to_change(container.name):start() end,
+    run = function() planned_containers.handle(machine, container.name):start() end,
   })
 end
 

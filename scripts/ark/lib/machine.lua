@@ -19,7 +19,7 @@ function M.open(host, options)
   local is_behind_ssh = not host.vars.docker_endpoint and not (host.vars.ansible_connection or ""):find("local$")
   local via = is_behind_ssh and ssh.connect({ host = host, socket_user = site.docker.as_user }) or nil
   return setmetatable({
-    name = host.name, address = host.address, host = host, may_be_down = timeout ~= nil, handles = {}, planned = {},
+    name = host.name, address = host.address, host = host, may_be_down = timeout ~= nil, handles = {},
     ssh = ssh.connect({ host = host, connect_timeout = timeout }),
     engine = docker.connect(host, { connect_timeout = timeout, via = via }),
   }, Machine)
@@ -119,14 +119,6 @@ function Machine:container(name)
   self.handles[name] = self.handles[name] or self.engine:container(name)
   return self.handles[name]
 end
-
---- Notes the container that a step has created. Only a plan keeps it: there the engine cannot look it up by name.
-function Machine:note_created(name, handle)
-  if type(handle) ~= "userdata" then self.planned[name] = handle end
-end
-
---- The container to send a change to. In a plan it may be one that does not exist yet.
-function Machine:container_to_change(name) return self.planned[name] or self:container(name) end
 
 --- Forgets the id of a container, because another one has its name now.
 function Machine:forget(name) self.handles[name] = nil end

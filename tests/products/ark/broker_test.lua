@@ -74,7 +74,7 @@ end)
 test("one without messages is deleted", function(site)
   local asked, did = replace(site, false)
   t.equal({ did[1], did[2] }, { ("delete %s.new"):format(BROKER), ("create %s.new"):format(BROKER) })
-  t.truthy(asked:find("ALL messages of the group", 1, true))
+  t.truthy(asked:find("ALL unconsumed messages of the group", 1, true))
 end)
 
 -- ZooKeeper -----------------------------------------------------------------------------------------------------------

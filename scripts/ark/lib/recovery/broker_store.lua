@@ -3,6 +3,7 @@
 local answers = require "ark.lib.answers"
 local machine = require "local"
 local ops = require "ops"
+local planned_containers = require "ark.lib.planned_containers"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 
@@ -162,7 +163,7 @@ function M.give_to(ctx, on, container, owner, on_host)
       if on_host then
         on.ssh:run(command, as_root({ repeatable = true }))
       else
-        on:container_to_change(container):run(command,
+        planned_containers.handle(on, container):run(command,
           { as_user = "0", repeatable = true, timeout = settings.times.store })
       end
     end,

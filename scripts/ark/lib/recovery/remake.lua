@@ -3,6 +3,7 @@
 -- until the new one is well.
 local addresses = require "ark.lib.addresses"
 local container_steps = require "ark.lib.container_steps"
+local planned_containers = require "ark.lib.planned_containers"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -157,7 +158,7 @@ local function create(ctx, world, container, before, grace, has_data)
       return id ~= "", id == "" and "there is none" or id:sub(1, 12)
     end,
     run = function()
-      world.machine:note_created(container.name, world.machine.engine:create(run_scripts.options(spec)))
+      planned_containers.add(world.machine, container.name, world.machine.engine:create(run_scripts.options(spec)))
     end,
     -- Its name is taken once it is there.
     repeatable = true,
@@ -173,7 +174,8 @@ local function finish(ctx, world, container)
     title = "rename the new container to " .. container.name,
     done = function() return world.machine.engine:find_container(container.name) ~= nil, container.name end,
     run = function()
-      local new = world.machine.planned[container.name] or world.machine.engine:container(unfinished(container.name))
+      local new = planned_containers.find(world.machine, container.name)
+        or world.machine.engine:container(unfinished(container.name))
       new:rename(container.name)
     end,
     repeatable = true,

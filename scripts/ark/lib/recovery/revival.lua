@@ -1,5 +1,6 @@
 -- Steps that bring a container back: it is started, or restarted if its probe fails.
 local container_steps = require "ark.lib.container_steps"
+local planned_containers = require "ark.lib.planned_containers"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 
@@ -20,7 +21,7 @@ local function serve(ctx, world, container)
   local command = site.commands.after_start[container.component]
   if not command then return end
   ctx:step("start the server in " .. container.name, {
-    run = function() world.machine:container_to_change(container.name):run(command, { repeatable = true }) end,
+    run = function() planned_containers.handle(world.machine, container.name):run(command, { repeatable = true }) end,
   })
 end
 
@@ -41,7 +42,7 @@ function M.restart(ctx, world, container, grace, needed)
         local is_needed, seen = needed()
         return not is_needed, seen
       end,
-      run = function() world.machine:container_to_change(container.name):stop({ grace = grace }) end,
+      run = function() planned_containers.handle(world.machine, container.name):stop({ grace = grace }) end,
     })
     start(ctx, world, container)
   end)
@@ -94,7 +95,7 @@ end
 ---   settled   the same for one that was started; default is M.look
 --- Returns false if nothing was wrong.
 function M.revive(ctx, world, container, options)
-  if world.machine.planned[container.name] then
+  if planned_containers.find(world.machine, container.name) then
     start(ctx, world, container)
     return true
   end
