@@ -33,11 +33,11 @@ std::vector<Option> plan_options(PlanOptions& options) {
   return standing(Behind::unless_flag,
                   {{.name = "--details",
                     .value_name = "",
-                    .doc = "show every call with its arguments and place, as off a terminal",
+                    .doc = "show every call with its arguments; default in a pipe",
                     .set = [&options](const std::string&) { options.page = false; }},
                    {.name = "--page",
                     .value_name = "",
-                    .doc = "show the page to sign, as on a terminal",
+                    .doc = "show the page to sign; default on a terminal",
                     .set = [&options](const std::string&) { options.page = true; }},
                    {.name = "--markdown",
                     .value_name = "",
@@ -45,7 +45,7 @@ std::vector<Option> plan_options(PlanOptions& options) {
                     .set = [&options](const std::string&) { options.page = options.markdown = true; }},
                    {.name = "--save",
                     .value_name = "FILE",
-                    .doc = "keep the plan for `run --as-planned FILE`",
+                    .doc = "save the plan for `run --as-planned FILE`",
                     .set = [&options](const std::string& file) { options.file = file; }}});
 }
 

@@ -92,11 +92,11 @@ void save_plan_to(const std::string& path, Runtime& runtime) {
   std::string text = "The plan is saved. `opshost run --as-planned " + shell_word(path) +
                      " ...` stops before the first change that is not in it.\n";
   if (!saved.open.empty()) {
-    text += "Only the run will know these values, so every value fits there:\n";
+    text += "These values are unknown until run time, so they match any value:\n";
     for (const auto& open : saved.open) text += "  " + open + "\n";
   }
   if (!runtime.gate().plan.unknowns().empty())
-    text += "The plan ends early where it says \"unknown from here\": the run stops before the changes behind that.\n";
+    text += "This plan is incomplete: the run will stop at the first change that could not be planned.\n";
   say(text);
 }
 

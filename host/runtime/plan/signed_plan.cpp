@@ -73,7 +73,7 @@ std::shared_ptr<SignedPlan> SignedPlan::read(const std::string& path) {
   if (version == nullptr || text_field(*document, "format") != kPlanFormatName) {
     throw Error("usage.option",
                 "--as-planned: " + path +
-                    " is no saved plan, or not all of one; make one with `opshost plan --save FILE PROCEDURE`");
+                    " is not a saved plan, or is truncated; make one with `opshost plan --save FILE PROCEDURE`");
   }
   if (number_in(*version) != static_cast<std::size_t>(kPlanFormat)) {
     throw Error("usage.option", "--as-planned: " + path + " has the format " + describe(*version) +
@@ -172,14 +172,15 @@ bool SignedPlan::may_also_do(const std::string& step) const {
 }
 
 /// The Lua files of the run that are not as the plan had them. One that the plan did not need may be new, if it stands
-/// beside one that it knows.
+/// beside one that it knows. Built-in files may be newer, as in a resume: an upgrade must not block a rollback.
 std::vector<std::string> SignedPlan::edited_files() const {
   std::vector<std::string> edited;
   const auto& known = list_in(document_, "files");
   for (const auto& file : loaded_ ? loaded_() : ValueList()) {
+    if (text_field(file, "origin") == "built in") continue;
     const auto name = journal::bytes_field(file, "name");
     bool is_new = true;
-    bool is_beside = text_field(file, "origin") == "built in";
+    bool is_beside = false;
     bool is_same = false;
     for (const auto& other : known) {
       const auto other_name = journal::bytes_field(other, "name");
@@ -187,7 +188,7 @@ std::vector<std::string> SignedPlan::edited_files() const {
       is_beside = is_beside || folder_of(other_name) == folder_of(name);
       is_same = is_same || text_field(other, "sha256") == text_field(file, "sha256");
     }
-    if (!is_same && !(is_new && is_beside)) edited.push_back(name + " is not as it was then");
+    if (!is_same && !(is_new && is_beside)) edited.push_back(name + " has changed since the plan");
   }
   return edited;
 }
@@ -250,7 +251,7 @@ void SignedPlan::check_turn(std::size_t change, const Sent& sent) {
   throw Error("gate.not_planned", "the plan " + name_ + " has " + call + " as change " +
                                       std::to_string(changes_[change].number) + ", after the end of \"" +
                                       open_part(changes_[*before].step, sent.step) +
-                                      "\", which goes on; it was not sent");
+                                      "\", which is still running; it was not sent");
 }
 
 std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, const Scope* scope) {
@@ -276,8 +277,8 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
     const auto difference = difference_of_run();
     if (difference.empty()) return std::nullopt;
     throw Error("gate.not_planned", "the plan " + name_ + " lets \"" + intent.step +
-                                        "\" do what is needed, but only as it was signed, and " + difference + "; " +
-                                        call() + " was not sent");
+                                        "\" make further changes only with unchanged files and parameters, but " +
+                                        difference + "; " + call() + " was not sent");
   }
   auto problem = refusal(sent);
   // A procedure itself makes no change outside of its steps: a person typed this one at the prompt of a failed step.
@@ -322,7 +323,7 @@ std::string SignedPlan::difference_of_place(const Planned& planned, const Sent& 
   if (planned.path != sent.path) return " of " + planned.path + ", and this is " + sent.path;
   const auto& [subject, content, file, sha256] = sent.intent.compared;
   if (fits_or_none(planned.file, sha256)) return ", with other content";
-  return ", and " + file + (sha256.empty() ? " cannot be read now" : " is not as it was then");
+  return ", and " + file + (sha256.empty() ? " cannot be read now" : " has changed since the plan");
 }
 
 // Parameters and folder
@@ -331,7 +332,7 @@ std::vector<std::string> SignedPlan::begin(const About& about) {
   differences_.clear();
   if (about.is_script != about_.is_script) return {};  // the file of a procedure, while it is loaded
   if (about.procedure != about_.procedure)
-    differences_.push_back("it is of " + about_.procedure + ", and this run is of " + about.procedure);
+    differences_.push_back("it was made for " + about_.procedure + ", and this run is for " + about.procedure);
   using Parameters = std::vector<std::pair<std::string, std::string>>;
   const auto value_in = [](const Parameters& where, const std::string& flag) -> std::optional<std::string> {
     const auto found =

@@ -133,7 +133,7 @@ printf 1 >serial
 run plan --save plan.json p.lua
 printf 2 >serial
 run run --as-planned plan.json p.lua
-refused "two hosts at the same time" 'p.lua:5: local.write_file: the plan plan.json has local.write_file("b-stopped", "") as change 3, after the end of "a", which goes on; it was not sent'
+refused "two hosts at the same time" 'p.lua:5: local.write_file: the plan plan.json has local.write_file("b-stopped", "") as change 3, after the end of "a", which is still running; it was not sent'
 holds "the second one was left alone" test ! -e b-stopped
 run abandon last --reason test
 printf 1 >serial
@@ -167,7 +167,7 @@ run plan --save plan.json p.lua
 exits 10 "a plan with values that only the run knows"
 says <<'END'
 The plan is saved. `opshost run --as-planned plan.json ...` stops before the first change that is not in it.
-Only the run will know these values, so every value fits there:
+These values are unknown until run time, so they match any value:
   change 2: stdout of change 1
   change 3: a name that differs in each run
 END
@@ -225,7 +225,7 @@ printf true >program
 sed -i 's/machine.delete("made"/machine.mkdir("unsigned") machine.delete("made"/' p.lua
 run run --as-planned plan.json p.lua
 holds "a clean-up that was edited since changes nothing" test -e made -a ! -e unsigned
-holds "and says why" grep -q 'lets "clean-up: tidy" do what is needed, but only as it was signed, and .*/p.lua is not as it was then' "$TMPDIR/stderr"
+holds "and says why" grep -q 'lets "clean-up: tidy" make further changes only with unchanged files and parameters, but .*/p.lua has changed since the plan' "$TMPDIR/stderr"
 run abandon last --reason test
 
 # Secrets --------------------------------------------------------------------------------------------------------------------
@@ -272,7 +272,7 @@ echo '{}' >other.json
 run run --as-planned other.json p.lua
 exits 1 "a file that is no plan"
 says <<END
-opshost: --as-planned: $PWD/other.json is no saved plan, or not all of one; make one with \`opshost plan --save FILE PROCEDURE\`
+opshost: --as-planned: $PWD/other.json is not a saved plan, or is truncated; make one with \`opshost plan --save FILE PROCEDURE\`
 \`opshost run --help\` shows the usage.
 END
 echo '{"format": "opshost plan", "version": 2}' >other.json
@@ -287,7 +287,7 @@ run plan --save plan.json p.lua
 head -c 700 plan.json >other.json
 run run --as-planned other.json p.lua
 exits 1 "half a plan"
-holds "is told" grep -q 'other.json is no saved plan, or not all of one;' "$TMPDIR/stderr"
+holds "is told" grep -q 'other.json is not a saved plan, or is truncated;' "$TMPDIR/stderr"
 sed 's/write two/write three/' plan.json >other.json
 run run --as-planned other.json p.lua
 exits 1 "a plan whose page was edited"

@@ -221,7 +221,8 @@ TEST_CASE("a change waits for the end of what the plan has before it") {
   run.begin_part("c");
   run.begin("c/y");  // its first step was done already
   CHECK(run.send("c2") ==
-        "the plan p.json has bench.put(\"c2\") as change 6, after the end of \"b\", which goes on; it was not sent");
+        "the plan p.json has bench.put(\"c2\") as change 6, after the end of \"b\", which is still running; it was not "
+        "sent");
 }
 
 TEST_CASE("hosts begin when those before them have ended") {
@@ -261,7 +262,7 @@ TEST_CASE("a file and the way to a machine belong to what was signed") {
   const journal::Compared file{.subject = {}, .content = {}, .file = "/srv/f", .sha256 = "aa"};
   CHECK(refusal_of(file, file) == "sent");
   CHECK(refusal_of(file, {.subject = {}, .content = {}, .file = "/srv/f", .sha256 = "bb"}) ==
-        "the plan p.json has bench.run(\"x\") as change 1, and /srv/f is not as it was then; it was not sent");
+        "the plan p.json has bench.run(\"x\") as change 1, and /srv/f has changed since the plan; it was not sent");
   CHECK(refusal_of(file, {.subject = {}, .content = {}, .file = "/srv/f", .sha256 = {}}).find("cannot be read now") !=
         std::string::npos);
   CHECK(refusal_of({.subject = {}, .content = {}, .file = "/srv/f", .sha256 = {}}, file) == "sent");
@@ -317,10 +318,9 @@ TEST_CASE("undos and clean-ups do more than planned only as they were signed") {
     return "sent";
   };
   CHECK(refusal_with(file) == "sent");
-  CHECK(
-      refusal_with({{"name", "/srv/p.lua"}, {"sha256", "2"}, {"origin", "disk"}}) ==
-      "the plan p.json lets \"clean-up: c\" do what is needed, but only as it was signed, and /srv/p.lua is not as it "
-      "was then; bench.run(\"x\") was not sent");
+  CHECK(refusal_with({{"name", "/srv/p.lua"}, {"sha256", "2"}, {"origin", "disk"}}) ==
+        "the plan p.json lets \"clean-up: c\" make further changes only with unchanged files and parameters, but "
+        "/srv/p.lua has changed since the plan; bench.run(\"x\") was not sent");
   CHECK(refusal_with({{"name", "/srv/lib.lua"}, {"sha256", "2"}, {"origin", "disk"}}) == "sent");
   CHECK(refusal_with({{"name", "/tmp/p.lua"}, {"sha256", "2"}, {"origin", "disk"}}) != "sent");
   CHECK(refusal_with({{"name", "/tmp/p.lua"}, {"sha256", "1"}, {"origin", "disk"}}) == "sent");
