@@ -44,6 +44,17 @@ for verb, file in pairs { run = recorded, plan = planned } do
   end)
 end
 
+local with_mode = write((steps("a b c d"):gsub("mkdir%(name%)",
+  'mkdir(name, name == "b" and { mode = "0700" } or nil)')))
+
+t.crash_test("an equivalent change advances the recording", function(site)
+  site:replay(recorded)
+  site:equivalent("local", "mkdir", "b")
+  site:run(with_mode)
+  site:resume()
+  t.equal(site:differences(), { 'changed: b/make: local: mkdir "b"' })
+end)
+
 t.test("the order of parallel changes is no difference", function(site)
   site:replay((record("run", steps("p q r", 3))))
   site:run(write(steps("r q p", 3)))

@@ -1,4 +1,4 @@
--- Which changes a replay has added, dropped or moved.
+-- Which changes a replay has added, changed, dropped or moved.
 local native = ...
 
 local codec = native.internal("test/seam/codec")
@@ -49,14 +49,15 @@ end
 ---@param replay test.Replay
 ---@return string[]
 return function(replay)
-  local lines, moved, was_sent = codec.list {}, moved_of(replay.sent), {}
+  local lines, moved, was_sent, aliases = codec.list {}, moved_of(replay.sent), {}, {}
   local add = function(kind, call) lines[#lines + 1] = ("%s: %s: %s"):format(kind, call.part, stubs.text_of(call)) end
   for _, change in ipairs(replay.sent) do
-    was_sent[change.entry or change] = true
+    was_sent[change.entry or change], aliases[change.call.on] = true, change.call.alias
+    if change.is_edited then add("changed", change.call) end
     if moved[change] or not change.entry then add(moved[change] or "added", change.call) end
   end
   for _, entry in ipairs(replay.changes) do
-    if not was_sent[entry] then add("dropped", entry) end
+    if not was_sent[entry] then add("dropped", setmetatable({ alias = aliases[entry.on] }, { __index = entry })) end
   end
   return lines
 end

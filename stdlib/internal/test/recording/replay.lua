@@ -16,7 +16,7 @@ local values = native.internal("test/values")
 ---@field by_key table<string, table[]>
 ---@field masked table[] keys with the placeholder of a secret, as patterns
 ---@field applied table<table, true>
----@field sent { call: test.Call, entry: table? }[] the changes of the last run or plan
+---@field sent { call: test.Call, entry: table?, is_edited: boolean }[] the changes of the last run or plan
 ---@field complete integer all recorded changes up to this one are applied
 ---@field latest integer none after this one is
 ---@field parts table<string, { changes: integer, ahead: number? }>
@@ -24,6 +24,7 @@ local values = native.internal("test/values")
 ---@field has_local_changes boolean? without one, the files of this machine stay as they are
 ---@field changed_at number
 ---@field unchanged test.Stub[]
+---@field equivalent test.Stub[] edited changes that stand for recorded ones
 ---@field command string
 local Replay = {}
 Replay.__index = Replay
@@ -73,7 +74,7 @@ function Replay.new(test, path)
   loaded[path] = loaded[path] or load(path)
   test.recorded = os.date("!%Y-%m-%d", loaded[path].header.epoch) --[[@as string]]
   return setmetatable({ test = test, applied = {}, sent = {}, complete = 0, latest = 0, parts = {}, served = {},
-    changed_at = 0, unchanged = {} }, { __index = loaded[path] })
+    changed_at = 0, unchanged = {}, equivalent = {} }, { __index = loaded[path] })
 end
 
 ---@param command string
@@ -107,6 +108,28 @@ function Replay:part(call)
   return self.parts[call.part]
 end
 
+--- The next recorded change with the step, handle and function of the call, whatever its arguments.
+---@param call test.Call
+---@return table?
+function Replay:find_similar(call)
+  for _, entry in ipairs(self.changes) do
+    if entry.part == call.part and entry.call == call.call and entry.on == call.on and not self.applied[entry] then
+      return entry
+    end
+  end
+end
+
+--- The recorded change that site:equivalent gives to an edited call. A resume that repeats the call gets the same one.
+---@param call test.Call
+---@return table?
+function Replay:find_equivalent(call)
+  if not stubs.find(self.equivalent, call) then return nil end
+  for _, sent in ipairs(self.command == "resume" and self.sent or {}) do
+    if sent.call.part == call.part and sent.call.replay_key == call.replay_key then return sent.entry end
+  end
+  return self:find_similar(call)
+end
+
 --- The recorded change for a call: the next one of its step; one of its step that is sent again; or one of a renamed
 --- step.
 ---@param call test.Call
@@ -118,7 +141,7 @@ function Replay:find_change(call)
     if is_own and not self.applied[entry] then return entry end
     again, elsewhere = is_own and entry or again, elsewhere or not self.applied[entry] and entry
   end
-  return again or elsewhere or nil
+  return again or elsewhere or self:find_equivalent(call)
 end
 
 --- Counts a call whose arguments the recording has only in part. A ready step has the checksum of its stdin.
@@ -136,11 +159,12 @@ end
 function Replay:apply(call, now)
   local entry, part = self:find_change(call), self:part(call)
   local is_new = entry and not self.applied[entry]
+  local is_edited = entry ~= nil and not self:entries(call)[1]
   -- A resume may repeat a change. In a run, the edit has added it.
   if is_new or not entry or self.command ~= "resume" then
-    table.insert(self.sent, { call = call, entry = is_new and entry or nil })
+    table.insert(self.sent, { call = call, entry = is_new and entry or nil, is_edited = is_edited })
   end
-  self.has_strayed = self.has_strayed or not entry and self.command ~= "plan"
+  self.has_strayed = self.has_strayed or (is_edited or not entry) and self.command ~= "plan"
   self.has_local_changes = self.has_local_changes or call.on == "local"
   if entry then self:note_hidden(call) end
   if not entry or not is_new then return end
@@ -256,13 +280,12 @@ end
 ---@param call test.Call
 ---@return string
 function Replay:nearest_change(call)
-  for _, entry in ipairs(self.changes) do
-    if entry.part == call.part and entry.call == call.call and entry.on == call.on and not self.applied[entry] then
-      local path, now, before = values.difference(keys.arguments(call), entry.args)
-      return (" Its argument %s was %s, and is now %s."):format(path, native.describe(before), native.describe(now))
-    end
-  end
-  return ""
+  local entry = self:find_similar(call)
+  if not entry then return "" end
+  local path, now, before = values.difference(keys.arguments(call), entry.args)
+  return (" Its argument %s was %s, and is now %s.\nA stub does not advance the recording. If the call has the same "
+    .. "effect as before, add this instead:\n  site:equivalent(%s, %s)"):format(path, native.describe(before),
+    native.describe(now), values.literal(call.alias or call.on), stubs.pattern_of(call))
 end
 
 --- Why the recording has no answer.

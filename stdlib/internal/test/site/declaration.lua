@@ -91,9 +91,17 @@ local function declare_replay(class)
     doc = "Answer from a recording the calls that have no stub and no model", waits = true, timeout = "5m",
     run = function(site, path) site.replay = native.internal("test/recording/replay").new(site.test, path) end }
   class.method { "differences", returns = "string[]",
-    returns_doc = 'lines that begin with "added", "dropped" or "moved"',
+    returns_doc = 'lines that begin with "added", "changed", "dropped" or "moved"',
     doc = "Compare the changes of the last run or plan with those of the recording",
     run = function(site) return native.internal("test/recording/differences")(replay_of(site)) end }
+  class.method { "equivalent", variadic = true,
+    params = { { "name", "any", "of the handle or module, or t.any" }, { "method", "string", "the function" },
+      { "values", "any", "the first arguments of the edited call" } },
+    doc = "Let a change with edited arguments stand for the recorded change of its step",
+    run = function(site, name, method, ...)
+      table.insert(replay_of(site).equivalent,
+        { name = name, method = method, arguments = { n = select("#", ...), ... } })
+    end }
   class.method { "unchanged", variadic = true,
     params = { { "name", "any", "of the handle or module, or t.any" }, { "method", "string", "the function" },
       { "values", "any", "the first arguments of the call" } },
