@@ -100,7 +100,7 @@ code=$(sed -n 's/.*"k":"result".*"exit_code":\([0-9]*\).*/\1/p' "$(find state/ru
 holds "it ends with another code than 0" test "$code" -gt 0
 page last
 shows "done with exit code $code"
-shows "It went on although calls had failed"
+shows "It continued after failed calls"
 shows "[group.overlooked]"
 holds "it is not green" grep -qF 'class="badge bad"' page.html
 

@@ -32,10 +32,19 @@ end
 ---@param page report.Html
 ---@param record table  `fact`, `try`, `require` or `log`
 local function add_fact(page, record)
-  local found = record.text or record.error and "failed, and the run went on: " .. Run.error_text(record.error)
+  local found = record.text or record.error and "failed, and the run continued: " .. Run.error_text(record.error)
     or record.k == "require" and text.join(": ", "holds", plain(page.run, record.seen)) or plain(page.run, record.value)
   page:add("<dt>%s</dt>\n<dd><code>%s</code></dd>\n", record.path ~= "" and record.path or "the procedure",
     { lines = page:shortened(found) })
+end
+
+--- True for the checksums and the backup path that a ready step records for its undo.
+---@param record table
+---@param steps table<string, true>
+---@return boolean
+local function is_for_undo(record, steps)
+  local step, name = (record.path or ""):match("^(.*)/(%l+)$")
+  return record.k == "fact" and steps[step] == true and (name == "before" or name == "backup")
 end
 
 ---@param page report.Html
@@ -73,6 +82,8 @@ end
 
 ---@param page report.Html
 return function(page)
+  local steps = {}
+  for _, record in ipairs(page.run:records_of("step")) do steps[record.path] = true end
   local function section(title, entries, add)
     if #entries == 0 then return end
     page:add("<section><h2>%s</h2>\n<dl>\n", title)
@@ -80,7 +91,9 @@ return function(page)
     page:add("</dl></section>\n")
   end
   section("Questions", page.run:records_of("answer", "decided"), add_answer)
-  section("What it found", page.run:records_of("fact", "try", "require", "log"), add_fact)
+  section("Facts and checks", text.map(page.run:records_of("fact", "try", "require", "log"), function(record)
+    return not is_for_undo(record, steps) and record
+  end), add_fact)
   section("Who worked on it", page.run.sessions, add_session)
   add_origin(page)
 end

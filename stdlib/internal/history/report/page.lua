@@ -80,7 +80,7 @@ local function add_pending(page, open)
     page:add("</ul>\n")
   end
   if #run.owed > 0 then
-    page:add("<p>Owed clean-ups:</p>\n<ul>\n")
+    page:add("<p>Pending clean-ups:</p>\n<ul>\n")
     for _, cleanup in ipairs(run.owed) do
       page:add("<li>%s\n", cleanup.path)
       page:error(cleanup.error)
@@ -89,8 +89,8 @@ local function add_pending(page, open)
     page:add("</ul>\n")
   end
   if run.is_running then return end
-  page:add('<p>Go on with:</p>\n<code class="command">%s</code>\n', run.next_command)
-  page:add('<p>Or roll back with:</p>\n<code class="command">%s</code>\n', run.rollback_command)
+  page:add('<p>To continue:</p>\n<code class="command">%s</code>\n', run.next_command)
+  page:add('<p>To roll back:</p>\n<code class="command">%s</code>\n', run.rollback_command)
 end
 
 --- For a run that did not simply succeed: why, where, what was seen, and what to do.
@@ -105,13 +105,13 @@ local function add_trouble(page)
   if run.is_running then
     page:add("<h2>It is still running</h2>\n")
   elseif not last.result then
-    page:add("<h2>Its process was killed</h2>\n<p>The last record is of %s UTC.</p>\n", run:clock(last.ended))
+    page:add("<h2>Its process was killed</h2>\n<p>The last record is from %s UTC.</p>\n", run:clock(last.ended))
   elseif overlooked_code(run) then
-    page:add("<h2>It went on although calls had failed</h2>\n")
+    page:add("<h2>It continued after failed calls</h2>\n")
   end
   local failure = table.remove(text.map(run.sessions, function(one) return one.result and one.result.error end))
   if failure then
-    page:add("<h2>%s</h2>\n", last.result and last.result.error and "What failed" or "What had failed before")
+    page:add("<h2>%s</h2>\n", last.result and last.result.error and "What failed" or "Earlier failures")
     page:error(failure)
     page.shown_error = Run.error_text(failure)
     -- Most advice ends in a resume, which these runs refuse.

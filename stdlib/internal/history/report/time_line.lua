@@ -143,7 +143,7 @@ return function(page)
   local spans, position = axis_of(run.sessions)
   local lanes = lanes_of(run, position)
   if #lanes == 0 then return end
-  page:add('<section><h2>Time line</h2>\n<div class="axis"><span>%s</span><span>%s UTC</span></div>\n',
+  page:add('<section><h2>Timeline</h2>\n<div class="axis"><span>%s</span><span>%s UTC</span></div>\n',
     run:clock(run.start.t), run:clock(run.sessions[#run.sessions].ended))
   for i, lane in ipairs(lanes) do
     page:add("<details><summary>%s</summary>\n", i == MOST_OPEN_LANES + 1 and text.counted(#lanes - i + 1, "more host"))
