@@ -13,6 +13,11 @@ namespace {
 
 using gate::Plan;
 
+/// A field of the call's options; empty if it is not given.
+std::string option_of(const Plan::Change& change, std::string_view name) {
+  return change.arguments.empty() ? std::string() : text_field(change.arguments.back(), name);
+}
+
 Value planned_change(const Plan::Change& change) {
   constexpr std::size_t kLongestCall = 4096;
   const auto host = journal::host_in(change.subject);
@@ -25,6 +30,9 @@ Value planned_change(const Plan::Change& change) {
                          {"is_complete", change.words().has_all},
                          {"call", call.size() > kLongestCall ? sha256_hex(call) : call},
                          {"diff", change.diff},
+                         {"mode", option_of(change, "mode")},
+                         {"owner", option_of(change, "owner")},
+                         {"group", option_of(change, "group")},
                          {"subject", change.subject},
                          {"place", gate::place_name(change.subject)},
                          {"address", host.address},

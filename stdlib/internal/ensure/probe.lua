@@ -15,6 +15,7 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field content string?  nil: the file is too large
 ---@field holds string?  of a directory: "empty", or the marker of an archive
 ---@field is_secret boolean?
+---@field masked string?  in a plan: a rendered template with placeholders for its secrets
 ---@field is_new boolean?  a planned directory: nothing is in it but what the plan puts there
 ---@field unmodelled string?  a planned directory with unknown content: its path as the step names it
 

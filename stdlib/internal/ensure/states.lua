@@ -101,7 +101,7 @@ end
 ---@return string?
 function states.diffs(path, old, new)
   if new.type ~= "file" or old.detail == new.detail or native.in_sensitive_step() then return nil end
-  if new.is_secret or old.is_secret then return path .. ": the text is a secret\n" end
+  if new.is_secret and not new.masked or old.is_secret then return path .. ": the text is a secret\n" end
   if new.content == "" and old.type ~= "file" then return path .. ": an empty file\n" end
   local mode = "0644"
   for _, state in ipairs(old.type == "file" and { old, new } or { new }) do
@@ -111,6 +111,10 @@ function states.diffs(path, old, new)
     end
     if text:find("PRIVATE KEY-----", 1, true) then return path .. ": the text has a private key\n" end
     if tonumber(state.mode) % 10 < 4 then mode = state.mode end
+  end
+  if new.masked then
+    local diff = native.internal("ensure/secret_diff")(path, old.content or "", new.content, new.masked)
+    return (diff:gsub("\n[^\n]*", without_password))
   end
   local known = { stat = function() return { mode = mode } end }
   local diff, kept = native.internal("edit").diffs(known, path, {}, old.content or "", new.content)

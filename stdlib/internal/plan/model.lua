@@ -19,21 +19,22 @@ local text = native.internal("front/text")
 ---@field is_partial boolean?  --details has more arguments
 ---@field step table?  name, has_undo, is_cleanup, and its entry in notes.lua
 ---@field unplanned table?  the step whose plan ends at this line
----@field destroys boolean?
+---@field destroys string?  the description of what cannot be undone
 ---@field disrupts boolean?
 ---@field slot string?  these two are set by sharing.lua
 ---@field key string?
 
 local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "drain" }
+local CREATES_PATH = { "write_file", "put", "mkdir" }
 
---- The changed lines of a unified diff, and the sentences around it.
+--- The changed lines of a unified diff, the INI section above them if the diff has it, and the sentences around it.
 ---@param diff string
 ---@param keeps_context boolean
 ---@return string[]
 local function diff_lines(diff, keeps_context)
   -- write_preview.lua indents the comparison with a file that an earlier change may alter.
   if text.starts(diff, "content: compared with the file before") then diff = diff:gsub("\n  ", "\n") end
-  local all, lines = text.lines(diff), {}
+  local all, lines, section, has_section = text.lines(diff), {}, nil, false
   local function is_header(i)
     return all[i] and all[i + 2] and text.starts(all[i], "--- ") and text.starts(all[i + 1], "+++ ")
       and text.starts(all[i + 2], "@@") and not (all[i - 1] or ""):find("^[-+ @]")
@@ -41,8 +42,12 @@ local function diff_lines(diff, keeps_context)
   for i, line in ipairs(all) do
     local is_caption = text.starts(line, "content: compared") or line == "content: a new file" or line == ""
     if text.starts(line, "@@") then
-      if keeps_context and not is_header(i - 2) then lines[#lines + 1] = " ..." end
+      if (keeps_context or has_section) and not is_header(i - 2) then lines[#lines + 1] = " ..." end
+      section, has_section = nil, false
+    elseif not keeps_context and line:find("^ %s*%[.*%]%s*$") then
+      section = line
     elseif not (is_caption or is_header(i) or is_header(i - 1) or text.starts(line, " ") and not keeps_context) then
+      if section and line:find("^[-+]") then lines[#lines + 1], section, has_section = section, nil, true end
       lines[#lines + 1] = line:find("^[-+ ]") and line or " " .. line
     end
   end
@@ -69,6 +74,17 @@ local function mark_of(change, diff)
   if verb == "delete" or verb == "remove" then return "-" end
   if verb == "create" or verb == "install" or text.starts(diff, "content: a new file") then return "+" end
   return (verb == "write" or verb == "change" or verb == "set" or diff:find("\n@@")) and "~" or ">"
+end
+
+--- "(mode 0600, owner shop)" for a call that writes a file or creates a directory.
+---@param change table
+---@return string?
+local function permissions_of(change)
+  if not text.find(CREATES_PATH, change.operation:match("[%w_]+$")) then return nil end
+  local parts = text.map({ "mode", "owner", "group" }, function(name)
+    return change[name] and name .. " " .. change[name]
+  end)
+  return parts[1] and "(" .. table.concat(parts, ", ") .. ")"
 end
 
 ---@class plan.Builder
@@ -106,20 +122,20 @@ function Builder:line_of(change, note)
   local step = self.plan.steps[path] or { name = "", groups = {} }
   local line = { mark = note.mark or mark_of(change, diff), path = path, groups = step.groups, step = step, count = 1,
     below = diff_lines(diff, text.starts(change.subject or "", "cluster ")), after = change.after, call = change.call,
-    destroys = change.destroys, disrupts = text.find(DISRUPTIVE, change.text:match("^%l*")),
+    destroys = change.destroys and change.text or nil, disrupts = text.find(DISRUPTIVE, change.text:match("^%l*")),
     is_uncertain = change.unless_so or self.stale[path] or self.follows_stale_read
       or text.starts(diff, "content: compared with the file before") }
   line.target, line.machine = self.target_of(change)
   if step.title then
     line.label, line.is_partial = step.title, true
-    if text.starts(diff, "content: no diff") then line.below = {} end
   elseif note.label then
     line.label, line.detail = note.label, note.detail
     -- The diff says more than the checksums in the call, which differ if a file has the name of its host.
     line.call = diff:find("\n@@") and "" or line.call:gsub('"from=[^"]*"', "")
   else
     local is_named = step.is_ready or mentions(change.text, step.name)
-    line.label, line.detail = is_named and change.text or step.name, not is_named and change.text or nil
+    local description = text.join(" ", change.text, permissions_of(change))
+    line.label, line.detail = is_named and description or step.name, not is_named and description or nil
     line.is_partial = change.text:find("…", 1, true) ~= nil
       or not change.is_complete and (diff == "" or text.starts(diff, "content: ") and change.call:find('}%]$') ~= nil)
   end
@@ -148,7 +164,8 @@ function Builder:add_change(change)
   end
   -- A title stands for all changes of its step on one target.
   last.count, last.call, last.detail = last.count + 1, last.call .. line.call, text.join(" ", last.detail, line.detail)
-  last.destroys, last.disrupts = last.destroys or line.destroys, last.disrupts or line.disrupts
+  last.destroys = line.destroys and text.join("; ", last.destroys, line.destroys) or last.destroys
+  last.disrupts = last.disrupts or line.disrupts
   last.is_uncertain, last.mark = last.is_uncertain or line.is_uncertain, last.mark == line.mark and line.mark or ">"
   text.append(last.below, line.below)
 end

@@ -16,6 +16,8 @@ local notes = {
   changes = {},
   ---@type table<string, integer>  by the path of an item of ctx:each: how many items run at the same time
   limits = {},
+  ---@type table<string, true>  the flags of the parameters that are not booleans
+  takes_value = {},
 }
 
 --- Describes the change that was planned last.

@@ -13,8 +13,8 @@ local text = native.internal("front/text")
 
 ---@alias plan.Section { title: string?, style: string?, is_target: boolean?, is_prose: boolean?, [integer]: plan.Row }
 
--- Longer keys of --answers are only in --details. More stops and restarts are not repeated at the end.
-local LONGEST_KEY, MOST_DISRUPTIONS = 50, 5
+-- Longer keys of --answers are only in --details. Longer lists of changes are summarised at the end.
+local LONGEST_KEY, MOST_REPEATED = 50, 5
 
 -- A longer parameter gets ranges for its numbered names.
 local LONGEST_LIST = 60
@@ -31,7 +31,10 @@ local function head(plan)
     if #value > LONGEST_LIST and not value:find("[%s%[]") then
       value = sharing.names(text.words(value .. ",", "(.-),")):gsub(", ", ",")
     end
-    words[#words + 1] = text.join(" ", not plan.is_script and pair[1], value ~= "" and native.shell_word(value))
+    -- Without its value, an empty list would look like a switch that is on.
+    if value ~= "" or not native.internal("plan/notes").takes_value[pair[1]] then
+      words[#words + 1] = text.join(" ", not plan.is_script and pair[1], value ~= "" and native.shell_word(value))
+    end
   end
   return { title = plan.summary, { text = table.concat(words, " ") },
     plan.source and { text = "Source: " .. plan.source } }
@@ -108,8 +111,27 @@ end
 local function irreversible(line)
   local step = line.step or line.unplanned or {}
   return step.irreversible or line.destroys
-    and (not step.title and line.detail and line.label .. ": " .. line.detail or line.label)
+    and text.join(": ", line.label, step.title and line.destroys or line.detail)
     .. (step.has_undo and " (unless the undo of its step restores it)" or "")
+end
+
+--- Replaces a long list of changes without an undo by one row, if they are all that follows an irreversible step.
+---@param lines plan.Line[]
+---@param remaining plan.Line[]
+---@return plan.Line[]
+local function shortened(lines, remaining)
+  local kept = #remaining
+  for i = #lines, 1, -1 do
+    local line = lines[i]
+    if line == remaining[kept] then
+      kept = kept - 1
+    elseif line.step and not line.step.is_cleanup then
+      if not line.step.irreversible or #remaining - kept <= MOST_REPEATED then break end
+      return text.append(text.append({}, remaining, kept),
+        { { label = ('all changes after "%s" on %s'):format(line.label, line.target), target = "" } })
+    end
+  end
+  return remaining
 end
 
 --- Clean-ups restore things themselves.
@@ -183,10 +205,10 @@ return function(model, options)
     listing("Clients may notice", lines, function(line)
       local impact = (line.step or line.unplanned or {}).impact
       return impact ~= "none" and (impact or line.disrupts
-        and (#disruptions > MOST_DISRUPTIONS and "the stops and restarts above" or line.label))
+        and (#disruptions > MOST_REPEATED and "the stops and restarts above" or line.label))
     end),
     listing("Cannot be undone", lines, irreversible),
-    listing("A rollback does not undo", remaining, label),
+    listing("A rollback does not undo", shortened(lines, remaining), label),
     conclusion(model, rollback, options.failed),
   })
   return text.map(sections, function(section) return section[1] and section end)

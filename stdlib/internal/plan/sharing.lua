@@ -11,6 +11,7 @@ local sharing = {}
 ---@field after integer?  equal for items that begin together
 ---@field limit integer?  at most this many items run at the same time
 ---@field general plan.Line[]?  its lines with the placeholder; nil: they cannot be shared
+---@field ambiguous table<plan.Line, true>?  its lines that read the same as a line of another item
 ---@field placeholder string?  stands for the name in shared lines
 
 --- "web1, web2, db"; more than five names with consecutive numbers as "web[1:200]", as in an inventory.
@@ -118,7 +119,12 @@ local function add_block(block, lines, sizes)
   local placeholder, pace = block.items[1].placeholder, pace_of(block.items, sizes)
   -- A few lines are easier to read than a placeholder.
   if #block.items == 1 or placeholder == "{name}" and (#block.items - 1) * #block < 6 then
-    for _, item in ipairs(block.items) do text.append(lines, item.lines) end
+    for _, item in ipairs(block.items) do
+      for _, line in ipairs(item.lines) do
+        if item.ambiguous[line] then line.detail = text.join(" ", line.detail, "(in " .. item.name .. ")") end
+        lines[#lines + 1] = line
+      end
+    end
     return
   end
   for _, slot in ipairs(block) do
@@ -145,10 +151,28 @@ function sharing.runs(lines, key_of)
   return runs
 end
 
+--- A title hides the arguments by which the lines of two items differ.
+---@param items plan.Item[]
+local function mark_ambiguous(items)
+  local first = {}
+  for _, item in ipairs(items) do
+    item.ambiguous = {}
+    for _, line in ipairs(item.name ~= "" and item.lines or {}) do
+      local key = text.join("\0", line.target, line.label, line.detail)
+      local other = first[key] or { item = item, line = line }
+      first[key] = other
+      if other.item ~= item and line.step and line.step.title then
+        item.ambiguous[line], other.item.ambiguous[other.line] = true, true
+      end
+    end
+  end
+end
+
 ---@param items plan.Item[]
 ---@return plan.Line[]
 local function share(items)
   if #items == 1 then return items[1].lines end
+  mark_ambiguous(items)
   local blocks, lines, sizes = {}, {}, {}
   for _, item in ipairs(items) do
     if item.after then sizes[item.after] = (sizes[item.after] or 0) + 1 end

@@ -26,7 +26,8 @@ return function(hosts)
     local address = host.address or host.name
     by_address[address] = text.append(by_address[address] or {}, { host })
   end
-  return function(change)
+  ---@param change table
+  local function target_of(change)
     local place, address = change.place or "", change.address
     if change.host then return change.host, change.host end
     if not address or place == "" then return place, place == "this machine" and place or nil end
@@ -41,5 +42,11 @@ return function(hosts)
     local name = candidates[1].name
     if text.starts(place, "mysql ") then return ("%s (database, port %s)"):format(name, port), name end
     return place == address and name or ("%s (%s)"):format(name, place), name
+  end
+  local origins = {}
+  return function(change)
+    -- What an earlier change creates, such as a container, is on the target of that change.
+    origins[change.number] = origins[tonumber((change.subject or ""):match("^<.* of change (%d+)>$"))] or change
+    return target_of(origins[change.number])
   end
 end

@@ -9,6 +9,7 @@ local values = native.internal("template/values")
 ---@field file string?
 ---@field host string?
 ---@field expand boolean
+---@field on_masked fun(text: string)?  if the result is a secret, gets the text with placeholders for the secrets
 
 --- A resume has copies of the inventory's tables.
 ---@param one any
@@ -71,6 +72,17 @@ local function check_order(text, vars, options, result, secrets)
     .. " Ansible keeps the written order. Use dictsort or sort_keys=true, or a list if the order matters")
 end
 
+--- A template may fail with a placeholder, for example where it parses the secret. Then there is no such text.
+---@param text string
+---@param vars table
+---@param options template.Options
+---@param secrets table<string, any>
+local function render_masked(text, vars, options, secrets)
+  local ok, masked = native.pcall(render, text, vars, options,
+    { line = 1, expands_all = options.expand, secrets = secrets, mask = "***" })
+  if ok then options.on_masked(masked) elseif native.is_stop(masked) then error(masked, 0) end
+end
+
 ---@param text string
 ---@param vars table?
 ---@param options template.Options
@@ -82,6 +94,9 @@ return function(text, vars, options)
   local rendering = { line = 1, expands_all = options.expand, secrets = {} }
   local ok, result = pcall(render, text, vars or {}, options, rendering)
   if ok and rendering.has_dicts then check_order(text, vars or {}, options, result, rendering.secrets) end
+  if ok and rendering.is_secret and options.on_masked then
+    render_masked(text, vars or {}, options, rendering.secrets)
+  end
   if ok then return rendering.is_secret and native.hidden_text(result, "a rendered template") or result end
   local problem = result --[[@as any]]
   if type(problem) == "string" and problem:find("stack overflow", 1, true) then

@@ -9,6 +9,7 @@ local values = native.internal("template/values")
 
 ---@class template.Rendering: template.Position
 ---@field is_secret boolean?
+---@field mask string?  replaces every secret
 ---@field expands_all boolean  templates are filled in all variables, not only in those of an inventory
 ---@field has_dicts boolean?  it has used a dict of the script with several entries
 ---@field secrets table<string, any>  of the inventory; reading one may run a command
@@ -35,8 +36,9 @@ function Variables:lookup()
     if plugin ~= "env" and plugin ~= "ansible.builtin.env" then values.unsupported("a lookup other than env") end
     name = values.text(name)
     local value = native.globals.os.getenv(name) or ""
-    if value ~= "" and native.is_secret_name(name) then self.rendering.is_secret = true end
-    return value
+    if value == "" or not native.is_secret_name(name) then return value end
+    self.rendering.is_secret = true
+    return self.rendering.mask or value
   end) }
 end
 
@@ -149,7 +151,7 @@ function Variables:converted(value, path)
   end
   if value == native.null then return values.NONE end
   self.rendering.is_secret = true
-  return native.reveal(value)
+  return self.rendering.mask or native.reveal(value)
     or values.fail("value", "the variable %s is a %s; pass a text, number, boolean, table or secret", path, kind)
 end
 

@@ -291,4 +291,49 @@ ctx:each(items, {}, function(name)
 end)
 END
 has_line '  > use ***'
+
+printf '[client]\nport = 1\n[server]\nport = 1\n' >two.ini
+page_of "the mode of a file, and the section of a setting" <<'END'
+ctx:step("write", { run = function() machine.write_file("open", "", { mode = "0666" }) end })
+ctx:step("edit", { run = function() machine.edit("two.ini", function(text) return (text:gsub("1\n$", "2\n")) end) end })
+END
+has_line '  ~ write open (mode 0666)'
+same "the diff" $'        [server]\n      - port = 1\n      + port = 2' "$(grep -A 3 two.ini "$TMPDIR/stdout" | tail -n 3)"
+
+page_of "titles that hide their item and what they delete" <<'END'
+ctx:each({ "web1", "web2" }, {}, function(name)
+  ctx:step("x", { title = "free space", run = function() machine.delete(name .. "/running") end })
+end)
+END
+has_line '  - free space   (in web2)'
+has_line '  free space: delete web2/running'
+
+page_of "many changes after the point of no return" <<'END'
+local function act() machine.run { "true" } end
+ctx:step("a", { run = act, undo = act })
+ctx:step("b", { run = act })
+ctx:step("switch", { run = act, irreversible = "the switch" })
+for _, name in ipairs(items) do ctx:step(name, { run = act }) end
+END
+same "their list" $'A rollback does not undo\n  b\n  all changes after "switch" on this machine' \
+  "$(grep -A 3 'does not undo' "$TMPDIR/stdout")"
+
+printf '%s\n' 'workers = 8' 'auth = {{ pin | b64encode }}' 'user bob none' 'user eve {{ pin }}' '{{ pin | upper }} x' >app.j2
+printf '%s\n' 'workers = 4' 'auth = b2xk' 'user eve old' 'OLD x' >app.conf
+PIN=new page_of "a template with a secret" <<'END'
+require("ops.ensure").on(ctx, machine):template("app.j2", "app.conf", { vars = { pin = require("ops").secret.env "PIN" } })
+END
+same "its diff has neither the old nor the new secret" '- workers = 4
+- auth = ***
+- user ***
+- ***
++ workers = 8
++ auth = ***
++ user bob none
++ user ***
++ ***' "$(sed -n 's/^      //p' "$TMPDIR/stdout")"
+
+sed -i 's/default = { "web1", "web2", "web3" }/default = {}/' release.lua
+run plan --page release.lua --version 2.5
+has_line 'release.lua --no-force --grace 1m30s --version 2.5'
 finish

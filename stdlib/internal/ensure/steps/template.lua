@@ -12,12 +12,15 @@ local step = native.internal("ensure/step")
 ---@return table
 return function(target, from, path, options)
   return step(target, "template " .. path, options, content.goal(target, path, options, function()
-    local file = source.open(from)
-    local text = native.globals.require("ops.template").render(source.content(file), options.vars,
-      { file = from, host = target.kind == "Host" and target.name or nil })
+    local file, masked = source.open(from), nil
+    -- Declares the errors of templates.
+    native.globals.require("ops.template")
+    local text = native.internal("template/render")(source.content(file), options.vars, { file = from, expand = false,
+      host = target.kind == "Host" and target.name or nil,
+      on_masked = native.is_plan() and function(rendered) masked = rendered end or nil })
     local secret = native.reveal(text)
     local wanted = content.of(secret or text, secret ~= nil)
-    wanted.args = { "source=" .. file.sha256 }
+    wanted.args, wanted.masked = { "source=" .. file.sha256 }, masked
     return wanted
   end))
 end

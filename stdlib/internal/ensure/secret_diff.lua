@@ -1,0 +1,42 @@
+-- The diff of a rendered template that contains secrets. A line is public if the template also gives it with
+-- placeholders in place of the secrets; no filter can carry a secret into such a line.
+local native = ...
+
+local diff = native.internal("diff")
+
+local CONTEXT = 3
+
+--- "workers = " of "workers = 4".
+---@param line string
+---@return string
+local function key_of(line) return line:match("^%s*[^%s=:>]+[ \t=:>]+") or "" end
+
+---@param text string
+---@return table<string, true> lines
+---@return table<string, string|false> by_key  false: several lines have the key
+local function index(text)
+  local lines, by_key = {}, { [""] = false }
+  for line in text:gmatch("[^\n]*\n?") do
+    local key = key_of(line)
+    lines[line], by_key[key] = true, by_key[key] == nil and line
+  end
+  return lines, by_key
+end
+
+---@param path string
+---@param old string
+---@param new string
+---@param masked string  the new text with placeholders
+---@return string
+return function(path, old, new, masked)
+  local public, public_keys = index(masked)
+  local old_keys, new_keys = select(2, index(old)), select(2, index(new))
+  local script = diff.compare(old, new)
+  for _, entry in ipairs(script) do
+    local line, key = entry[2], key_of(entry[2])
+    -- The old secrets are unknown, so an old value is shown only if the same setting is public now.
+    local is_public = public[line] or entry[1] == "-" and old_keys[key] and public[new_keys[key]]
+    entry[2] = is_public and native.redact(line) or (public_keys[key] ~= nil and key or "") .. "***\n"
+  end
+  return diff.text(script, path, path .. " (new)", CONTEXT)
+end
