@@ -4,7 +4,9 @@ set(OPSHOST_SPEAKER "" CACHE FILEPATH "An opshost of this commit that runs here;
 set(CMAKE_INSTALL_MESSAGE NEVER)
 
 install(TARGETS opshost RUNTIME DESTINATION bin)
-install(DIRECTORY examples scripts DESTINATION share/opshost PATTERN examples/try EXCLUDE)
+# The manual links to the examples by relative paths.
+install(DIRECTORY docs examples scripts DESTINATION share/opshost PATTERN examples/try EXCLUDE)
+install(FILES README.md DESTINATION share/opshost)
 install(FILES LICENSE NOTICE CHANGELOG.md DESTINATION share/doc/opshost)
 # tools/static writes it beside a release.
 install(FILES "${CMAKE_BINARY_DIR}/opshost.cdx.json" DESTINATION share/doc/opshost OPTIONAL)
@@ -17,4 +19,4 @@ install(CODE "
   execute_process(COMMAND \"${CMAKE_SOURCE_DIR}/tools/share-files\" \"\${speaker}\" \"\${folder}/share\"
     COMMAND_ERROR_IS_FATAL ANY)
   message(STATUS \"\${folder}/bin/opshost, its manual page and completion for bash, zsh and fish in \${folder}/share; \"
-    \"examples and the built-in scripts, to read and copy, in \${folder}/share/opshost\")")
+    \"the manual, examples and the built-in scripts in \${folder}/share/opshost\")")

@@ -151,7 +151,7 @@ return function(page)
   end
   if #lanes > MOST_OPEN_LANES then page:add("</details>\n") end
   if #spans > 1 then
-    page:add('<p class="note">Grey bands are the pauses between the sessions below; they are not to scale.</p>\n')
+    page:add('<p class="note">Light bands are the pauses between the sessions below; they are not to scale.</p>\n')
   end
   page:add("</section>\n")
 end
