@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced after site.sh: runs that the scripts of commit 8b391838 begin, and the present ones continue. The test defines
 # `upgrade` (a procedure with its parameters), `state` (prints that of the site), and `reset` (after a finished upgrade).
-# CUT_STEPS="3 17" selects some steps, to repeat a failure.
+# CUT_STEPS="3 17" selects some steps, to repeat a failure. RELEASED_OPSHOST names a binary of that commit to begin with.
 mkdir old
 if ! git -c safe.directory='*' -C "$OPSHOST_SOURCE" archive 8b391838:scripts hotdb shared | tar -xC old; then
   echo "skipped: this clone lacks the commit 8b391838"
@@ -19,7 +19,8 @@ upgrade=()
 begin_old() {
   rm -rf state
   # shellcheck disable=SC2016  # for the inner shell
-  local command=(-c 'OWN_PID=$$ exec "$@"' bash "$OPSHOST" run --scripts old --inventory "$LAB_HOTDB_INVENTORY")
+  local command=(-c 'OWN_PID=$$ exec "$@"' bash "${RELEASED_OPSHOST:-$OPSHOST}" run --scripts old
+    --inventory "$LAB_HOTDB_INVENTORY")
   { CUT=$1 OPSHOST=bash long "${command[@]}" --yes --answers answers.json "${upgrade[@]}"; } 2>/dev/null
   ((status != 0 || $1 == 1)) || return 1
   exits 137 "step $1, $(grep '^cut in' "$TMPDIR/stdout")"
@@ -60,7 +61,8 @@ rolls_back() {
 # follows_old_plan STATE
 follows_old_plan() {
   rm -rf state plan.json
-  long plan --scripts old --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json --save plan.json "${upgrade[@]}"
+  OPSHOST=${RELEASED_OPSHOST:-$OPSHOST} long plan --scripts old \
+    --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json --save plan.json "${upgrade[@]}"
   exits 10 "a plan of the old scripts"
   long run --inventory "$LAB_HOTDB_INVENTORY" --yes --answers answers.json --as-planned plan.json "${upgrade[@]}"
   exits 0 "the present scripts follow it"
