@@ -3,7 +3,8 @@ local M = {}
 
 --- Whether this is a plan. `name`: of the step that tells it, for example "look again".
 function M.is_plan(ctx, name)
-  return ctx:step(name, { run = function() return "yes" end, assume = "only in a run" }).value ~= "yes"
+  return ctx:step(name, { title = "the checks after the changes", run = function() return "yes" end,
+    assume = "only in a run" }).value ~= "yes"
 end
 
 return M

@@ -62,9 +62,11 @@ function M.is_well(machine, container, port_label)
 end
 
 --- Starts the container, if it does not run. Its probe is checked later, when the containers that it may need run too.
-function M.start(ctx, machine, container)
+--- `title`: optional, for the plan page.
+function M.start(ctx, machine, container, title)
   ctx:step("start " .. container.name, {
-    title = planned_containers.find(machine, container.name) and "start the new container " .. container.name,
+    title = planned_containers.find(machine, container.name) and "start the new container " .. container.name
+      or title or nil,
     done = function() return machine:runs(container.name) end,
     run = function() planned_containers.handle(machine, container.name):start() end,
   })

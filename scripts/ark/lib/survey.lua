@@ -96,7 +96,8 @@ function M.ask_in_turn(engine, container, commands)
   for index, command in ipairs(commands) do lines[index] = quoted(command) end
   local result, problem = M.ask(engine, container, { "sh", "-c",
     table.concat(lines, (" || exit; echo '%s'; "):format(NEXT)) })
-  if not result then return nil, problem end
+  -- A table of findings has no room for the shell line, and would cut off the cause after it.
+  if not result then return nil, (problem:gsub("^sh %-c .- in container %S+ ", "the status check ")) end
   local from = 1
   while true do
     local begins, ends = result.stdout:find(NEXT .. "\n", from, true)

@@ -107,7 +107,7 @@ end
 -- One that comes back writable must not be written to beside the other one.
 local function fence(ctx, world, of)
   ctx:step("keep " .. of.side.container .. " read-only", {
-    title = "set read_only in " .. of.side.container,
+    title = "set read_only in " .. of.side.container .. ", if it is writable",
     done = function()
       local side = database_steps.look_here(world, of)
       return side.role ~= "RW" and not side.is_unknown, side.role or side.error or "it does not answer"
@@ -126,7 +126,8 @@ local function rebuild_side(ctx, world, of, container)
 end
 
 local function start(ctx, world, of, container, is_lost)
-  container_steps.start(ctx, world.machine, container)
+  container_steps.start(ctx, world.machine, container,
+    container.running and "start the container " .. container.name .. ", if it is stopped")
   if is_lost then
     rebuild_side(ctx, world, of, container)
   else

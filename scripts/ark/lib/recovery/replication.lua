@@ -31,7 +31,7 @@ end
 local function start(ctx, server, alone)
   local is_started = false
   ctx:step("replicate in " .. server.name, {
-    title = "start replication in " .. server.name,
+    title = "start replication in " .. server.name .. ", if it is stopped",
     done = function()
       local side = server.look()
       if not side.server_runs then return false, side.error or "its server does not run" end
