@@ -77,7 +77,9 @@ local function lay_out(section, width, emit)
     local prefix, line = row.prefix or "", row.text
     if row.detail then
       line = row.text .. (" "):rep(column - text.width(row.text)) .. "   " .. row.detail
-      if #prefix + text.width(line) > width then line = row.text .. ": " .. row.detail end
+      if #prefix + text.width(line) > width then
+        line = row.text .. (text.starts(row.detail, "(") and " " or ": ") .. row.detail
+      end
     end
     for i, piece in ipairs((row.sign and continued or pieces)(line, width - #prefix)) do
       emit(piece == "" and prefix:gsub(" +$", "") or (i == 1 and prefix or (" "):rep(#prefix)) .. piece, row, i)

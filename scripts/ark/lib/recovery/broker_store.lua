@@ -113,8 +113,9 @@ function M.fetch(ctx, from, to, peer)
       return same, same and "it is there" or "it is incomplete"
     end,
     run = function()
-      local passing = machine.temp({ type = "file" })
-      from.ssh:get(file, passing, as_root())
+      local passing = machine.temp({ type = "directory" }) .. "/store.tar"
+      -- A plan has not made the archive. A saved plan accepts any content for a file that does not exist yet.
+      if not ctx.planning then from.ssh:get(file, passing, as_root()) end
       to.ssh:mkdir(settings.work_folder, { mode = "0700", parents = true, as_user = site.docker.as_user })
       to.ssh:put(passing, file, as_root({ mode = "0600" }))
     end,

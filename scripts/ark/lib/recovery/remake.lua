@@ -60,7 +60,7 @@ function M.volumes(ctx, world, container) return spec_of(ctx, world, container).
 
 local function fetch_image(ctx, world, image)
   ctx:step("the image " .. image, {
-    title = "pull the image " .. image,
+    title = "pull the image " .. image .. ", if it is missing",
     done = function() return world.machine.engine:find_image(image) ~= nil, image end,
     run = function()
       world.machine.ssh:run({ "docker", "pull", image }, { as_user = site.docker.as_user, repeatable = true,
