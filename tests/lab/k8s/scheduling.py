@@ -31,7 +31,7 @@ def meets(requirement: Document, values: dict[str, str]) -> bool:
 def is_selected(pod: Document, node: Document) -> bool:
     """Whether the node has what nodeSelector and required affinity ask for. DaemonSets name their nodes this way."""
     spec, metadata = pod["spec"], node["metadata"]
-    labels, fields = metadata["labels"], {"metadata.name": metadata["name"]}
+    labels, fields = metadata.get("labels", {}), {"metadata.name": metadata["name"]}
     if not spec.get("nodeSelector", {}).items() <= labels.items():
         return False
     affinity = spec.get("affinity", {}).get("nodeAffinity", {}).get("requiredDuringSchedulingIgnoredDuringExecution")
