@@ -25,6 +25,7 @@ local text = native.internal("front/text")
 ---@field key string?
 
 local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "drain" }
+local MODIFYING = { "write", "change", "set", "restore" }
 local CREATES_PATH = { "write_file", "put", "mkdir" }
 
 --- The changed lines of a unified diff, the INI section above them if the diff has it, and the sentences around it.
@@ -73,7 +74,7 @@ local function mark_of(change, diff)
   local verb = change.text:match("^%l*")
   if verb == "delete" or verb == "remove" then return "-" end
   if verb == "create" or verb == "install" or text.starts(diff, "content: a new file") then return "+" end
-  return (verb == "write" or verb == "change" or verb == "set" or diff:find("\n@@")) and "~" or ">"
+  return (text.find(MODIFYING, verb) or diff:find("\n@@")) and "~" or ">"
 end
 
 --- "(mode 0600, owner shop)" for a call that writes a file or creates a directory.
@@ -157,6 +158,9 @@ function Builder:add_change(change)
     and last.groups[#step.groups] == step.groups[#step.groups]
   if change.unless_so and (step.is_ready or step.is_handler) and not (self.disturbed[machine] or follows_body) then
     return table.insert(self.unchanged, line)
+  end
+  if change.unless_so and step.is_ready then
+    line.detail = text.join(" ", line.detail, "(only if an earlier change alters it)")
   end
   if not note.is_ready then self.disturbed[machine] = true end
   if not (step.title and last and last.path == line.path and last.target == line.target) then

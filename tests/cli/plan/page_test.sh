@@ -308,6 +308,12 @@ END
 has_line '  - free space   (in web2)'
 has_line '  free space: delete web2/running'
 
+page_of "a ready step that is done now, after a command" <<'END'
+ctx:step("x", { run = function() machine.run { "true" } end })
+require("ops.ensure").on(ctx, machine):directory("web1")
+END
+has_line '? ~ web1   directory (only if an earlier change alters it)'
+
 page_of "many changes after the point of no return" <<'END'
 local function act() machine.run { "true" } end
 ctx:step("a", { run = act, undo = act })
