@@ -1,5 +1,6 @@
 // Fibers, groups, deadlines and clean-up shields for stdlib. A waiting native either returns true and its results, or
 // parks the fiber (see `waits` in prelude.lua).
+#include <algorithm>
 #include <memory>
 #include <random>
 
@@ -48,7 +49,9 @@ void park_until(Scheduler& scheduler, const std::shared_ptr<fiber::Waiter>& wait
 int sleep(lua_State* state) {
   const double seconds = luaL_checknumber(state, 1);
   return waiting_body(state, [&](Scheduler& scheduler) {
-    const auto until = fiber::from_now(seconds_to_duration(seconds).value_or(Duration{}));
+    // The rest of a timeout may round to zero. Virtual time would then stand still, and its loop would never end.
+    const double rounded_up = seconds > 0 ? std::max(seconds, 1e-6) : seconds;
+    const auto until = fiber::from_now(seconds_to_duration(rounded_up).value_or(Duration{}));
     park_until(scheduler, std::make_shared<fiber::Sleep>(scheduler, until), until);
   });
 }

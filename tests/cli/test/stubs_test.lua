@@ -57,6 +57,18 @@ t.test("a plan passes unknown values on", function(site)
   t.equal(changes[2].text, 'host web1: write_file "/tmp/x" <unknown>')
 end)
 
+t.test("a wait ends whatever the rounding of its remaining time", function(site)
+  t.equal(site:run(write [[
+    local polls = 0
+    for _ = 1, 50 do
+      pcall(ops.wait_until, function()
+        polls = polls + 1
+        return polls > 1000
+      end, { timeout = "300ms", every = "100ms" })
+    end
+    return polls <= 250]]).value, true)
+end)
+
 t.test("time is virtual, also for dates, parallel calls and timeouts", function(site)
   site:at("host web1"):on("read", { "slow" }, t.after("40s", {}))
   site:at("host web1"):on("read", { "stuck" }, t.hang)

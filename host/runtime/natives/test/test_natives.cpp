@@ -37,7 +37,9 @@ void open_seam() {
 }
 
 void use_virtual_clock(Duration since_epoch) {
-  virtual_clock = {.now = Clock::now(), .date = std::chrono::system_clock::time_point(since_epoch)};
+  // From a whole second, the times that Lua computes are rounded alike in every process.
+  virtual_clock = {.now = std::chrono::ceil<std::chrono::seconds>(Clock::now()),
+                   .date = std::chrono::system_clock::time_point(since_epoch)};
 }
 
 // Blocks the loop, so that nothing else happens while the test answers. The test sends nothing unasked.
