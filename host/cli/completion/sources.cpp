@@ -96,7 +96,7 @@ void offer_scripts(bool only_procedures, Offers& offers) {
 
 void offer_help(const Modules& modules, Offers& offers) {
   Runtime runtime({}, modules);
-  const auto names = call_front_end(runtime, "help/names", {});
+  const auto names = call_front_end(runtime, "help/names", {offers.word()});
   for (const auto& name : std::get<ValueList>(names.data())) offers.add(std::get<std::string>(name.data()), "");
 }
 
