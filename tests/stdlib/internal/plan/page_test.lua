@@ -9,7 +9,7 @@ local function draft()
   function plan.add(host, text, more)
     local change, number = more or {}, #plan.entries + 1
     change.kind, change.number, change.text, change.host, change.is_complete = "change", number, text, host, true
-    change.call, change.after = change.call or text, change.after or number
+    change.call, change.after, change.operation = change.call or text, change.after or number, "Host:run"
     plan.steps[change.path or host .. "/" .. number] = { name = "", groups = { not change.path and host or nil },
       has_undo = true, is_ready = change.is_ready }
     change.path = change.path or host .. "/" .. number
@@ -54,7 +54,8 @@ test("a ready step that is done now stays in the list after a command on its hos
   local plan = draft()
   plan.add("a", "run userdel shop")
   plan.add("a", "create the user shop", { is_ready = true, unless_so = true })
-  t.equal(plan.page():match("^.-\n\n"), "a\n  > run userdel shop\n? + create the user shop\n\n")
+  t.equal(plan.page():match("^.-\n\n"),
+    "a\n  > run userdel shop\n? + create the user shop   (only if an earlier change alters it)\n\n")
 end)
 
 test("a shared line is uncertain if it is so for one host", function()
@@ -86,7 +87,7 @@ test("databases get the inventory's name only if it is unambiguous", function()
     db3 = { name = "db3", address = "10.0.0.3" },
   }
   local function named(address, port)
-    return (target_of { address = address, place = "mysql u@" .. address .. port })
+    return (target_of { number = 1, address = address, place = "mysql u@" .. address .. port })
   end
   t.equal(named("127.0.0.1", ":3302"), "db2 (database, port 3302)")
   t.equal(named("127.0.0.1", ":3303"), "mysql u@127.0.0.1:3303")
