@@ -27,6 +27,7 @@ return function(hosts)
     by_address[address] = text.append(by_address[address] or {}, { host })
   end
   ---@param change table
+  ---@return string, string?
   local function target_of(change)
     local place, address = change.place or "", change.address
     if change.host then return change.host, change.host end
