@@ -15,6 +15,7 @@ local function key_of(line) return line:match("^%s*[^%s=:>]+[ \t=:>]+") or "" en
 ---@return table<string, true> lines
 ---@return table<string, string|false> by_key  false: several lines have the key
 local function index(text)
+  ---@type table<string, true>, table<string, string|false>
   local lines, by_key = {}, { [""] = false }
   for line in text:gmatch("[^\n]*\n?") do
     local key = key_of(line)
