@@ -21,8 +21,7 @@ local function choose_way_back(ctx, p)
   local stop = ctx:last("tianqing.stop", { target = p.target })
   local way = ctx:choose("way back", {
     text = ("If the upgrade fails, what can you restore the site from? Snapshots count only if all services were "
-      .. "stopped "
-      .. "before they were made, as tianqing.stop does; %s."):format(stop and stop.state == "done"
+      .. "stopped before they were made, as tianqing.stop does; %s."):format(stop and stop.state == "done"
       and "the last time it did that here was run " .. stop.run or "no such run is known here"),
     choices = { "snapshots", "the installer's backup", "nothing" }, assume = "the installer's backup",
   })

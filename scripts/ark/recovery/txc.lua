@@ -11,8 +11,7 @@ local function ask_about_transactions(ctx, world, container)
   local answer = ctx:choose("transactions", {
     text = ("TXC on %s lost its disk, and %s is not healthy either. If both disks are lost, the transactions that ran "
       .. "then can neither be committed nor rolled back: the application team has to check and repair its data, with "
-      .. "the "
-      .. "support of GTS. Continue?"):format(world.machine.name, table.concat(down, ", ")),
+      .. "the support of GTS. Continue?"):format(world.machine.name, table.concat(down, ", ")),
     choices = { "go on", "leave it" },
     assume = "go on",
   })

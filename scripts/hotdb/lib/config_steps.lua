@@ -114,8 +114,7 @@ function M.check_rule(ctx, verdicts, allowed)
   if #asked == 0 then return end
   ctx:confirm("SQL that may disturb running nodes", {
     text = ("Nodes of the old version keep running with these changes in the config database:\n%s\nAre they "
-      .. "compatible?")
-      :format(sql_files.text(asked)),
+      .. "compatible?"):format(sql_files.text(asked)),
   })
 end
 

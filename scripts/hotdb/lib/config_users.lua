@@ -110,8 +110,7 @@ function M.ask_about(ctx, unknown, shown)
   if not unknown.sees_others then
     ctx:confirm("all compute nodes are known", {
       text = ("The account for %s sees no connections of other accounts; it needs the PROCESS privilege for that. Does "
-        .. "the "
-        .. "inventory have all compute nodes that use this database?"):format(shown),
+        .. "the inventory have all compute nodes that use this database?"):format(shown),
     })
   end
   if #unknown.strangers == 0 then return end

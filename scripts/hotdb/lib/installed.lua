@@ -64,8 +64,7 @@ function M.find_version(program, new, given)
   if package then return { version = package.version, package = package } end
   if given then return { version = given } end
   return nil, ("cannot determine the version of the %s on %s: no package beside %s has its files. Put its package "
-    .. "there, "
-    .. "or name it with --from VERSION"):format(program.title, program.name, new.name)
+    .. "there, or name it with --from VERSION"):format(program.title, program.name, new.name)
 end
 
 return M

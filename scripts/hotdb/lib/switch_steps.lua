@@ -20,8 +20,7 @@ end
 function M.effects(sessions)
   return ("Every connection is lost once: there are %d now, %d of them with an active statement or transaction. "
     .. "No client can connect until the virtual address has moved (timeout %s) and the other node has opened its "
-    .. "storage "
-    .. "(timeout %s)."):format(sessions.count, sessions.running, site.times.switch, site.times.storage)
+    .. "storage (timeout %s)."):format(sessions.count, sessions.running, site.times.switch, site.times.storage)
 end
 
 --- Whether the backup could take over now: its checks pass, and all config databases are level. Otherwise the address

@@ -55,8 +55,7 @@ local function failing(ctx, answer)
   if #found.unknown == 0 and #found.good > 0 and (answer.exit_code == 0) == (#found.bad == 0) then return found.bad end
   local choice = ctx:choose("what it says", {
     text = ("The check of the platform ended with exit code %s. It reports these as failing: %s. %s:\n%s\nWhat does it "
-      .. "say?")
-      :format(tostring(answer.exit_code), #found.bad > 0 and table.concat(found.bad, ", ") or "none",
+      .. "say?"):format(tostring(answer.exit_code), #found.bad > 0 and table.concat(found.bad, ", ") or "none",
         #answer.output > MOST_SHOWN and "The end of its output" or "Its output", answer.output:sub(-MOST_SHOWN)),
     choices = { "all well", "only es, flink or sabre fail", "others fail" }, assume = "all well",
   })
