@@ -168,7 +168,7 @@ exits 0 "the choice of an outage"
 on_machine ark1 systemctl start docker
 procedure run stop ark1 --writable-side outage
 exits 3 "a stop after a stop, with Docker up again"
-holds "it asks" grep -q 'no start followed, and Docker runs there again. Is the host still out of the site' "$TMPDIR/stderr"
+holds "it asks" grep -q 'no start followed, and Docker runs there again. Is the host still out of service' "$TMPDIR/stderr"
 cp answers.json first.json
 add_answer "earlier stop" "still out"
 procedure run stop ark1 --writable-side stop
