@@ -65,7 +65,7 @@ struct DeclarationWriter {
     lua_pop(state, 1);
     table(8);
     lua_pushvalue(state, -1);
-    lua_pushlightuserdata(state, const_cast<Type*>(type));  // only declared_type_at reads it
+    lua_pushlightuserdata(state, const_cast<Type*>(type));  // Lua takes void*; declared_type_at only reads it
     lua_rawset(state, LUA_REGISTRYINDEX);
     lua_pushlightuserdata(state, key);
     lua_pushvalue(state, -2);

@@ -6,7 +6,7 @@ local t = require "testing"
 local targets = require "ark.lib.recovery.targets"
 local test = t.test
 
-test("a look at a site: what does not run, what is gone, and what could not be checked", function()
+test("a diagnosis lists what is stopped, what is missing, and what could not be checked", function()
   local csb, txc = "task_7_g0_csb-broker_csb_1", "task_7_g0_txc-server_txc_1"
   local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
     answers = fake_site.run_scripts { ["/s/h1/a.sh"] = "docker run --name " .. txc .. " txc:1" },
