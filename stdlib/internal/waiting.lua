@@ -25,9 +25,9 @@ local function seen_text(seen)
   return "; last seen: " .. native.seen_in_error(seen)
 end
 
--- Limits a poll to the remaining time of the wait. With no time left it is polled once, limited only by the timeouts of
--- its calls.
-local function bounded(left, fn, ...)
+--- Returns true and the results of fn(...), or false if that takes more than `left` seconds. With no time left it is
+--- called once, limited only by the timeouts of its calls.
+function waiting.bounded(left, fn, ...)
   if left <= 0 then return true, fn(...) end
   local id = native.deadline_begin(left)
   return (function(ok, ...)
@@ -46,7 +46,7 @@ function waiting.until_true(timeout, every, look, ...)
   local left = timeout
   local last
   while true do
-    local in_time, reached, seen, value = bounded(left, look, ...)
+    local in_time, reached, seen, value = waiting.bounded(left, look, ...)
     if in_time and reached then return true, seen, value end
     if in_time then last = seen end
     left = give_up - native.now()

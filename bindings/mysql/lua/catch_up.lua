@@ -3,6 +3,7 @@ local native = ...
 
 local declare = native.internal("declare")
 local replication = native.internal("mysql/replication")
+local waiting = native.internal("waiting")
 
 local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
@@ -15,7 +16,7 @@ module.error("mysql.other_primary", "the replica replicates from another server 
 
 module.record("CatchUpOptions", "How to wait for a replica", {
   { "channel", "string", "MySQL's channel or MariaDB's connection" },
-  { "timeout", "duration", "time until wait.timeout is raised", default = "60s" },
+  { "timeout", "duration", "time until wait.timeout is raised; the last poll may take 5s more", default = "60s" },
   { "every", "duration", "pause between two polls", default = "500ms" },
 })
 
@@ -211,6 +212,29 @@ local function fail_if_broken(status)
   error(broken, 0)
 end
 
+-- Seconds for the poll that begins when the time is up.
+local LAST_POLL = 5
+
+---@param db table the replica
+---@param options table CatchUpOptions
+---@return fun(what: string, poll: fun(): boolean, string?) wait polls until true; all its calls share one timeout
+local function new_wait(db, options)
+  local give_up = native.now() + options.timeout
+  return function(what, poll)
+    local seen
+    local function remembered()
+      local reached
+      reached, seen = poll()
+      return reached
+    end
+    local left = math.max(give_up - native.now(), 0)
+    local _, done = waiting.bounded(left + LAST_POLL, waiting.until_true, left, options.every, remembered)
+    if done then return end
+    error(native.new_error("wait.timeout", "waited " .. native.duration_text(options.timeout) .. " for " .. what
+      .. (seen and "; last seen: " .. seen or ""), { target = tostring(db), detail = { seen = seen } }), 0)
+  end
+end
+
 replication.add_method { "wait_caught_up",
   params = {
     { "primary", "Database", "the primary of the replica" },
@@ -225,34 +249,28 @@ replication.add_method { "wait_caught_up",
   run = function(db, primary, options)
     -- In a plan the wait could not end, because planned changes are not made.
     if native.is_plan() and native.planned_changes() > 0 then return native.unknown("the status of the replica") end
-    local began = native.now()
+    local wait = new_wait(db, options)
+    -- Longer than the wait, so that the wait ends a slow query and raises wait.timeout, not mysql.timeout.
+    local queries = { timeout = options.timeout + 2 * LAST_POLL }
     local function look()
-      local status = replication.pick(replication.channels(db, options), options)
+      local status = replication.pick(replication.channels(db, queries), options)
       if not status then
         error(native.new_error("mysql.not_a_replica", "the server does not replicate from anywhere"), 0)
       end
       fail_if_broken(status)
       return status
     end
-    -- Polls look_at() until it returns true; raises wait.timeout with `what`.
-    local function wait(what, look_at)
-      local left = math.max(options.timeout - (native.now() - began), 0)
-      local done, seen = native.internal("waiting").until_true(left, options.every, look_at)
-      if done then return end
-      error(native.new_error("wait.timeout", "waited " .. native.duration_text(options.timeout) .. " for " .. what
-        .. (seen and "; last seen: " .. seen or ""), { target = tostring(db), detail = { seen = seen } }), 0)
-    end
     -- Both servers are queried inside the wait, because each of them may not answer.
     local goal, reached, status
     wait("the positions of the primary and the replica", function()
-      goal, reached = goal_of(describe_source(primary, options), replication.server_of(db, options), look())
+      goal, reached = goal_of(describe_source(primary, queries), replication.server_of(db, queries), look())
       return true
     end)
     wait("the replica to apply " .. goal, function()
       status = look()
       if not reached(db, status) then return false, seen_of(status) end
       -- GTIDs are read after the status, which may be from before the last transaction.
-      status = replication.pick(replication.channels(db, options), options) or status
+      status = replication.pick(replication.channels(db, queries), options) or status
       return true
     end)
     return status

@@ -165,6 +165,11 @@ test("a replica that lags is told, and waited for as long as it takes", function
   replica:wait_caught_up(primary, { timeout = "20s", every = "50ms" })
 end)
 
+test("with no time left, the last poll still gets the answers of both servers", function()
+  replica:wait_caught_up(primary, { timeout = "20s", every = "50ms" })
+  for _ = 1, 20 do t.equal(replica:wait_caught_up(primary, { timeout = 0 }).applier, "running") end
+end)
+
 test("what only the replica has is told, also when later transactions came from the primary", function()
   replica:execute("CREATE DATABASE errant")
   local pattern = support.is_mariadb and "0%-2%-%d+" or "%x+%-[%x-]+:%d+"
