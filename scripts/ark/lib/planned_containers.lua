@@ -4,13 +4,11 @@ local M = {}
 ---@type table<table, table<string, any>>  by machine and name
 local created = setmetatable({}, { __mode = "k" })
 
---- Notes the result of Engine:create. It is kept only in a plan, where it is an unknown value.
+--- Notes the result of Engine:create in a plan, where it is an unknown value. A run must not call this.
 ---@param machine table
 ---@param name string  the final name of the container
 ---@param handle any
 function M.add(machine, name, handle)
-  -- An unknown has the type of the real value. Only its text differs: "<result of change 3>".
-  if not tostring(handle):find(" of change %d+>$") then return end
   created[machine] = created[machine] or {}
   created[machine][name] = handle
 end

@@ -158,7 +158,8 @@ local function create(ctx, world, container, before, grace, has_data)
       return id ~= "", id == "" and "there is none" or id:sub(1, 12)
     end,
     run = function()
-      planned_containers.add(world.machine, container.name, world.machine.engine:create(run_scripts.options(spec)))
+      local new = world.machine.engine:create(run_scripts.options(spec))
+      if ctx.planning then planned_containers.add(world.machine, container.name, new) end
     end,
     -- Its name is taken once it is there.
     repeatable = true,
