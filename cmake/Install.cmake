@@ -4,9 +4,10 @@ set(OPSHOST_SPEAKER "" CACHE FILEPATH "An opshost of this commit that runs here;
 set(CMAKE_INSTALL_MESSAGE NEVER)
 
 install(TARGETS opshost RUNTIME DESTINATION bin)
-# The manual links to the examples by relative paths.
+# The manual links to the examples and to these pages by relative paths.
 install(DIRECTORY docs examples scripts DESTINATION share/opshost PATTERN examples/try EXCLUDE)
-install(FILES README.md DESTINATION share/opshost)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md NOTICE DESTINATION share/opshost)
+install(FILES tests/lab/README.md DESTINATION share/opshost/tests/lab)
 install(FILES LICENSE NOTICE CHANGELOG.md DESTINATION share/doc/opshost)
 # tools/static writes it beside a release.
 install(FILES "${CMAKE_BINARY_DIR}/opshost.cdx.json" DESTINATION share/doc/opshost OPTIONAL)

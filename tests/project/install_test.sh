@@ -20,6 +20,7 @@ for file in share/man/man1/opshost.1 share/bash-completion/completions/opshost s
 done
 holds "the examples" diff -r --exclude=try "$OPSHOST_SOURCE/examples" share/opshost/examples
 holds "the manual" diff -r "$OPSHOST_SOURCE/docs" share/opshost/docs
+holds "its links" env OPSHOST_SOURCE="$PWD/share/opshost" python3 "$OPSHOST_SOURCE/tests/project/manual/links.py"
 holds "the built-in scripts" diff -r "$OPSHOST_SOURCE/scripts" share/opshost/scripts
 holds "nothing else" test "$(find . -mindepth 1 -maxdepth 2 -printf '%P ' | tr ' ' '\n' | sort | xargs)" = \
   "bin bin/opshost share share/bash-completion share/doc share/fish share/man share/opshost share/zsh"
