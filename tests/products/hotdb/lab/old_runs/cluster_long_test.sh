@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Journals of commit 8b391838: a cluster without downtime, cut in every twelfth step, resumed, and rolled back.
+# STRIDE=1 takes all steps from the fourth on.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
@@ -16,5 +17,5 @@ reset() {
   reset_schema
   wait_until has_old_version
 }
-resumes "ON 2.5.4 ON 2.5.4 ON 2.5.4" 4 12
+resumes "ON 2.5.4 ON 2.5.4 ON 2.5.4" 4 "${STRIDE:-12}"
 finish

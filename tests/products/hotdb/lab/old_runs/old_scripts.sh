@@ -26,7 +26,7 @@ begin_old() {
   exits 137 "step $1, $(grep '^cut in' "$TMPDIR/stdout")"
   ((failures == 0))
 }
-resume_new() { long resume --scripts "$OPSHOST_SOURCE/scripts" --edited --yes last "$@"; }
+resume_new() { long resume --scripts "$OPSHOST_SOURCE/scripts" --edited --yes --answers answers.json last "$@"; }
 
 # resumes STATE [FIRST STRIDE]: a run that was cut in each step ends in this state. The site stays upgraded.
 resumes() {
