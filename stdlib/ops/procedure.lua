@@ -243,7 +243,7 @@ module.record("StepOptions", "A step", {
 module.record("HandlerOptions", "The step of a handler", {
   { "run", "function", "called as run(s): restarts or reloads", required = true },
   { "verify", "function", "the health check after `run`. Returns a boolean and the observed state" },
-  { "undo", "function", "called after the body is undone; default: `run`" },
+  { "undo", "function", "called after the body is undone; default: `run`, if the handler is repeatable" },
   { "verify_undo", "function", "the check after that; default without `undo`: `verify`" },
   { "running", "function", "called before the body: does the service run? If not, a rollback calls `stop` first and"
     .. " does not call `run`. Not needed if `run` uses ops.service" },
@@ -252,7 +252,8 @@ module.record("HandlerOptions", "The step of a handler", {
   { "impact", "string", "what clients notice, for the plan page" },
   { "timeout", "duration", "how long to wait for `verify`", default = "60s" },
   { "every", "duration", "pause between two checks", default = "1s" },
-  { "repeatable", "boolean", "false: a resume never repeats a command of `run` without asking", default = true },
+  { "repeatable", "boolean", "false: a resume asks before it repeats a command of `run`, and a rollback never calls"
+    .. " `run`", default = true },
 })
 module.record("StepResult", "The result of a step", {
   { "changed", "boolean", "true: a change was sent, or may have been, also before a resume", required = true },

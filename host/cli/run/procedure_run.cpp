@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include <utility>
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/option_choices.hpp"
 #include "host/cli/repl/repair_prompt.hpp"
 #include "host/cli/run/failure_report.hpp"
@@ -36,11 +37,12 @@ std::string text_of(const std::string& path) {
 }
 
 /// Pushes NAME of stdlib/internal/procedure/main.lua; false: the error is pushed.
-bool push_entry(lua_State* state, const char* name) {
+bool push_entry(Runtime& runtime, const char* name) {
   int count = 0;
   return lua::protect(
-      state,
-      [name](lua_State* inner) {
+      runtime.vm().state(),
+      [&runtime, name](lua_State* inner) {
+        add_front_natives(inner, runtime);  // earlier_run.lua reads the history of other runs
         lua::push_internal(inner, "procedure/main");
         lua_getfield(inner, -1, name);
         return 1;
@@ -134,7 +136,7 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, cons
 
 /// Calls the site's `on_finish`. The result of the run is final by then.
 void notify_site(Runtime& runtime, const Outcome& outcome, int exit_code) {
-  if (runtime.scheduler().stopped_now() || !push_entry(runtime.vm().state(), "finished")) return;
+  if (runtime.scheduler().stopped_now() || !push_entry(runtime, "finished")) return;
   runtime.vm().on_loaded(nullptr);  // `result` stays the last record
   auto* run = runtime.vm().context().run;
   const auto* result = run == nullptr ? nullptr : run->history().result();
@@ -343,7 +345,7 @@ Value options_value(const RunOptions& options) {
 
 ProcedureOutcome start_procedure(Runtime& runtime, const ProcedureSlot& procedure, const ValueMap& request) {
   lua_State* state = runtime.vm().state();
-  if (!push_entry(state, "run")) throw lua::to_error(state, -1);
+  if (!push_entry(runtime, "run")) throw lua::to_error(state, -1);
   procedure.push(state);
   lua::push_value(state, request);
   Value returned;
@@ -354,7 +356,7 @@ ProcedureOutcome start_procedure(Runtime& runtime, const ProcedureSlot& procedur
 
 Value about_procedure(Runtime& runtime, const ProcedureSlot& procedure, const std::string& name) {
   lua_State* state = runtime.vm().state();
-  if (!push_entry(state, "describe")) throw lua::to_error(state, -1);
+  if (!push_entry(runtime, "describe")) throw lua::to_error(state, -1);
   procedure.push(state);
   lua_pushlstring(state, name.data(), name.size());
   Value about;

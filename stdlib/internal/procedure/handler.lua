@@ -47,6 +47,11 @@ local function step_options(handler, fields)
   return fields
 end
 
+--- Without an `undo`, a rollback calls `run` again. That must not repeat a command such as a migration.
+---@param handler procedure.Handler
+---@return boolean
+local function has_undo(handler) return handler.options.undo ~= nil or handler.options.repeatable end
+
 --- Runs the handler's step. The undo of the first round (add_undos) covers all rounds.
 ---@param handler procedure.Handler
 ---@param name string
@@ -57,7 +62,7 @@ local function run_round(handler, name, unless_so)
   table.insert(handler.rounds, path)
   services.watch(path, handler)
   return steps.step(name, step_options(handler, { run = handler.options.run, verify = handler.options.verify,
-    undo = function() end, unless_so = unless_so }))
+    undo = has_undo(handler) and function() end or nil, unless_so = unless_so }))
 end
 
 ---@param handler procedure.Handler
@@ -122,12 +127,12 @@ function handlers.run(name, options, body)
   table.insert(run.handlers, handler)
   if run.mode == "plan" then
     -- A saved plan allows the undos of the steps that it lists.
-    planned.describe_step(path, name, frame, true)
+    planned.describe_step(path, name, frame, has_undo(handler))
     planned.describe_step(path .. " (stop)", name, frame, true)
   end
   frames.with_view({ handler = handler }, body)
   local result = (run.mode == "plan" and plan or follow_changes)(handler, name)
-  if not result then run.skipped_handler = path end
+  if not result then table.insert(run.skipped, { path = path, steps = handler.steps, is_handler = true }) end
   return result or steps.new_result(path, false)
 end
 
@@ -209,7 +214,7 @@ function handlers.add_undos(list)
       -- Between two records. An inner handler runs before the outer one, as in the run.
       local offset = 1 / (handler.depth + 2)
       add(handler.path .. " (stop)", stop_options(handler), (select(2, change_range(handler.rounds)) or last) + offset)
-      add(handler.path, undo_options(handler), first - offset)
+      add(handler.path, has_undo(handler) and undo_options(handler), first - offset)
       covered[handler.path] = true
     end
   end

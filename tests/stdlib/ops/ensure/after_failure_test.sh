@@ -37,6 +37,22 @@ exits 0 "it continues although \`running\` is new"
 holds "everything is undone" test ! -e conf -a ! -e service/conf
 
 fresh
+procedure "ctx:handler('reload', { run = function() machine.run { os.getenv('RELOAD') or 'true' } end },
+  function() require('ops.ensure').on(ctx, machine):file(os.getenv('FILE'), os.getenv('TEXT') or '') end)"
+FILE=x RELOAD=false run run p.lua
+exits 2 "the reload for one file fails"
+FILE=y run run p.lua
+exits 0 "a run for another file"
+FILE=y run run p.lua
+exits 0 "the failed run has not changed that file"
+FILE=x run run --unchecked p.lua
+exits 2 "later runs do not hide the failed one"
+said 'a new run skips the handler "reload"'
+FILE=x TEXT=fixed run run p.lua
+FILE=x TEXT=fixed run run p.lua
+exits 0 "unless they have changed the file and reloaded"
+
+fresh
 procedure "ctx:step('write', { done = function() return machine.exists('conf') ~= nil end, timeout = 0,
   run = function() machine.write_file('conf', '') end, verify = function() return false end })"
 run run p.lua

@@ -148,6 +148,18 @@ handled "ctx:handler('migrate', { repeatable = false, run = function()
 run resume last
 exits 0 "a command that is not repeatable"
 logged "migrate:new"
+run resume --rollback last
+exits 0 "a rollback does not repeat it either"
+mentions 'Their changes remain, unless a clean-up reverted them: "migrate"'
+logged "migrate:new"
+run plan --page p.lua
+shows "2 changes. A rollback undoes 1 of them."
+
+afresh
+handled "ctx:handler('migrate', { repeatable = false, run = note 'up', undo = note 'down' }, conf 'new')"
+run run p.lua
+rolls_back "the same with an undo"
+logged "up:new down:old"
 
 steps "print(ctx.planning)"
 run plan p.lua
