@@ -48,7 +48,7 @@ local function kept_diff(at, path, options, old, new, script)
   return native.internal("diff").text(script, path, path .. " (new)", 0)
 end
 
--- The diff for people, and the one for a journal, if there is one.
+-- The diff for people; the one for a journal, if there is one; and in a plan the one for its page.
 local function diffs(at, path, options, before, after)
   if options.sensitive then return end
   local mask = options.mask or function(text) return text end
@@ -60,7 +60,8 @@ local function diffs(at, path, options, before, after)
   end
   local script = native.internal("diff").compare(old, new)
   local diff = native.internal("diff").text(script, path, path .. " (new)", 3)
-  return diff, native.keeps_diff() and kept_diff(at, path, options, old, new, script) or nil
+  return diff, native.keeps_diff() and kept_diff(at, path, options, old, new, script) or nil,
+    native.is_plan() and native.internal("plan/located_diff")(script, path) or nil
 end
 
 -- A plan gets the diff from the edit, which knows the `mask`.
@@ -84,13 +85,15 @@ end
 --- where secrets stand in the file adds `mask`, which returns the text without them: redaction by value misses secrets
 --- below 6 characters.
 function edit.apply(at, path, change, options)
-  local before = place.call(at, "read_file", path, access(options))
+  local planned_texts = native.is_plan() and not native.is_unknown(path) and native.internal("plan/texts")
+  local function read() return place.call(at, "read_file", path, access(options)) end
+  local before = planned_texts and planned_texts.read(at, path, options, read) or read()
   local after = change(before)
   local secret_text = native.reveal(after)
   if type(after) ~= "string" and not secret_text then not_text(after) end
   if (secret_text or after) == before then return { changed = false } end
-  local diff, kept = path .. ": the new text is a secret\n", nil
-  if not secret_text then diff, kept = diffs(at, path, options, before, after) end
+  local diff, kept, for_page = path .. ": the new text is a secret\n", nil, nil
+  if not secret_text then diff, kept, for_page = diffs(at, path, options, before, after) end
   if options.backup then
     local info = place.call(at, "stat", path, access(options))
     native.push_scope { sensitive = options.sensitive }
@@ -99,12 +102,16 @@ function edit.apply(at, path, change, options)
     if not ok then error(failure, 0) end
   end
   write(at, path, after, options, kept)
+  if planned_texts then
+    planned_texts.set(at, path, options, not secret_text and not native.is_unknown(after) and { text = after } or nil)
+  end
   if native.is_plan() and not options.repeatable then
     local planned = native.internal("procedure/planned")
     planned.edits = planned.edits + 1
   end
   if diff and native.is_plan() then
     native.plan_diff(diff)
+    if not native.in_sensitive_step() then native.internal("plan/notes").describe_change { diff = for_page } end
   elseif diff and not native.in_sensitive_step() then
     native.log("info", diff)
   end

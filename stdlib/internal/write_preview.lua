@@ -4,6 +4,7 @@ local native = ...
 
 local diff = native.internal("diff")
 local place = native.internal("place")
+local planned_texts = native.internal("plan/texts")
 local with_local_reads = native.internal("with_local_reads")
 
 local preview = {}
@@ -20,6 +21,7 @@ local SHOWN_IN_FULL = 80
 ---@field mode string?
 ---@field failure string?  the code of the error that reading it has raised
 ---@field stale integer?  the first planned change that may alter it
+---@field is_planned boolean?  `text` is that of an earlier planned write
 
 -- Targets that do not answer, with the error code. A plan waits for each only once.
 local unreachable = setmetatable({}, { __mode = "k" })
@@ -59,10 +61,11 @@ local function is_text(file) return file.text ~= nil and #file.text <= LONGEST a
 ---@return boolean
 local function is_private(file) return file.mode ~= nil and not file.mode:find("[4-7]$") end
 
---- The unified diff; nil if it could show credentials.
+--- The unified diff, and the one for the page; nil if it could show credentials.
 ---@param path string
 ---@param before string
 ---@param after string
+---@return string?
 ---@return string?
 local function public_diff(path, before, after)
   local old, new = native.redact(before), native.redact(after)
@@ -77,24 +80,28 @@ local function public_diff(path, before, after)
     entry[2] = native.recorded_line(entry[2])
   end
   if native.are_near_credentials(old, removed) or native.are_near_credentials(new, added) then return nil end
-  return diff.text(script, path, path .. " (new)", 3)
+  return diff.text(script, path, path .. " (new)", 3), native.internal("plan/located_diff")(script, path)
 end
 
 ---@param path string
 ---@param old preview.File
 ---@param new preview.File
 ---@return string
+---@return string?  the diff for the page
 local function description(path, old, new)
   local is_new = old.failure and old.failure:find("%.not_found$")
   if is_new then old.text = "" end
   if old.failure and not is_new then return "no diff, because the file cannot be read now (" .. old.failure .. ")\n" end
   if not is_text(old) then return "no diff, because the current file is not a text of at most 128KiB\n" end
-  local current = old.stale and ("the file before change " .. old.stale) or "the current file"
+  local current = old.is_planned and "the file as planned above"
+    or old.stale and ("the file before change " .. old.stale) or "the current file"
   if old.text == new.text then return is_new and "empty\n" or ("the same as " .. current .. "\n") end
-  local lines = not is_private(old) and not is_private(new) and public_diff(path, old.text, new.text)
+  local lines, for_page
+  if not is_private(old) and not is_private(new) then lines, for_page = public_diff(path, old.text, new.text) end
   if not lines then return "no diff, because the file is private or may contain credentials\n" end
   if old.stale then lines = lines:gsub("[^\n]+", "  %0") end
-  return (is_new and not old.stale and "a new file" or ("compared with " .. current)) .. "\n" .. lines
+  local caption = (is_new and not old.stale and "a new file" or ("compared with " .. current)) .. "\n"
+  return caption .. lines, caption .. for_page
 end
 
 --- Plans a write with its diff.
@@ -105,22 +112,33 @@ end
 ---@param source fun(): preview.File, boolean?  the new file, and whether the call itself shows all of its text
 ---@return any
 local function planned(write, at, path, options, source)
-  local is_skipped = preview.skips_next or native.in_sensitive_step()
+  local has_own_diff = preview.skips_next
   preview.skips_next = false
   if native.is_unknown(path) or native.is_unknown(options) then return write() end
   if type(options) == "nil" then options = {} end
-  if is_skipped or type(path) ~= "string" or type(options) ~= "table" then return write() end
-  local new, is_shown = source()
-  if new.stale or not is_text(new) then return write() end
+  if type(path) ~= "string" or type(options) ~= "table" or has_own_diff then return write() end
+  local new, is_shown = {}, nil
+  if not native.in_sensitive_step() then new, is_shown = source() end
+  if new.stale or not is_text(new) then
+    planned_texts.set(at, path, options, nil)
+    return write()
+  end
   if options.mode and not is_private(new) then new.mode = tostring(options.mode) end
   local old = read(at, path, options.as_user
     and { as_user = options.as_user, as_user_password = options.as_user_password })
+  local earlier = planned_texts.find(at, path, options)
+  if earlier then
+    old = { text = earlier.text, mode = earlier.mode or old.mode, stale = old.stale, is_planned = true }
+  end
   -- The list of calls has a short text already, and gets its diff only if it replaces several lines.
   local is_redundant = is_shown and (old.failure or old.stale or old.text and not old.text:find("\n."))
   local result = write()
+  planned_texts.set(at, path, options, { text = new.text, mode = new.mode })
+  local lines, for_page = description(path, old, new)
   -- plan/model.lua knows a preview by this prefix.
-  local lines = "content: " .. description(path, old, new)
-  if is_redundant then native.internal("plan/notes").describe_change { diff = lines } else native.plan_diff(lines) end
+  if not is_redundant then native.plan_diff("content: " .. lines) end
+  native.internal("plan/notes").describe_change { is_uncertain = old.stale ~= nil and for_page ~= nil,
+    diff = "content: " .. (for_page or lines:gsub("the file before change %d+", "the file before the run")) }
   return result
 end
 

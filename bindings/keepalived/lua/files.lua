@@ -25,6 +25,8 @@ function files.around(node, file)
     in_place.call(node.place, "run", command, look.how(node, more))
   end
   return {
+    -- For plan/texts.lua. Nothing but keepalived's own edits may show these texts: they mask its passwords.
+    plan_id = "keepalived " .. tostring(node.place),
     read_file = function(path)
       return in_place.call(node.place, "read", { "cat", "--", path }, look.how(node)).stdout
     end,

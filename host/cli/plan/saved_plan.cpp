@@ -95,8 +95,10 @@ void save_plan_to(const std::string& path, Runtime& runtime) {
     text += "These values are unknown until run time, so they match any value:\n";
     for (const auto& open : saved.open) text += "  " + open + "\n";
   }
-  if (!runtime.gate().plan.unknowns().empty())
+  if (!plan.unknowns().empty())
     text += "This plan is incomplete: the run will stop at the first change that could not be planned.\n";
+  if (!plan.stale_reads().empty())
+    text += "Some changes depend on the results of earlier ones. If they differ in the run, it stops there.\n";
   say(text);
 }
 

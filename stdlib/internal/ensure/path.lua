@@ -143,7 +143,7 @@ return function(target, path, options, spec)
         before.path, found.path))
     end
     local input, content = supply(target, wanted, backup, options.timeout)
-    local diff, kept_diff = states.diffs(path, old, wanted)
+    local diff, kept_diff, page_diff = states.diffs(path, old, wanted)
     local ids = old.type == "absent" and found or wanted
     local header = table.concat({ backup, found.path, undo.stage(before.top, backup), before.top, states.line(old),
       ids.uid or "", ids.gid or "", wanted.mode or "", wanted.source and wanted.source.sha256 or wanted.detail or "",
@@ -152,7 +152,7 @@ return function(target, path, options, spec)
       and " (now " .. old.detail .. ")"
     target:change { script = spec.script, args = arguments(path, found, wanted, options), stdin = header .. content,
       what = spec.what .. (was or "") .. states.attribute_changes(old, wanted), touches = path,
-      timeout = options.timeout, note = native.is_plan() and states.note(path, old, wanted) or nil,
+      timeout = options.timeout, note = native.is_plan() and states.note(path, old, wanted, page_diff) or nil,
       diff = diff, kept_diff = kept_diff }
     if native.is_plan() then probe.plan(target, path, found, wanted) elseif diff then native.log("info", diff) end
     found, wanted = nil, nil

@@ -63,7 +63,7 @@ local function refuse_foreign_state(target, path, now, timeout)
   -- The error goes into the journal, which gets no lines of private files.
   if diff and kept_diff and not kept_diff:find("^%-%-%-") then native.warn(diff) end
   diff = kept_diff or diff
-  target:fail("ensure.changed", "restore " .. path, ("somebody else has changed it since the step. It is %s. Before the"
+  target:fail("ensure.changed", "restore " .. path, ("it has changed since the step. It is %s. Before the"
     .. " step it was %s%s%s"):format(states.text(now.found.state), now.fact.state,
     previous.type == "file" and ", saved as " .. now.backup .. "/old" or "",
     diff and ". The differences from that:\n" .. diff:gsub("\n$", "") or ""))
@@ -97,16 +97,20 @@ function undo.run(target, step, path, spec, timeout)
   local has_rest = now.before and (#now.found.top > #fact.top or spec.undo_script and current.type == "directory")
   if not differs and not has_rest and not now.is_staged then return end
   local previous = differs and previous_state(target, now, timeout) or current
-  local diff, kept_diff = states.diffs(path, current, previous)
-  local what = previous.type == "absent" and "remove " .. path
+  local diff, kept_diff, page_diff = states.diffs(path, current, previous)
+  local has_files = previous.type == "absent" and current.type == "directory" and current.holds ~= "empty"
+  local what = has_files and (spec.undo_script and "remove what was unpacked into " .. path
+      or ("remove %s, unless it still has files"):format(path))
+    or previous.type == "absent" and "remove " .. path
     or previous.type == "link" and ("link %s to %s"):format(path, previous.detail) or "restore " .. path
   target:change { script = now.before and spec.undo_script or scripts.RESTORE, args = { "restore", path },
     touches = path,
+    note = { mark = previous.type == "absent" and "-" or current.type == "absent" and "+" or "~", diff = page_diff },
     what = what .. states.attribute_changes(current, previous), timeout = timeout, diff = diff, kept_diff = kept_diff,
     stdin = table.concat({ now.backup, fact.path, undo.stage(fact.top, now.backup), fact.top, states.line(current),
       "", "", "", "", "", "" }, "\n") }
   if previous.type == "directory" and current.type == "absent" then previous.unmodelled = path end
-  probe.plan(target, fact.path, now.found, previous)
+  probe.plan(target, fact.path, now.found, has_files and not spec.undo_script and current or previous)
 end
 
 ---@param target ensure.Target

@@ -2,6 +2,7 @@
 local native = ...
 
 local model = native.internal("ensure/model")
+local planned_texts = native.internal("plan/texts")
 local scripts = native.internal("ensure/path_scripts")
 
 ---@class ensure.State
@@ -37,6 +38,9 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field timeout number?
 
 local probe = {}
+
+-- The first names in a directory; "." if it cannot be read.
+local LIST = 'if [ -r "$1" ]; then ls -A "$1" | head -n "$2"; elif [ -e "$1" ]; then echo .; fi'
 
 ---@param path string
 ---@return string
@@ -113,6 +117,40 @@ local function apply_parents(paths, found)
   end
 end
 
+--- Whether a directory is empty after the planned changes in it.
+---@param target ensure.Target
+---@param found ensure.Probe
+---@param timeout number?
+local function apply_children(target, found, timeout)
+  local paths, state, removed = model.of(target).paths, found.state, 0
+  if state.unmodelled or state.holds and state.holds ~= "empty" then return end
+  for path, child in pairs(paths) do
+    if probe.parent(path) == found.path then
+      if child.type ~= "absent" then
+        state.holds = nil
+        return
+      end
+      removed = removed + 1
+    end
+  end
+  if removed == 0 or state.holds then return end
+  local names = state.is_new and "" or target:read { script = LIST, what = "read " .. found.path,
+    args = { "list", found.path, tostring(removed + 1) }, touches = model.read_path(found.path), timeout = timeout }
+  for name in names:gmatch("[^\n]+") do
+    if not paths[found.path .. "/" .. name] then return end
+  end
+  state.holds = "empty"
+end
+
+--- Applies a planned `write_file` or `edit` of the file.
+---@param found ensure.Probe
+---@param written plan.Text?
+local function apply_text(found, written)
+  if not written or written.is_ready then return end
+  found.state = setmetatable({ content = written.text, detail = native.sha256(written.text),
+    mode = written.mode and tostring(tonumber(written.mode)) }, { __index = found.state })
+end
+
 ---@param target ensure.Target
 ---@param path string
 ---@param options ensure.ProbeOptions
@@ -128,6 +166,8 @@ function probe.path(target, path, options)
   if unmodelled then read(target, resolved, options, unmodelled) end
   found.is_uncertain = unmodelled ~= nil or is_cut or not model.is_complete()
   found.state = planned.paths[found.path] or found.state
+  if found.state.type == "directory" then apply_children(target, found, options.timeout) end
+  if found.state.type == "file" then apply_text(found, planned_texts.find(target.place, path, target.options)) end
   local user = options.owner and planned.resources["user " .. options.owner]
   local group = options.group and planned.resources["group " .. options.group]
   found.uid = user and user.uid or found.uid or (user or not model.is_complete()) and options.owner or nil
@@ -146,6 +186,13 @@ function probe.plan(target, path, found, state)
     planned.links[path] = state.type == "link" and state.detail
   end
   planned.paths[found.path] = state
+  if native.is_plan() and (state.type ~= "directory" or found.state.type ~= "directory") then
+    local file = state.content and not state.is_secret
+      and { text = state.content, mode = state.mode, is_ready = true, is_changed = state.detail ~= found.state.detail }
+    for _, name in ipairs { path, found.path } do
+      planned_texts.set(target.place, name, target.options, file or nil)
+    end
+  end
   if state.type == "absent" then
     for other in pairs(planned.paths) do
       if other:sub(1, #found.path + 1) == found.path .. "/" then planned.paths[other] = nil end

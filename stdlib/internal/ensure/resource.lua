@@ -89,7 +89,7 @@ function resource.goal(target, spec)
     local before = step:recall("state before")
     for name, value in pairs(spec.is_volatile and {} or wanted) do
       if current[name] ~= value and current[name] ~= before[name] then
-        target:fail("ensure.changed", "restore the " .. spec.subject, "somebody else has changed it since the step: "
+        target:fail("ensure.changed", "restore the " .. spec.subject, "it has changed since the step: "
           .. resource.differences(wanted, current, wanted))
       end
     end

@@ -5,6 +5,7 @@ local native = ...
 local diff = native.internal("diff")
 
 local CONTEXT = 3
+local SWITCHES = { yes = true, no = true, on = true, off = true, ["true"] = true, ["false"] = true }
 
 --- "workers = " of "workers = 4".
 ---@param line string
@@ -24,20 +25,30 @@ local function index(text)
   return lines, by_key
 end
 
+--- True for a value such as 8, 512M or "off".
+---@param value string
+---@return boolean
+local function is_plain(value)
+  value = value:match("^[\"']?(.-)[\"']?[;,]?%s*$")
+  return SWITCHES[value:lower()] or value:find("^%-?%d%d?%d?%d?%d?[kKmMgGsh%%]?[bBs]?$") ~= nil
+end
+
 ---@param path string
 ---@param old string
 ---@param new string
 ---@param masked string  the new text with placeholders
 ---@return string
+---@return string  the diff for the plan page
 return function(path, old, new, masked)
   local public, public_keys = index(masked)
   local old_keys, new_keys = select(2, index(old)), select(2, index(new))
   local script = diff.compare(old, new)
   for _, entry in ipairs(script) do
     local line, key = entry[2], key_of(entry[2])
-    -- The old secrets are unknown, so an old value is shown only if the same setting is public now.
+    -- The old secrets are unknown, so an old value is shown only if it is plain and its setting is public now.
     local is_public = public[line] or entry[1] == "-" and old_keys[key] and public[new_keys[key]]
+      and key:find("%a") and is_plain(line:sub(#key + 1))
     entry[2] = is_public and native.redact(line) or (public_keys[key] ~= nil and key or "") .. "***\n"
   end
-  return diff.text(script, path, path .. " (new)", CONTEXT)
+  return diff.text(script, path, path .. " (new)", CONTEXT), native.internal("plan/located_diff")(script, path)
 end

@@ -31,6 +31,11 @@ local checksums = {}
 ---@return ensure.Source
 function source.open(path)
   path = resolve(path)
+  local planned = native.is_plan() and native.internal("plan/texts")
+  if planned and planned.find(machine, path, {}) then
+    local content = planned.read(machine, path, {}, function() return with_local_reads(machine.read_file, path) end)
+    return { path = path, size = #content, content = content, sha256 = native.sha256(content) }
+  end
   local info = with_local_reads(machine.stat, path)
   if info.size <= states.SMALL then
     local content = with_local_reads(machine.read_file, path)

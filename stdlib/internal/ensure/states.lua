@@ -65,9 +65,10 @@ end
 ---@param path string
 ---@param old ensure.State
 ---@param new ensure.Wanted
+---@param diff string?
 ---@return plan.ChangeNote
-function states.note(path, old, new)
-  local source = new.source
+function states.note(path, old, new, diff)
+  local source, attributes = new.source, states.attribute_changes(old, new):sub(3, -2)
   local action
   if new.type == "absent" then
     action = old.type == "directory" and old.holds ~= "empty" and "with everything in it"
@@ -81,8 +82,12 @@ function states.note(path, old, new)
     action = new.type == "directory" and "directory"
   end
   return { mark = new.type == "absent" and "-" or old.type == "absent" and "+" or "~", label = path,
-    detail = native.internal("front/text").join(", ", action, states.attribute_changes(old, new):sub(3, -2)) }
+    detail = native.internal("front/text").join(", ", action, attributes), attributes = attributes, diff = diff }
 end
+
+-- For settings without "=", such as "requirepass VALUE".
+local PASSWORD_ENDINGS = { "pass", "passwd", "password", "secret", "token", "masterauth" }
+local SWITCHES = { yes = true, no = true, on = true, off = true, ["true"] = true, ["false"] = true, ["{"] = true }
 
 --- The script has never seen the old text, so its passwords are not known as secrets.
 ---@param line string
@@ -91,12 +96,28 @@ local function without_password(line)
   for name, stop in line:gmatch("%f[%w_]([%w_]+)[\"']? *[=:>] *()") do
     if native.is_secret_name(name) then return line:sub(1, stop - 1) .. "***" end
   end
+  local start, name, value = line:match("^(\n.%s*([%w_.-]+)[ \t]+)(%S+)%s*$")
+  if not name then start, name, value = line:match('^(\n.%s*([%w_.-]+)[ \t]+)(".*")%s*$') end
+  if not name or SWITCHES[value:lower():match("[^;]*")] or not native.speaks_of_credentials(name) then return nil end
+  for _, ending in ipairs(PASSWORD_ENDINGS) do
+    if name:lower():sub(-#ending) == ending then return start .. "***" end
+  end
 end
 
---- The diff for a person, and the one for the journal; nothing if no file's content changes.
+--- True for names such as .pgpass, .netrc and db.secret, whose passwords have no names beside them.
+---@param path string
+---@return boolean
+local function is_password_file(path)
+  local name = path:match("[^/]*$")
+  return native.speaks_of_credentials(name) and not (name:find("^authorized_keys") or name:find("%.conf$")
+    or name:find("%.env$"))
+end
+
+--- The diffs for a person, for the journal and for the plan page; nothing if no file's content changes.
 ---@param path string
 ---@param old ensure.State
 ---@param new ensure.State
+---@return string?
 ---@return string?
 ---@return string?
 function states.diffs(path, old, new)
@@ -112,13 +133,18 @@ function states.diffs(path, old, new)
     if text:find("PRIVATE KEY-----", 1, true) then return path .. ": the text has a private key\n" end
     if tonumber(state.mode) % 10 < 4 then mode = state.mode end
   end
-  if new.masked then
-    local diff = native.internal("ensure/secret_diff")(path, old.content or "", new.content, new.masked)
-    return (diff:gsub("\n[^\n]*", without_password))
+  if mode ~= "0644" and is_password_file(path) then
+    local reason = path .. ": no diff, because the file is private and its name suggests credentials\n"
+    return reason, reason
   end
-  local known = { stat = function() return { mode = mode } end }
-  local diff, kept = native.internal("edit").diffs(known, path, {}, old.content or "", new.content)
-  return diff:gsub("\n[^\n]*", without_password), kept
+  local diff, kept, for_page
+  if new.masked then
+    diff, for_page = native.internal("ensure/secret_diff")(path, old.content or "", new.content, new.masked)
+  else
+    local known = { stat = function() return { mode = mode } end }
+    diff, kept, for_page = native.internal("edit").diffs(known, path, {}, old.content or "", new.content)
+  end
+  return diff:gsub("\n[^\n]*", without_password), kept, for_page and for_page:gsub("\n[^\n]*", without_password)
 end
 
 return states

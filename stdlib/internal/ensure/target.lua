@@ -107,10 +107,10 @@ function Target:change(command)
     { caller = words, caller_says_all = not command.diff, diff = command.kept_diff })
   if native.is_plan() then
     local note = command.note or {}
-    note.is_ready, note.diff = command.touches and not command.is_unmodelled, command.diff or ""
+    note.is_ready, note.diff = command.touches and not command.is_unmodelled, note.diff or command.diff or ""
     note.label = note.label and note.label .. (inside or "")
     if note.is_ready then model.count_change() end
-    if native.in_sensitive_step() then note.label, note.detail, note.diff = nil, nil, "" end
+    if native.in_sensitive_step() then note.is_hidden, note.detail, note.diff = true, note.attributes, "" end
     native.internal("plan/notes").describe_change(note)
     -- The list of calls has no words, so it gets the attributes as a line above the diff.
     local diff = (command.what:find(" -> ", 1, true) and words .. "\n" or "") .. (command.diff or "")

@@ -8,6 +8,7 @@ local text = native.internal("front/text")
 ---@field label string
 ---@field detail string?
 ---@field below string[]  a diff or a task; each begins with "+", "-" or " "
+---@field file string?  of the diff, until `below` names it
 ---@field target string?  nil: the line is not a change
 ---@field machine string?
 ---@field path string  of its step
@@ -28,14 +29,15 @@ local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "dra
 local MODIFYING = { "write", "change", "set", "restore" }
 local CREATES_PATH = { "write_file", "put", "mkdir" }
 
---- The changed lines of a unified diff, the INI section above them if the diff has it, and the sentences around it.
+-- A longer script is only in --details.
+local LONGEST_SCRIPT = 12
+
+--- The changed lines of a diff with their places (located_diff.lua), and the sentences around it.
 ---@param diff string
 ---@param keeps_context boolean
 ---@return string[]
 local function diff_lines(diff, keeps_context)
-  -- write_preview.lua indents the comparison with a file that an earlier change may alter.
-  if text.starts(diff, "content: compared with the file before") then diff = diff:gsub("\n  ", "\n") end
-  local all, lines, section, has_section = text.lines(diff), {}, nil, false
+  local all, lines = text.lines(diff), {}
   local function is_header(i)
     return all[i] and all[i + 2] and text.starts(all[i], "--- ") and text.starts(all[i + 1], "+++ ")
       and text.starts(all[i + 2], "@@") and not (all[i - 1] or ""):find("^[-+ @]")
@@ -43,12 +45,8 @@ local function diff_lines(diff, keeps_context)
   for i, line in ipairs(all) do
     local is_caption = text.starts(line, "content: compared") or line == "content: a new file" or line == ""
     if text.starts(line, "@@") then
-      if (keeps_context or has_section) and not is_header(i - 2) then lines[#lines + 1] = " ..." end
-      section, has_section = nil, false
-    elseif not keeps_context and line:find("^ %s*%[.*%]%s*$") then
-      section = line
+      lines[#lines + 1] = line:match("^@@( [^-].*)") or not is_header(i - 2) and " ..." or nil
     elseif not (is_caption or is_header(i) or is_header(i - 1) or text.starts(line, " ") and not keeps_context) then
-      if section and line:find("^[-+]") then lines[#lines + 1], section, has_section = section, nil, true end
       lines[#lines + 1] = line:find("^[-+ ]") and line or " " .. line
     end
   end
@@ -88,14 +86,30 @@ local function permissions_of(change)
   return parts[1] and "(" .. table.concat(parts, ", ") .. ")"
 end
 
+--- What the one line of a command leaves out: the lines of a short script, and whether the command gets input.
+---@param change table
+---@return string[]? script
+---@return boolean? has_input
+local function script_of(change)
+  -- A long call is only a checksum.
+  local json = change.operation:find("[.:]run$") and change.call:match("^[^[]*(%[.*%])$")
+  if not json then return nil end
+  local argv, options = unpack(native.parse_json(json))
+  local script = change.text:find("^run [%w/.]+ %-%l+ '.* … %(%d+ lines%)") and type(argv) == "table" and #argv == 3
+    and argv[3]
+  local lines = type(script) == "string" and text.lines(native.redact(script))
+  return lines and #lines <= LONGEST_SCRIPT and lines or nil, type(options) == "table" and options.stdin ~= nil
+end
+
 ---@class plan.Builder
 ---@field plan table
 ---@field notes table
 ---@field target_of function
 ---@field lines plan.Line[]
----@field unchanged plan.Line[]  ready steps that act only if a change on another machine alters their state
+---@field unchanged plan.Line[]  steps that act only if an earlier change alters what they read
 ---@field assumed string[]  steps and facts whose values the plan assumes
 ---@field stale table<string, true>  steps that have read what an earlier change may alter
+---@field listed table<string, true>  steps with a change, or with a part that is not planned
 ---@field cited table<integer, true>  changes whose numbers appear in other lines
 ---@field groups table<string, string[]>  the path of a group -> itself and the groups around it
 ---@field starts table<string, integer>  the path of a group -> `after` of its first change, also of a hidden one
@@ -110,7 +124,11 @@ Builder.__index = Builder
 ---@return string name
 function Builder:locate(path)
   local step, group = self.plan.steps[path], path
-  if step then return step.groups, step.title or step.name end
+  if step then
+    -- The name of a ready step is only its kind.
+    local parent = step.groups[#step.groups]
+    return step.groups, step.title or step.is_ready and path:sub(parent and #parent + 2 or 1) or step.name
+  end
   while group and not self.groups[group] do group = group:match("^(.*)/") end
   return self.groups[group] or {}, group and group ~= path and path:sub(#group + 2) or path
 end
@@ -124,20 +142,24 @@ function Builder:line_of(change, note)
   local line = { mark = note.mark or mark_of(change, diff), path = path, groups = step.groups, step = step, count = 1,
     below = diff_lines(diff, text.starts(change.subject or "", "cluster ")), after = change.after, call = change.call,
     destroys = change.destroys and change.text or nil, disrupts = text.find(DISRUPTIVE, change.text:match("^%l*")),
-    is_uncertain = change.unless_so or self.stale[path] or self.follows_stale_read
-      or text.starts(diff, "content: compared with the file before") }
+    is_uncertain = change.unless_so or self.stale[path] or self.follows_stale_read or note.is_uncertain,
+    file = ("\n" .. diff):match("\n%-%-%- ([^\n]*)\n%+%+%+ ") }
   line.target, line.machine = self.target_of(change)
   if step.title then
     line.label, line.is_partial = step.title, true
-  elseif note.label then
-    line.label, line.detail = note.label, note.detail
+  elseif note.label or note.is_hidden then
+    line.label = note.label or select(2, self:locate(path))
+    line.detail = text.join(" ", note.detail, note.is_hidden and "(details hidden)")
     -- The diff says more than the checksums in the call, which differ if a file has the name of its host.
     line.call = diff:find("\n@@") and "" or line.call:gsub('"from=[^"]*"', "")
   else
     local is_named = step.is_ready or mentions(change.text, step.name)
-    local description = text.join(" ", change.text, permissions_of(change))
+    local script, has_input = script_of(change)
+    local description = text.join(" ", script and change.text:gsub("'.- … %(%d+ lines%)", "SCRIPT", 1) or change.text,
+      permissions_of(change), has_input and not step.is_ready and diff == "" and "(with input)")
+    text.append(line.below, text.map(script or {}, function(one) return " " .. one end))
     line.label, line.detail = is_named and description or step.name, not is_named and description or nil
-    line.is_partial = change.text:find("…", 1, true) ~= nil
+    line.is_partial = description:find("…", 1, true) ~= nil
       or not change.is_complete and (diff == "" or text.starts(diff, "content: ") and change.call:find('}%]$') ~= nil)
   end
   if self.cited[change.number] then line.detail = text.join(" ", line.detail, "(change " .. change.number .. ")") end
@@ -171,6 +193,12 @@ function Builder:add_change(change)
   last.destroys = line.destroys and text.join("; ", last.destroys, line.destroys) or last.destroys
   last.disrupts = last.disrupts or line.disrupts
   last.is_uncertain, last.mark = last.is_uncertain or line.is_uncertain, last.mark == line.mark and line.mark or ">"
+  if line.file and last.below[1] then
+    if last.file then table.insert(last.below, 1, " " .. last.file .. ":") end
+    table.insert(last.below, " " .. line.file .. ":")
+    last.file = nil
+  end
+  last.file = not last.below[1] and line.file or last.file
   text.append(last.below, line.below)
 end
 
@@ -197,6 +225,10 @@ function Builder:add_remark(entry)
   elseif entry.kind == "read" and path == "" or text.starts(said, "as read before")
     or text.starts(said, "its result is") then
     self.follows_stale_read = true
+  elseif entry.kind == "read" then
+    if self.plan.steps[path] and not self.listed[path] then
+      table.insert(self.unchanged, { label = text.join(" ", name, groups[1] and "(in " .. groups[#groups] .. ")") })
+    end
   elseif said:find("^%l+ assumed: ") then
     table.insert(self.assumed, name)
   elseif entry.is_stale and text.starts(said, "does not hold") then
@@ -212,7 +244,7 @@ end
 ---@return plan.Builder
 return function(plan, notes, hosts)
   local self = setmetatable({ plan = plan, notes = notes, target_of = native.internal("plan/targets")(hosts),
-    lines = {},
+    lines = {}, listed = {},
     unchanged = {}, assumed = {}, stale = {}, cited = {}, groups = {}, disturbed = {}, starts = {} }, Builder)
   for path, step in pairs(plan.steps) do
     for name, value in pairs(notes.steps[path] or {}) do step[name] = value end
@@ -220,6 +252,7 @@ return function(plan, notes, hosts)
   end
   for _, entry in ipairs(plan.entries) do
     if entry.path and (entry.is_stale or entry.kind == "read") then self.stale[entry.path] = true end
+    if entry.path and (entry.kind == "change" or entry.kind == "unknown") then self.listed[entry.path] = true end
     local is_shown = not entry.is_stale and not (entry.kind == "change" and (plan.steps[entry.path] or {}).title)
     for number in (is_shown and entry.text or ""):gmatch(" change (%d+)") do self.cited[tonumber(number)] = true end
   end

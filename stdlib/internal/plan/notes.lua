@@ -5,8 +5,11 @@ local native = ...
 ---@field mark string?  "+" creates, "~" modifies, "-" removes
 ---@field label string?  what changes: a path, "user shop"
 ---@field detail string?
+---@field attributes string?  the part of `detail` that a sensitive step shows too
 ---@field diff string?  replaces the diff of the list of calls
+---@field is_uncertain boolean?  an earlier change may alter the old side of its diff
 ---@field is_ready boolean?  made by a ready step whose effect is known
+---@field is_hidden boolean?  of a sensitive step
 ---@field is_transfer boolean?  only prepares the next change of its step
 
 local notes = {
@@ -16,6 +19,8 @@ local notes = {
   changes = {},
   ---@type table<string, integer>  by the path of an item of ctx:each: how many items run at the same time
   limits = {},
+  ---@type table<string, string>  by the path of a step: the file of an earlier ready step that it writes again
+  overwrites = {},
   ---@type table<string, true>  the flags of the parameters that are not booleans
   takes_value = {},
 }

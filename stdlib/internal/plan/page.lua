@@ -140,22 +140,26 @@ end
 ---@return string? sentence
 ---@return plan.Line[] remaining  changes without an undo, if others have one
 local function rollback_of(lines, is_partial)
-  local undone, remaining, is_complete, may_restore = 0, {}, true, false
+  local undone, remaining, is_complete, may_restore, obstacle = 0, {}, true, false, nil
   for _, line in ipairs(lines) do
     if line.mark == "!" or line.step and not line.step.is_cleanup then
       local has_undo = line.step and line.step.has_undo and not irreversible(line)
+      local file = line.step and not line.step.has_undo and native.internal("plan/notes").overwrites[line.path]
+      obstacle = obstacle or file and ('A rollback stops at %s, because "%s" changes it again and has no undo.')
+        :format(file, line.label)
       may_restore = may_restore or line.destroys and line.step.has_undo and not line.step.irreversible or false
       if has_undo then undone = undone + line.count else is_complete = false end
       if not has_undo and not irreversible(line) then remaining[#remaining + 1] = line end
     end
   end
+  if obstacle then return obstacle, remaining end
   if undone == 0 and not may_restore then return not is_complete and "A rollback undoes none of them." or nil, {} end
   -- An irreversible step may also prevent the undos of earlier steps.
   if text.map(lines, function(line) return (line.step or line.unplanned or {}).irreversible end)[1] then
     return "A rollback cannot undo all of them.", remaining
   end
   if may_restore then return "A rollback may not undo all of them.", remaining end
-  if is_complete and is_partial then return "A rollback undoes these, but may not undo further changes.", remaining end
+  if is_complete and is_partial then return "A rollback undoes the listed ones; it may not undo others.", remaining end
   return ("A rollback undoes %s of them."):format(is_complete and "all" or undone), remaining
 end
 
@@ -175,7 +179,7 @@ local function conclusion(model, rollback, failed)
     and "The run repeats some checks after its changes, and their results may differ.", "warning")
   add(model.assumed[1] and "The plan assumes the result of: " .. table.concat(text.unique(model.assumed), "; ") .. ".",
     "warning")
-  add(model.has_failing_part and "What is not planned fails before the earlier changes are made; --details says how.",
+  add(model.has_failing_part and "A step that is not planned may need an earlier change; --details has its error.",
     "warning")
   add(text.find(lines, true, "is_partial") and "--details shows every call with all its arguments.")
   add(failed and "An error ended this plan: what would follow is missing."

@@ -135,12 +135,15 @@ END
 # A plain script, one that needs nothing, and one that fails.
 printf '%s\n' 'require("local").run { "sh", "-c", "for i in 1 2; do\n  echo $i\ndone" }' >script.lua
 run plan --page script.lua word
+# shellcheck disable=SC2016  # the script is text
 prints 'script.lua word
 
 this machine
-  > run sh -c '\''for i in 1 2; do … (3 lines)
+  > run sh -c SCRIPT
+        for i in 1 2; do
+          echo $i
+        done
 
---details shows every call with all its arguments.
 1 change.'
 cat >long.lua <<'END'
 local machine = require "local"
@@ -265,7 +268,7 @@ has_line '  data is lost'
 has_line '1 change. A rollback cannot undo all of them.'
 sed -i 's/irreversible = "data is lost",//' body.lua
 run plan --page body.lua
-has_line '1 change. A rollback undoes these, but may not undo further changes.'
+has_line '1 change. A rollback undoes the listed ones; it may not undo others.'
 
 page_of "a deletion with an undo, and a task for one host" <<'END'
 ctx:group("h2", function()

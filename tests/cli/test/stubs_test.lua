@@ -141,6 +141,15 @@ t.test("a package and its service are installed, survive a reboot only if enable
   t.equal({ host.packages, host.enabled }, { {}, {} })
 end)
 
+t.test("a plan on the model knows which directories its earlier steps empty", function(site)
+  local host = site:host("web1")
+  host.files = { ["/srv/old/a"] = "" }
+  local procedure = write 'local on = require("ops.ensure").on(ctx, host) on:absent "/srv/old/a" on:absent "/srv/old"'
+  t.equal(#site:plan(procedure).changes, 2)
+  host.files["/srv/old/b"] = ""
+  site:plan(procedure, { fails = "ensure.refused" })
+end)
+
 t.test("a crash point fails if it needs an operator or repeats a change, and can run alone", function()
   local POST = 'ctx:step("pay", { run = function() require("http").post "http://bank/" end })'
   local BODY = 'site:at("http"):on("post", { status = 200 }) site:run(P) site:resume '

@@ -47,6 +47,14 @@ scripts.read.probe = function(script, given, follow, limit, owner, group)
     or (tree:node(path .. MARKER) or {}).content or tree:below(path)[1] and "" or "empty\n")
 end
 
+scripts.read.list = function(script, path)
+  local names = {}
+  for _, below in ipairs(script.host.tree:below(path)) do
+    if Tree.parent(below) == path then names[#names + 1] = below:sub(#path + 2) .. "\n" end
+  end
+  return table.concat(names)
+end
+
 scripts.read.backup = function(script, name)
   local backup = script.host.backups[name] or {}
   return (backup.before or "") .. "\n\n" .. (backup.after or "")

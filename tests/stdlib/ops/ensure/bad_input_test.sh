@@ -65,7 +65,7 @@ run run p.lua
 echo foreign >>"$dir/motd"
 run resume --rollback last
 exits 2 "a file that changed after the run"
-mentions "cannot restore $dir/motd: somebody else has changed it since the step"
+mentions "cannot restore $dir/motd: it has changed since the step"
 mentions "+foreign"
 same "the file" $'second\nforeign' "$(cat "$dir/motd")"
 echo second >"$dir/motd"
