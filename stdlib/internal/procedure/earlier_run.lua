@@ -3,61 +3,92 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local text = native.internal("front/text")
 
 local FINISHED = { done = true, rolled_back = true, abandoned = true }
 
----@class procedure.Skipped
----@field path string  of the handler, or of the step with the `verify`
----@field steps string[]  the steps whose changes it follows
----@field is_handler boolean?
-
---- The other runs of this procedure, from the latest to the oldest unfinished one.
----@return table[]  their folders
-local function recent_runs()
-  local own, folders, count = run.mode ~= "plan" and native.run_folder().id, {}, 0
-  native.internal("history/list").each(native.list_runs(), function(other)
-    if other.folder.id == own or other.start.procedure ~= run.procedure then return end
-    folders[#folders + 1] = other.folder
-    if other.unfinished then count = #folders end
+--- The other runs of this procedure, latest first. A damaged journal may be of any procedure; `runs` reports it.
+---@return { folder: table, unfinished: boolean }[]
+local function other_runs()
+  local own = run.mode ~= "plan" and native.run_folder().id
+  return text.map(native.list_runs(), function(folder)
+    local ok, summary = native.pcall(native.run_summary, folder)
+    if not ok and (native.is_stop(summary) or not native.is_error(summary)) then error(summary, 0) end
+    return ok and summary and folder.id ~= own and summary.start.procedure == run.procedure
+      and { folder = folder, unfinished = summary.unfinished }
   end)
-  return native.internal("front/text").append({}, folders, count)
 end
 
---- Only the latest run that has changed a step counts for it. A handler is reported in preference to a `verify`.
----@return procedure.Skipped?
----@return string?  the id of the run that has left it open
-local function find_open()
-  local settled, found, id = {}, nil, nil
-  for _, folder in ipairs(recent_runs()) do
-    local other = native.internal("history/run").read(folder, 0)
-    for _, skipped in ipairs(run.skipped) do
-      local follower = other.step[skipped.path] or {}
-      for _, path in ipairs(skipped.steps) do
-        local step, key = other.step[path], skipped.path .. "\0" .. path
-        if step and step.changes and step.changes[1] and not settled[key] then
-          settled[key] = true
-          local is_followed = follower.finished and follower.ended >= step.begun and not step.undone
-          if not FINISHED[other.state] and not is_followed then
-            if skipped.is_handler then return skipped, other.id end
-            found, id = skipped, other.id
-          end
-        end
-      end
+---@alias procedure.OpenChange { step: string, handler: string }
+
+--- Leaves out the changes whose handler this run has finished after their step.
+---@param changes procedure.OpenChange[]
+---@param other history.Run
+---@return procedure.OpenChange[]
+local function not_handled(changes, other)
+  return text.map(changes, function(change)
+    local step, handler = other.step[change.step], other.step[change.handler]
+    return not (step and handler and handler.finished and handler.ended >= step.begun and not step.undone) and change
+  end)
+end
+
+--- The changes that this run has made in the bodies of the skipped handlers.
+---@param other history.Run
+---@return procedure.OpenChange[]
+local function changes_of(other)
+  local changes = {}
+  for _, handler in ipairs(FINISHED[other.state] and {} or run.skipped_handlers) do
+    for _, path in ipairs(handler.steps) do
+      local sent = (other.step[path] or {}).changes or {}
+      if sent[1] then table.insert(changes, { step = path, handler = handler.path }) end
     end
   end
-  return found, id
+  return changes
+end
+
+--- An unfinished run with a change that no handler has followed, in that run or a later one.
+---@return string? id
+---@return string? handler
+local function find_unhandled()
+  local runs = run.skipped_handlers[1] and other_runs() or {}
+  local function read(i) return native.internal("history/run").read(runs[i].folder, 0) end
+  for i, summary in ipairs(runs) do
+    local open = summary.unfinished and changes_of(read(i)) or {}
+    for later = i, 1, -1 do
+      if not open[1] then break end
+      open = not_handled(open, read(later))
+    end
+    if open[1] then return summary.folder.id, open[1].handler end
+  end
+end
+
+---@param id string
+---@param handler string?
+---@return string
+local function message_for(id, handler)
+  return ('the earlier run %s of this procedure is not finished, and a new run skips the %s "%s" for changes that are'
+    .. " already made. Use `opshost resume %s`, with --rollback to undo it, or abandon that run"):format(id,
+    handler and "handler" or "`verify` of", handler or run.skipped_verify, id)
+end
+
+local function check()
+  local id, handler = find_unhandled()
+  if id and run.mode ~= "plan" then
+    local earlier = run.found and run.found.message
+    run.found = native.new_error("procedure.found", text.join("\n", earlier, message_for(id, handler)))
+  elseif id then
+    native.warn(message_for(id, handler))
+  else
+    -- Only a warning: its steps may have other names now, and procedures of version 0.1 keep their exit code.
+    local last, skipped = native.last_run(run.procedure), run.skipped_handlers[1]
+    if last and not FINISHED[last.state] then native.warn(message_for(last.run, skipped and skipped.path)) end
+  end
 end
 
 --- Called at the end of a new run or plan that has skipped one of them.
 return function()
-  local ok, skipped, id = native.pcall(find_open)
-  if not ok and (native.is_stop(skipped) or not native.is_error(skipped)) then error(skipped, 0) end
-  if not ok then return native.warn("cannot check for an unfinished run of this procedure: " .. skipped.message) end
-  if not skipped then return end
-  local message = ('the earlier run %s of this procedure is not finished, and a new run skips the %s "%s" for changes'
-    .. " that are already made. Use `opshost resume %s`, with --rollback to undo it, or abandon that run"):format(id,
-    skipped.is_handler and "handler" or "`verify` of", skipped.path, id)
-  -- Procedures of version 0.1 have no handlers, and keep their exit code.
-  if run.mode == "plan" or not skipped.is_handler then return native.warn(message) end
-  run.found = native.new_error("procedure.found", (run.found and run.found.message .. "\n" or "") .. message)
+  local ok, failure = native.pcall(check)
+  if ok then return end
+  if native.is_stop(failure) or not native.is_error(failure) then error(failure, 0) end
+  native.warn("cannot check for an unfinished run of this procedure: " .. failure.message)
 end

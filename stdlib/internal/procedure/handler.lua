@@ -132,7 +132,7 @@ function handlers.run(name, options, body)
   end
   frames.with_view({ handler = handler }, body)
   local result = (run.mode == "plan" and plan or follow_changes)(handler, name)
-  if not result then table.insert(run.skipped, { path = path, steps = handler.steps, is_handler = true }) end
+  if not result then table.insert(run.skipped_handlers, handler) end
   return result or steps.new_result(path, false)
 end
 

@@ -139,7 +139,9 @@ local function report_unmatched_hooks()
 end
 
 local function check_earlier_run()
-  if run.is_unlocked and run.skipped[1] then native.internal("procedure/earlier_run")() end
+  if run.is_unlocked and (run.skipped_handlers[1] or run.skipped_verify) then
+    native.internal("procedure/earlier_run")()
+  end
 end
 
 local function after(definition, ok, value)

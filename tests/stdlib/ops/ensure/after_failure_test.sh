@@ -38,9 +38,13 @@ holds "everything is undone" test ! -e conf -a ! -e service/conf
 
 fresh
 procedure "ctx:handler('reload', { run = function() machine.run { os.getenv('RELOAD') or 'true' } end },
-  function() require('ops.ensure').on(ctx, machine):file(os.getenv('FILE'), os.getenv('TEXT') or '') end)"
+  function() for name in os.getenv('FILE'):gmatch('%S+') do require('ops.ensure').on(ctx, machine):file(name, '') end end)"
+touch z
 FILE=x RELOAD=false run run p.lua
 exits 2 "the reload for one file fails"
+FILE=z run run p.lua
+exits 0 "a step with another name"
+said 'a new run skips the handler "reload"'
 FILE=y run run p.lua
 exits 0 "a run for another file"
 FILE=y run run p.lua
@@ -48,9 +52,10 @@ exits 0 "the failed run has not changed that file"
 FILE=x run run --unchecked p.lua
 exits 2 "later runs do not hide the failed one"
 said 'a new run skips the handler "reload"'
-FILE=x TEXT=fixed run run p.lua
-FILE=x TEXT=fixed run run p.lua
-exits 0 "unless they have changed the file and reloaded"
+FILE='x w' run run p.lua
+FILE=x run run p.lua
+exits 0 "unless one of them has reloaded with that file"
+says_nothing
 
 fresh
 procedure "ctx:step('write', { done = function() return machine.exists('conf') ~= nil end, timeout = 0,
