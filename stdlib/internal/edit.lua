@@ -103,7 +103,7 @@ function edit.apply(at, path, change, options)
   end
   write(at, path, after, options, kept)
   if planned_texts then
-    planned_texts.set(at, path, options, not secret_text and not native.is_unknown(after) and { text = after } or nil)
+    planned_texts.set(at, path, options, { text = not secret_text and not native.is_unknown(after) and after or nil })
   end
   if native.is_plan() and not options.repeatable then
     local planned = native.internal("procedure/planned")

@@ -12,6 +12,8 @@ local preview = {}
 --- True from before the call of a write until its start: the caller shows a diff itself.
 preview.skips_next = false
 
+local OTHER_CHANGES = { "run", "delete", "delete_path" }
+
 local LONGEST = 128 * 1024
 -- A plan prints an argument of this size in full.
 local SHOWN_IN_FULL = 80
@@ -120,7 +122,7 @@ local function planned(write, at, path, options, source)
   local new, is_shown = {}, nil
   if not native.in_sensitive_step() then new, is_shown = source() end
   if new.stale or not is_text(new) then
-    planned_texts.set(at, path, options, nil)
+    planned_texts.set(at, path, options, {})
     return write()
   end
   if options.mode and not is_private(new) then new.mode = tostring(options.mode) end
@@ -133,11 +135,13 @@ local function planned(write, at, path, options, source)
   -- The list of calls has a short text already, and gets its diff only if it replaces several lines.
   local is_redundant = is_shown and (old.failure or old.stale or old.text and not old.text:find("\n."))
   local result = write()
-  planned_texts.set(at, path, options, { text = new.text, mode = new.mode })
   local lines, for_page = description(path, old, new)
+  local is_public = old.text == new.text or for_page and not for_page:find("***", 1, true)
+  planned_texts.set(at, path, options,
+    { text = is_public and new.text or nil, mode = options.mode and tostring(options.mode):match("^[0-7]+$") })
   -- plan/model.lua knows a preview by this prefix.
   if not is_redundant then native.plan_diff("content: " .. lines) end
-  native.internal("plan/notes").describe_change { is_uncertain = old.stale ~= nil and for_page ~= nil,
+  native.internal("plan/notes").describe_change { is_uncertain = old.stale and (for_page or earlier) and true,
     diff = "content: " .. (for_page or lines:gsub("the file before change %d+", "the file before the run")) }
   return result
 end
@@ -149,9 +153,29 @@ local function given(content)
   return function() return { text = text }, text and #text <= SHOWN_IN_FULL end
 end
 
+--- Lets the other changes of a place invalidate the planned texts of the files that they name.
+---@param functions table
+---@param module table?  nil: they are methods
+local function watch_other_changes(functions, module)
+  for _, name in ipairs(OTHER_CHANGES) do
+    local change = rawget(functions, name)
+    if change then
+      functions[name] = function(...)
+        local at, first = module or ..., select(module and 1 or 2, ...)
+        -- Ready steps note their texts themselves.
+        if not (type(first) == "table" and not native.is_unknown(first) and rawequal(first[4], "ops.ensure")) then
+          planned_texts.forget(at, first, {})
+        end
+        return change(...)
+      end
+    end
+  end
+end
+
 --- Adds the diff to `write_file` of the module `local`.
 ---@param machine table
 function preview.add_to_module(machine)
+  watch_other_changes(machine, machine)
   local write_file = machine.write_file
   machine.write_file = function(...)
     local arguments, count = { ... }, select("#", ...)
@@ -163,6 +187,7 @@ end
 --- Adds the diff to `write_file` and `put` of a handle type.
 ---@param methods table
 function preview.add_to_methods(methods)
+  watch_other_changes(methods)
   local write_file, put = methods.write_file, rawget(methods, "put")
   methods.write_file = function(...)
     local arguments, count = { ... }, select("#", ...)

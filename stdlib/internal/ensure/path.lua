@@ -154,7 +154,11 @@ return function(target, path, options, spec)
       what = spec.what .. (was or "") .. states.attribute_changes(old, wanted), touches = path,
       timeout = options.timeout, note = native.is_plan() and states.note(path, old, wanted, page_diff) or nil,
       diff = diff, kept_diff = kept_diff }
-    if native.is_plan() then probe.plan(target, path, found, wanted) elseif diff then native.log("info", diff) end
+    if native.is_plan() then
+      probe.plan(target, path, found, wanted, page_diff)
+    elseif diff then
+      native.log("info", diff)
+    end
     found, wanted = nil, nil
   end
 

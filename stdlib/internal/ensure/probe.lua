@@ -123,7 +123,7 @@ end
 ---@param timeout number?
 local function apply_children(target, found, timeout)
   local paths, state, removed = model.of(target).paths, found.state, 0
-  if state.unmodelled or state.holds and state.holds ~= "empty" then return end
+  if found.is_uncertain or state.unmodelled or state.holds and state.holds ~= "empty" then return end
   for path, child in pairs(paths) do
     if probe.parent(path) == found.path then
       if child.type ~= "absent" then
@@ -146,9 +146,11 @@ end
 ---@param found ensure.Probe
 ---@param written plan.Text?
 local function apply_text(found, written)
-  if not written or written.is_ready then return end
+  local old = found.state
+  if old.type == "absent" then old = { type = "file", mode = "644", uid = found.own_uid, gid = found.new_gid } end
+  if not written or written.is_ready or old.type ~= "file" then return end
   found.state = setmetatable({ content = written.text, detail = native.sha256(written.text),
-    mode = written.mode and tostring(tonumber(written.mode)) }, { __index = found.state })
+    mode = written.mode and tostring(tonumber(written.mode)) }, { __index = old })
 end
 
 ---@param target ensure.Target
@@ -167,7 +169,7 @@ function probe.path(target, path, options)
   found.is_uncertain = unmodelled ~= nil or is_cut or not model.is_complete()
   found.state = planned.paths[found.path] or found.state
   if found.state.type == "directory" then apply_children(target, found, options.timeout) end
-  if found.state.type == "file" then apply_text(found, planned_texts.find(target.place, path, target.options)) end
+  apply_text(found, planned_texts.find(target.place, path, target.options))
   local user = options.owner and planned.resources["user " .. options.owner]
   local group = options.group and planned.resources["group " .. options.group]
   found.uid = user and user.uid or found.uid or (user or not model.is_complete()) and options.owner or nil
@@ -180,17 +182,20 @@ end
 ---@param path string  as the step names it
 ---@param found ensure.Probe
 ---@param state ensure.State
-function probe.plan(target, path, found, state)
+---@param diff string?  as the page shows it
+function probe.plan(target, path, found, state, diff)
   local planned = model.of(target)
   if state.type == "link" or found.state.type == "link" then
     planned.links[path] = state.type == "link" and state.detail
   end
   planned.paths[found.path] = state
-  if native.is_plan() and (state.type ~= "directory" or found.state.type ~= "directory") then
-    local file = state.content and not state.is_secret
-      and { text = state.content, mode = state.mode, is_ready = true, is_changed = state.detail ~= found.state.detail }
-    for _, name in ipairs { path, found.path } do
-      planned_texts.set(target.place, name, target.options, file or nil)
+  for _, name in ipairs(native.is_plan() and { path, found.path } or {}) do
+    if state.type == "file" and state.detail ~= found.state.detail then
+      local is_public = diff and not diff:find("***", 1, true) and not state.is_secret
+      planned_texts.set(target.place, name, target.options,
+        { text = is_public and state.content or nil, mode = state.mode, is_ready = true, expected = state.detail })
+    elseif state.type == "absent" or state.type == "link" then
+      planned_texts.forget(target.place, name, target.options)
     end
   end
   if state.type == "absent" then

@@ -125,9 +125,10 @@ Builder.__index = Builder
 function Builder:locate(path)
   local step, group = self.plan.steps[path], path
   if step then
-    -- The name of a ready step is only its kind.
+    -- The name of a ready step is only its kind. The key of `line` ends with the line, which may have a password.
     local parent = step.groups[#step.groups]
-    return step.groups, step.title or step.is_ready and path:sub(parent and #parent + 2 or 1) or step.name
+    local key = step.is_ready and path:sub(parent and #parent + 2 or 1)
+    return step.groups, step.title or key and (key:match("^line %S+") or key) or step.name
   end
   while group and not self.groups[group] do group = group:match("^(.*)/") end
   return self.groups[group] or {}, group and group ~= path and path:sub(#group + 2) or path

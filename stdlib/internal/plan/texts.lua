@@ -5,10 +5,11 @@ local native = ...
 local texts = {}
 
 ---@class plan.Text
----@field text string
+---@field text string?  nil: it is unknown, or the plan has hidden it, so no later diff may show it
 ---@field mode string?  nil: the write keeps the mode
 ---@field is_ready boolean?  written by a ready step
----@field is_changed boolean?  that step changes the text, so its undo expects this one
+---@field expected string?  the SHA-256 that the undo of an earlier ready step accepts
+---@field overwritten_by string?  the step since which the text is not the expected one
 
 ---@type table<string, table<string, plan.Text>>  by place and path
 local by_place = {}
@@ -31,25 +32,48 @@ end
 function texts.find(at, path, options)
   if not next(by_place) then return nil end
   local files, key = locate(at, path, options)
-  return files[key]
+  return files[key] and files[key].text and files[key] or nil
 end
 
---- Notes a planned change of the path, which also replaces everything below it.
+--- Notes a planned write.
 ---@param at any
 ---@param path string
 ---@param options table  of the call
----@param file plan.Text?  nil: the text is unknown or secret
+---@param file plan.Text
 function texts.set(at, path, options, file)
   local files, key = locate(at, path, options)
-  local earlier = files[key] or {}
-  if file then file.mode = file.mode or earlier.mode end
-  if earlier.is_changed and file and not file.is_ready and file.text ~= earlier.text then
-    native.internal("plan/notes").overwrites[native.step_path() or ""] = path
+  local earlier, overwrites = files[key] or {}, native.internal("plan/notes").overwrites
+  file.mode, file.expected = file.mode or earlier.mode, file.expected or earlier.expected
+  if file.expected and not file.is_ready then
+    local step = earlier.overwritten_by or native.step_path() or ""
+    file.overwritten_by = not (file.text and native.sha256(file.text) == file.expected) and step or nil
+    overwrites[step] = file.overwritten_by and path or overwrites[step] ~= path and overwrites[step] or nil
   end
-  for other in pairs(file and {} or files) do
-    if other:sub(1, #key + 1) == key .. "/" then files[other] = nil end
+  if options.sensitive or native.in_sensitive_step() then file.text = nil end
+  files[key] = file
+end
+
+--- Forgets the texts of the files and directories that the arguments of a planned call name, as in "cp old new".
+---@param at any
+---@param argument any
+---@param options table  of the call
+function texts.forget(at, argument, options)
+  if not next(by_place) or native.is_unknown(argument) then return end
+  if type(argument) == "table" then
+    for _, part in ipairs(argument) do
+      if type(part) ~= "table" then texts.forget(at, part, options) end
+    end
+    return
   end
-  files[key] = not (options.sensitive or native.in_sensitive_step()) and file or nil
+  local line = tostring(argument)
+  local names = native.internal("front/text").words(line, "[^%s%z'\";<>|&=]+")
+  for _, name in ipairs(native.internal("front/text").append(names, { line:match("^[^%c]+$") })) do
+    local files, key = locate(at, name, options)
+    key = key:gsub("/$", "") .. "/"
+    for other in pairs(files) do
+      if (other .. "/"):sub(1, #key) == key then files[other] = nil end
+    end
+  end
 end
 
 --- The planned text, or else the result of read(). That is always called, so that the plan marks the uncertainty.

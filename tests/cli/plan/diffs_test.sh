@@ -59,10 +59,36 @@ page "an edit after a sensitive write" 'on:file("f", "pin 2 hidden\n", { sensiti
 shows 'mode 0644 -> 0640 (details hidden)'
 same "lines with its text" 0 "$(grep -c 'pin ' "$TMPDIR/stdout")"
 
+page "an edit after a private write" 'step("write", function() machine.write_file("f", "pin 2\n", { mode = "0600" }) end)
+  replace("2", "3") on:copy("f", "g")'
+same "lines with its text" 0 "$(grep -c 'pin ' "$TMPDIR/stdout")"
+
+echo a=1 | tee f >g
+page "a command that names the file" 'replace("1", "2") step("restore", function() machine.run { "cp", "g", "f" } end)
+  replace("1", "3")'
+diff_is '- a=1' '+ a=2' '- a=1' '+ a=3'
+runs_as_planned
+
+page "edits that restore the text of a ready step" 'on:line("f", "b=1") replace("b=1", "b=2") replace("b=2", "b=1")'
+shows 'A rollback undoes 1 of them.'
+
+page "a mode that only the run knows" 'step("write", function()
+  machine.write_file("f", "a=3\n", { mode = machine.run({ "true" }, { repeatable = true }).stdout }) end)
+  on:line("f", "b")'
+shows '+ b'
+
+rm f
+page "a ready step on a new file" 'step("write", function() machine.write_file("f", "a\n") end) on:line("f", "b")'
+diff_is '+ a' '+ b'
+runs_as_planned
+
 mkdir d
 page "a directory that an earlier step fills" 'on:file("d/a", "") on:absent("d")' 5
 touch d/a d/.b
 page "one that keeps a file" 'on:absent("d/a") on:absent("d")' 5
+page "one that a command may fill" 'on:absent("d/a") on:absent("d/.b") step("work", function() machine.run { "true" } end)
+  on:absent("d", { recursive = true })'
+shows 'with everything in it'
 page "one that earlier steps empty" 'on:absent("d/a") on:absent("d/.b") on:absent("d")'
 runs_as_planned
 
