@@ -35,8 +35,8 @@ component hotdb4 stop
 on hotdb4 systemd-run --quiet --uid=hotdb --unit=other-program nc -lk 3325
 wait_until on hotdb4 nc -z 127.0.0.1 3325
 refused "another program has the port of a node that is switched off" "$(not_met \
-  "hotdb4 can be upgraded while it is switched off" \
-  "no process of it is left, but its manager port 3325 answers: another program has it")" --downtime
+  "the site is as the library assumes" \
+  "processes on hotdb4 differs: compute node: no process of it is left, but its manager port 3325 answers: another program has it (change programs.NAME.process in hotdb.site); hotdb.doctor shows all assumptions")" --downtime
 on hotdb4 systemctl stop other-program
 component hotdb4 start
 wait_until answers hotdb4
