@@ -1,21 +1,11 @@
 #include "host/cli/history/run_words.hpp"
 
-#include <algorithm>
-#include <chrono>
-#include <cmath>
 #include <cstdlib>
 #include <filesystem>
 
 #include "host/runtime/base/command.hpp"
-#include "host/runtime/base/time.hpp"
-#include "host/runtime/base/timestamp.hpp"
 
 namespace opshost::cli {
-
-std::string took(const std::string& from, const std::string& until) {
-  const auto seconds = std::max(0.0, parse_timestamp(until).value_or(0) - parse_timestamp(from).value_or(0));
-  return humanize_duration(std::chrono::milliseconds(std::llround(seconds * 1000)));
-}
 
 bool is_script(const journal::History& history) {
   return history.start() != nullptr && history.start()->flag("script");

@@ -1,14 +1,10 @@
 #pragma once
 // Words about a run for people, shared by the commands that show runs.
-#include <cstdint>
 #include <string>
 
 #include "host/runtime/journal/store/run_store.hpp"
 
 namespace opshost::cli {
-
-/// The time between two records, for people.
-std::string took(const std::string& from, const std::string& until);
 
 /// Plain scripts cannot be resumed.
 bool is_script(const journal::History& history);

@@ -84,7 +84,6 @@ void declare_formatting(lua::Module& natives) {
   natives.observe("parse_timestamp", on_text<parse_timestamp>, {{"text"}}, "RFC 3339 as seconds since 1970, or nil");
   natives.observe("parse_duration", on_text<parse_duration>, {{"text"}}, "Seconds, or nil");
   natives.observe("human_duration", humanize_duration, {{"duration"}}, "A rounded duration");
-  natives.observe("human_size", humanize_size, {{"bytes"}}, "A rounded size");
   natives.observe("json_text", json_of, {{"value"}}, "JSON on one line");
   natives.observe("short_value", short_value, {{"value"}}, "The value in Lua syntax, without long texts");
   natives.observe("shorten", shortened_to, {{"text"}, {"columns"}}, "Cut a text, with an ellipsis at its end");

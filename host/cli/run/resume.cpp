@@ -15,6 +15,7 @@
 #include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
@@ -123,8 +124,10 @@ std::vector<std::string> check_files(const History& history, Runtime& runtime, b
 /// `last` may be another run than the operator thinks. Without a terminal the rollback continues, as scripts expect.
 void confirm_rollback_of_success(journal::RunJournal& run, const RunOptions& options) {
   const auto& history = run.history();
+  const auto age = parse_timestamp(journal::utc_now()).value_or(0) - parse_timestamp(history.last_time()).value_or(0);
   const auto text = "The run " + run.folder().id + " of " + printable(redact(history.start()->text("procedure"))) +
-                    " succeeded " + took(history.last_time(), journal::utc_now()) + " ago.";
+                    " succeeded " + humanize_duration(seconds_to_duration(std::max(age, 0.0)).value_or(Duration{})) +
+                    " ago.";
   if (const auto hint = history.has_acted() ? "" : journal::open_run_hint(); !hint.empty())
     log(Level::warn, "the run " + run.folder().id + " made no changes, so there is nothing to undo" + hint);
   const auto answer = options.yes ? std::nullopt : confirm(text + "\nUndo its changes?");

@@ -87,11 +87,6 @@ std::optional<std::string> Prompter::read_line() {
   return std::nullopt;
 }
 
-std::optional<std::string> Prompter::read_hidden_line() {
-  const HiddenInput hidden(input_.get());
-  return read_line();
-}
-
 void Prompter::ask(std::string_view question) { show(std::string(question) + " [y/N] "); }
 
 Prompter::Answer Prompter::read_answer() {

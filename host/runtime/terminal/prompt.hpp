@@ -49,8 +49,6 @@ class Prompter {
   void show(std::string_view text);
   /// Waits for a line and returns it without its line break. nullopt: Ctrl-D, or the terminal is gone.
   std::optional<std::string> read_line();
-  /// The same with hidden input.
-  std::optional<std::string> read_hidden_line();
 
   enum class Answer : std::uint8_t { yes, no, unclear, gone };
   /// Shows `question` and " [y/N] ".

@@ -101,7 +101,10 @@ TEST_CASE("a hidden line is not echoed, and echo is back afterwards") {
     while (echoes(terminal) && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
     terminal.type("open sesame\n");
   });
-  line = prompter.read_hidden_line();
+  {
+    const HiddenInput hidden(prompter.descriptor());
+    line = prompter.read_line();
+  }
   person.join();
   CHECK(line == "open sesame");
   CHECK(echoes(terminal));
