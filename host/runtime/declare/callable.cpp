@@ -265,6 +265,7 @@ void summarize_script(journal::Intent& intent, const gate::Scope* scope) {
   const auto* argv = command.get_if<ValueList>();
   if (argv == nullptr || argv->size() <= kPath || (*argv)[kName] != Value("ops.ensure")) return;
   if (const auto* path = (*argv)[kPath].get_if<std::string>()) intent.path = *path;
+  if (scope->caller && !scope->sensitive) intent.description = scope->caller->words.text;
   ValueList words(argv->begin() + kPath, argv->end());
   words.front() = (*argv)[kName];
   command = std::move(words);

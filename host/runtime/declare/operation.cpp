@@ -283,6 +283,7 @@ Awaitable<void> Operation::note_durably(const std::string& key, Value value) {
 
 // A read that passes the gate freely has no function in its intent.
 std::string Operation::what() const {
+  if (!intent_.description.empty()) return intent_.description;
   return intent_.sensitive ? gate::shown_call(intent_)
                            : call_text(info_.qualified(), intent_.arguments, intent_.subject);
 }

@@ -42,7 +42,7 @@ struct Scope {
   std::vector<std::shared_ptr<Guard>> guards;  ///< checked before each change, outermost first
   std::shared_ptr<Look> look;                  ///< in a plan: the reads of the current function
   std::vector<std::string> caught;             ///< error codes that the script catches: "local.*"
-  std::shared_ptr<WordsOfCaller> caller;       ///< in a plan: the innermost function written in Lua with words
+  std::shared_ptr<WordsOfCaller> caller;       ///< the innermost Lua function with words; in a run only a ready step
   std::vector<std::string> filled;             ///< options that stdlib adds to a call of the script, but not in a plan
 
   /// True if the change may be sent again without asking the operator. `change_says_so`: the change is declared

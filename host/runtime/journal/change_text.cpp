@@ -5,6 +5,7 @@
 namespace opshost::journal {
 
 std::string call_text(const Change& change) {
+  if (!change.description.empty()) return change.description;
   const auto arguments = from_journal_form(change.arguments);
   const auto* list = arguments.get_if<ValueList>();
   return whole_call_text(change.function, list == nullptr ? ValueList() : *list, change.subject);

@@ -6,7 +6,7 @@
 
 namespace opshost::journal {
 
-/// The call with its whole command: `Container:exec("mysqladmin shutdown") on container db-1 of host a`.
+/// Its description, or else the call with its whole command: `Container:exec("mysqladmin shutdown") on container db-1`.
 std::string call_text(const Change& change);
 
 /// The call, its state and its notes: `...: not confirmed, pid 4711`.

@@ -190,6 +190,7 @@ void History::apply_intent(const Record& record) {
                 .repeatable = record.flag("repeatable"),
                 .diff = record.text("diff"),
                 .planned = static_cast<std::size_t>(record.count("planned")),
+                .description = record.text("description"),
                 .notes = {},
                 .answered = false,
                 .error = {},

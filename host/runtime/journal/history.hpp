@@ -30,6 +30,7 @@ struct Change {
   bool repeatable = false;
   std::string diff;         ///< of the text it changed; empty: none was recorded
   std::size_t planned = 0;  ///< its number in the saved plan; 0: none
+  std::string description;  ///< see Intent
   ValueMap notes;
   bool answered = false;        ///< it has an outcome
   std::optional<Value> error;   ///< of the outcome: {code, message, maybe_applied, ...}

@@ -33,6 +33,8 @@ struct Intent {
   std::string diff{};       ///< of the text it changes, in the format of `diff -u`; empty: none
   Compared compared{};      ///< only in a plan, and in a run that is held to one
   std::size_t planned = 0;  ///< its number in the plan that the run is held to; 0: none
+  /// Of a ready step's script, whose arguments mean nothing to a person: "write /etc/motd on web1". Otherwise empty.
+  std::string description{};
 };
 
 struct Outcome {

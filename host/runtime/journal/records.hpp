@@ -28,11 +28,11 @@
 //                                                   its long texts; failed_hosts: see tolerated.lua
 //   require   path, seen                            when the precondition held
 //   target    name                                  a host that is locked after the start
-//   step      path, at                              when a step is reached; with the next durable record
+//   step      path, at, parts, title, undo          when a step is reached; with the next durable record
 //   attempt   path, number                          before `run` is called
 //   intent    id, step, function, subject,          durable before the change is sent; a plain script's: written
 //             arguments, repeatable, at, diff,
-//             planned
+//             planned, description
 //   note      id, key, value                        while it runs; with the next durable record
 //   outcome   id, result | error                    durable before the fiber continues; a plain script's: later
 //   acted     path, value                           when `run` returned

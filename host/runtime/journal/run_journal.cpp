@@ -246,6 +246,8 @@ ValueMap intent_fields(ChangeId change, const Intent& intent) {
   fields.emplace_back("repeatable", intent.repeatable);
   fields.emplace_back("at", intent.at);
   if (!intent.diff.empty() && !intent.sensitive) fields.emplace_back("diff", shown_diff(intent.diff));
+  if (!intent.description.empty())
+    fields.emplace_back("description", shrunk(to_journal_form(intent.description), kLongText));
   if (intent.planned != 0) fields.emplace_back("planned", static_cast<std::uint64_t>(intent.planned));
   return fields;
 }

@@ -19,7 +19,7 @@ Target.__index = Target
 ---@class ensure.Command
 ---@field script string
 ---@field args string[]  the first one names the action, the others are $1, $2, ...; plans and journals show them
----@field what string  for errors and the page of a plan: "write /etc/hosts"
+---@field what string  for people: "write /etc/hosts"
 ---@field touches string?  the only path that it reads or changes; nil: anything
 ---@field stdin string?  never shown or recorded
 ---@field timeout number?
@@ -87,11 +87,26 @@ function Target:send(verb, command, scope)
   self:fail(is_full and "ensure.no_space" or CODES[result.detail.exit_code] or "ensure.failed", command.what, said)
 end
 
+--- " in the container db"; empty for a machine.
+---@return string
+function Target:inside()
+  if self.kind ~= "Container" and self.kind ~= "Pod" then return "" end
+  return (" in the %s %s"):format(self.kind:lower(), self.name)
+end
+
+--- Stands for the script in a plan, the progress and the journal. A plan has the name of the host as a heading.
+---@param command ensure.Command
+---@return string
+function Target:describe(command)
+  local host, user = self.kind == "Host" and not native.is_plan() and " on " .. self.name, self.options.as_user
+  return native.redact(command.what .. (host or self:inside()) .. (user and " as " .. user or ""))
+end
+
 --- Runs a script that changes nothing.
 ---@param command ensure.Command
 ---@return string  its stdout
 function Target:read(command)
-  local result = self:send("read", command, {})
+  local result = self:send("read", command, { caller = self:describe(command) })
   if result.stdout_dropped > 0 then self:fail("ensure.refused", command.what, "the output is larger than 64MiB") end
   return result.stdout
 end
@@ -99,16 +114,13 @@ end
 --- Runs or plans a repeatable script. Its stdout is shown as a warning.
 ---@param command ensure.Command
 function Target:change(command)
-  local user = self.options.as_user
-  local inside = (self.kind == "Container" or self.kind == "Pod")
-    and (" in the %s %s"):format(self.kind:lower(), self.name)
-  local words = native.redact(command.what .. (inside or "") .. (user and " as " .. user or ""))
+  local words = self:describe(command)
   local result = self:send("run", command,
     { caller = words, caller_says_all = not command.diff, diff = command.kept_diff })
   if native.is_plan() then
     local note = command.note or {}
     note.is_ready, note.diff = command.touches and not command.is_unmodelled, note.diff or command.diff or ""
-    note.label = note.label and note.label .. (inside or "")
+    note.label = note.label and note.label .. self:inside()
     if note.is_ready then model.count_change() end
     if native.in_sensitive_step() then note.is_hidden, note.detail, note.diff = true, note.attributes, "" end
     native.internal("plan/notes").describe_change(note)
