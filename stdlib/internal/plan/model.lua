@@ -107,6 +107,9 @@ end
 ---@field target_of function
 ---@field lines plan.Line[]
 ---@field unchanged plan.Line[]  steps that act only if an earlier change alters what they read
+---@field remaining plan.Line[]  in a rollback: steps without an undo
+---@field in_doubt plan.Line[]  undos that may have been applied
+---@field alternates boolean?  the undos of some items alternate; see undo_order.lua
 ---@field assumed string[]  steps and facts whose values the plan assumes
 ---@field stale table<string, true>  steps that have read what an earlier change may alter
 ---@field listed table<string, true>  steps with a change, or with a part that is not planned
@@ -127,8 +130,9 @@ function Builder:locate(path)
   if step then
     -- The name of a ready step is only its kind. The key of `line` ends with the line, which may have a password.
     local parent = step.groups[#step.groups]
-    local key = step.is_ready and path:sub(parent and #parent + 2 or 1)
-    return step.groups, step.title or key and (key:match("^line %S+") or key) or step.name
+    local prefix = step.is_undo and "undo: " or ""
+    local key = step.is_ready and path:sub(#prefix + (parent and #parent + 2 or 1))
+    return step.groups, step.title or key and prefix .. (key:match("^line %S+") or key) or step.name
   end
   while group and not self.groups[group] do group = group:match("^(.*)/") end
   return self.groups[group] or {}, group and group ~= path and path:sub(#group + 2) or path
@@ -216,7 +220,14 @@ function Builder:add_remark(entry)
       unplanned = entry.kind == "unknown" and self.plan.steps[path] or nil,
       below = text.map(text.lines(more or ""), function(line) return " " .. line end) })
   end
-  if entry.kind == "unknown" and name ~= "" and text.starts(said, "it fails in the current state") then
+  local step = self.plan.steps[path] or {}
+  if step.remains then
+    table.insert(self.remaining, { label = name, target = groups[#groups] or "" })
+  elseif step.doubt == said then
+    -- The undo is planned all the same, so the page is complete.
+    entry.kind = "doubt"
+    table.insert(self.in_doubt, { label = name, target = groups[#groups] or "" })
+  elseif entry.kind == "unknown" and name ~= "" and text.starts(said, "it fails in the current state") then
     add("?", "not planned: " .. name)
     self.has_failing_part = true
   elseif entry.kind == "unknown" then
@@ -245,7 +256,7 @@ end
 ---@return plan.Builder
 return function(plan, notes, hosts)
   local self = setmetatable({ plan = plan, notes = notes, target_of = native.internal("plan/targets")(hosts),
-    lines = {}, listed = {},
+    lines = {}, listed = {}, remaining = {}, in_doubt = {},
     unchanged = {}, assumed = {}, stale = {}, cited = {}, groups = {}, disturbed = {}, starts = {} }, Builder)
   for path, step in pairs(plan.steps) do
     for name, value in pairs(notes.steps[path] or {}) do step[name] = value end

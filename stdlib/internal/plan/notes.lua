@@ -13,7 +13,8 @@ local native = ...
 ---@field is_transfer boolean?  only prepares the next change of its step
 
 local notes = {
-  ---@type table<string, table>  by path: title, impact, irreversible, verifies, is_handler, is_ready
+  --- By path: title, impact, irreversible, verifies, is_handler, is_ready; in a rollback: is_undo, remains, doubt.
+  ---@type table<string, table>
   steps = {},
   ---@type table<integer, plan.ChangeNote>
   changes = {},

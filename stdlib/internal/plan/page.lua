@@ -82,7 +82,7 @@ local function listing(title, lines, describe)
     end
   end
   local section = text.map(order, function(said)
-    return { prefix = "  ", text = text.join(": ", sharing.names(text.unique(targets[said])), said) }
+    return { prefix = "  ", text = text.join(": ", sharing.names(sharing.sorted(text.unique(targets[said]))), said) }
   end)
   section.title = title
   return section
@@ -175,12 +175,13 @@ local function conclusion(model, rollback, failed)
   local targets = #text.unique(text.map(lines, function(line) return line.machine or line.target end))
   add(text.find(lines, true, "is_uncertain")
     and "? depends on earlier changes: the run checks again, and may skip it or use"
-    .. " other values." or not model.plan.is_exact and not text.find(lines, "?", "mark")
+    .. " other values." or not model.plan.is_exact and not (text.find(lines, "?", "mark") or model.in_doubt[1])
     and "The run repeats some checks after its changes, and their results may differ.", "warning")
   add(model.assumed[1] and "The plan assumes the result of: " .. table.concat(text.unique(model.assumed), "; ") .. ".",
     "warning")
   add(model.has_failing_part and "A step that is not planned may need an earlier change; --details has its error.",
     "warning")
+  add(model.alternates and "The undos of hosts or items that ran in parallel alternate; --details has their order.")
   add(text.find(lines, true, "is_partial") and "--details shows every call with all its arguments.")
   add(failed and "An error ended this plan: what would follow is missing."
     or text.find(model.plan.entries, "unknown", "kind")
@@ -196,7 +197,7 @@ end
 ---@param options plan.Options
 ---@return plan.Section[]
 return function(model, options)
-  local lines, rollback, remaining = model.lines, nil, {}
+  local lines, rollback, remaining = model.lines, nil, model.remaining
   if not (model.plan.is_script or options.is_rollback) then
     rollback, remaining = rollback_of(lines, text.find(model.plan.entries, "unknown", "kind") ~= nil)
   end
@@ -206,6 +207,7 @@ return function(model, options)
   text.append(sections, {
     listing("Unchanged, unless an earlier change alters it", model.unchanged, label),
     questions(model.plan),
+    listing("May have been applied already; the rollback asks before it sends them again", model.in_doubt, label),
     listing("Clients may notice", lines, function(line)
       local impact = (line.step or line.unplanned or {}).impact
       return impact ~= "none" and (impact or line.disrupts

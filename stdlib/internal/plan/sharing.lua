@@ -30,6 +30,18 @@ function sharing.names(names)
   return table.concat(parts, ", ")
 end
 
+--- Sorts the names in place, with web9 before web10.
+---@param names string[]
+---@return string[]
+function sharing.sorted(names)
+  local keys = {}
+  for _, name in ipairs(names) do
+    keys[name] = name:gsub("%d+", function(digits) return ("%04d%s"):format(#digits, digits) end)
+  end
+  table.sort(names, function(one, other) return keys[one] < keys[other] end)
+  return names
+end
+
 --- Gives the item its general lines, each with a `key` that is equal for lines that can be shared.
 ---@param item plan.Item
 local function generalize(item)
@@ -129,7 +141,11 @@ local function add_block(block, lines, sizes)
   end
   for _, slot in ipairs(block) do
     for _, variant in ipairs(slot) do
-      local line, names = variant.line, sharing.names(variant.names) .. pace
+      local line = variant.line
+      -- The order of the hosts in a rollback is not regular enough for a range.
+      local names = line.step and line.step.is_undo
+        and sharing.names(sharing.sorted(variant.names)) .. pace:gsub("%)$", ", latest change first)")
+        or sharing.names(variant.names) .. pace
       line.target = line.target == placeholder and names
         or text.join(", ", line.target, ("for each %s of %s"):format(placeholder, names))
       lines[#lines + 1] = #variant.names > 1 and line or variant.own
@@ -151,7 +167,7 @@ function sharing.runs(lines, key_of)
   return runs
 end
 
---- A title hides the arguments by which the lines of two items differ.
+--- A title hides the arguments by which the lines of two items differ, and two undos may read the same.
 ---@param items plan.Item[]
 local function mark_ambiguous(items)
   local first = {}
@@ -161,7 +177,7 @@ local function mark_ambiguous(items)
       local key = text.join("\0", line.target, line.label, line.detail)
       local other = first[key] or { item = item, line = line }
       first[key] = other
-      if other.item ~= item and line.step and line.step.title then
+      if other.item ~= item and line.step and (line.step.title or line.step.is_undo) then
         item.ambiguous[line], other.item.ambiguous[other.line] = true, true
       end
     end

@@ -129,6 +129,9 @@ function handlers.run(name, options, body)
     -- A saved plan allows the undos of the steps that it lists.
     planned.describe_step(path, name, frame, has_undo(handler))
     planned.describe_step(path .. " (stop)", name, frame, true)
+  elseif native.is_plan() then
+    local replayed = { name = name, frame = frame, options = options }
+    planned.replayed[path], planned.replayed[path .. " (stop)"] = replayed, replayed
   end
   frames.with_view({ handler = handler }, body)
   local result = (run.mode == "plan" and plan or follow_changes)(handler, name)

@@ -6,6 +6,7 @@ local raw_pcall, raw_error = native.pcall, error
 local planned = {
   edits = 0,  -- planned edits that a run does not repeat
   changing = {},  -- path of a step with changes -> "surely", or "maybe" if it is done now
+  replayed = {},  -- in the plan of a rollback: path of a step or handler -> { name, frame, options }
 }
 
 function planned.is_unknown(failure)

@@ -122,22 +122,45 @@ local function run_one(undo)
   raw_error(failure, 0)
 end
 
+-- Without this, the progress of a resumed rollback would show the steps that are already undone as done.
+local function show_earlier_undos()
+  local finished = {}
+  for path in pairs(run.undos) do
+    local record = native.step_state("undo: " .. path)
+    if record and record.finished then finished[#finished + 1] = { path = "undo: " .. path, record = record } end
+  end
+  table.sort(finished, function(one, other) return one.record.ended < other.record.ended end)
+  for _, undo in ipairs(finished) do native.keep_step(undo.path, undo.record.state) end
+end
+
 --- Rolls back in the run's root frame. A failed undo ends the rollback; a resume continues with it.
 --- `after_failure`: the procedure has run in this process, and was not replayed.
 function rollback.run(after_failure)
+  show_earlier_undos()
   local undos = undoable(after_failure)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
   enclosures.each_with_locks(undos, run_one)
   native.record("rollback", { state = "done" }, true)
 end
 
+-- Describes a step or its undo for the page, and returns its entry in plan/notes.lua. A title says what the step did,
+-- so it does not replace the calls of the undo.
+local function describe(prefix, path)
+  local step = planned.replayed[path]
+  planned.describe_step(prefix .. path, prefix .. (step.options.title or step.options.key or step.name), step.frame,
+    false)
+  local note = { is_undo = prefix ~= "", is_ready = step.options.is_ready_step }
+  native.internal("plan/notes").steps[prefix .. path] = note
+  return note
+end
+
 local function plan_one(undo)
-  planned.describe_step(undo.path, undo.path, nil, false)
+  local note = describe("undo: ", undo.path:sub(#"undo: " + 1))
   local record = native.step_state(undo.path)
   if record and record.verdict == "verify" and has_worked(undo) then return end
   if record and not record.may_repeat then
-    native.plan_unknown(undo.path, native.new_stop("plan.unknown",
-      "an earlier attempt may have been applied; the rollback asks whether to send it again"))
+    note.doubt = "an earlier attempt may have been applied; the rollback asks whether to send it again"
+    native.plan_unknown(undo.path, native.new_stop("plan.unknown", note.doubt))
   end
   local before = native.planned_changes()
   local behind, _, ok, failure = planned.watch(scope_of(undo), enclosures.guarded, undo.enclosure, undo.options.undo,
@@ -151,7 +174,10 @@ end
 function rollback.plan()
   local undos, without_undo = undoable(false)
   for _, undo in ipairs(undos) do plan_one(undo) end
-  for _, path in ipairs(without_undo) do native.plan_remark(path, "has no `undo`, so its changes remain") end
+  for _, path in ipairs(without_undo) do
+    describe("", path).remains = true
+    native.plan_remark(path, "has no `undo`, so its changes remain")
+  end
 end
 
 return rollback

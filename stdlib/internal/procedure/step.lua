@@ -400,6 +400,9 @@ function steps.without_hooks(name, options)
   frames.claim("step", path)
   frames.notify_handlers(path)
   if run.mode == "plan" then return native.internal("procedure/step_plan")(path, options, name) end
+  if native.is_plan() then
+    native.internal("procedure/planned").replayed[path] = { name = name, frame = frames.current(), options = options }
+  end
   local record = native.step_state(path)
   replay.reach("step", path)
   if not record and replay.must_continue() then return skipped_in_replay(path) end

@@ -97,7 +97,7 @@ runs_as_planned
 touch logs/1
 run plan --page --rollback last
 exits 10 "the plan of their rollback"
-same "what it removes" 'logs, unless it still has files|d/a|d' "$(sed -n 's/.*  remove //p' "$TMPDIR/stdout" | paste -sd '|')"
+same "what it removes" 'logs, unless it still has files|d/a|d' "$(sed -n 's/^. - remove //p' "$TMPDIR/stdout" | paste -sd '|')"
 
 # Where a change is --------------------------------------------------------------------------------------------------
 

@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# The page of `plan --rollback`: shared lines, the order of the undos, what remains, and an undo in doubt.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+
+# write_procedure BODY
+write_procedure() {
+  cat >p.lua <<END
+local machine, ops = require "local", require "ops"
+return require("ops.procedure").define { summary = "s", api = 1, uses = { ["local"] = "change" }, run = function(ctx)
+  local done = {}
+  local function change() machine.run { "true" } end
+  local function step(name, item, after)
+    if after and not ctx.planning then
+      ops.wait_until(function() return done[after] == true end, { every = 0.01, timeout = 30 })
+    end
+    ctx:step(name, { run = change, undo = function() machine.run { "rm", name .. "." .. item } end })
+    done[name .. "." .. item] = true
+  end
+  $1
+end }
+END
+}
+page_is() {
+  run plan --page --rollback last
+  exits 10 "the plan of its rollback"
+  same "its page" "$(cat)" "$(tail -n +4 "$TMPDIR/stdout")"
+}
+
+write_procedure 'step("lock", "all")
+  local names = {}
+  for i = 1, 12 do names[i] = "n" .. i end
+  ctx:rolling(names, { serial = 2 }, function(name)
+    local number = tonumber(name:sub(2))
+    step("stop", name)
+    step("start", name, "stop.n" .. number + (number % 2 == 1 and 1 or -1))
+    ctx:step("mail", { title = "Tell the owner", run = change })
+  end)'
+run run p.lua
+exits 0 "a run in batches"
+page_is <<'END'
+this machine, for each {name} of n[1:12] (2 at a time, latest change first)
+  > undo: start   run rm start.{name}
+  > undo: stop    run rm stop.{name}
+this machine
+  > undo: lock   run rm lock.all
+
+A rollback does not undo
+  n[1:12]: Tell the owner
+
+The undos of hosts or items that ran in parallel alternate; --details has their order.
+25 changes.
+END
+
+write_procedure 'ctx:each({ "a", "b" }, { parallel = 1 }, function(name) step("stop", name) step("start", name) end)'
+run run p.lua
+exits 0 "a run of one item at a time"
+touch start.b
+run resume --rollback last
+exits 2 "its second undo fails"
+page_is <<'END'
+this machine
+  > undo: stop    run rm stop.b
+  > undo: start   run rm start.a
+  > undo: stop    run rm stop.a
+
+May have been applied already; the rollback asks before it sends them again
+  b: undo: stop
+
+3 changes.
+END
+finish
