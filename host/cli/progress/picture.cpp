@@ -126,9 +126,11 @@ const Part* telling_step(const Part& part, State state) {
   return nullptr;
 }
 
+std::string failure_text(const Part& part) { return part.error.empty() ? "failed" : "failed: " + part.error; }
+
 std::string item_text(const Part& item) {
   const auto* step = telling_step(item, item.state);
-  if (step == nullptr) return item.state == State::running ? call_text(item.call) : "failed: " + item.error;
+  if (step == nullptr) return item.state == State::running ? call_text(item.call) : failure_text(item);
   const auto text = status(*step);
   return step->name + (text.empty() ? "" : ": " + text);
 }
@@ -137,7 +139,7 @@ std::string group_text(const Part& group) {
   std::vector<const Part*> parts;
   for (const auto& part : group.parts) parts.push_back(part.get());
   auto text = counts(parts);
-  if (text.empty()) return group.error.empty() ? call_text(group.call) : "failed: " + group.error;
+  if (text.empty()) return group.state == State::failed ? failure_text(group) : call_text(group.call);
   return text;
 }
 

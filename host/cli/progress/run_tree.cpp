@@ -44,6 +44,11 @@ void mark_caught(Part& part) {
   for (const auto& inner : part.parts) mark_caught(*inner);
 }
 
+void drop_errors(Part& part, std::string_view reported) {
+  if (reported.find(part.error) != std::string_view::npos) part.error.clear();
+  for (const auto& inner : part.parts) drop_errors(*inner, reported);
+}
+
 }  // namespace
 
 void measure(std::optional<Copied>& transfer, std::uint64_t done, std::uint64_t total, TimePoint now) {
@@ -126,6 +131,7 @@ Part& RunTree::step_for(const std::string& path, TimePoint now) {
     auto& group = prefix == journal::kUndoStep ? *root_ : group_around(of);
     auto& step = add(group, std::string(prefix) + name_in(group, of), path, Part::Kind::step, now);
     step.extra = true;
+    if (prefix == journal::kUndoStep) mode_ = "rolling back";
     return step;
   }
   auto& group = group_around(path);
@@ -177,11 +183,14 @@ void RunTree::end_step(const journal::Record& record, TimePoint now) {
   leave(*step, state_named(record.text("state")), now);
   step->error = error_of(record);
   step->by = record.text("by");
-  if (!step->path.starts_with(journal::kUndoStep) || (step->state != State::done && step->state != State::already))
-    return;
+  mark_undone(*step);
+}
+
+void RunTree::mark_undone(const Part& undo) {
+  if (!undo.path.starts_with(journal::kUndoStep) || (undo.state != State::done && undo.state != State::already)) return;
   // A group is undone with the last of its steps that were done.
   const auto remains = [](const auto& inner) { return inner->state == State::done && !inner->extra; };
-  auto* part = step_at(step->path.substr(journal::kUndoStep.size()));
+  auto* part = step_at(undo.path.substr(journal::kUndoStep.size()));
   while (part != nullptr && part->parent != nullptr && part->state == State::done &&
          std::ranges::none_of(part->parts, remains)) {
     part->state = State::undone;
@@ -240,7 +249,8 @@ void RunTree::end_group(const std::string& path, State state, const std::string&
   group->second->error = first_line(error);
 }
 
-void RunTree::end(TimePoint now) {
+void RunTree::end(TimePoint now, std::string_view reported) {
+  drop_errors(*root_, reported);
   root_->ended = now;
   stop_parts(*root_, now);
 }
@@ -250,6 +260,7 @@ void RunTree::keep_step(const std::string& path, const std::string& state) {
   step.state = state_named(state);
   step.before = true;
   step.ended = step.began;
+  mark_undone(step);
 }
 
 void RunTree::see(const std::string& path, std::string seen) {

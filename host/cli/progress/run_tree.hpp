@@ -87,9 +87,9 @@ class RunTree {
   /// A group, an item or a called procedure; "": the run itself.
   void begin_group(const std::string& path, std::uint64_t fiber, TimePoint now);
   void end_group(const std::string& path, State state, const std::string& error, TimePoint now);
-  /// The process leaves the run.
-  void end(TimePoint now);
-  /// A step that an earlier process of the run has finished.
+  /// The process leaves the run. Parts drop an error that is in `reported`, the message below the recap.
+  void end(TimePoint now, std::string_view reported = {});
+  /// A step or an undo that an earlier process of the run has finished.
   void keep_step(const std::string& path, const std::string& state);
   /// What a step saw while it waits for its goal.
   void see(const std::string& path, std::string seen);
@@ -115,6 +115,7 @@ class RunTree {
   void begin_run(const journal::Record& record);
   void begin_step(const journal::Record& record, std::uint64_t fiber, TimePoint now);
   void end_step(const journal::Record& record, TimePoint now);
+  void mark_undone(const Part& undo);
   void note_outcome(const journal::Record& record);
   void enter(Part& part, std::uint64_t fiber, TimePoint now);
   void leave(Part& part, State state, TimePoint now);

@@ -187,6 +187,13 @@ std::string names(const ValueList& list) {
   return text;
 }
 
+/// At a terminal only the first ones, so that the error stays on the screen.
+std::string some_names(const ValueList& list) {
+  constexpr std::size_t kMost = 10;
+  if (list.size() <= kMost || !is_terminal(STDERR_FILENO)) return names(list);
+  return names(ValueList(list.begin(), list.begin() + kMost)) + " and " + std::to_string(list.size() - kMost) + " more";
+}
+
 /// The error of each owed clean-up that was tried.
 std::string owed_text(const History& history) {
   std::string text;
@@ -218,7 +225,7 @@ std::string unknown_target(const History& history, const Error& error) {
 std::string run_text(RunJournal& run, const Error& error) {
   const auto& history = run.history();
   std::string text;
-  if (const auto list = undone(history); !list.empty()) text += "Undone: " + names(list) + "\n";
+  if (const auto list = undone(history); !list.empty()) text += "Undone: " + some_names(list) + "\n";
   if (const auto list = not_taken_back(history); !list.empty()) text += "No `undo` ran for: " + names(list) + "\n";
   if (const auto list = owed(history); !list.empty())
     text += "Pending: the clean-up " + names(list) + "\n" + owed_text(history);
@@ -299,7 +306,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
   }
   // For a person at the terminal: undone steps have no other output.
   if (const auto taken = undone(history); state == "rolled_back" && !taken.empty())
-    log(Level::info, "the run " + run.folder().id + " is rolled back: " + names(taken));
+    log(Level::info, "the run " + run.folder().id + " is rolled back: " + some_names(taken));
   if (const auto kept = not_taken_back(history); !kept.empty()) {
     say("opshost: the run " + run.folder().id +
         " is rolled back, but no `undo` ran for these steps. Their changes remain, unless a "
@@ -324,7 +331,6 @@ namespace {
 
 /// Other steps about which a resume may have to ask. Only for a person at the terminal.
 std::string doubts_text(const History& history, const Step* at_fault) {
-  constexpr std::size_t kMost = 10;
   if (!is_terminal(STDERR_FILENO)) return {};
   ValueList paths;
   for (const auto& [path, step] : history.steps()) {
@@ -334,11 +340,7 @@ std::string doubts_text(const History& history, const Step* at_fault) {
                                         : journal::verdict_of(history, step) == journal::Verdict::ask;
     if (is_asked) paths.emplace_back(path);
   }
-  if (paths.empty()) return {};
-  const auto count = paths.size();
-  paths.resize(std::min(count, kMost));
-  return "Also in doubt: " + names(paths) + (count > kMost ? " and " + std::to_string(count - kMost) + " more" : "") +
-         "\n";
+  return paths.empty() ? "" : "Also in doubt: " + some_names(paths) + "\n";
 }
 
 /// False for a failure of the site, also if the script reports it with error().

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
-
 #include <utility>
+
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/option_choices.hpp"
 #include "host/cli/repl/repair_prompt.hpp"
@@ -14,6 +14,7 @@
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/run_screen.hpp"
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/declare/convert.hpp"
 #include "host/runtime/declare/procedure.hpp"
@@ -374,7 +375,7 @@ int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap req
   const auto repair = options.on_failure == "repl" ? std::make_unique<RepairPrompt>(runtime, session) : nullptr;
   RunScreen screen(runtime, options.live, options.events_file);
   const auto [outcome, returned] = start_procedure(runtime, procedure, request);
-  screen.end();
+  screen.end(outcome.returned ? "" : redact(outcome.error.message()));
   const int exit_code = finish(runtime, outcome, returned, state_before, session);
   if (!session.is_shard) notify_site(runtime, outcome, exit_code);
   return exit_code;

@@ -18,10 +18,10 @@ RunScreen::RunScreen(Runtime& runtime, bool live, const std::optional<std::strin
 
 RunScreen::~RunScreen() { lua::set_run_observer(runtime_.vm().state(), nullptr); }
 
-void RunScreen::end() {
+void RunScreen::end(std::string_view reported) {
   lua::set_run_observer(runtime_.vm().state(), nullptr);
   const auto now = Clock::now();
-  progress_.tree().end(now);
+  progress_.tree().end(now, reported);
   progress_.end();
   auto screen = screen_of(STDERR_FILENO);
   if (!screen) return;

@@ -13,8 +13,8 @@ class RunScreen {
   RunScreen(const RunScreen&) = delete;
   RunScreen& operator=(const RunScreen&) = delete;
 
-  /// Replaces the drawing by the recap. Without a terminal it writes nothing.
-  void end();
+  /// Replaces the drawing by the recap, which does not repeat the error `reported`. It writes only to a terminal.
+  void end(std::string_view reported);
 
  private:
   Runtime& runtime_;

@@ -46,21 +46,24 @@ end
 ---@param run history.Run
 ---@return string[]
 local function steps(run)
-  local lines, previous = {}, ""
-  local shown = run.result and run.result.error and Run.error_text(run.result.error)
+  local lines, previous, is_terminal = {}, "", native.screen() ~= nil
+  local shown = is_terminal and run.result and run.result.error or nil
   table.sort(run.steps, function(one, other) return one.begun < other.begun end)
   for _, step in ipairs(run.steps) do
     local group = table.concat(step.parts, "/", 1, #step.parts - 1)
     local indent = group == "" and "" or "  "
     if group ~= previous and group ~= "" then lines[#lines + 1] = group end
     previous = group
-    lines[#lines + 1] = indent .. step.parts[#step.parts] .. ": " .. state_of(step)
+    local title = is_terminal and step.title and " (" .. step.title .. ")" or ""
+    lines[#lines + 1] = indent .. step.parts[#step.parts] .. title .. ": " .. state_of(step)
     -- The manifests of a fleet's Jobs would bury the changes of its hosts. --json has them.
     for _, id in ipairs(step.is_coordinator and {} or step.changes) do
-      lines[#lines + 1] = indent .. "  " .. run.change[id].text
+      local change = run.change[id].text
+      lines[#lines + 1] = indent .. "  " .. (is_terminal and Run.without_checksums(change) or change)
     end
-    local failure = step.error and Run.error_text(step.error)
-    if failure and not (failure == shown and native.screen()) then lines[#lines + 1] = indent .. "  " .. failure end
+    if step.error and not Run.covers(shown, step.error) then
+      lines[#lines + 1] = indent .. "  " .. Run.error_text(step.error)
+    end
   end
   return lines
 end

@@ -129,8 +129,23 @@ function Run.step_time(step)
   return time and time .. (step.spans_resume and " including the wait for a resume" or "")
 end
 
+--- Journals have the size and checksum of long and sensitive arguments. People need only the size.
+---@param call string
+---@return string
+function Run.without_checksums(call) return (call:gsub('{bytes = (%d+), sha256 = "%x+"}', "<%1 bytes>")) end
+
 ---@param failure table
 ---@return string  may have several lines
 function Run.error_text(failure) return ("%s [%s]"):format(failure.message or "", failure.code or "") end
+
+--- True if the error `shown` is that failure, or is the error of a fan-out that lists it.
+---@param shown table?
+---@param failure table
+---@return boolean
+function Run.covers(shown, failure)
+  if not shown then return false end
+  return Run.error_text(shown) == Run.error_text(failure) or shown.code == "group.failed"
+    and ("%s\n"):format(shown.message):find((": %s\n"):format(failure.message), 1, true) ~= nil
+end
 
 return Run

@@ -15,15 +15,14 @@ return procedure.define { summary = "x", api = 1, uses = { ["local"] = "change" 
 end }
 END
 echo 'echo disk full >&2; exit 1' >fails
-count() { grep -cE -- "$1" "${2:-$TMPDIR/stdout}" || true; }
+count() { grep -cE -- "$1" "$TMPDIR/stdout" || true; }
 
 BUG=1 on_terminal run --no-live p.lua
 holds "a bug has its trace" test "$(count '^  p.lua:[0-9]')" -gt 0
 on_terminal run --no-live p.lua
 exits 2 "a failed step"
-sed -n '/^opshost: p.lua/,$p' "$TMPDIR/stdout" >failure
 same "the error, traces and offers of a rollback" "1 0 1" \
-  "$(count 'disk full' failure) $(count '^  p.lua:[0-9]') $(count '^Or roll back with: opshost resume [0-9-]+ --rollback')"
+  "$(count 'disk full') $(count '^  p.lua:[0-9]') $(count '^Or roll back with: opshost resume [0-9-]+ --rollback')"
 run show last
 same "show offers it" 1 "$(count '^or roll back with: ')"
 
@@ -36,4 +35,38 @@ same "groups, undone steps and offers" "1 2 0" \
 run report last -
 same "groups, undone steps, errors and advice in the report" "1 2 1 0" "$(count '<b>eu/west</b>') $(
   count '>undone</span> <span class="name">conf/app.ini<') $(count 'class="error"') $(count 'What to do')"
+
+cat >ready.lua <<'END'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define { summary = "x", api = 1, uses = { ["local"] = "change" }, run = function(ctx)
+  local on = require("ops.ensure").on(ctx, machine)
+  ctx:step("drain", { title = "Drain the shop", repeatable = true, run = function() machine.run { "true" } end,
+    undo = function() machine.run { "test", "-e", "repaired" } end })
+  for i = 1, 11 do on:link("link" .. i, "target") end
+  on:file("hidden", "text", { sensitive = true })
+  ctx:each({ "a" }, {}, function() on:file("bad", "x", { mode = "0644", validate = { "sh", "fails", "%s" } }) end)
+end }
+END
+on_terminal run --no-live ready.lua
+exits 2 "a failed ready step"
+same "errors, descriptions and internal calls" "1 1 0" \
+  "$(count 'disk full') $(count '^  write bad \(mode 0644\): it ran and failed') $(count ops.ensure)"
+on_terminal show last
+same "errors, descriptions, titles and internals in show" "1 11 1 0" "$(count 'disk full') $(
+  count '^    link link[0-9]+ to target: sent') $(count '^  drain \(Drain the shop\): done') $(count 'ops.ensure|sha256')"
+run show --json last
+same "descriptions of an ordinary and a sensitive step" "1 0" \
+  "$(count '"description": ?"write bad') $(count '"description": ?"write hidden')"
+run report last -
+same "advice, errors and internal exit codes in the report" "1 1 0" \
+  "$(count 'What to do: correct the content') $(count 'class="error"') $(count 'exit code 72')"
+
+on_terminal resume --no-live --rollback last
+exits 2 "a failed undo"
+same "the list of undone steps is short" 1 "$(count '^Undone: .* and 3 more$')"
+touch repaired
+in_terminal 'stty rows 80 cols 100; ' resume --no-live last
+exits 0 "the resumed rollback"
+same "its heading, and the steps that were undone earlier" "1 11" \
+  "$(count '^ready.lua  rolling back') $(count '^  link link[0-9]+ +undone')"
 finish

@@ -222,7 +222,7 @@ for fan_out in 'each({ "web1", "web2" }, { parallel = 1, on_error = "collect" }'
   enters 'abort()'
   ends
   holds "the failure ends the run" has 'no space left'
-  holds "the picture has the host as failed" grep -qE '^ +web1 +start: failed: no space left' <(screen)
+  holds "the picture has the host as failed" grep -qE '^ +web1 +start: failed ' <(screen)
   holds "no other host is changed after abort()" test ! -e web2
 done
 

@@ -6,7 +6,7 @@ local Run = native.internal("history/run")
 ---@class report.Html
 ---@field run history.Run
 ---@field longest integer  bytes of one text; a run with many changes gets less, so that browsers can open the page
----@field shown_error string?  the error at the top of the page
+---@field shown_error table?  the error at the top of the page
 local Html = {}
 Html.__index = Html
 
@@ -57,9 +57,8 @@ end
 
 ---@param failure table?
 function Html:error(failure)
-  local message = failure and Run.error_text(failure)
-  if not message or message == self.shown_error then return end
-  self:add('<p class="error">%s</p>\n', { lines = self:shortened(message) })
+  if not failure or Run.covers(self.shown_error, failure) then return end
+  self:add('<p class="error">%s</p>\n', { lines = self:shortened(Run.error_text(failure)) })
 end
 
 ---@param step table

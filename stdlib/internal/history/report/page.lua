@@ -53,7 +53,8 @@ local function add_advice(page, failure, open)
   for _, step in ipairs(open) do
     if failure.code == "group.failed" then failure = step.error or failure end
   end
-  for _, name in ipairs { "ops.procedure", failure.code:match("^[^.]*") } do
+  local family = failure.code:match("^[^.]*")
+  for _, name in ipairs { "ops.procedure", family, "ops." .. family } do
     if text.find(native.own_modules(), name) then native.globals.require(name) end
   end
   local advice = native.advice_for(failure.code, failure.message)
@@ -113,7 +114,7 @@ local function add_trouble(page)
   if failure then
     page:add("<h2>%s</h2>\n", last.result and last.result.error and "What failed" or "Earlier failures")
     page:error(failure)
-    page.shown_error = Run.error_text(failure)
+    page.shown_error = failure
     -- Most advice ends in a resume, which these runs refuse.
     if not (run.rolled_back or run.abandoned) then add_advice(page, failure, open) end
   end
