@@ -3,6 +3,7 @@
 # shellcheck disable=SC2016  # lines for the shells of the machines
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/plan_page.sh"
 source "$OPSHOST_SOURCE/tests/support/nodes.sh"
 
 cp -r "$OPSHOST_SOURCE"/examples/procedures/{deploy_release.lua,templates} .
@@ -25,7 +26,6 @@ deploy=(--inventory hosts.ini deploy_release.lua --hosts @site --release)
 
 long plan --page --save first.json "${deploy[@]}" 1
 exits 10 "the plan of a first installation"
-cp "$TMPDIR/stdout" page
 long run --as-planned first.json "${deploy[@]}" 1
 exits 0 "its run"
 serve "1 1 1"
@@ -34,10 +34,23 @@ first=$(basename state/runs/*)
 long plan "${deploy[@]}" 1
 exits 0 "nothing is left to do"
 
+# A plan only reads, so one machine can stand for many.
+for count in 5 200; do
+  sed "/^node2 /d; /^dk1 /d; s/^node1 /web[1:$count] /" hosts.ini >many.ini
+  long plan --page --inventory many.ini deploy_release.lua --hosts @site --release 2
+  exits 10 "the plan for $count hosts"
+  page_fits 25
+done
+
 killed_after '"k":"intent".*node2/link' run "${deploy[@]}" 2
 long resume last
 exits 0 "an upgrade is resumed"
 serve "2 2 2"
+long plan --page --rollback last
+exits 10 "the plan of its rollback"
+page_fits 25
+run show last
+holds "show describes a ready step" grep -qF 'write /etc/default/shop on dk1 as root: sent' "$TMPDIR/stdout"
 killed_after '"k":"intent".*undo: dk1/archive' resume --rollback last
 long resume --rollback last
 exits 0 "its rollback is resumed"

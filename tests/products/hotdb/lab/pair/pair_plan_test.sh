@@ -3,6 +3,7 @@
 # wrong at once. So is SQL that the old version would not survive.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/plan_page.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
 server_xml=/usr/local/hotdb/hotdb-server/conf/server.xml
@@ -16,6 +17,9 @@ sees() { grep -v check_hotdb_connect_state < <(sed -nE 's/.*does not hold, and n
 procedure plan upgrade.pair "${upgrade[@]}"
 exits 10 "a plan"
 same "the page to sign" "$(cat "$OPSHOST_SOURCE/tests/products/hotdb/lab/pair/pair_page.txt")" "$(page_of "$TMPDIR/stdout")"
+procedure plan upgrade.pair "${upgrade[@]}" --page
+exits 10 "the plan as a page"
+changes_fit 60
 same "the pair after the plan" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
 
 # --- SQL ---------------------------------------------------------------------------------------------------------------
