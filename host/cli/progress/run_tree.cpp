@@ -26,7 +26,7 @@ State state_named(const std::string& name) {
   if (name == "done") return State::done;
   if (name == "already") return State::already;
   if (name == "skipped") return State::skipped;
-  return State::failed;
+  return name == "undone" ? State::undone : State::failed;
 }
 
 /// The path below a group: "stop" of "web1/stop" in "web1".
@@ -44,9 +44,11 @@ void mark_caught(Part& part) {
   for (const auto& inner : part.parts) mark_caught(*inner);
 }
 
-void drop_errors(Part& part, std::string_view reported) {
-  if (reported.find(part.error) != std::string_view::npos) part.error.clear();
-  for (const auto& inner : part.parts) drop_errors(*inner, reported);
+/// `reported` has the error of an item after the item's name (`prefix`).
+void drop_errors(Part& part, std::string_view reported, std::string prefix) {
+  if (part.kind == Part::Kind::item) prefix = "  " + part.name + ": ";
+  if (reported.find(prefix + part.error) != std::string_view::npos) part.error.clear();
+  for (const auto& inner : part.parts) drop_errors(*inner, reported, prefix);
 }
 
 }  // namespace
@@ -84,11 +86,11 @@ Part& RunTree::add(Part& around, std::string name, const std::string& path, Part
   return part;
 }
 
-/// Names may contain "/", so only a known group ends a path's first part.
-Part& RunTree::group_around(std::string_view path) {
+/// Names may contain "/", so only a known group ends a path's first part. `must_run`: only one that is running.
+Part& RunTree::group_around(std::string_view path, bool must_run) {
   for (auto slash = path.rfind('/'); slash != std::string_view::npos && slash > 0; slash = path.rfind('/', slash - 1)) {
     const auto group = groups_.find(std::string(path.substr(0, slash)));
-    if (group != groups_.end()) return *group->second;
+    if (group != groups_.end() && (!must_run || group->second->state == State::running)) return *group->second;
   }
   return *root_;
 }
@@ -123,18 +125,18 @@ void RunTree::begin_run(const journal::Record& record) {
   mode_ = mode == "cleanup" ? "cleaning up" : mode == "rollback" ? "rolling back" : "resumed";
 }
 
-Part& RunTree::step_for(const std::string& path, TimePoint now) {
+Part& RunTree::step_for(const std::string& path, TimePoint now, bool is_undone) {
   if (auto* known = step_at(path)) return *known;
   for (const auto prefix : {journal::kCleanupStep, journal::kUndoStep}) {
     if (!path.starts_with(prefix)) continue;
     const auto of = path.substr(prefix.size());
-    auto& group = prefix == journal::kUndoStep ? *root_ : group_around(of);
+    auto& group = prefix == journal::kUndoStep ? *root_ : group_around(of, false);
     auto& step = add(group, std::string(prefix) + name_in(group, of), path, Part::Kind::step, now);
     step.extra = true;
     if (prefix == journal::kUndoStep) mode_ = "rolling back";
     return step;
   }
-  auto& group = group_around(path);
+  auto& group = group_around(path, !is_undone);
   return add(group, name_in(group, path), path, Part::Kind::step, now);
 }
 
@@ -227,7 +229,7 @@ void RunTree::expect_items(const std::string& path, const std::vector<std::strin
 
 void RunTree::begin_group(const std::string& path, std::uint64_t fiber, TimePoint now) {
   const auto known = groups_.find(path);
-  auto& around = group_around(path);
+  auto& around = group_around(path, true);
   auto& group =
       known == groups_.end() ? add(around, name_in(around, path), path, Part::Kind::group, now) : *known->second;
   enter(group, fiber, now);
@@ -250,13 +252,13 @@ void RunTree::end_group(const std::string& path, State state, const std::string&
 }
 
 void RunTree::end(TimePoint now, std::string_view reported) {
-  drop_errors(*root_, reported);
+  drop_errors(*root_, reported, "");
   root_->ended = now;
   stop_parts(*root_, now);
 }
 
 void RunTree::keep_step(const std::string& path, const std::string& state) {
-  auto& step = step_for(path, {});
+  auto& step = step_for(path, {}, state == "undone");
   step.state = state_named(state);
   step.before = true;
   step.ended = step.began;

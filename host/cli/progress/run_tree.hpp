@@ -110,8 +110,8 @@ class RunTree {
 
  private:
   Part& add(Part& around, std::string name, const std::string& path, Part::Kind kind, TimePoint now);
-  Part& group_around(std::string_view path);
-  Part& step_for(const std::string& path, TimePoint now);
+  Part& group_around(std::string_view path, bool must_run);
+  Part& step_for(const std::string& path, TimePoint now, bool is_undone = false);
   void begin_run(const journal::Record& record);
   void begin_step(const journal::Record& record, std::uint64_t fiber, TimePoint now);
   void end_step(const journal::Record& record, TimePoint now);

@@ -109,7 +109,7 @@ end
 ---@field unchanged plan.Line[]  steps that act only if an earlier change alters what they read
 ---@field remaining plan.Line[]  in a rollback: steps without an undo
 ---@field in_doubt plan.Line[]  undos that may have been applied
----@field alternates boolean?  the undos of some items alternate; see undo_order.lua
+---@field is_interleaved boolean?  see undo_order.lua
 ---@field assumed string[]  steps and facts whose values the plan assumes
 ---@field stale table<string, true>  steps that have read what an earlier change may alter
 ---@field listed table<string, true>  steps with a change, or with a part that is not planned
@@ -152,6 +152,8 @@ function Builder:line_of(change, note)
   line.target, line.machine = self.target_of(change)
   if step.title then
     line.label, line.is_partial = step.title, true
+    -- The title does not say which file has no diff.
+    if text.starts(diff, "content: no diff") then line.below[1] = " " .. change.text .. line.below[1]:match(":.*") end
   elseif note.label or note.is_hidden then
     line.label = note.label or select(2, self:locate(path))
     line.detail = text.join(" ", note.detail, note.is_hidden and "(details hidden)")
@@ -166,6 +168,10 @@ function Builder:line_of(change, note)
     line.label, line.detail = is_named and description or step.name, not is_named and description or nil
     line.is_partial = description:find("…", 1, true) ~= nil
       or not change.is_complete and (diff == "" or text.starts(diff, "content: ") and change.call:find('}%]$') ~= nil)
+  end
+  local group = step.is_undo and not step.is_ready and step.groups[#step.groups]
+  if group and not mentions(text.join(" ", line.target, line.label, line.detail), group) then
+    line.detail = text.join(" ", line.detail, "(in " .. group .. ")")
   end
   if self.cited[change.number] then line.detail = text.join(" ", line.detail, "(change " .. change.number .. ")") end
   return line

@@ -73,16 +73,22 @@ end
 ---@param describe fun(line: plan.Line): string|false|nil
 ---@return plan.Section
 local function listing(title, lines, describe)
-  local order, targets = {}, {}
+  local rows, by_key = {}, {}
   for _, line in ipairs(lines) do
     local said, target = describe(line), line.machine or line.target
     if said then
-      if not targets[said] then targets[said], order[#order + 1] = {}, said end
-      if target ~= "" and target ~= "this machine" then table.insert(targets[said], target) end
+      -- A line without a named target would disappear in the row of the others.
+      local is_named = target and target ~= "" and target ~= "this machine"
+      local key = (is_named and "+" or "-") .. said
+      if not by_key[key] then
+        by_key[key] = { said = said, targets = {} }
+        table.insert(rows, by_key[key])
+      end
+      if is_named then table.insert(by_key[key].targets, target) end
     end
   end
-  local section = text.map(order, function(said)
-    return { prefix = "  ", text = text.join(": ", sharing.names(sharing.sorted(text.unique(targets[said]))), said) }
+  local section = text.map(rows, function(row)
+    return { prefix = "  ", text = text.join(": ", sharing.names(sharing.sorted(text.unique(row.targets))), row.said) }
   end)
   section.title = title
   return section
@@ -181,7 +187,7 @@ local function conclusion(model, rollback, failed)
     "warning")
   add(model.has_failing_part and "A step that is not planned may need an earlier change; --details has its error.",
     "warning")
-  add(model.alternates and "The undos of hosts or items that ran in parallel alternate; --details has their order.")
+  add(model.is_interleaved and "Some undos of different hosts or items are interleaved; --details has their order.")
   add(text.find(lines, true, "is_partial") and "--details shows every call with all its arguments.")
   add(failed and "An error ended this plan: what would follow is missing."
     or text.find(model.plan.entries, "unknown", "kind")

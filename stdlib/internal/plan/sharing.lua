@@ -110,6 +110,19 @@ local function join(block, item)
   end
 end
 
+--- The names of items in a rollback, in its order unless that is too irregular for a range.
+---@param names string[]
+---@param items plan.Item[]
+---@return string
+local function undone_items(names, items)
+  local most_open = 1
+  for _, item in ipairs(items) do most_open = math.max(most_open, item.limit or 1) end
+  local pace = most_open == 1 and "one at a time" or most_open .. " interleaved"
+  local in_order, sorted = sharing.names(names), sharing.names(sharing.sorted(text.append({}, names)))
+  return #sorted < #in_order and ("%s (%s; --details has their order)"):format(sorted, pace)
+    or ("%s (%s)"):format(in_order, pace)
+end
+
 --- How many of the items begin together.
 ---@param items plan.Item[]
 ---@param sizes table<integer, integer>  `after` -> the size of that batch, with its items in other blocks
@@ -142,9 +155,8 @@ local function add_block(block, lines, sizes)
   for _, slot in ipairs(block) do
     for _, variant in ipairs(slot) do
       local line = variant.line
-      -- The order of the hosts in a rollback is not regular enough for a range.
-      local names = line.step and line.step.is_undo
-        and sharing.names(sharing.sorted(variant.names)) .. pace:gsub("%)$", ", latest change first)")
+      local is_undo = line.step and line.step.is_undo and block.items[1].limit
+      local names = is_undo and undone_items(variant.names, block.items)
         or sharing.names(variant.names) .. pace
       line.target = line.target == placeholder and names
         or text.join(", ", line.target, ("for each %s of %s"):format(placeholder, names))
@@ -167,7 +179,7 @@ function sharing.runs(lines, key_of)
   return runs
 end
 
---- A title hides the arguments by which the lines of two items differ, and two undos may read the same.
+--- A title hides the arguments by which the lines of two items differ.
 ---@param items plan.Item[]
 local function mark_ambiguous(items)
   local first = {}
@@ -177,7 +189,7 @@ local function mark_ambiguous(items)
       local key = text.join("\0", line.target, line.label, line.detail)
       local other = first[key] or { item = item, line = line }
       first[key] = other
-      if other.item ~= item and line.step and (line.step.title or line.step.is_undo) then
+      if other.item ~= item and line.step and line.step.title then
         item.ambiguous[line], other.item.ambiguous[other.line] = true, true
       end
     end

@@ -1,4 +1,4 @@
--- A rollback alternates between the undos of items that ran in parallel. Its page lists them item by item, as the page
+-- A rollback interleaves the undos of items that ran in parallel. Its page lists them item by item, as the page
 -- of a run does, so that equal hosts can share their lines. All other lines keep their order.
 local native = ...
 
@@ -50,10 +50,8 @@ local function by_item(lines, depth, model)
   while lines[first] do
     local items, last, most_open = overlapping(lines, first, depth, last_of)
     for _, item in ipairs(items or {}) do
-      local group = item[1].groups[depth]
-      -- Negative, so that it differs from the numbers of changes in `starts`.
-      model.starts[group], model.notes.limits[group] = -first, most_open
-      model.alternates = model.alternates or most_open > 1
+      model.notes.limits[item[1].groups[depth]] = most_open
+      model.is_interleaved = model.is_interleaved or most_open > 1
       text.append(ordered, by_item(item, depth + 1, model))
     end
     if not items then table.move(lines, first, last, #ordered + 1, ordered) end

@@ -130,8 +130,8 @@ function handlers.run(name, options, body)
     planned.describe_step(path, name, frame, has_undo(handler))
     planned.describe_step(path .. " (stop)", name, frame, true)
   elseif native.is_plan() then
-    local replayed = { name = name, frame = frame, options = options }
-    planned.replayed[path], planned.replayed[path .. " (stop)"] = replayed, replayed
+    planned.replayed[path] = { name = name, frame = frame, options = options }
+    planned.replayed[path .. " (stop)"] = { name = name .. " (stop)", frame = frame, options = {} }
   end
   frames.with_view({ handler = handler }, body)
   local result = (run.mode == "plan" and plan or follow_changes)(handler, name)

@@ -207,6 +207,11 @@ local function manual(name, options)
   local path = path_of(name)
   local hook = options.hook and run.hooks[options.hook]
   if hook then return by_hook(name, options, hook) end
+  if run.mode == "settle" and native.is_plan() and native.answer(path) then
+    planned.describe_step(path, "by hand: " .. name, frames.current(), false)
+    native.internal("plan/notes").steps[path] = { remains = true }
+    native.plan_remark(path, "was done by hand, so its changes remain")
+  end
   if is_done(path, options) then return end
   local read = choice_reader({ options.answer })
   if run.mode == "plan" then

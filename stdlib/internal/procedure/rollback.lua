@@ -13,6 +13,9 @@ local raw_pcall, raw_error = native.pcall, error
 
 local rollback = {}
 
+-- False if the run has failed in this process.
+local was_replayed = false
+
 -- Refuses before the first undo if a recorded change was not reached: its undo is unknown, and those of earlier steps
 -- may rely on it.
 local function check_reached(paths, after_failure)
@@ -63,8 +66,17 @@ local function scope_of(undo)
     unguarded = true }
 end
 
+-- A replay does not show the step at which the run ended, so the progress gets it once it is undone.
+local function show_undone(path, state)
+  local record = native.step_state(path)
+  if was_replayed and state == "done" and record and not record.finished then native.keep_step(path, "undone") end
+end
+
+local function step_path(undo) return undo.path:sub(#"undo: " + 1) end
+
 local function finish(undo, state)
   native.record("end", { path = undo.path, state = state }, true)
+  show_undone(step_path(undo), state)
 end
 
 local function act(undo)
@@ -130,12 +142,16 @@ local function show_earlier_undos()
     if record and record.finished then finished[#finished + 1] = { path = "undo: " .. path, record = record } end
   end
   table.sort(finished, function(one, other) return one.record.ended < other.record.ended end)
-  for _, undo in ipairs(finished) do native.keep_step(undo.path, undo.record.state) end
+  for _, undo in ipairs(finished) do
+    native.keep_step(undo.path, undo.record.state)
+    show_undone(step_path(undo), undo.record.state)
+  end
 end
 
 --- Rolls back in the run's root frame. A failed undo ends the rollback; a resume continues with it.
 --- `after_failure`: the procedure has run in this process, and was not replayed.
 function rollback.run(after_failure)
+  was_replayed = not after_failure
   show_earlier_undos()
   local undos = undoable(after_failure)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
@@ -147,15 +163,17 @@ end
 -- so it does not replace the calls of the undo.
 local function describe(prefix, path)
   local step = planned.replayed[path]
-  planned.describe_step(prefix .. path, prefix .. (step.options.title or step.options.key or step.name), step.frame,
-    false)
+  local name, title = step.options.key or step.name, step.options.title
+  -- Several steps may have one title, and only an undo has calls that tell them apart.
+  if title then name = prefix == "" and ("%s (%s)"):format(title, name) or title end
+  planned.describe_step(prefix .. path, prefix .. name, step.frame, false)
   local note = { is_undo = prefix ~= "", is_ready = step.options.is_ready_step }
   native.internal("plan/notes").steps[prefix .. path] = note
   return note
 end
 
 local function plan_one(undo)
-  local note = describe("undo: ", undo.path:sub(#"undo: " + 1))
+  local note = describe("undo: ", step_path(undo))
   local record = native.step_state(undo.path)
   if record and record.verdict == "verify" and has_worked(undo) then return end
   if record and not record.may_repeat then

@@ -28,6 +28,7 @@ page_is() {
 }
 
 write_procedure 'step("lock", "all")
+  ctx:step("mail", { title = "Tell the owner", run = change })
   local names = {}
   for i = 1, 12 do names[i] = "n" .. i end
   ctx:rolling(names, { serial = 2 }, function(name)
@@ -39,16 +40,17 @@ write_procedure 'step("lock", "all")
 run run p.lua
 exits 0 "a run in batches"
 page_is <<'END'
-this machine, for each {name} of n[1:12] (2 at a time, latest change first)
+this machine, for each {name} of n[1:12] (2 interleaved; --details has their order)
   > undo: start   run rm start.{name}
   > undo: stop    run rm stop.{name}
 this machine
   > undo: lock   run rm lock.all
 
 A rollback does not undo
-  n[1:12]: Tell the owner
+  Tell the owner (mail)
+  n[1:12]: Tell the owner (mail)
 
-The undos of hosts or items that ran in parallel alternate; --details has their order.
+Some undos of different hosts or items are interleaved; --details has their order.
 25 changes.
 END
 
@@ -68,5 +70,23 @@ May have been applied already; the rollback asks before it sends them again
   b: undo: stop
 
 3 changes.
+END
+
+write_procedure 'for _, name in ipairs { "schema", "data", "index", "grants" } do
+    ctx:group(name, function() step("x", name) step("y", "all") end)
+  end
+  ctx:manual("swap the disk", { text = "Swap the disk." })'
+echo '{ "swap the disk": "done" }' >answers.json
+run run --answers answers.json p.lua
+exits 0 "a run of groups and a manual task"
+page_is <<'END'
+this machine, for each {name} of grants, index, data, schema (one at a time)
+  > undo: y   run rm y.all (in {name})
+  > undo: x   run rm x.{name}
+
+A rollback does not undo
+  by hand: swap the disk
+
+8 changes.
 END
 finish
