@@ -14,7 +14,6 @@
 #include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/terminal/display_width.hpp"
-#include "host/runtime/terminal/human_text.hpp"
 #include "host/runtime/terminal/output.hpp"
 #include "host/runtime/terminal/prompt.hpp"
 #include "host/runtime/terminal/table.hpp"

@@ -52,6 +52,7 @@ Value change_table(const journal::Change& change, const std::string& answered_at
                          {"text", change_text(change)},
                          {"state", change.state()},
                          {"diff", change.diff},
+                         {"description", change.description},
                          {"error", decoded(change.error)},
                          {"result", decoded(change.result)}});
 }
@@ -68,6 +69,7 @@ Value step_table(const journal::History& history, const journal::Step& step) {
                          {"attempts", step.attempts},
                          {"changes", ValueList(step.changes.begin(), step.changes.end())},
                          {"acted", step.acted},
+                         {"changed", history.changed(step)},
                          {"finished", step.finished()},
                          {"reopened", step.reopened},
                          {"by", step.by},

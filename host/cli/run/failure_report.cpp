@@ -2,7 +2,10 @@
 
 #include <unistd.h>
 
+#include <sstream>
+
 #include "host/cli/history/run_words.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/run/advice.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
@@ -12,6 +15,7 @@
 #include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/doubt.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/terminal/output.hpp"
 
@@ -84,15 +88,16 @@ std::string output_of(const Change& change) {
   return {};
 }
 
-std::string indented(const std::string& text) {
-  std::string lines;
-  std::size_t begin = 0;
-  while (begin < text.size()) {
-    const auto end = std::min(text.find('\n', begin), text.size());
-    lines += "    " + printable(text.substr(begin, end - begin)) + "\n";
-    begin = end + 1;
+/// The output as indented lines. Empty if the message `shown` has all of them.
+std::string output_text(const std::string& output, const std::string& shown) {
+  std::string text = "  last output:\n";
+  bool is_shown = output.empty() || !shown.empty();
+  std::istringstream lines(output);
+  for (std::string line; std::getline(lines, line);) {
+    text += "    " + printable(line) + "\n";
+    is_shown = is_shown && (shown.find(line) != std::string::npos || shown.find(printable(line)) != std::string::npos);
   }
-  return lines;
+  return is_shown ? "" : text;
 }
 
 /// `shown`: the message above it on a terminal, whose output is not repeated.
@@ -104,12 +109,7 @@ std::string step_text(const History& history, const Step& step, const std::strin
     text += "  " + call_text(*last) + ": " + last->state() +
             (i < step.first_of_attempt ? " (in an earlier attempt)" : "") + "\n";
   }
-  if (last == nullptr) text += "  it sent no change\n";
-  const auto output = last == nullptr ? std::string() : output_of(*last);
-  const bool is_shown =
-      !shown.empty() && shown.find(output.substr(0, output.find_last_not_of('\n') + 1)) != std::string::npos;
-  if (!output.empty() && !is_shown) text += "  last output:\n" + indented(output);
-  return text;
+  return text + (last == nullptr ? "  it sent no change\n" : output_text(output_of(*last), shown));
 }
 
 ValueList undone(const History& history) {
@@ -135,11 +135,7 @@ ValueList not_taken_back(const History& history) {
   return paths;
 }
 
-ValueList by_hand(const History& history) {
-  ValueList paths;
-  for (auto& path : history.done_by_hand()) paths.emplace_back(std::move(path));
-  return paths;
-}
+ValueList by_hand(const History& history) { return text_list(history.done_by_hand()); }
 
 /// What a person changed at the prompt of a failed step, one line each. No rollback takes that back.
 std::string typed_remains(RunJournal& run) {
@@ -165,13 +161,12 @@ bool changes_remain(RunJournal& run) {
 }
 
 std::string targets_text(const History& history) {
-  const auto* targets = history.start() == nullptr ? nullptr : history.start()->field("targets");
-  const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
-  std::string text;
-  if (list == nullptr) return text;
   constexpr std::size_t kMostNamed = 20;
-  if (list->size() > kMostNamed) return " on " + std::to_string(list->size()) + " hosts";
-  for (const auto& target : *list) text += (text.empty() ? " on " : ", ") + *target.get_if<std::string>();
+  if (history.start() == nullptr) return {};
+  const auto targets = journal::targets_of(*history.start());
+  if (targets.size() > kMostNamed) return " on " + std::to_string(targets.size()) + " hosts";
+  std::string text;
+  for (const auto& target : targets) text += (text.empty() ? " on " : ", ") + target;
   return text;
 }
 
@@ -210,11 +205,9 @@ std::string command(RunJournal& run) { return next_command(run.folder(), run.his
 
 /// The host in a parameter whose name cannot be resolved; "": none.
 std::string unknown_target(const History& history, const Error& error) {
-  const auto* targets = history.start() == nullptr ? nullptr : history.start()->field("targets");
-  const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
-  if (list == nullptr) return {};
-  for (const auto& target : *list) {
-    const auto name = describe(target);
+  if (history.start() == nullptr) return {};
+  for (const auto& target : journal::targets_of(*history.start())) {
+    const auto name = describe(Value(target));
     for (const char* words : {"the name ", "the question for "}) {
       if (error.message().find(words + name) != std::string::npos) return name;
     }
@@ -255,7 +248,8 @@ std::string run_text(RunJournal& run, const Error& error) {
          run.folder().id + " --reason TEXT\n";
 }
 
-Value change_document(const Change& change) {
+Value change_document(Change change) {
+  change.description.clear();  // programs get the call itself
   return ValueMap{{"call", call_text(change)}, {"subject", change.subject}, {"state", change.state()}};
 }
 
@@ -331,7 +325,7 @@ namespace {
 
 /// Other steps about which a resume may have to ask. Only for a person at the terminal.
 std::string doubts_text(const History& history, const Step* at_fault) {
-  if (!is_terminal(STDERR_FILENO)) return {};
+  if (!is_terminal(STDERR_FILENO) || history.rolling_back()) return {};
   ValueList paths;
   for (const auto& [path, step] : history.steps()) {
     const bool is_own = path.starts_with(journal::kCleanupStep) || path.starts_with(journal::kUndoStep);

@@ -24,7 +24,7 @@ void declare_ops(Module& module) {
   module.error("closed", "the handle was closed by this script", "open it again, or close it later");
   module.error("cancelled", "another fiber of the group failed, or the group ended",
                "read the first error of the group");
-  module.error("interrupted", "Ctrl-C, SIGTERM or SIGHUP", "run it again, or resume it");
+  module.error("interrupted", "Ctrl-C, SIGTERM or SIGHUP", "resume a procedure, or run a plain script again");
   module.error("deadline.exceeded", "an enclosing ops.deadline, or the run's own limit, was reached",
                "set a longer deadline, or check what it waited for");
   module.error("plan.unknown", "a plan needed a value that only the run will have",

@@ -6,6 +6,17 @@ local text = native.internal("front/text")
 
 local LAST_CHANGES = 10
 
+--- In a pipe an error is one line. At a terminal its further lines are indented, so that none looks like a step.
+---@param lines string[]
+---@param prefix string
+---@param failure table
+local function add_error(lines, prefix, failure)
+  local message = Run.error_text(failure)
+  for i, line in ipairs(native.screen() and text.lines(message) or { message }) do
+    lines[#lines + 1] = (i == 1 and prefix or (" "):rep(#prefix)) .. line
+  end
+end
+
 ---@param run history.Run
 ---@return string[]
 local function head(run)
@@ -27,7 +38,7 @@ local function head(run)
   add("began", start.t)
   add("state", run.state_text .. ", " .. Run.took(start.t, run.last_time))
   add("result", result.value ~= nil and run:value_text(result.value))
-  add("error", result.error and Run.error_text(result.error))
+  if result.error then add_error(lines, "error      ", result.error) end
   add("abandoned", run.abandoned and run.abandoned.reason)
   return lines
 end
@@ -61,8 +72,9 @@ local function steps(run)
       local change = run.change[id].text
       lines[#lines + 1] = indent .. "  " .. (is_terminal and Run.without_checksums(change) or change)
     end
-    if step.error and not Run.covers(shown, step.error) then
-      lines[#lines + 1] = indent .. "  " .. Run.error_text(step.error)
+    if step.error then
+      add_error(lines, indent .. "  ",
+        Run.covers(shown, step) and { message = "see the error above", code = step.error.code } or step.error)
     end
   end
   return lines
@@ -96,6 +108,7 @@ local function lines_of(run)
       return record.k == "shell" and "!" .. record.line or run.change[record.id].text
     end))
   end
+  section("not rolled back", native.screen() and run:remains() or {})
   section("answers", answers(run))
   section("pending clean-ups", text.map(run.owed, function(cleanup)
     return text.join(": ", cleanup.path, cleanup.error and Run.error_text(cleanup.error))

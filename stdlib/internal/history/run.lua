@@ -10,8 +10,8 @@ local text = native.internal("front/text")
 ---@field result table?  the last `result` record, unless the run was resumed since
 ---@field abandoned table?
 ---@field records table[]  with n, t, k and who_text; of changes only those typed at a repair prompt
----@field steps table[]  the fields of journal::Step, and `parts`, `title`, `undone`; `seen` is {value}
----@field changes table[]  id, time, answered_at, step, subject, address, host, call, text, state, diff, error, result
+---@field steps table[]  the fields of journal::Step, and those that describe_steps adds; `seen` is {value}
+---@field changes table[]  see change_table in host/cli/natives/run_tables.cpp
 ---@field change_count integer
 ---@field step table<string, table>  by path
 ---@field change table<integer, table>  by id
@@ -59,7 +59,9 @@ local function describe_steps(run, described)
     step.own_parts, step.title = record.parts or split_path(path), prefix == "" and record.title or nil
     step.parts = text.append({}, step.own_parts)
     step.parts[1] = prefix .. step.parts[1]
+    step.is_undo = prefix == "undo: "
     step.undone = undo ~= nil and (undo.state == "done" or undo.state == "already")
+    step.is_open = (step.reopened or not step.finished) and not step.undone
   end
 end
 
@@ -138,14 +140,45 @@ function Run.without_checksums(call) return (call:gsub('{bytes = (%d+), sha256 =
 ---@return string  may have several lines
 function Run.error_text(failure) return ("%s [%s]"):format(failure.message or "", failure.code or "") end
 
---- True if the error `shown` is that failure, or is the error of a fan-out that lists it.
+--- True if the error of a run has the whole error of this step: as its own, or in the line of an item.
 ---@param shown table?
----@param failure table
+---@param step table
 ---@return boolean
-function Run.covers(shown, failure)
+function Run.covers(shown, step)
   if not shown then return false end
-  return Run.error_text(shown) == Run.error_text(failure) or shown.code == "group.failed"
-    and ("%s\n"):format(shown.message):find((": %s\n"):format(failure.message), 1, true) ~= nil
+  local whole, message = ("%s\n"):format(shown.message), step.error.message or ""
+  local function has(part) return whole:find(part, 1, true) ~= nil end
+  if whole == message .. "\n" then return true end
+  -- See raise_both in procedure/main.lua.
+  if has("\nThe rollback ") and (has(Run.error_text(step.error) .. "\n")
+    or step.is_undo and has(": " .. message .. "\n")) then
+    return true
+  end
+  return text.map(step.own_parts, function(item) return has(("  %s: %s\n"):format(item, message)) end)[1] ~= nil
+end
+
+--- What a finished rollback has left: steps without an undo, the warnings of ready steps, and the work of people.
+---@return string[]
+function Run:remains()
+  local lines = {}
+  if not self.rolled_back then return lines end
+  for _, step in ipairs(self.steps) do
+    local is_own = not (step.is_undo or step.is_coordinator or text.starts(step.path, "clean-up: "))
+    if is_own and step.changed and not self.step["undo: " .. step.path] then
+      lines[#lines + 1] = step.path .. ": no undo ran; its changes remain, unless a clean-up reverted them"
+    end
+    for _, id in ipairs(step.is_undo and step.changes or {}) do
+      local change = self.change[id]
+      local output = change.description and change.result and change.result.stdout
+      lines[#lines + 1] = type(output) == "string" and output:find("%S")
+        and table.concat(step.own_parts, "/") .. ": " .. output:match("^%s*(.*%S)") or nil
+    end
+  end
+  for _, record in ipairs(self:records_of("answer")) do
+    lines[#lines + 1] = record.kind == "manual" and record.path .. ": done by hand" or nil
+  end
+  lines[#lines + 1] = self:records_of("shell", "intent")[1] and "what was changed at the prompt"
+  return text.unique(lines)
 end
 
 return Run

@@ -69,4 +69,36 @@ in_terminal 'stty rows 80 cols 100; ' resume --no-live last
 exits 0 "the resumed rollback"
 same "its heading, and the steps that were undone earlier" "1 11" \
   "$(count '^ready.lua  rolling back') $(count '^  link link[0-9]+ +undone')"
+
+cat >left.lua <<'END'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define { summary = "x", api = 1, uses = { ["local"] = "change" }, run = function(ctx)
+  ctx:group("a", function() require("ops.ensure").on(ctx, machine):directory("data") end)
+  ctx:step("a/fill", { run = function() machine.write_file("data/row", "") end })
+  ctx:manual("cable", { text = "Move the cable." })
+  ctx:each({ "other" }, { on_error = "collect" }, function()
+    ctx:step("probe", { run = function() error("full", 0) end })
+  end)
+  ctx:each({ "web" }, {}, function()
+    ctx:step("start", { run = function() machine.run { "sh", "fails" } end, undo = function() end })
+  end)
+end }
+END
+printf 'echo first line >&2; echo disk full >&2; exit 1\n' >fails
+echo '{ "cable": "done" }' >answers.json
+in_terminal 'stty rows 80 cols 100; ' run --no-live --answers answers.json left.lua
+exits 2 "two lines of stderr, and an error that is a part of another"
+same "the error, the other one, and a step with the name of a group" "1 1 1" \
+  "$(count 'disk full') $(count 'probe: failed: full') $(count '^  a/fill +done')"
+on_terminal show last
+same "the same in show" "1 1 1" \
+  "$(count '^ +web: .*disk full') $(count '^ +full \[script.error') $(count 'see the error above \[local.exit')"
+in_terminal 'stty rows 80 cols 100; ' resume --no-live --rollback last
+exits 0 "a rollback that leaves changes"
+same "the failed step is undone" 1 "$(count '^ +web +1 undone')"
+on_terminal show last
+same "what remains in show" "1 1" "$(count '^  a/fill: no undo ran') $(count '^  a/directory data: .*data')"
+run report last -
+same "what remains, and the undone steps in the report" "3 2 1" \
+  "$(count '^<li>(a/fill|a/directory data|cable): ') $(count '>undone</span> <span class="name">') $(count '2 undone')"
 finish

@@ -241,7 +241,7 @@ says <<'SAYS'
 
 opshost: interrupted; changes in flight get 10 s to answer, clean-ups run. Interrupt again to stop now.
 opshost: hold.lua:12: interrupted while waiting for local.run({"sh", "-c", "touch work/began; until [ -e work/go ]; do sleep 0.02; done; touch work/held"}); last seen: pid 1 was still running and was killed; it may have been applied [interrupted]
-What to do: run it again, or resume it.
+What to do: resume a procedure, or run a plain script again.
 Step: hold  (hold.lua:11)
   local.run({"sh", "-c", "touch work/began; until [ -e work/go ]; do sleep 0.02; done; touch work/held"}): may have been applied: cancelled
 The run RUN on a is not finished. To continue: opshost resume RUN

@@ -4,7 +4,7 @@ local native = ...
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
-local MODES = { resume = "Resumed", cleanup = "Clean-ups run", rollback = "Rolled back" }
+local MODES = { resume = "Resumed", cleanup = "Clean-ups run", rollback = "Rollback begun" }
 
 --- A text as it is, another value in Lua syntax.
 ---@param run history.Run

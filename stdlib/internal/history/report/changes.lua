@@ -25,12 +25,11 @@ function changes.add(page, change)
   local failure = change.error
   local outcome = failure and failure.detail or change.result
   if type(outcome) ~= "table" then outcome = {} end
-  -- A ready step has a description instead, and the exit codes of its script are internal.
-  local is_call = change.call:find("^[%w_.:]+%(")
   page:add('<div class="change"><code>%s</code>', page:shortened(Run.without_checksums(change.call)))
   page:add(' <span class="note">%s</span>', Run.took(change.time, change.answered_at))
+  -- The exit codes of a ready step's script are internal.
   page:add(' <strong class="trouble">%s%s</strong>', (failure or not change.answered_at) and change.state,
-    is_call and outcome.exit_code and ", exit code " .. native.short_value(outcome.exit_code) or "")
+    not change.description and outcome.exit_code and ", exit code " .. native.short_value(outcome.exit_code) or "")
   page:add("\n")
   if change.diff then add_diff(page, change.diff) end
   for _, name in ipairs { "stdout", "output", "stderr", "errors" } do

@@ -6,7 +6,7 @@ local Run = native.internal("history/run")
 ---@class report.Html
 ---@field run history.Run
 ---@field longest integer  bytes of one text; a run with many changes gets less, so that browsers can open the page
----@field shown_error table?  the error at the top of the page
+---@field shown_errors table<string, table>  the errors at the top of the page, by their texts
 local Html = {}
 Html.__index = Html
 
@@ -26,7 +26,7 @@ end
 ---@return report.Html
 function Html.new(run)
   local share = math.floor(6 * 2 ^ 20 / math.max(1, #run.changes))
-  return setmetatable({ run = run, longest = math.max(300, math.min(share, 16384)) }, Html)
+  return setmetatable({ run = run, shown_errors = {}, longest = math.max(300, math.min(share, 16384)) }, Html)
 end
 
 --- Adds nothing if an argument is nil or false.
@@ -57,8 +57,21 @@ end
 
 ---@param failure table?
 function Html:error(failure)
-  if not failure or Run.covers(self.shown_error, failure) then return end
-  self:add('<p class="error">%s</p>\n', { lines = self:shortened(Run.error_text(failure)) })
+  local message = failure and Run.error_text(failure)
+  if not message or self.shown_errors[message] then return end
+  self:add('<p class="error">%s</p>\n', { lines = self:shortened(message) })
+end
+
+--- The error of a step, or a reference to the top of the page if it stands there.
+---@param step table
+function Html:step_error(step)
+  for message, shown in pairs(self.shown_errors) do
+    if #message <= self.longest and Run.covers(shown, step) then
+      self:add('<p class="note">Its error is at the top of the page [%s]</p>\n', step.error.code or "")
+      return
+    end
+  end
+  self:error(step.error)
 end
 
 ---@param step table

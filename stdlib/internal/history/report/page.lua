@@ -94,13 +94,29 @@ local function add_pending(page, open)
   page:add('<p>To roll back:</p>\n<code class="command">%s</code>\n', run.rollback_command)
 end
 
+---@param page report.Html
+---@param failure table
+local function add_error(page, failure)
+  page:error(failure)
+  page.shown_errors[Run.error_text(failure)] = failure
+end
+
+---@param page report.Html
+local function add_remains(page)
+  local remains = page.run:remains()
+  if #remains == 0 then return end
+  page:add("<p>Not rolled back:</p>\n<ul>\n")
+  for _, line in ipairs(remains) do page:add("<li>%s</li>\n", page:shortened(line)) end
+  page:add("</ul>\n")
+end
+
 --- For a run that did not simply succeed: why, where, what was seen, and what to do.
 ---@param page report.Html
 local function add_trouble(page)
   local run = page.run
   local last, is_done = run.sessions[#run.sessions], run.state == "done" and not overlooked_code(run)
   if is_done and #run.owed == 0 then return end
-  local open = text.map(run.steps, function(step) return (step.reopened or not step.finished) and step end)
+  local open = text.map(run.steps, function(step) return step.is_open and step end)
   table.sort(open, function(one, other) return math.max(one.ended, one.begun) > math.max(other.ended, other.begun) end)
   page:add('<section class="box%s">', (run.is_running or is_done) and " wait" or "")
   if run.is_running then
@@ -110,16 +126,25 @@ local function add_trouble(page)
   elseif overlooked_code(run) then
     page:add("<h2>It continued after failed calls</h2>\n")
   end
-  local failure = table.remove(text.map(run.sessions, function(one) return one.result and one.result.error end))
+  local failure, cause
+  for _, session in ipairs(run.sessions) do
+    failure = session.result and session.result.error or failure
+    if session.result and session.result.state ~= "rollback failed" then cause = session.result.error or cause end
+  end
   if failure then
     page:add("<h2>%s</h2>\n", last.result and last.result.error and "What failed" or "Earlier failures")
-    page:error(failure)
-    page.shown_error = failure
+    -- The failure of the run says why it was rolled back, so it comes before that of an undo.
+    if cause and cause ~= failure then
+      add_error(page, cause)
+      page:add("<p>In the rollback:</p>\n")
+    end
+    add_error(page, failure)
     -- Most advice ends in a resume, which these runs refuse.
     if not (run.rolled_back or run.abandoned) then add_advice(page, failure, open) end
   end
   page:add("<p>The rollback has undone %s.</p>\n",
     run.rolled_back and text.counted(#text.map(run.steps, function(step) return step.undone end), "step"))
+  add_remains(page)
   page:add("<p>Abandoned: %s</p>\n", run.abandoned and run.abandoned.reason)
   add_pending(page, open)
   page:add("</section>\n")

@@ -23,7 +23,7 @@ local function tree_of(run)
         table.insert(node, node.groups[name])
       end
       node = node.groups[name]
-      node.count, node.open = node.count + 1, node.open + ((step.reopened or not step.finished) and 1 or 0)
+      node.count, node.open = node.count + 1, node.open + (step.is_open and 1 or 0)
     end
     table.insert(node, { name = table.concat(step.parts, "/", depth + 1), step = step })
   end
@@ -40,18 +40,19 @@ local function add_step(page, step, name)
   local is_open = step.reopened or not step.finished or has_diff and #run.steps <= VERY_FEW_STEPS
   page:add('<li id="s%d"><details%s><summary>', step.begun, is_open and " open" or "")
   page:add('<span class="state %s">%s</span> ',
-    page:state(step.undone and step.finished and "undone" or step.reopened and "reopened" or step.state))
+    page:state(step.undone and "undone" or step.reopened and "reopened" or step.state))
   page:add('<span class="name">%s</span>', step.title or name)
   page:add(' <span class="note">%s</span>', Run.step_time(step))
   page:add('</summary>\n<p class="note">%s</p>\n', text.join(", ", step.title and name,
     "began " .. run:clock(step.began_at), step.attempts > 1 and step.attempts .. " attempts",
     step.reopened and "was " .. step.state .. " before a clean-up that may have undone it",
+    step.undone and not step.finished and select(2, page:state(step.state)),
     step.undone and "undone by the rollback", step.by and "decided by " .. step.by, step.at,
       #sent == 0 and "no change"))
   page:add("<p>Seen: <code>%s</code></p>\n", page:seen(step))
   for _, change in ipairs(sent) do changes.add(page, change) end
   local shown = #sent > 0 and sent[#sent].error
-  if step.error and not (shown and shown.message == step.error.message) then page:error(step.error) end
+  if step.error and not (shown and shown.message == step.error.message) then page:step_error(step) end
   page:add("</details></li>\n")
 end
 

@@ -44,11 +44,12 @@ local function periods_of(run)
     local step, period = run.step[record.path], latest[record.path]
     local is_open = period and period.state == "begun" and period.session == record.session
     if record.k == "end" and is_open then
-      period.to, period.state = record.t, step.undone and record.state == "done" and "undone" or record.state
+      period.to, period.state = record.t, (step.undone or step.is_undo) and record.state == "done"
+        and "undone" or record.state
     elseif record.k == "step" and not is_open then
       if period then period.is_superseded = true end
       latest[record.path] = { session = record.session, from = record.t, to = record.session.ended, state = "begun",
-        parts = step.own_parts, changes = step.changes }
+        parts = step.own_parts, changes = step.changes, step = step }
       periods[#periods + 1] = latest[record.path]
     end
   end
@@ -90,10 +91,14 @@ local function lanes_of(run, position)
   local lanes, by_host, hosts_of = {}, {}, host_finder(run)
   for _, period in ipairs(periods_of(run)) do
     local left, state = math.min(position(period.from), WIDTH - NARROWEST_BAR), period.state
+    -- A step and its finished undo count as one undone step.
+    local step = period.step or {}
+    local counted = not (period.is_superseded or step.is_undo and state == "undone")
+      and (step.undone and "undone" or state)
     for _, host in ipairs(hosts_of(period)) do
       local lane = by_host[host] or { host = host, counts = {}, bars = {} }
       if not by_host[host] then by_host[host], lanes[#lanes + 1] = lane, lane end
-      if not period.is_superseded then lane.counts[state] = (lane.counts[state] or 0) + 1 end
+      if counted then lane.counts[counted] = (lane.counts[counted] or 0) + 1 end
       lane.bars[state] = lane.bars[state] or {}
       table.insert(lane.bars[state], { left = left, right = math.max(position(period.to), left + NARROWEST_BAR) })
     end
