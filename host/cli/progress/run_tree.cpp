@@ -44,10 +44,11 @@ void mark_caught(Part& part) {
   for (const auto& inner : part.parts) mark_caught(*inner);
 }
 
-/// `reported` has the error of an item after the item's name (`prefix`).
+/// `reported` has the error of an item after the item's name (`prefix`), or at its start if a person has aborted.
 void drop_errors(Part& part, std::string_view reported, std::string prefix) {
   if (part.kind == Part::Kind::item) prefix = "  " + part.name + ": ";
-  if (reported.find(prefix + part.error) != std::string_view::npos) part.error.clear();
+  if (reported.starts_with(part.error) || reported.find(prefix + part.error) != std::string_view::npos)
+    part.error.clear();
   for (const auto& inner : part.parts) drop_errors(*inner, reported, prefix);
 }
 
