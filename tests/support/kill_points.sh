@@ -100,7 +100,7 @@ finish_run() {
       take_on "$name" resume --rollback --answers "$answers" --in-doubt retry "$(run_id "$name")"
       ;;
     clean-up)
-      [[ $(OPSHOST_STATE=$worlds/$name/state "$OPSHOST" show last) != *"owed"* ]] && return
+      [[ $(OPSHOST_STATE=$worlds/$name/state "$OPSHOST" show last) != *"pending clean-ups"* ]] && return
       take_on "$name" cleanup "$(run_id "$name")"
       ;;
   esac
