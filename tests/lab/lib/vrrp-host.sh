@@ -9,6 +9,8 @@ fi
 unset VRRP_HOST_ENTERED
 dir=$1
 hostname "$2"
+# sudo resolves the name of its host, and would wait for a name server that the lab cannot reach. This is the lab's copy.
+grep -qxF "127.0.1.1 $2" /etc/hosts || echo "127.0.1.1 $2" >>/etc/hosts
 shift 2
 mount --bind "$dir/etc" /etc/keepalived
 mount --bind "$dir/tmp" /tmp
