@@ -110,6 +110,7 @@ end
 ---@field remaining plan.Line[]  in a rollback: steps without an undo
 ---@field in_doubt plan.Line[]  undos that may have been applied
 ---@field is_interleaved boolean?  see undo_order.lua
+---@field has_shards boolean?  it is the rollback of a fleet
 ---@field assumed string[]  steps and facts whose values the plan assumes
 ---@field stale table<string, true>  steps that have read what an earlier change may alter
 ---@field listed table<string, true>  steps with a change, or with a part that is not planned

@@ -187,7 +187,8 @@ local function conclusion(model, rollback, failed)
     "warning")
   add(model.has_failing_part and "A step that is not planned may need an earlier change; --details has its error.",
     "warning")
-  add(model.is_interleaved and "Some undos of different hosts or items are interleaved; --details has their order.")
+  add(model.has_shards and "The shards roll back in parallel, so only the undos of one host have a fixed order."
+    or model.is_interleaved and "Some undos of different hosts or items are interleaved; --details has their order.")
   add(text.find(lines, true, "is_partial") and "--details shows every call with all its arguments.")
   add(failed and "An error ended this plan: what would follow is missing."
     or text.find(model.plan.entries, "unknown", "kind")

@@ -110,7 +110,7 @@ local function join(block, item)
   end
 end
 
---- The names of items in a rollback, in its order unless that is too irregular for a range.
+--- The names of items in a rollback, in the order of their undos. They are sorted if that gives a range.
 ---@param names string[]
 ---@param items plan.Item[]
 ---@return string
@@ -119,6 +119,7 @@ local function undone_items(names, items)
   for _, item in ipairs(items) do most_open = math.max(most_open, item.limit or 1) end
   local pace = most_open == 1 and "one at a time" or most_open .. " interleaved"
   local in_order, sorted = sharing.names(names), sharing.names(sharing.sorted(text.append({}, names)))
+  if native.fleet_of_run() then return sorted .. " (shards in parallel)" end
   return #sorted < #in_order and ("%s (%s; --details has their order)"):format(sorted, pace)
     or ("%s (%s)"):format(in_order, pace)
 end

@@ -61,4 +61,6 @@ local function by_item(lines, depth, model)
 end
 
 ---@param model plan.Builder
-return function(model) model.lines = by_item(model.lines, 1, model) end
+return function(model)
+  model.lines, model.has_shards = by_item(model.lines, 1, model), native.fleet_of_run() ~= nil
+end

@@ -57,6 +57,9 @@ run report last -
 holds "the report has the hosts' changes" grep -q 'while \[ -e' "$TMPDIR/stdout"
 holds "an older opshost leaves the run alone" grep -q '"k":"start".*"format":4' "$OPSHOST_STATE"/runs/*/journal.jsonl
 
+run plan --page --rollback last
+exits 10 "the plan of its rollback"
+holds "it promises no order among the shards" grep -qxF 'h[1:6] (shards in parallel)' "$TMPDIR/stdout"
 run resume last --rollback
 exits 0 "the rollback"
 holds "it names the run" grep -qxE 'The run [0-9-]+ of .*mark.lua succeeded .+ ago\. Rolling it back\.' "$TMPDIR/stderr"
