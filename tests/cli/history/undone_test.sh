@@ -101,4 +101,12 @@ same "what remains in show" "1 1" "$(count '^  a/fill: no undo ran') $(count '^ 
 run report last -
 same "what remains, and the undone steps in the report" "3 2 1" \
   "$(count '^<li>(a/fill|a/directory data|cable): ') $(count '>undone</span> <span class="name">') $(count '2 undone')"
+
+for call in 'run { "false" }' 'write_file("missing/file", "")'; do
+  sed "s|run { \"sh\", \"fails\" }|$call|" left.lua >other.lua
+  run run --answers answers.json other.lua
+  exits 2 "an item fails without output: $call"
+  run report last -
+  same "its error in the report" 1 "$(count 'it wrote nothing|does not exist')"
+done
 finish

@@ -39,7 +39,12 @@ function changes.add(page, change)
       if failure and failure.code:find("%.exit$") then failure = nil end
     end
   end
-  page:error(failure)
+  local step = page.run.step[change.step]
+  if failure and step and step.error and step.error.message == failure.message then
+    page:step_error(step)
+  else
+    page:error(failure)
+  end
   page:add("</div>\n")
 end
 
