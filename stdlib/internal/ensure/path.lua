@@ -109,7 +109,7 @@ end
 return function(target, path, options, spec)
   path = check_arguments(target, path, spec.what, options)
   local function refuse(reason) target:fail("ensure.refused", spec.what, reason) end
-  local found, wanted
+  local found, wanted, outcome
 
   local function check()
     found = probe.path(target, path, { follow = spec.follow, limit = spec.limit, owner = options.owner,
@@ -128,6 +128,7 @@ return function(target, path, options, spec)
       end
     end
     local reached = states.line(wanted) == states.line(found.state) and wanted.holds == found.state.holds
+    outcome = native.internal("ensure/outcome").of_path(found.path, wanted)
     -- The step lives until the run ends, for its undo.
     if reached and not native.is_plan() then found, wanted = nil, nil end
     return reached
@@ -162,7 +163,7 @@ return function(target, path, options, spec)
     found, wanted = nil, nil
   end
 
-  return { subject = path, check = check, apply = apply,
+  return { subject = path, check = check, apply = apply, outcome = function() return outcome end,
     undo = function(step) undo.run(target, step, path, spec, options.timeout) end,
     is_undone = function(step) return undo.is_done(target, step, spec, options.timeout) end }
 end

@@ -97,6 +97,7 @@ function resource.goal(target, spec)
     plan(before)
   end
   return { subject = spec.touches or spec.subject, check = function() return reaches(wanted) end, apply = apply,
+    outcome = function() return { subject = spec.subject, state = wanted } end, read = read,
     undo = undo, is_undone = is_undone }
 end
 

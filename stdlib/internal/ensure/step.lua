@@ -10,6 +10,8 @@ local steps = native.internal("procedure/step")
 ---@field apply fun(step: ensure.Step)  follows a check; returns when the goal is reached
 ---@field undo? fun(step: ensure.Step)
 ---@field is_undone? fun(step: ensure.Step): boolean, any
+---@field outcome? fun(): ensure.Outcome  follows a check: the state that the step leaves
+---@field read? fun(): ensure.Attributes  the current state, if the subject is not a path
 
 ---@class ensure.Step
 ---@field path string
