@@ -41,9 +41,11 @@ for _, entry in ipairs {
     "build or download the archive again, then resume" },
   { "no_space", "the file system of the path or of its backup is full", "free some space on the target, then resume" },
   { "changed", "somebody else has changed what the step manages; it was left as it is",
-    "review that change, then resume. For a rollback, first revert that change or restore the previous state by hand" },
-  { "no_backup", "the backup that an undo needs was deleted",
-    "restore the previous state by hand and resume, or abandon the run" },
+    "review that change, then resume. For a rollback, first revert that change or restore the previous state by hand;"
+    .. " `resume --rollback --skip-step PATH` continues without this undo" },
+  { "no_backup", "the backup that an undo needs was deleted, or belongs to another user",
+    "resume as the user who made the change, or restore the previous state by hand and resume. Without the backup,"
+    .. " opshost cannot verify a secret or a directory's content: continue with `resume --rollback --skip-step PATH`" },
 } do
   module.error("ensure." .. entry[1], entry[2], entry[3])
 end

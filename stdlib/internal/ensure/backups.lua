@@ -2,6 +2,7 @@
 local native = ...
 
 local connections = native.internal("connections")
+local facts = native.internal("ensure/facts")
 
 local backups = {}
 
@@ -18,6 +19,32 @@ IFS= read -r backup; base=${backup%/*/*}; mask=$(umask); umask 077
 exec 9>>"$backup/lock"; if has flock; then flock 9; fi
 ]]
 
+--- Waits for the lock of the backup $1, and sets $access to an ensure.BackupAccess.
+backups.INSPECT = [[
+if [ -w "$1/lock" ]; then access=readable; if has flock; then exec 9>>"$1/lock"; flock 9; fi
+elif [ -e "$1/lock" ] || denied "$1/lock"; then access=denied
+else access=missing; fi
+]]
+
+---@alias ensure.BackupAccess "readable"|"denied"|"missing"
+
+--- True if an attempt of the step is known to have made its change.
+---@param step ensure.Step
+---@return boolean
+function backups.was_used(step)
+  local record = native.step_state(step.path)
+  return record.acted or record.was_done or record.state == "done"
+end
+
+--- The reason of an ensure.no_backup.
+---@param backup string
+---@param access ensure.BackupAccess?
+---@return string
+function backups.problem(backup, access)
+  return "the backup " .. backup .. (access == "denied" and " is not accessible to this user (permission denied)"
+    or access == "readable" and " is incomplete" or " is missing")
+end
+
 --- The options of ssh.connect without secrets.
 ---@param options table?
 ---@return table?
@@ -27,10 +54,10 @@ local function login_of(options)
     config = options.config, agent = options.agent, via = login_of(options.via) } or nil
 end
 
----@param step ensure.Step
+---@param step { path: string }
 ---@return string?  nil: the step has not begun its change
 function backups.recorded(step)
-  local fact = step:recall(ELSEWHERE) or step:recall(WITH_JOURNAL)
+  local fact = facts.read(step.path, ELSEWHERE) or facts.read(step.path, WITH_JOURNAL)
   return fact and fact.path
 end
 
@@ -42,7 +69,7 @@ end
 function backups.choose(target, step, uid)
   if native.is_plan() then return tostring(native.unknown("backup")) end
   local run, options = native.run_folder(), target.options
-  local own = "/" .. run.id:gsub("[^%w.-]", "_") .. "/" .. native.sha256(step.path):sub(1, 16)
+  local own = "/" .. run.id:gsub("[^%w.-]", "_") .. "/" .. facts.step_id(step.path)
   if target.kind == "local" and not options.as_user and not options.backups then
     return step:remember(WITH_JOURNAL, { path = native.absolute_path(run.path) .. "/backups-" .. uid .. own }).path
   end

@@ -137,8 +137,11 @@ return function(target, path, options, spec)
   ---@param step ensure.Step
   local function apply(step)
     local old, backup = found.state, backups.choose(target, step, found.own_uid)
+    local function digest(state)
+      return options.sensitive and state.type == "file" and "secret" or states.digest(state)
+    end
     local before = step:remember("before", { path = found.path, top = found.top, state = states.text(old),
-      digest = states.digest(old), to = states.digest(wanted), no_diff = wanted.is_secret })
+      digest = digest(old), to = digest(wanted), no_diff = wanted.is_secret, stamp = old.stamp })
     if before.path ~= found.path then
       target:fail("ensure.changed", spec.what, ("it led to %s when the step began, and now leads to %s"):format(
         before.path, found.path))

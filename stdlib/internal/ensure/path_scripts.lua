@@ -30,7 +30,10 @@ while [ -n "$2" ] && [ -L "$path" ]; do
   path=${path%/}
 done
 top=${path%/*}
-while [ ! -d "$top/" ]; do top=${top%/*}; done
+while [ ! -d "$top/" ]; do
+  if [ -L "$top" ] && denied "$top"; then fail 1 "$top: Permission denied"; fi
+  top=${top%/*}
+done
 cd -P "$top/" 2>/dev/null || fail 1 "$top: Permission denied"
 path=${PWD%/}${path#"$top"}
 printf '%s\n' "$path" "${PWD%/}" "${4:+$(uid_of "$4")}" "${5:+$(gid_of "$5")}"
@@ -39,23 +42,38 @@ if [ ! -e "$path" ] && [ ! -L "$path" ]; then
   if [ -g . ]; then stat -c 'absent %g' .; else echo "absent $(id -g)"; fi
   exit
 fi
-info=$(stat -c '%a %u %g %U:%G %s' "$path")
+info=$(stat -c '%a %u %g %U:%G %i.%Y/%s' "$path")
 if [ -L "$path" ]; then printf 'link %s\n' "$info"; readlink "$path"
 elif [ -d "$path" ]; then
   printf 'directory %s\n' "$info"
   if [ -f "$path/.opshost-archive" ]; then head -n 1 "$path/.opshost-archive"
   elif [ -r "$path" ] && [ -z "$(ls -A "$path" | head -n 1)" ]; then echo empty; fi
 elif [ ! -f "$path" ]; then printf 'special %s\n' "$info"
-elif [ "${info##* }" -le "$3" ]; then printf 'file %s\n' "$info"; exec cat "$path"
+elif [ "${info##*/}" -le "$3" ]; then printf 'file %s\n' "$info"; exec cat "$path"
 else printf 'large %s\n' "$info"; sha256sum <"$path"; fi
 ]]
 
---- Arguments: the backup, the staging directory. Prints `before`, whether anything is staged, and `after`.
-scripts.READ_BACKUP = [[
-if [ -f "$1/lock" ] && has flock; then exec 9>>"$1/lock"; flock 9; fi
-if [ -f "$1/before" ]; then cat "$1/before"; else echo; fi
+--- Arguments: the backup, the staging directory. Prints `before`, whether anything is staged, $access and `after`.
+scripts.READ_BACKUP = backups.INSPECT .. [[
+if [ -r "$1/before" ] && [ -s "$1/before" ]; then cat "$1/before"; else echo; fi
 if [ -d "$2" ]; then echo staged; else echo; fi
-if [ -f "$1/after" ]; then cat "$1/after"; fi
+echo "access $access"
+if [ -r "$1/after" ]; then cat "$1/after"; fi
+]]
+
+--- Arguments: the backup of a removed directory, and a directory. Prints the first entry of the backup that is missing
+--- or different there. A finished restore has deleted `old`.
+scripts.COMPARE = [[
+[ -d "$1/old" ] || exit 0
+cd "$1/old"
+first=$(find . -exec sh -c 'for old; do
+  new=$0/$old
+  if [ -L "$old" ]; then [ "$(readlink "$old")" = "$(readlink "$new")" ]
+  elif [ -f "$old" ]; then
+    [ "$old" -ef "$new" ] || { [ -f "$new" ] && [ "$(sha256sum <"$old")" = "$(sha256sum <"$new")" ]; }
+  else [ -e "$new" ]; fi || { printf "%s\n" "${old#./}"; exit; }
+done' "$2" {} +)
+printf '%s\n' "$first" | sed -n 1p
 ]]
 
 -- The new file is built in $stage, a private directory on its file system, and is renamed from there.
@@ -195,6 +213,7 @@ case ${before%% *},${expected%% *} in
   absent,*) rm -f "$path"; remove_parents;;
   directory,directory) restore_attributes;;
   *) [ "$before" != "$expected" ] || exit 0
+    [ -e "$backup/old" ] || [ -L "$backup/old" ] || fail 75 "the backup $backup/old is missing"
     open_stage; clone "$backup/old" "$new"; state "$new"
     [ "$state" = "$before" ] || fail 1 "the backup $backup/old is damaged, or this user cannot restore its owner"
     if [ -d "$new" ]; then flush -f "$stage"; elif [ ! -L "$new" ]; then flush "$new"; fi

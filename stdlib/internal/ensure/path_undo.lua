@@ -2,6 +2,7 @@
 local native = ...
 
 local backups = native.internal("ensure/backups")
+local facts = native.internal("ensure/facts")
 local model = native.internal("ensure/model")
 local probe = native.internal("ensure/probe")
 local scripts = native.internal("ensure/path_scripts")
@@ -20,6 +21,7 @@ function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(bac
 ---@field backup string
 ---@field found ensure.Probe
 ---@field before string?  nil: there is no backup
+---@field access ensure.BackupAccess?
 ---@field is_own boolean  the step has made the current state
 ---@field is_staged boolean
 
@@ -29,14 +31,14 @@ function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(bac
 ---@param timeout number
 ---@return ensure.Situation?  nil: the step has not begun to change the path
 local function inspect(target, step, spec, timeout)
-  local fact, backup = step:recall("before"), backups.recorded(step)
+  local fact, backup = facts.read(step.path, "before"), backups.recorded(step)
   if not fact then return nil end
   local before, staged, after = target:read({ script = scripts.READ_BACKUP, what = "read the backup " .. backup,
     args = { "backup", backup, undo.stage(fact.top, backup) }, touches = model.read_path(backup), timeout = timeout })
     :match("^([^\n]*)\n(%l*)(\n.*)$")
   local found = probe.path(target, fact.path, { limit = spec.limit, timeout = timeout })
   return { fact = fact, backup = backup, found = found, before = before and before:match(".+"),
-    is_staged = staged == "staged",
+    is_staged = staged == "staged", access = (after or ""):match("^\naccess (%l+)"),
     is_own = (after or ""):find("\n" .. states.line(found.state) .. "\n", 1, true) ~= nil }
 end
 
@@ -69,17 +71,58 @@ local function refuse_foreign_state(target, path, now, timeout)
     diff and ". The differences from that:\n" .. diff:gsub("\n$", "") or ""))
 end
 
---- Without a backup the script has not reached its change, or somebody has deleted the backup.
+--- The state of a directory has no content. So a new one in the place of a removed one is compared with the backup.
 ---@param target ensure.Target
----@param step ensure.Step
 ---@param path string
 ---@param now ensure.Situation
-local function check_untouched(target, step, path, now)
-  local digest, record = states.digest(now.found.state), native.step_state(step.path)
-  if digest == now.fact.digest and states.text(now.found.state) == now.fact.state then return end
-  if not record.acted and record.state ~= "done" and digest ~= now.fact.to then return end
-  target:fail("ensure.no_backup", "restore " .. path, ("the backup %s is missing. Before the step it was %s"):format(
-    now.backup, now.fact.state))
+---@param timeout number
+local function refuse_recreated_directory(target, path, now, timeout)
+  local state = now.found.state
+  local is_observed = state.stamp and not now.found.is_uncertain
+  if now.fact.to ~= "absent" or state.type ~= "directory" or not is_observed then return end
+  local entry = target:read({ script = scripts.COMPARE, args = { "compare", now.backup, now.fact.path },
+    what = "read the backup " .. now.backup, touches = model.read_path(path), timeout = timeout }):match("[^\n]+")
+  if not entry then return end
+  target:fail("ensure.changed", "restore " .. path, ("the directory was recreated since the step, and its entry %s is"
+    .. " missing or differs from the backup %s/old. Move the new directory away"):format(entry, now.backup))
+end
+
+--- False if the digest leaves out something that the step changes: a secret, or the content of a directory.
+---@param spec ensure.PathSpec
+---@param now ensure.Situation
+---@return boolean
+local function is_digest_complete(spec, now)
+  local state = now.found.state
+  if state.type == "file" then return states.digest(state) == state.detail:sub(1, 16) end
+  if state.type ~= "directory" then return true end
+  return now.fact.to ~= "absent" and (not spec.undo_script or state.holds == "empty")
+end
+
+--- True if the step's only attempt ended with the exit code of its script, and not with a lost answer.
+---@param step ensure.Step
+---@return boolean
+local function has_script_failed(step)
+  return native.step_state(step.path).attempts == 1
+    and native.attempt_text(step.path):find(": it ran and failed: %w+%.exit") ~= nil
+end
+
+--- For a backup without `before`. False only if the path has its previous state, or the step has not changed it.
+---@param step ensure.Step
+---@param spec ensure.PathSpec
+---@param now ensure.Situation
+---@return boolean
+local function needs_backup(step, spec, now)
+  local state, fact = now.found.state, now.fact
+  local digest, has_old_attributes = states.digest(state), states.text(state) == fact.state
+  local seems_unchanged = has_old_attributes and digest == fact.digest
+  if seems_unchanged and is_digest_complete(spec, now) then return false end
+  if backups.was_used(step) then return true end
+  -- A script writes `before` ahead of its change, and replaces content by a rename, which changes the stamp.
+  if now.access == "readable" or has_old_attributes and fact.stamp and fact.stamp == state.stamp then return false end
+  if not has_script_failed(step) then return true end
+  -- Older journals have no stamp.
+  if seems_unchanged then return fact.stamp ~= nil end
+  return digest == fact.to or fact.to == "secret" or fact.no_diff == true
 end
 
 ---@param target ensure.Target
@@ -92,7 +135,11 @@ function undo.run(target, step, path, spec, timeout)
   if not now then return end
   local current, fact = now.found.state, now.fact
   local differs = now.before ~= nil and now.before ~= states.line(current)
-  if not now.before then check_untouched(target, step, path, now) end
+  if not now.before and needs_backup(step, spec, now) then
+    target:fail("ensure.no_backup", "restore " .. path, ("%s. Before the step it was %s"):format(
+      backups.problem(now.backup, now.access), fact.state))
+  end
+  if now.before and not differs then refuse_recreated_directory(target, path, now, timeout) end
   if differs and not now.is_own then refuse_foreign_state(target, path, now, timeout) end
   local has_rest = now.before and (#now.found.top > #fact.top or spec.undo_script and current.type == "directory")
   if not differs and not has_rest and not now.is_staged then return end
@@ -121,7 +168,8 @@ end
 ---@return string?
 function undo.is_done(target, step, spec, timeout)
   local now = inspect(target, step, spec, timeout)
-  if not now or not now.before then return true end
+  if not now then return true end
+  if not now.before then return not needs_backup(step, spec, now), backups.problem(now.backup, now.access) end
   local state = now.found.state
   local has_to_stay = now.before == "absent" and state.type == "directory" and not state.holds
   return has_to_stay or now.before == states.line(state), states.text(state)

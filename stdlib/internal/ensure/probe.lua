@@ -15,6 +15,7 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field detail string?  a file's SHA-256, a link's target
 ---@field content string?  nil: the file is too large
 ---@field holds string?  of a directory: "empty", or the marker of an archive
+---@field stamp string?  inode and modification time; planned states and older recordings lack it
 ---@field is_secret boolean?
 ---@field masked string?  in a plan: a rendered template with placeholders for its secrets
 ---@field is_new boolean?  a planned directory: nothing is in it but what the plan puts there
@@ -52,7 +53,8 @@ function probe.parent(path) return path:match("^(.*)/") or "" end
 ---@return ensure.State
 local function parse_state(kind, info, rest)
   local state = { type = kind == "large" and "file" or kind }
-  state.mode, state.uid, state.gid, state.owner, state.group = info:match("^(%d+) (%d+) (%d+) (.*):(.*) %d+$")
+  state.mode, state.uid, state.gid, state.owner, state.group = info:match("^(%d+) (%d+) (%d+) (.*):(.*) %S+$")
+  state.stamp = info:match(" (%S+)/%d+$")
   if state.owner == "UNKNOWN" then state.owner = nil end
   if state.group == "UNKNOWN" then state.group = nil end
   if kind == "file" then state.content, state.detail = rest, native.sha256(rest) end

@@ -6,6 +6,7 @@ local Target = native.internal("ensure/target")
 
 -- A backup of a directory may contain read-only directories.
 local DELETE = [[
+if denied "$1"; then fail 1 "Permission denied"; fi
 [ -d "$1" ] || exit 0
 find "$1" -type d ! -perm -700 -exec chmod u+rwx {} \;
 rm -rf "$1"

@@ -33,10 +33,13 @@ local PROLOGUE = [[
 set -eu; shift 2; export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"; unset CDPATH
 fail() { printf '%s\n' "$2" >&2; exit "$1"; }
 has() { command -v "$1" >/dev/null; }
+# `test -e` is also false for a path behind a directory that this user cannot search.
+denied() { [ ! -e "$1" ] && case $(ls -Ld -- "$1" 2>&1) in *": Permission denied") :;; *) false;; esac; }
 ]]
 
 --- exit code of a script -> error code
-local CODES = { [71] = "ensure.changed", [72] = "ensure.invalid", [73] = "ensure.archive", [74] = "ensure.refused" }
+local CODES = { [71] = "ensure.changed", [72] = "ensure.invalid", [73] = "ensure.archive", [74] = "ensure.refused",
+  [75] = "ensure.no_backup" }
 
 ---@param at any
 ---@param options table

@@ -61,9 +61,9 @@ fi
 ]]
 
 -- Prints "-NAME" for each package that an undo has to remove, and "+SPEC" for each one to install.
-local PENDING = MANAGER .. [[
-[ -f "$1/added" ] || [ -f "$1/open" ] || { echo none; exit; }
-cd "$1"; if has flock; then exec 9>>lock; flock 9; fi
+local PENDING = MANAGER .. backups.INSPECT .. [[
+[ -r "$1/added" ] && [ -r "$1/removed" ] || [ -r "$1/open" ] || { echo "none $access"; exit; }
+cd "$1"
 all=$(list)
 echo "$all" | awk 'FILENAME == "open" { old[$1] = $2; cut = 1; next }
   FILENAME == "added" { added[$1] = $2; next } FILENAME == "removed" { old[$1] = $2; next }
@@ -84,6 +84,7 @@ local RESTORE = MANAGER
 ---@return ensure.Goal
 local function goal_of(target, names, options)
   local verb, uid, open = options.absent and "remove" or "install", "", {}
+  local listed = ""
   local function describe(action, list)
     return ("%s the package%s %s"):format(action, #list > 1 and "s" or "", table.concat(list, ", "))
   end
@@ -93,15 +94,17 @@ local function goal_of(target, names, options)
     local states = {}
     for name, arch, state in output:gmatch("\n([^:]+)(%S+) %S+ (%S+)") do states[name], states[name .. arch] = state,
       state end
-    uid, open = output:match("^%d+"), {}
+    uid, open, listed = output:match("^%d+"), {}, ""
     for _, name in ipairs(names) do
       local state = (model.of(target).resources["package " .. name] or { state = states[name] }).state
       if state ~= (not options.absent and "installed" or nil) then open[#open + 1] = name end
+      listed = listed .. (state or "absent") .. " "
     end
     return #open == 0
   end
   local function apply(own)
     local what = describe(verb, #open > 0 and open or names)
+    own:remember("states before", listed)
     target:change { script = CHANGE, what = what, stdin = backups.choose(target, own, uid) .. "\n", tracked = true,
       args = { "packages", not options.absent and options.update and "update" or verb, unpack(names) },
         timeout = options.timeout }
@@ -112,12 +115,20 @@ local function goal_of(target, names, options)
     target:fail("ensure.failed", what,
       "no package has the name " .. table.concat(open, ", ") .. "; name the package that provides it")
   end
+  local function needs_backup(own, access)
+    if access == "readable" and not backups.was_used(own) then return false end
+    local is_reached, before = check(), own:recall("states before")
+    -- Older journals lack the states.
+    if before then return before ~= listed end
+    return is_reached
+  end
   local function pending(own)
     local backup, found = backups.recorded(own), { ["-"] = {}, ["+"] = {}, ["!"] = {} }
     local output = target:read { script = PENDING, args = { "backup", backup }, what = "read the backup " .. backup,
       touches = model.read_path("/var/lib"), timeout = options.timeout }
-    if output == "none\n" and native.step_state(own.path).acted and check() then
-      target:fail("ensure.no_backup", "restore the packages", "the backup " .. backup .. " is missing")
+    local access = output:match("^none ?(%l*)\n")
+    if access and needs_backup(own, access) then
+      target:fail("ensure.no_backup", "restore the packages", backups.problem(backup, access))
     end
     for sign, name in ("\n" .. output):gmatch("\n([-+!])(%S+)") do table.insert(found[sign], name) end
     if found["!"][1] then

@@ -12,7 +12,7 @@ boot=$(cat /proc/sys/kernel/random/boot_id)/$(sed 's/.*) //' /proc/1/stat | cut 
 
 local READ = BOOT .. [[
 echo "$boot"
-if [ -z "$1" ] || [ -e "$1" ]; then echo needed; fi
+if [ -z "$1" ] || [ -e "$1" ]; then echo needed; elif denied "$1"; then fail 1 "$1: Permission denied"; fi
 if [ -d /run/systemd/system ]; then systemctl is-system-running 2>/dev/null || :; fi
 ]]
 

@@ -15,6 +15,7 @@ local values = native.internal("test/values")
 ---@field state table what site:host returns
 ---@field tree test.Tree
 ---@field backups table<string, table> of ready steps; they are not among the files
+---@field stamps table<string, integer> how often ready steps have replaced a path
 ---@field ids table<string, integer>
 ---@field last_id integer
 ---@field temps integer
@@ -40,7 +41,7 @@ local VERBS = { start = "running", stop = "stopped", restart = "running", reload
 function model.new(site, state)
   for name in pairs(TABLES) do state[name] = {} end
   state.reboots = 0
-  return { site = site, state = state, backups = {}, ids = {}, last_id = 60000, temps = 0,
+  return { site = site, state = state, backups = {}, stamps = {}, ids = {}, last_id = 60000, temps = 0,
     tree = Tree.new(state, state.name == "local" and site.test.folder or "/home/login"),
     local_file = function(path)
       path = disk.resolve(site.test.folder, path)

@@ -4,6 +4,7 @@ local native = ...
 
 local accounts = native.internal("test/model/accounts")
 local Tree = native.internal("test/model/tree")
+local values = native.internal("test/values")
 
 ---@class test.Script
 ---@field host test.Host
@@ -39,7 +40,8 @@ scripts.read.probe = function(script, given, follow, limit, owner, group)
     accounts.id(host, "groups", group) or "", own_uid)
   if not node then return head .. "absent " .. own_gid .. "\n" end
   local uid, gid = accounts.of(host, node)
-  local info = (" %d %s %s %s:%s 0\n"):format(tonumber(node.mode), uid, gid, node.owner, node.group)
+  local info = (" %d %s %s %s:%s %d/0\n"):format(tonumber(node.mode), uid, gid, node.owner, node.group,
+    host.stamps[path] or 0)
   if node.content and #node.content > tonumber(limit) then
     return head .. "large" .. info .. native.sha256(node.content)
   end
@@ -57,7 +59,17 @@ end
 
 scripts.read.backup = function(script, name)
   local backup = script.host.backups[name] or {}
-  return (backup.before or "") .. "\n\n" .. (backup.after or "")
+  return ("%s\n\naccess %s\n%s"):format(backup.before or "", script.host.backups[name] and "readable" or "missing",
+    backup.after or "")
+end
+
+scripts.read.compare = function(script, name, directory)
+  local backup = script.host.backups[name]
+  for _, path in ipairs(backup.is_restored and {} or values.sorted_keys(backup.old)) do
+    local old, new = backup.old[path], script.host.tree:node(path)
+    if not new or new.content ~= old.content or new.target ~= old.target then return path:sub(#directory + 2) end
+  end
+  return ""
 end
 
 --- Reads the lines at the start of stdin, and checks that the path is as it was probed.
@@ -98,6 +110,7 @@ local function commit(host, change, node)
   else
     old = host.tree:remove(change.path)
   end
+  host.stamps[change.path] = (host.stamps[change.path] or 0) + 1
   backup.before, backup.old, backup.path = backup.before or change.expected, backup.old or old, change.path
   backup.after = (backup.after or "") .. state_line(host, node) .. "\n"
 end
@@ -164,6 +177,7 @@ scripts.run.restore = function(script)
   local backup, path = change.backup, change.path
   if backup.members then remove_members(tree, path, backup.members) end
   for inner, node in pairs(backup.old or {}) do tree:set(inner, node) end
+  backup.is_restored = true
   while backup.before == "absent" and #path > #change.top do
     if tree:below(path)[1] then return "the directory " .. path .. " remains, because it is not empty\n" end
     tree:set(path, nil)

@@ -98,7 +98,7 @@ scripts.read.pending = function(script, name)
       text = text .. (before[package] and "+" or "-") .. package .. "\n"
     end
   end
-  return before and text or "none\n"
+  return before and text or "none missing\n"
 end
 
 -- The model knows a package's service only if both have the same name.

@@ -97,6 +97,15 @@ exits 0 "directories with new files"
 mentions "/new remains, because it is not empty"
 same "what remains" "log log" "$(ls -A "$dir/app") $(ls -A "$dir/new")"
 
+# The journal masks what follows these texts in the name of a step.
+for arguments in "'password=new', { match = '^password=' }" "'API_TOKEN=new'" "'secret=\"new\"', { match = 'secret=\"' }"; do
+  afresh
+  steps "on:line(dir .. '/motd', $arguments)"
+  run run p.lua
+  exits 0 "the line $arguments"
+  rolls_back "the line $arguments"
+done
+
 afresh
 mkfifo reached proceed
 steps "on:file(dir .. '/motd', 'x', { validate = { 'sh', '-c', 'echo >$PWD/reached; read x <$PWD/proceed', '%s' } })"
