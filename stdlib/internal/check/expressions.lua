@@ -170,6 +170,16 @@ function Parser:field(owner, target)
   end
 end
 
+---@param callee source.Meaning?
+---@param position integer
+---@param is_operand boolean
+---@return source.Meaning?
+---@return check.Shape
+---@return any value
+function Parser:argument(callee, position, is_operand)
+  return self:expression(callee and callee.fn and rules.argument(callee, position), is_operand)
+end
+
 --- Reads the arguments of a call. Returns the meaning of its result.
 ---@param callee source.Meaning?
 ---@param at integer
@@ -183,7 +193,7 @@ function Parser:call(callee, at, may_catch)
   if self.tag ~= ")" then
     repeat
       count = count + 1
-      meaning, shape, value = self:expression(callee and callee.fn and rules.argument(callee, count), not has_brackets)
+      meaning, shape, value = self:argument(callee, count, not has_brackets)
     until not (has_brackets and self:skip(","))
   end
   if has_brackets then self:expect(")") end

@@ -50,18 +50,23 @@ function Parser:call_or_assignment()
   end
 end
 
+---@param tag string of its first token
+function Parser:statement(tag)
+  if statements[tag] then
+    self:advance()
+    statements[tag](self)
+  else
+    self:call_or_assignment()
+  end
+end
+
 function Parser:block()
   self:nest()
   while not ENDS_BLOCK[self.tag] do
     local tag = self.tag
     -- `goto` is a name unless a label follows.
     if tag == "<name>" and self.text == "goto" and self:peek() == "<name>" then tag = "goto" end
-    if statements[tag] then
-      self:advance()
-      statements[tag](self)
-    else
-      self:call_or_assignment()
-    end
+    self:statement(tag)
     if tag == "return" then break end
   end
   self.depth = self.depth - 1
@@ -204,6 +209,12 @@ end
 return function(source, scope)
   local parser = setmetatable({ source = source, next_token = native.source_lexer(source), scope = scope, depth = 0 },
     Parser)
+  for _, name in ipairs { "os.date", "os.time", "os.clock", ".now", "math.random" } do
+    if source:find(name, 1, true) then
+      native.internal("check/unstable_values")(parser)
+      break
+    end
+  end
   parser:advance()
   local ok, failure = pcall(parser.block, parser)
   if not ok and failure ~= Parser.SYNTAX_ERROR then error(failure, 0) end

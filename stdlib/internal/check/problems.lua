@@ -25,6 +25,13 @@ end
 ---@return check.Finding
 function problems.plain(message) return { text = message } end
 
+---@param name string "os.date"
+---@return check.Finding
+function problems.unstable_value(name)
+  return { is_mistake = false, text = ("%s is called outside a fact, so the steps may get a different value in a "
+    .. "resume or rollback; use ctx:fact(NAME, function() return %s(...) end)"):format(name, name) }
+end
+
 ---@param declared table a function or field
 ---@param owner string
 ---@return check.Finding
