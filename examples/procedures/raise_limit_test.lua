@@ -32,3 +32,10 @@ t.crash_test("the server gets the new limit after a crash", function(site)
   site:resume { in_doubt = "correct" }
   t.equal(server.settings, NEW)
 end)
+
+t.failure_test("the server gets the new limit after a failure", function(site)
+  local _, server = database(site)
+  site:run(RAISE)
+  site:resume { in_doubt = "correct" }
+  t.equal(server.settings, NEW)
+end)

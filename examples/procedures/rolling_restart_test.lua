@@ -50,3 +50,12 @@ t.crash_test("a rollback restores all hosts", function(site)
   site:rollback()
   all_serve(servers, "workers=4\n")
 end)
+
+t.failure_test("one server always serves, and a resume finishes both", function(site)
+  local servers = fleet(site, 3)
+  site:run { "rolling_restart.lua", hosts = { "web1", "web2" }, workers = 8, batch = 1 }
+  t.truthy(servers[1].files[HEALTH] == "serving" or servers[2].files[HEALTH] == "serving", "a serving host")
+  site:reconnect()
+  site:resume()
+  all_serve({ servers[1], servers[2] }, "workers=8\n")
+end)

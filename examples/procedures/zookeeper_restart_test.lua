@@ -57,3 +57,12 @@ t.crash_test("a rollback restores the settings without losing the quorum", funct
   site:rollback()
   t.equal(state.settings, { "tickTime=2000\n", "tickTime=2000\n", "tickTime=2000\n" })
 end)
+
+t.failure_test("after any failure, a resume finishes all servers without losing the quorum", function(site)
+  local state = ensemble(site)
+  site:run(RESTART, SITE)
+  site:reconnect()
+  site:resume()
+  for i = 1, 3 do t.equal(state.settings[i], "tickTime=2000\nmaxClientCnxns=200\n") end
+  t.equal(state.order[#state.order], "zk1")
+end)

@@ -16,21 +16,29 @@ In a stub, `t.any` matches every argument, and the answer `t.hang` never comes. 
 
 local new_site = native.internal("test/site/declaration")(module)
 
----@param crashes boolean
+---@param kind "crash"|"failure"|nil
 ---@return function
-local function register(crashes)
-  return function(name, fn)
+local function register(kind)
+  return function(name, fn, options)
     if not runner.registered then
       error(native.new_error("usage.argument", "a test belongs at the top level of a file that `opshost test` runs"), 0)
     end
-    table.insert(runner.registered, { name = name, crashes = crashes, fn = function(site) fn(new_site(site)) end })
+    table.insert(runner.registered, { name = name, kind = kind, faults = options and options.faults,
+      fn = function(site) fn(new_site(site)) end })
   end
 end
 
 local TEST = { { "name", "string", "what the test shows" }, { "fn", "function", "called as fn(site)" } }
-module.fn { "test", params = TEST, doc = "Add a test", run = register(false) }
-module.fn { "crash_test", params = TEST, run = register(true),
+module.fn { "test", params = TEST, doc = "Add a test", run = register() }
+module.fn { "crash_test", params = TEST, run = register("crash"),
   doc = "Add a test that runs once without a crash, and then once for each point at which its run can crash" }
+module.record("FailureOptions", "Which points a failure test has", {
+  { "faults", "string[]", 'some of "error", "lost_reply", "unreachable" and "pause"; default: all' },
+})
+module.fn { "failure_test", run = register("failure"),
+  params = { TEST[1], TEST[2], { "options", "FailureOptions?", "to inject only some faults" } },
+  doc = "Add a test that runs once without a fault, and then with each fault at each change: an error, a lost reply,"
+    .. " an unreachable host, a pause" }
 
 --- Assertions take what any expression returns, and raise plain Lua errors, which ops.try and ops.retry do not catch.
 ---@param spec table

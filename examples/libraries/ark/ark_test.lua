@@ -21,7 +21,7 @@ t.test("Docker keeps running if a container cannot be stopped", function(site)
   t.equal(changes[#changes].text, "container ovs: stop")
 end)
 
-t.crash_test("a recovery starts the dead container", function(site)
+local function recovers(site)
   site:replay "recover.rec"
   -- The library reads these once in each process, so a resume reads them later than the recorded run did.
   site:unchanged(t.any, "alive")
@@ -31,4 +31,8 @@ t.crash_test("a recovery starts the dead container", function(site)
   site:run("ark.recover", options())
   site:resume()
   t.equal(site:differences(), {})
-end)
+end
+
+t.crash_test("a recovery starts the dead container", recovers)
+-- After the other faults the library tries other repairs, which the recording does not have.
+t.failure_test("a recovery survives a lost reply and a pause", recovers, { faults = { "lost_reply", "pause" } })

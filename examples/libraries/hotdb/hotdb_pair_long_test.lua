@@ -4,7 +4,7 @@ local UPGRADE = { "hotdb.upgrade.pair", nodes = { "hotdb1", "hotdb2" },
   package = "hotdb-server-2.5.4-20200320-linux.tar.gz", sql = "hotdb_config_2.5.4.sql" }
 local SITE = { inventory = "site.yml" }
 
-t.crash_test("the upgrade makes the recorded changes, each once", function(site)
+local function upgrades(site)
   site:replay "pair.rec"
   -- A resume reads the packages and the settings again, at points where the recorded run did not.
   site:unchanged("local", "read", t.like "^tar ")
@@ -17,4 +17,7 @@ t.crash_test("the upgrade makes the recorded changes, each once", function(site)
   site:run(UPGRADE, SITE)
   site:resume()
   t.equal(site:differences(), {})
-end)
+end
+
+t.crash_test("the upgrade makes the recorded changes, each once", upgrades)
+t.failure_test("a pause repeats no change", upgrades, { faults = { "pause" } })

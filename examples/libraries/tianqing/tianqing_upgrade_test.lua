@@ -13,3 +13,12 @@ t.crash_test("the upgrade makes the recorded changes, each once", function(site)
   site:resume()
   t.equal(site:differences(), {})
 end)
+
+t.failure_test("a resume after a failed change finishes the upgrade", function(site)
+  site:replay "upgrade.rec"
+  site:unchanged(t.any, "read", t.like "/default%-sabre%-server/")
+  site:run(UPGRADE, SITE)
+  site:resume { in_doubt = "correct" }
+  -- The upload retries by itself, so the run sends its commands again.
+  for _, line in ipairs(site:differences()) do t.truthy(line:find("^added: upload/"), line) end
+end, { faults = { "error" } })

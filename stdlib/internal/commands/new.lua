@@ -40,6 +40,14 @@ t.crash_test("a rollback restores the file, wherever the run has crashed", funct
   site:rollback()
   t.equal(here.files["NAME.txt"], "open\n")
 end)
+
+t.failure_test("a resume writes the notice, whichever change has failed", function(site)
+  local here = site:host "local"
+  site:run "NAME.lua"
+  site:reconnect()  -- one of the faults makes a server unreachable
+  site:resume()
+  t.equal(here.files["NAME.txt"], "under maintenance\n")
+end)
 ]]
 
 --- Other scripts call a procedure by its name, so `require` must accept the name.

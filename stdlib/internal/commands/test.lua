@@ -68,7 +68,7 @@ end
 ---@param options table
 local function prepare(options)
   if options.point and not tostring(options.point):find("^[1-9]%d*$") then
-    refuse("usage.option", '--point takes the number of a crash point, got "' .. options.point .. '"')
+    refuse("usage.option", '--point takes the number of a point, got "' .. options.point .. '"')
   end
   options.point = tonumber(options.point)
   options.timeout = native.normalize("duration", options.timeout or "5m", "--timeout")
@@ -83,7 +83,7 @@ end
 ---@param options table
 ---@return boolean
 local function is_selected(test, options)
-  if options.point and not test.crashes then return false end
+  if options.point and not test.kind then return false end
   return (test.file .. ": " .. test.name):find(options.filter or "", 1, true) ~= nil
 end
 
@@ -104,7 +104,7 @@ return function(paths, options)
     end
   end
   if #tests == 0 then
-    refuse("usage.option", ("there is no %stest%s"):format(options.point and "crash " or "",
+    refuse("usage.option", ("there is no %stest%s"):format(options.point and "crash test or failure " or "",
       options.filter and ' with "' .. options.filter .. '" in its file or name' or ""))
   end
   local summary = ("%d passed, %d failed%s"):format(#tests - failed, failed,

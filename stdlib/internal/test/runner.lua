@@ -7,7 +7,8 @@ local values = native.internal("test/values")
 ---@class test.Case
 ---@field name string
 ---@field fn fun(site: test.Site)
----@field crashes boolean?
+---@field kind "crash"|"failure"|nil nil: it runs only once
+---@field faults test.FaultKind[]? nil: all
 ---@field file string
 ---@field folder string absolute
 ---@field options table of the command
@@ -60,6 +61,7 @@ local function last_changes(site)
     or "This read got a different result than in the run. If it decides which steps follow, put it in ctx:fact"
   return (lines[1] and "\nThe last changes:" .. table.concat(lines) or "")
     .. (read and ("\n%s:\n  %s"):format(about_read, line_of(read)) or "")
+    .. (site.fault and site.fault:hint() or "")
 end
 
 ---@param test test.Case
@@ -86,8 +88,8 @@ function runner.run(test)
     return failure and failure .. (site.failure and "" or last_changes(site))
   end
   local failure
-  if test.crashes then
-    failure = native.internal("test/crash")(test, attempt)
+  if test.kind then
+    failure = native.internal("test/" .. test.kind)(test, attempt)
   else
     failure = attempt(native.internal("test/site/site").new(test))
   end

@@ -25,7 +25,7 @@ for file in examples/*; do
   name=${file#*/} code=$(<"$file")
   case $name in
     Ensure:*) ;;
-    ops.test.test | ops.test.crash_test) echo "do $code end" >>site_test.lua ;;
+    ops.test.test | ops.test.crash_test | ops.test.failure_test) echo "do $code end" >>site_test.lua ;;
     ops.test.* | Site:* | Target:*) printf 'require("ops.test").test("%s", function(site)\n%s\nend)\n' "$name" "$code" >>site_test.lua ;;
     Context:* | ops.ensure.on) printf '%s run = function(ctx)\n%s\nend }\n' "$define" "$code" >"mocked/$name.lua" ;;
     Params:*)

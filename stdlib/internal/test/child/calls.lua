@@ -73,6 +73,7 @@ local function prepare(info, self, arguments, call)
   state.send = function(key, repeatable)
     call.key, call.repeatable = key ~= "" and key or nil, repeatable
     reply = link.ask("call", call)
+    if reply.pauses then native.pause_request = function() return "the test" end end
     state.delay = not reply.hangs and math.max(reply.took or 0, SHORTEST_CALL) or nil
     state.error = reply.error and codec.decode_error(reply.error, other)
     state.stopped = state.error and state.error.code:find("%.timeout$") and state.error or stop_error(info, timeout)

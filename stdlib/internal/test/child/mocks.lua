@@ -39,14 +39,18 @@ local function use_virtual_time(setup)
   local now = function() return math.floor(setup.epoch + native.now() - link.began) end
   library.time = function(fields) return fields and time(fields) or now() end
   library.date = function(format, when) return date(format or "%c", when or now()) end
-  math.randomseed(1)
+  math.randomseed(setup.seed)
   native.random = math.random
 end
 
 --- Tells the test how the procedure ended.
 ---@param main table
 local function report_ending(main)
-  local run = main.run
+  local run, finished = main.run, main.finished
+  main.finished = function(ending)
+    link.ask("finished", { run = ending.id, state = ending.state })
+    return finished(ending)
+  end
   main.run = function(procedure, request)
     if request.mode == "help" then return run(procedure, request) end
     if (request.options or {}).journal_copy or (request.options or {}).fleet then

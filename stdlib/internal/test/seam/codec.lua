@@ -114,7 +114,9 @@ end
 ---@return table
 function codec.encode_error(failure, other)
   failure = native.to_error(failure)
-  local form = { detail = codec.encode(failure.detail, other) }
+  local form = {}
+  -- A stop without a detail, such as a pause, has itself in that field.
+  if not rawequal(failure.detail, failure) then form.detail = codec.encode(failure.detail, other) end
   for _, name in ipairs { "code", "message", "target", "op", "retryable", "maybe_applied" } do
     form[name] = failure[name] ~= "" and failure[name] or nil
   end

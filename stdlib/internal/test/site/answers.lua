@@ -12,6 +12,7 @@ local values = native.internal("test/values")
 ---@field error table?
 ---@field took number? seconds
 ---@field hangs boolean?
+---@field pauses boolean? as after `opshost pause`
 ---@field callbacks table[]? {option, arguments...}
 ---@field is_recorded boolean?
 ---@field self table? the handle's new form
@@ -224,6 +225,23 @@ function answers.error(call, failure, origin)
     form.detail = to_form(failure.detail or { exit_code = 1 }, info.result, origin, "")
   end
   return { error = form }
+end
+
+--- The reply of a program or web server that reports a failure; nil: the function has another kind of result.
+---@param call test.Call
+---@param text string
+---@return test.Reply?
+function answers.failed_result(call, text)
+  local info = declared_in(call.module)[call.call]
+  local accept = functions.options(info, call.args).accept
+  local first_refused = function(code)
+    while accept ~= "any" and is_accepted(accept, code, false) do code = code + 1 end
+    return code
+  end
+  if is_command(info.result) then return answers.result(call, { exit_code = first_refused(1), stderr = text }, text) end
+  if call.module ~= "http" then return nil end
+  return answers.result(call, { status = first_refused(500), reason = "Server Error", headers = {}, body = text,
+    url = stubs.arguments(call)[1] }, text)
 end
 
 --- What to write as the answer of a missing stub.

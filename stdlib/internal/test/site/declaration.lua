@@ -61,9 +61,23 @@ local function declare_commands(module, class)
     unpack(shared) })
   module.record("ResumeOptions", "How to continue the last run. Its `yes`, `answers` and `env` still apply", {
     { "reopened", '"retry"|"skip"|"stop"', "--reopened" }, { "in_try", '"retry"|"skip"|"stop"', "--in-try" },
+    { "skip_host", "any", "--skip-host: a name, or a list of them" },
+    { "skip_step", "any", "--skip-step: a path, or a list of them" },
+    { "ignore_later_runs", "boolean", "--ignore-later-runs" },
+    { "run", "string", "the `run` of an earlier result, to continue that run" },
+    { "after", "duration", "virtual time that passes first. Without it, a crash test or failure test advances only"
+      .. " the date" },
     unpack(shared) })
+  module.record("Pending", "Work that was skipped", {
+    { "path", "string", "of the step or item", required = true },
+    { "host", "string", "its host" },
+    { "by", "string", "who has skipped it", required = true },
+  })
   module.record("Result", "How a command has ended", {
     { "exit_code", "integer", "its exit code; 137 after a crash", required = true },
+    { "run", "string", "the id of the run; nil after a crash" },
+    { "state", "string", 'as in `opshost runs`, such as "done", "rolled_back" or "partial"; nil after a crash' },
+    { "pending", "Pending[]", "the skipped work that is left", required = true },
     { "value", "any", "what the procedure has returned" },
     { "error", "any", "its error: code, message, at, detail, cause" },
     { "changes", "Change[]", "in their order", required = true },
@@ -80,6 +94,23 @@ local function declare_commands(module, class)
       params = { { "options", "ResumeOptions?", "the expected failure, and flags" } },
       run = function(site, options) return site:execute(command[1], nil, options) end }
   end
+end
+
+---@param module table
+---@param class table
+local function declare_faults(module, class)
+  module.record("Fault", "What a failure test has injected", {
+    { "kind", '"error"|"lost_reply"|"unreachable"|"pause"', "which of the four faults", required = true },
+    { "step", "string", "the path of the change's step", required = true },
+    { "host", "string", "the host of the change; nil for this machine, a cluster or an ensemble" },
+  })
+  class.method { "fault", returns = "Fault?", returns_doc = "nil before the run, and in the pass without a fault",
+    doc = "Get the fault that a failure test has injected",
+    run = function(site) return site.fault and site.fault:describe() end }
+  class.method { "reconnect", doc = "Bring back the host that a failure test has made unreachable, if there is one",
+    run = function(site)
+      if site.fault then site.fault:reconnect() end
+    end }
 end
 
 ---@param class table
@@ -132,6 +163,7 @@ return function(module)
   class.method { "now", returns = "number", returns_doc = "seconds since the test began",
     doc = "Read the virtual clock", run = function(site) return site.now end }
   declare_commands(module, class)
+  declare_faults(module, class)
   declare_replay(class)
   return function(site) return class.new(site, "<site>") end
 end

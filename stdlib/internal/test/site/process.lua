@@ -13,6 +13,7 @@ local process = {}
 --- In real seconds.
 local SILENCE = 10
 local MOST_CALLS = 200000
+local PARTIAL = 7
 local PLAN_HAS_CHANGES = 10
 --- 2030-01-01T00:00:00Z, the date of a test without a recording.
 local EPOCH = 1893456000
@@ -24,7 +25,8 @@ local handlers = { call = replies.to }
 handlers.hello = function(site, _, outcome)
   local stubbed, header = {}, site.replay and site.replay.header or {}
   for _, stub in ipairs(site.stubs) do stubbed[stub.method] = true end
-  return { now = site.now, epoch = header.epoch or EPOCH, stubbed = stubbed, secrets = header.secrets or {},
+  return { now = site.now, epoch = (header.epoch or EPOCH) + site.date_shift, seed = 1 + site.date_shift,
+    stubbed = stubbed, secrets = header.secrets or {},
     contexts = header.contexts or {}, coverage = site.test.options.coverage ~= nil,
     decides_doubts = outcome.decides_doubts }
 end
@@ -41,6 +43,7 @@ handlers.ended = function(_, message, outcome)
   outcome.value, outcome.error = codec.decode(message.value, as_text), codec.decode(message.error, as_text)
   if outcome.error then outcome.error.at = message.at end
 end
+handlers.finished = function(_, message, outcome) outcome.run, outcome.state = message.run, message.state end
 handlers.doubt = function(site, message)
   for i = #site.changes, site.first_change, -1 do
     local change = site.changes[i]
@@ -103,10 +106,22 @@ local function environment(site)
   return list
 end
 
+--- The output of `opshost show --json`.
+---@param site test.Site
+---@param run string
+---@return table
+local function show(site, run)
+  local output = site.scratch .. "/show-" .. #site.history
+  local child = native.start_child({ "opshost", "show", run, "--json" }, environment(site), site.test.folder, output)
+  native.read_child(child)  -- it sends nothing, so this waits for its end
+  if native.end_child(child, false) ~= 0 then error(disk.read(output .. ".err"), 0) end
+  return codec.read(disk.read(output .. ".out"))
+end
+
 ---@param site test.Site
 ---@param words string[] the command, and what follows it
 ---@param decides_doubts boolean
----@return table outcome exit_code, value, error, output, calls
+---@return table outcome exit_code, run, state, pending, value, error, output, calls
 function process.run(site, words, decides_doubts)
   local output = site.scratch .. "/output-" .. #site.history
   native.create_file(output .. ".out", "")
@@ -123,7 +138,13 @@ function process.run(site, words, decides_doubts)
   local errors = disk.read(output .. ".err")
   outcome.output = disk.read(output .. ".out") .. errors
   local is_plan_with_changes = words[1] == "plan" and outcome.exit_code == PLAN_HAS_CHANGES
-  if outcome.exit_code == 0 or is_plan_with_changes then
+  local is_partial = words[1] == "resume" and outcome.exit_code == PARTIAL
+  -- Only the journal has the pending work, and the state that a refusal has kept.
+  if site.resumes and outcome.exit_code ~= 0 and outcome.run then
+    local shown = show(site, outcome.run)
+    outcome.state, outcome.pending = shown.state, shown.pending
+  end
+  if outcome.exit_code == 0 or is_plan_with_changes or is_partial then
     outcome.error = nil
   elseif not outcome.error then
     outcome.error = { code = errors:match("%[([%l%d_]+%.[%l_]+)%]") or "exit", message = errors:match("^.*%S")

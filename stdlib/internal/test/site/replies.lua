@@ -187,7 +187,7 @@ end
 ---@param site test.Site
 ---@param call test.Call
 ---@return test.Reply
-function replies.to(site, call)
+local function undisturbed_reply(site, call)
   local refusal = check_sql(call)
   if refusal then return { error = refusal } end
   -- A job that exists is returned, not started again.
@@ -209,6 +209,15 @@ function replies.to(site, call)
   if job and (lost or reply).result then site.jobs[job] = lost or reply end
   if call.key and applied then site.tracked[call.key] = { reply = lost or reply, now = site.now } end
   replies.note_change(site, call, applied or reply.is_recorded == true)
+  return reply
+end
+
+---@param site test.Site
+---@param call test.Call
+---@return test.Reply
+function replies.to(site, call)
+  local reply = site.fault and site.fault:reply(site, call, undisturbed_reply) or undisturbed_reply(site, call)
+  if site.servers then site.servers:note(call, reply) end
   return reply
 end
 

@@ -12,6 +12,9 @@ local values = native.internal("test/values")
 ---@class test.Site
 ---@field test test.Case
 ---@field now number virtual seconds
+---@field date_shift number seconds that the date has advanced in addition to `now`
+---@field fault test.Fault?
+---@field servers test.Servers? only in a failure test
 ---@field stubs test.Stub[]
 ---@field targets table<string, table>
 ---@field hosts table<string, test.Host>
@@ -32,16 +35,21 @@ local values = native.internal("test/values")
 ---@field unstable_read test.Call?
 ---@field last_read test.Call?
 ---@field failure any
----@field perform fun(site: test.Site, words: string[], decides_doubts: boolean): table a crash test has its own
+---@field perform fun(site: test.Site, words: string[], decides_doubts: boolean): table tests with points replace it
 local Site = {}
 Site.__index = Site
+
+--- Seconds between a run and its resume: the day, the hour, the minute and the second all differ.
+local RESUME_DELAY = 86400 + 3600 + 60 + 1
+--- Recorded answers contain times, such as the start of a container, which a procedure compares with the clock.
+local RESUME_DELAY_IN_REPLAY = 1
 
 ---@param test test.Case
 ---@return test.Site
 function Site.new(test)
   return setmetatable({ test = test, now = 0, stubs = {}, targets = {}, hosts = {}, changes = {}, first_change = 1,
     history = {}, tracked = {}, jobs = {}, logins = {}, statements = {}, env = {}, answers = {},
-      perform = process.run }, Site)
+    date_shift = 0, perform = process.run }, Site)
 end
 
 ---@param name string
@@ -100,8 +108,15 @@ function Site:command_line(command, procedure, options)
     add("answers", file)
   end
   for _, name in ipairs { "inventory", "limit", "on_failure", "reopened", "in_try" } do add(name, options[name]) end
+  for _, name in ipairs { "skip_host", "skip_step" } do
+    local list = type(options[name]) == "string" and { options[name] } or options[name] or {}
+    for _, value in ipairs(native.normalize("string[]", list, name)) do add(name, value) end
+  end
+  words[#words + 1] = options.ignore_later_runs and "--ignore-later-runs" or nil
   add("in_doubt", options.in_doubt ~= "correct" and options.in_doubt)
-  for _, word in ipairs(procedure and procedure_words(procedure) or { "last" }) do words[#words + 1] = word end
+  for _, word in ipairs(procedure and procedure_words(procedure) or { options.run or "last" }) do
+    words[#words + 1] = word
+  end
   return words
 end
 
@@ -120,6 +135,16 @@ local function check_ending(command, outcome, wanted)
     seen), 0)
 end
 
+--- By default only the date advances. So the resume still meets the commands that run and the servers that start.
+---@param after number?
+function Site:advance_clock(after)
+  if after then
+    self.now = self.now + after
+  elseif self.test.kind then
+    self.date_shift = self.date_shift + (self.replay and RESUME_DELAY_IN_REPLAY or RESUME_DELAY)
+  end
+end
+
 ---@param command "run"|"plan"|"resume"|"rollback"
 ---@param procedure any nil for the last two
 ---@param options table
@@ -129,12 +154,14 @@ function Site:execute(command, procedure, options)
   local first = #self.changes + 1
   self.resumes = not procedure
   if procedure then self.first_change, self.first_replies = first, {} end
+  if self.resumes then self:advance_clock(options.after) end
   for _, host in pairs(self.hosts) do model.check(host) end
   if self.replay then self.replay:begin(command) end
   local outcome = self:perform(self:command_line(command, procedure, options), options.in_doubt == "correct")
+  outcome.command, outcome.resumes = command, self.resumes
   table.insert(self.history, outcome)
   if self.test.options.verbose and not self.test.has_baseline then table.insert(self.test.details, outcome.output) end
-  if not outcome.crashed then check_ending(command, outcome, options.fails) end
+  if not outcome.is_disturbed then check_ending(command, outcome, options.fails) end
   local changes = codec.list {}
   for i = first, #self.changes do
     local call = self.changes[i].call
@@ -144,7 +171,8 @@ function Site:execute(command, procedure, options)
       arguments = arguments, at = call.at, text = stubs.text_of(call) }
   end
   return { exit_code = outcome.exit_code, value = values.copy(outcome.value), error = values.copy(outcome.error),
-    output = outcome.output, changes = changes }
+    output = outcome.output, changes = changes, run = outcome.run, state = outcome.state,
+    pending = values.copy(outcome.pending) or codec.list {} }
 end
 
 return Site
