@@ -22,6 +22,7 @@ end
 
 return procedure.define {
   summary = "Switch a MySQL pair and its virtual address to the replica", api = 1,
+  forbid_skips = "both servers could accept writes",
   params = {
     old = param.host { doc = "the primary" },
     new = param.host { doc = "its replica" },

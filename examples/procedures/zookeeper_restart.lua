@@ -14,6 +14,7 @@ end
 
 return procedure.define {
   summary = "Restart ZooKeeper without losing its quorum", api = 1,
+  forbid_skips = "the ensemble could lose its quorum",
   params = {
     hosts = param.hosts { doc = "all servers of the ensemble" },
     set = param.string { optional = true, doc = "a setting to change first: NAME=VALUE" },

@@ -20,6 +20,7 @@ struct Option {
   std::string doc;                              ///< empty: help and completion leave it out
   std::function<void(const std::string&)> set;  ///< gets "" for a flag; throws Error("usage.option") for a bad value
   Behind behind = Behind::never;
+  std::string heading{};  ///< in --help, above this option and those after it
 };
 
 /// For options that a list of others is made of.

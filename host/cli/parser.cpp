@@ -81,10 +81,12 @@ std::string options_text(const Command& command) {
   std::string text;
   for (const auto& option : command.options) {
     if (option.doc.empty()) continue;
+    if (text.empty() || !option.heading.empty())
+      text += "\n" + (option.heading.empty() ? "Options" : option.heading) + ":\n";
     const auto left = "  " + option.name + (option.value_name.empty() ? "" : " " + option.value_name);
     text += left + std::string(left.size() < 22 ? 22 - left.size() : 2, ' ') + option.doc + "\n";
   }
-  return text.empty() ? text : "\nOptions:\n" + text;
+  return text;
 }
 
 void declare(CLI::App& app, const Command& command, std::vector<std::string>& arguments) {

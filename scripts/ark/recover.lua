@@ -320,6 +320,7 @@ return procedure.define {
   summary = "Find what is broken in an Ark site, and recover it",
   source = "Ark fault recovery guide",
   api = 1,
+  forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {
     target = param.string {
       optional = true, doc = "what the alarm names: an address, a container or a host; default is the whole site",

@@ -68,9 +68,21 @@ local function look_at_all(results)
   for _, result in ipairs(sorted.failed) do overlooked.look_at(result) end
 end
 
+--- True for the error of an item that the operator has left out. It stops no other item, and is never raised.
+local function is_left_out(failure) return native.is_error(failure) and failure.code == "procedure.skipped" end
+fan_out.is_left_out = is_left_out
+
+--- The failed items without those.
+local function real_failures(results)
+  local failed = {}
+  for _, result in ipairs(results.failed) do failed[#failed + 1] = not is_left_out(result.error) and result or nil end
+  return failed
+end
+fan_out.real_failures = real_failures
+
 -- Hides the fields of failures until the script reads them; those never read are reported at its end.
 local function hide_failures(results)
-  for _, result in ipairs(results.failed) do overlooked.add(result, item_name(result.item)) end
+  for _, result in ipairs(real_failures(results)) do overlooked.add(result, item_name(result.item)) end
   sorted_of[results] = { failed = results.failed, succeeded = results.succeeded }
   results.failed, results.succeeded = nil, nil
 end
@@ -175,7 +187,9 @@ local function common_place(results)
 end
 
 local function group_error(results)
-  local skipped = skipped_of(results)
+  local failed = real_failures(results)
+  local skipped = skipped_of(results) + #results.failed - #failed
+  results.failed = failed
   local message = count_of(#results.failed, "item") .. " of " .. #results .. " failed"
     .. (skipped > 0 and ", " .. skipped .. " not begun or stopped" or "") .. ":\n" .. failure_lines(results)
   local failure = native.new_error("group.failed", message, {
@@ -235,7 +249,7 @@ local function record(state, index, item, ok, value)
   else
     result.error = native.to_error(value)
   end
-  local failed = not ok and (not result.skipped or state.exit)
+  local failed = not ok and not is_left_out(value) and (not result.skipped or state.exit)
   if failed and (not state.collect or state.exit) and not state.stopping then
     state.stopping = true
     native.stop(state.group)
@@ -318,7 +332,7 @@ end
 local function finish(state)
   if state.exit then raw_error(state.exit, 0) end
   settle(state.results)
-  if #state.results.failed > 0 and not state.collect then raw_error(group_error(state.results), 0) end
+  if real_failures(state.results)[1] and not state.collect then raw_error(group_error(state.results), 0) end
   if state.late or state.paused then raw_error(state.late or state.paused, 0) end
   if #state.results.failed > 0 then hide_failures(state.results) end
   return state.results

@@ -62,6 +62,10 @@ for _, entry in ipairs {
   { "procedure.guard", "a guard does not allow the next change", "make its condition true, then resume" },
   { "procedure.refused", "the procedure or a person refused to continue",
     "remove the reason in the message, then run or resume it" },
+  { "procedure.no_return", "a rollback was refused, because the run has passed a point of no return",
+    "finish the run with a resume, or abandon it and repair its targets by hand" },
+  { "procedure.skipped", "the result of an item that the operator has left out with --skip-host",
+    "resume the run when the host is back" },
   { "procedure.paused", "the run has ended between two steps, because of `opshost pause`", "resume it" },
   { "script.site", "site.lua or a copy of a settings file is invalid",
     "edit the file in the message, then run `opshost check` on its directory" },
@@ -171,6 +175,7 @@ module.record("Procedure", "A procedure", {
     "after a failure: stop (it can be resumed), ask, or roll back", default = "stop" },
   { "shardable", "boolean", "true: it handles each host independently, so it may run as a fleet: `opshost help fleets`",
     default = false },
+  { "forbid_skips", "string", "why --skip-host and --skip-step are refused, such as the risk of two primaries" },
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },
 })
 
@@ -234,7 +239,8 @@ module.record("StepOptions", "A step", {
   { "assume", "any", "its value in a plan" },
   { "title", "string", "its line on the plan page, in place of its name and its calls" },
   { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
-  { "irreversible", "string", "what no rollback can restore, for the plan page" },
+  { "irreversible", "string", "what no rollback can restore, for the plan page. To refuse the rollback, use"
+    .. " ctx:point_of_no_return" },
   { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."
     .. " An error in its `run`, `done`, `verify` or facts names only the program of a command,"
     .. " but quotes what a program or server answered. The state that `done` and `verify` return is recorded and shown",
@@ -383,6 +389,11 @@ method { "cleanup",
   waits = true, raises = { "procedure.path_used" },
   doc = "Register a clean-up for the end of the group, also after a failure; pending until it succeeds",
   run = cleanup.register }
+method { "point_of_no_return",
+  params = { { "name", "string", "its name" }, { "reason", "string", "why the run cannot be undone after it" } },
+  waits = true, raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
+  doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
+  run = function(name, reason) native.internal("procedure/no_return")(name, reason) end }
 method { "confirm",
   params = { { "name", "string", "its name" }, { "options", "ConfirmOptions", "the question" } },
   returns = "boolean", returns_doc = "true", raises = { "procedure.refused", "answer.needed" },

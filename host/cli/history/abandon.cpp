@@ -1,9 +1,11 @@
 // opshost abandon RUN --reason TEXT: gives up a run and frees its targets.
 #include "host/cli/commands.hpp"
 #include "host/cli/run/journal_copy.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/run_journal.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/terminal/output.hpp"
 
@@ -36,16 +38,26 @@ std::shared_ptr<journal::RunJournal> reopened(asio::io_context& io, const journa
   }
 }
 
+/// What a resume would have done, and a new run will not do.
+std::string given_up_text(const journal::History& history) {
+  std::string text;
+  for (const auto& work : history.pending()) text += "The skipped work \"" + printable(work.path) + "\" is given up.\n";
+  for (const auto& handler : journal::due_handlers(history)) {
+    text += "The handler \"" + printable(handler) +
+            "\" has not finished since the last change in its body. A new run skips it if it finds nothing to change: "
+            "do its work by hand.\n";
+  }
+  return text;
+}
+
 int abandon(const std::string& name, const std::string& reason) {
   if (reason.empty()) throw Error("usage.option", "abandon needs --reason TEXT, which is kept in the journal");
   const auto folder = journal::find_run(name);
   asio::io_context io;
   const auto run = reopened(io, folder);
   if (!run) return abandon_unread(folder, reason);
-  if (!run->history().unfinished() && run->history().result() != nullptr)
-    throw Error("usage.run", "the run " + folder.id + " is " + run->history().state() +
-                                 "; there is nothing to abandon" + journal::open_run_hint());
-  if (run->history().abandoned() != nullptr) throw Error("usage.run", "the run " + folder.id + " is already abandoned");
+  if (const auto refusal = journal::refusal_of(journal::Action::abandon, run->history(), folder.id))
+    throw Error(refusal->code(), refusal->message() + journal::open_run_hint());
   std::string owed;
   const auto whole = journal::is_fleet(run->history()) ? journal::history_with_shards(folder) : run->history();
   for (const auto* cleanup : whole.owed()) owed += (owed.empty() ? "\"" : ", \"") + cleanup->path + "\"";
@@ -53,17 +65,10 @@ int abandon(const std::string& name, const std::string& reason) {
               [](const std::optional<Error>&) {});
   if (const auto failure = run->flush()) throw Error(*failure);
   tell_copy_of_abandon(*run);
-  std::vector<std::string> targets;
-  const auto* start = run->history().start();
-  const auto* listed = start == nullptr ? nullptr : start->field("targets");
-  if (listed != nullptr && listed->get_if<ValueList>() != nullptr) {
-    for (const auto& target : *listed->get_if<ValueList>()) {
-      if (const auto* text = target.get_if<std::string>()) targets.push_back(*text);
-    }
-  }
-  journal::release_targets(targets, folder.id);
+  if (const auto* start = run->history().start()) journal::release_targets(journal::targets_of(*start), folder.id);
   standard_output().write("The run " + folder.id + " is abandoned." +
-                          (owed.empty() ? "" : " Its clean-up " + owed + " did not run: do it by hand.") + "\n");
+                          (owed.empty() ? "" : " Its clean-up " + owed + " did not run: do it by hand.") + "\n" +
+                          given_up_text(whole));
   return 0;
 }
 

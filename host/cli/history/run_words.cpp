@@ -1,9 +1,11 @@
 #include "host/cli/history/run_words.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 
 #include "host/runtime/base/command.hpp"
+#include "host/runtime/journal/run_state.hpp"
 
 namespace opshost::cli {
 
@@ -26,22 +28,70 @@ const std::string& program_for_runs() {
   return program;
 }
 
-std::string next_command(const journal::RunFolder& folder, const journal::History& history) {
-  if (!history.unfinished() || is_script(history)) return {};
-  const auto state = history.state();
-  const bool only_owes = state == "done" || state == "rolled_back";
-  return program_for_runs() + (only_owes ? " cleanup " : " resume ") + folder.id;
+namespace {
+
+std::string skip_words(const journal::Skips& skips) {
+  std::string words;
+  for (const auto& host : skips.hosts) words += " --skip-host " + shell_word(host);
+  for (const auto& path : skips.steps) words += " --skip-step " + shell_word(path);
+  return words;
 }
 
-std::string rollback_command(const journal::RunFolder& folder, const journal::History& history) {
-  const auto next = next_command(folder, history);
-  if (next.empty() || history.state() == "done" || history.rolled_back() || history.rolling_back()) return {};
-  for (const auto& record : journal::read_records(folder)) {
-    if (record.kind != "step" || !record.flag("undo")) continue;
-    const auto step = history.steps().find(record.text("path"));
-    if (step != history.steps().end() && history.changed(step->second)) return next + " --rollback";
+/// Each command also repeats the skips of the last process, because a skip applies only to one process.
+void add_skips(std::vector<NextCommand>& commands, const std::string& resume, const journal::LastProcess& process,
+               bool can_roll_back) {
+  constexpr std::size_t kMostOffered = 10;
+  const auto& [hosts, steps] = process.skippable;
+  if (!steps.empty() && can_roll_back) {
+    auto skips = process.given;
+    skips.steps.insert(steps.begin(), steps.end());
+    commands.push_back({"skip", "or roll back without this step", resume + " --rollback" + skip_words(skips)});
   }
-  return {};
+  if (hosts.empty() || hosts.size() > kMostOffered) return;
+  auto skips = process.given;
+  skips.hosts.insert(hosts.begin(), hosts.end());
+  const auto names = hosts.size() == 1 ? *hosts.begin() : "the failed hosts";
+  if (!process.tried_rollback) commands.push_back({"skip", "or continue without " + names, resume + skip_words(skips)});
+  if (can_roll_back)
+    commands.push_back({"skip", "or roll back without " + names, resume + " --rollback" + skip_words(skips)});
+}
+
+}  // namespace
+
+std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const journal::History& history) {
+  using journal::Action;
+  const auto allows = [&](Action action) { return !journal::refusal_of(action, history, folder.id); };
+  const auto& process = history.last_process();
+  const auto resume = program_for_runs() + " resume " + folder.id;
+  const bool has_undo = std::ranges::any_of(
+      history.steps(), [&history](const auto& step) { return step.second.has_undo && history.changed(step.second); });
+  const bool can_roll_back = allows(Action::rollback) && (has_undo || process.tried_rollback);
+  const bool can_resume = allows(Action::resume) && history.unfinished();
+  std::vector<NextCommand> commands;
+  if (can_roll_back && process.tried_rollback && !history.rolling_back()) {
+    commands.push_back({"rollback", "to try the rollback again", resume + " --rollback"});
+    if (can_resume) commands.push_back({"resume", "or go forward instead", resume});
+  } else if (can_resume) {
+    commands.push_back({"resume", "to continue", resume});
+    if (can_roll_back && !history.rolling_back())
+      commands.push_back({"rollback", "or roll back with", resume + " --rollback"});
+  }
+  if (allows(Action::resume) || !commands.empty()) add_skips(commands, resume, process, can_roll_back);
+  if (!allows(Action::resume) && allows(Action::cleanup))
+    commands.push_back({"cleanup", "run the pending clean-ups", program_for_runs() + " cleanup " + folder.id});
+  return commands;
+}
+
+ValueList command_list(const journal::RunFolder& folder, const journal::History& history) {
+  ValueList list;
+  for (const auto& [action, purpose, command] : next_commands(folder, history))
+    list.emplace_back(ValueMap{{"action", action}, {"purpose", purpose}, {"command", command}});
+  return list;
+}
+
+std::string next_command(const journal::RunFolder& folder, const journal::History& history) {
+  const auto commands = next_commands(folder, history);
+  return commands.empty() || commands.front().action == "skip" ? std::string() : commands.front().command;
 }
 
 }  // namespace opshost::cli

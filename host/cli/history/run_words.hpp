@@ -1,6 +1,7 @@
 #pragma once
 // Words about a run for people, shared by the commands that show runs.
 #include <string>
+#include <vector>
 
 #include "host/runtime/journal/store/run_store.hpp"
 
@@ -16,10 +17,17 @@ bool is_typed(const journal::Record& record);
 /// so it is put in front as an absolute path. The first call makes the variable absolute: call it before a chdir.
 const std::string& program_for_runs();
 
-/// The command that an unfinished run needs: "opshost resume RUN", or `cleanup` if it only owes clean-ups. Empty: none.
-std::string next_command(const journal::RunFolder& folder, const journal::History& history);
+struct NextCommand {
+  std::string action;   ///< resume, rollback, cleanup or skip
+  std::string purpose;  ///< "to continue", "or roll back with"
+  std::string command;  ///< a line for the shell
+};
 
-/// The alternative to a resume. Empty: no step with an `undo` has sent a change, or the rollback has begun.
-std::string rollback_command(const journal::RunFolder& folder, const journal::History& history);
+/// The commands that the state of the run allows and that bring it nearer to an end, the usual one first.
+std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const journal::History& history);
+/// Each as {action, purpose, command}, for JSON and Lua.
+ValueList command_list(const journal::RunFolder& folder, const journal::History& history);
+/// The first of them; empty: there is none.
+std::string next_command(const journal::RunFolder& folder, const journal::History& history);
 
 }  // namespace opshost::cli

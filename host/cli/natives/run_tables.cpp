@@ -3,11 +3,13 @@
 
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
+#include "host/runtime/base/text/call_text.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/copy/receiver.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
 #include "host/runtime/journal/store/remove_runs.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
@@ -113,7 +115,10 @@ Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) 
                              {"machine", history.machine()},
                              {"journal_copy", history.journal_copy()},
                              {"next_command", next_command(folder, history)},
-                             {"rollback_command", rollback_command(folder, history)},
+                             {"commands", command_list(folder, history)},
+                             {"pending", journal::pending_list(history.pending())},
+                             {"due_handlers", text_list(journal::due_handlers(history))},
+                             {"is_bound_to_rollback", history.is_bound_to_rollback()},
                              {"files", decoded(history.files())},
                              {"owed", list_of(history.owed(), cleanup)},
                              {"change_count", history.changes().size()}});
@@ -138,6 +143,8 @@ std::string run_json(const Any& table) {
                             {"state", journal::state_text(folder, read.history)},
                             {"unfinished", read.history.unfinished()},
                             {"torn", read.torn},
+                            {"pending", journal::pending_list(read.history.pending())},
+                            {"commands", command_list(folder, read.history)},
                             {"records", list_of(journal::records_with_shards(folder), document)}});
 }
 
@@ -148,7 +155,35 @@ Any summary_table(const Any& folder) {
                   {"state", run->state},
                   {"unfinished", run->unfinished},
                   {"owed", text_list(run->owed)},
+                  {"pending", journal::pending_list(run->pending)},
                   {"last_time", run->last_time}};
+}
+
+/// One change for each host or server, because a plain script can have a million changes.
+Any run_footprint(const Any& folder, const std::string& since) {
+  journal::History history;
+  std::vector<std::string> targets;
+  ValueList sessions;
+  bool by_hand = false;
+  for (const auto& record : journal::records_with_shards(folder_of(folder))) {
+    history.apply(record);
+    if (record.kind == "start") targets = journal::targets_of(record);
+    if (record.kind == "target") targets.push_back(record.text("name"));
+    if (record.kind == "session") sessions.push_back(record_table(record));
+    by_hand = by_hand || (record.kind == "answer" && record.text("kind") == "manual" && record.time > since);
+  }
+  std::set<std::string> servers;
+  ValueList changes;
+  for (const auto& [id, change] : history.changes()) {
+    if (!change.sent() || change.time <= since) continue;
+    if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
+    if (servers.insert(change.subject.substr(0, change.subject.find(kWithin))).second)
+      changes.push_back(change_table(change, ""));
+  }
+  return ValueMap{{"targets", text_list(targets)},
+                  {"changes", std::move(changes)},
+                  {"by_hand", by_hand},
+                  {"sessions", std::move(sessions)}};
 }
 
 Any latest_runs(const std::vector<Any>& folders) {
@@ -190,6 +225,8 @@ void declare_run_tables(lua::Module& natives) {
   natives.observe("read_run", read_run_table, {{"folder"}, {"last_of_script"}}, "The history of a run and its shards");
   natives.observe("run_json", run_json, {{"folder"}}, "All records as they are stored");
   natives.observe("run_hosts", hosts_of_run, {{"folder"}}, "The hosts that the run locked or changed");
+  natives.observe("run_footprint", run_footprint, {{"folder"}, {"since"}}, "Where the run has worked after that time");
+  natives.observe("latest_removed_run", journal::latest_removed_run, {}, "The id of the latest pruned run, or \"\"");
   natives.observe("stored_value", stored_value, {{"path"}, {"field"}}, "A record's field, also if it is in a file");
   natives.observe("is_run_busy", is_busy, {{"folder"}}, "True if a process works on the run");
   natives.observe("is_given_up", was_given_up, {{"folder"}}, "True for a damaged run that was abandoned");

@@ -164,6 +164,7 @@ Command plan_command(const Modules& modules) {
                              .value_name = "",
                              .doc = "SCRIPT is a run: show what `resume RUN --rollback` would change",
                              .set = [shown](const std::string&) { shown->rollback = true; }});
+  for (auto& option : skip_options(*options)) command.options.push_back(std::move(option));
   // A plan takes the command line of the run.
   for (auto& option : fleet_options(*options)) {
     option.doc.clear();
@@ -172,7 +173,13 @@ Command plan_command(const Modules& modules) {
   command.options.push_back(unchecked_option(session));
   command.options.push_back(json_option(session, "the plan as JSON"));
   command.run = [session, options, shown, modules, ours = command.options](const std::vector<std::string>& arguments) {
-    if (shown->rollback) return plan_rollback(*session, *options, *shown, modules, arguments);
+    if (shown->rollback) {
+      auto words = arguments;
+      take_options(words, skip_options(*options), {});  // as in the command that a failure prints
+      return plan_rollback(*session, *options, *shown, modules, words);
+    }
+    if (!options->skip_hosts.empty() || !options->skip_steps.empty() || options->ignore_later_runs)
+      throw Error("usage.option", "--skip-host, --skip-step and --ignore-later-runs need --rollback here");
     return plan_script(*session, *options, *shown, modules, ours, arguments);
   };
   return command;

@@ -33,6 +33,7 @@ constexpr std::array kKinds{
     Kind{"outcome", "change", "ended", {"id", "error"}},
     Kind{"cleanup", "cleanup", "", {"path", "error"}},
     Kind{"rollback", "rollback", "", {}},
+    Kind{"skip", "skip", "pending", {"path", "host", "by"}},
     Kind{"answer", "question", "answered", {"path", "kind", "text", "value", "by"}},
     Kind{"log", "log", "", {"path", "text"}},
 };

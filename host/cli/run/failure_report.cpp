@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <cctype>
 #include <sstream>
 
 #include "host/cli/history/run_words.hpp"
@@ -42,7 +44,7 @@ bool failed_with(const History& history, const Step& step, const Error& error) {
   const auto without_output = message->find(journal::kOutputNotRecorded);
   const auto recorded = message->substr(0, without_output);
   return full == recorded || (without_output != std::string::npos && full.starts_with(recorded)) ||
-         (history.rolling_back() && full.find(recorded) != std::string::npos);
+         (history.last_process().tried_rollback && full.find(recorded) != std::string::npos);
 }
 
 /// The step whose error ended the run. If the run was stopped, or failed in several places: the current step, or the
@@ -114,6 +116,7 @@ std::string step_text(const History& history, const Step& step, const std::strin
 
 ValueList undone(const History& history) {
   ValueList paths;
+  if (!history.is_bound_to_rollback()) return paths;
   for (const auto& [path, step] : history.steps()) {
     if (path.starts_with(journal::kUndoStep) && step.finished())
       paths.emplace_back(path.substr(journal::kUndoStep.size()));
@@ -121,16 +124,24 @@ ValueList undone(const History& history) {
   return paths;
 }
 
+/// True if the rollback has done all that was not skipped.
+bool has_ended_rollback(const History& history) {
+  return history.rolled_back() || (history.rolling_back() && history.state() == "partial");
+}
+
 /// Steps of a rolled-back run that sent a change and had no undo. A clean-up may have reverted some of them; that is
 /// not recorded.
 ValueList not_taken_back(const History& history) {
   ValueList paths;
-  if (!history.rolled_back()) return paths;
+  if (!has_ended_rollback(history)) return paths;
   for (const auto& [path, step] : history.steps()) {
     const bool is_own = !path.starts_with(journal::kUndoStep) && !path.starts_with(journal::kCleanupStep) &&
                         !(journal::is_fleet(history) && journal::is_coordinator_step(path));
     const bool undone = history.steps().contains(std::string(journal::kUndoStep) + path);
-    if (is_own && !undone && history.changed(step)) paths.emplace_back(path);
+    const bool is_pending = std::ranges::any_of(history.pending(), [&step = step](const journal::Pending& work) {
+      return journal::is_within(std::string(journal::kUndoStep) + step.path, work.path);
+    });
+    if (is_own && !undone && !is_pending && history.changed(step)) paths.emplace_back(path);
   }
   return paths;
 }
@@ -141,7 +152,7 @@ ValueList by_hand(const History& history) { return text_list(history.done_by_han
 std::string typed_remains(RunJournal& run) {
   const auto& history = run.history();
   std::string text;
-  if (!history.rolled_back()) return text;
+  if (!has_ended_rollback(history)) return text;
   for (const auto& record : journal::read_records(run.folder())) {
     if (!is_typed(record)) continue;
     if (record.kind == "shell") {
@@ -156,8 +167,8 @@ std::string typed_remains(RunJournal& run) {
 /// True if the run is rolled back, but some of its changes are still in place.
 bool changes_remain(RunJournal& run) {
   const auto& history = run.history();
-  return history.rolled_back() &&
-         (!not_taken_back(history).empty() || !history.done_by_hand().empty() || !typed_remains(run).empty());
+  return has_ended_rollback(history) && (!history.pending().empty() || !not_taken_back(history).empty() ||
+                                         !history.done_by_hand().empty() || !typed_remains(run).empty());
 }
 
 std::string targets_text(const History& history) {
@@ -203,6 +214,22 @@ std::string owed_text(const History& history) {
 
 std::string command(RunJournal& run) { return next_command(run.folder(), run.history()); }
 
+std::string commands_text(const journal::RunFolder& folder, const History& history) {
+  std::string text;
+  for (auto [action, purpose, line] : next_commands(folder, history)) {
+    purpose.front() = static_cast<char>(std::toupper(purpose.front()));
+    text += printable(purpose + ": " + line) + "\n";
+  }
+  return text;
+}
+
+std::string pending_text(const History& history) {
+  std::string text;
+  for (const auto& work : history.pending())
+    text += printable("Pending: \"" + work.path + "\", skipped by " + work.by) + "\n";
+  return text;
+}
+
 /// The host in a parameter whose name cannot be resolved; "": none.
 std::string unknown_target(const History& history, const Error& error) {
   if (history.start() == nullptr) return {};
@@ -223,7 +250,7 @@ std::string run_text(RunJournal& run, const Error& error) {
   if (const auto list = owed(history); !list.empty())
     text += "Pending: the clean-up " + names(list) + "\n" + owed_text(history);
   if (const auto list = by_hand(history); !list.empty()) text += "Done by hand: " + names(list) + "\n";
-  text += typed_remains(run);
+  text += typed_remains(run) + pending_text(history);
   const auto named = "The run " + run.folder().id + targets_text(history);
   if (const auto lost = run.copy_failure(); lost && lost->code() == "journal.copy_taken")
     return text + named + " continues from its journal on " + run.copy_target() + ".\n";
@@ -232,14 +259,14 @@ std::string run_text(RunJournal& run, const Error& error) {
     return text + named + " was rolled back" + (changes_remain(run) ? ", but the changes named above remain." : ".") +
            (next.empty() ? "" : " Run its pending clean-ups: " + next) + "\n";
   }
-  if (!history.unfinished()) return text + named + " has changed nothing; fix the cause, then run it again.\n";
+  const auto commands = commands_text(run.folder(), history);
+  if (history.last_process().tried_rollback && !history.rolling_back()) text += "Nothing was undone.\n";
+  if (history.state() == "done") return text + named + " is still done.\n" + commands;
+  if (!history.unfinished())
+    return text + named + " has changed nothing; fix the cause, then run it again.\n" + commands;
   if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
     return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
-  text += named + " is not finished. To continue: " + next + "\n";
-  // A journal that could not be written may not be readable either.
-  const bool offers_rollback = is_terminal(STDERR_FILENO) && !error.code().starts_with("journal.");
-  const auto back = offers_rollback ? rollback_command(run.folder(), history) : "";
-  if (!back.empty()) text += "Or roll back with: " + back + "\n";
+  text += named + " is not finished. " + commands;
   if (const auto* plan = history.plan())
     text += "A resume must still match the plan " + text_field(*plan, "name") + "; --as-planned gives it a new one.\n";
   const auto unknown = unknown_target(history, error);
@@ -277,6 +304,8 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
   report.emplace_back("by_hand", by_hand(history));
   report.emplace_back("owed", owed(history));
   report.emplace_back("command", command(run));
+  report.emplace_back("pending", journal::pending_list(history.pending()));
+  report.emplace_back("commands", command_list(run.folder(), history));
   return report;
 }
 
@@ -294,10 +323,13 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
                     {"changes_remain", changes_remain(run)},
                     {"by_hand", by_hand(history)},
                     {"owed", list},
-                    {"command", list.empty() ? "" : command(run)}};
+                    {"command", list.empty() && state != "partial" ? "" : command(run)},
+                    {"pending", journal::pending_list(history.pending())},
+                    {"commands", command_list(run.folder(), history)}};
     if (overlooked != nullptr) fields.emplace_back("error", journal::error_fields(*overlooked));
     standard_output().write(json_text(fields) + "\n");
   }
+  if (state == "partial") return say(run_text(run, Outcome().error));
   // For a person at the terminal: undone steps have no other output.
   if (const auto taken = undone(history); state == "rolled_back" && !taken.empty())
     log(Level::info, "the run " + run.folder().id + " is rolled back: " + some_names(taken));
@@ -315,7 +347,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
     say(typed + "opshost: the run " + run.folder().id + " is rolled back, but the changes named above remain\n");
   // After a clean-up the run itself may wait for a resume. Pipes get what they always got.
   if (list.empty() && history.unfinished() && is_terminal(STDERR_FILENO))
-    say("The run " + run.folder().id + " is not finished. To continue: " + command(run) + "\n");
+    say("The run " + run.folder().id + " is not finished. " + commands_text(run.folder(), history));
   if (list.empty()) return;
   say("opshost: the run " + run.folder().id + " is " + state + ", but has the pending clean-up " + names(list) +
       ". Run it with: " + program_for_runs() + " cleanup " + run.folder().id + "\n" + owed_text(history));
@@ -347,6 +379,20 @@ bool is_bug_in_script(const Outcome& outcome) {
 }
 
 }  // namespace
+
+void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, const SessionOptions& session,
+                    Runtime& runtime) {
+  const auto history = journal::history_with_shards(folder);
+  auto reported = outcome;
+  if (!is_bug_in_script(outcome)) reported.traceback.clear();
+  report(reported, session, runtime,
+         {{"run", folder.id},
+          {"state", history.state()},
+          {"command", next_command(folder, history)},
+          {"pending", journal::pending_list(history.pending())},
+          {"commands", command_list(folder, history)}});
+  if (history.unfinished()) say("The run " + folder.id + " is not finished. " + commands_text(folder, history));
+}
 
 void report_failure(const Outcome& outcome, RunJournal& run, const SessionOptions& session, Runtime& runtime) {
   const auto advice = advice_for(outcome.error, runtime);

@@ -14,4 +14,8 @@ void report_end(journal::RunJournal& run, const std::string& state, const Value&
 /// changed, its last output, what was undone, the owed clean-ups, and the command that resumes the run.
 void report_failure(const Outcome& outcome, journal::RunJournal& run, const SessionOptions& session, Runtime& runtime);
 
+/// Reports an error that came before the first record of this process, so the run is as it was.
+void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, const SessionOptions& session,
+                    Runtime& runtime);
+
 }  // namespace opshost::cli

@@ -20,6 +20,7 @@
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/natives/natives.hpp"
@@ -51,39 +52,18 @@ bool push_entry(Runtime& runtime, const char* name) {
       count);
 }
 
-std::string state_of(const Outcome& outcome, const journal::History& history) {
-  if (history.rolled_back()) return "rolled_back";
-  if (outcome.error.code() == "procedure.paused") return "paused";
-  if (history.rolling_back()) return "rollback failed";
-  switch (static_cast<ExitCode>(outcome.exit_code)) {
-    case ExitCode::refused:
-      return "refused";
-    case ExitCode::answer_needed:
-      return "waiting for an answer";
-    case ExitCode::deadline:
-      return "stopped at its deadline";
-    case ExitCode::hung_up:
-    case ExitCode::interrupted:
-    case ExitCode::terminated:
-      return "interrupted";
-    default:
-      return "failed";
-  }
-}
-
 struct Ending {
   std::string state;
+  bool is_unchanged = false;
   Value value;  ///< the result of `run`
 };
 
-/// The content of the last record. After `opshost cleanup` the run keeps its state.
-Ending ending_of(const Outcome& outcome, const Value& returned, const journal::History& history,
-                 const std::string& state_before) {
-  if (!outcome.returned) return {state_of(outcome, history), {}};
-  const auto state = text_field(returned, "state");
+/// The content of the last record.
+Ending ending_of(const Outcome& outcome, const Value& returned, const journal::History& history) {
+  const auto [state, is_unchanged] =
+      journal::state_after({text_field(returned, "state"), outcome.error.code(), outcome.exit_code}, history);
   const auto* value = returned.field("value");
-  if (state != "settled") return {state, value == nullptr ? Value() : *value};
-  return {state_before == "running" ? "interrupted" : state_before, {}};
+  return {state, is_unchanged, value == nullptr ? Value() : *value};
 }
 
 /// `error`: why the run failed, or what it overlooked; nullptr: neither.
@@ -95,11 +75,13 @@ void write_ending(journal::RunJournal& run, const Error* error, const Ending& en
   for (const auto* cleanup : run.history().owed()) owed.emplace_back(cleanup->path);
   if (!owed.empty()) fields.emplace_back("owed", std::move(owed));
   fields.emplace_back("unfinished", run.history().unfinished_as(ending.state));
+  if (ending.is_unchanged) fields.emplace_back("unchanged", true);
   write_result(run, std::move(fields));
   if (!run.history().unfinished()) run.locks().give_back();
 }
 
-int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, const std::string& state_before,
+/// `records_before`: the length of the journal when this process opened it.
+int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std::uint64_t records_before,
            const SessionOptions& session) {
   auto* run = runtime.vm().context().run;
   if (run == nullptr) {
@@ -108,13 +90,18 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, cons
     if (!end.returned) report(end, session, runtime);
     return end.exit_code;
   }
-  const auto ending = ending_of(outcome, returned, run->history(), state_before);
+  if (run->history().last_number() == records_before && !session.is_shard) {
+    report_refusal(outcome, run->folder(), session, runtime);
+    return outcome.exit_code;
+  }
+  const auto ending = ending_of(outcome, returned, run->history());
   int exit_code = outcome.returned ? 0 : outcome.exit_code;
+  if (text_field(returned, "state") == "partial") exit_code = static_cast<int>(ExitCode::partial);
   if (exit_code == 0 && !run->history().owed().empty()) exit_code = static_cast<int>(ExitCode::cleanup_owed);
   // The coordinator of a fleet has no other way to learn of them.
-  const bool tells_overlooked = exit_code == 0 || (session.is_shard && outcome.returned);
+  const bool tells_overlooked = exit_code == 0 || ((session.is_shard || ending.state == "partial") && outcome.returned);
   const auto overlooked = tells_overlooked ? overlooked_failures(runtime) : std::nullopt;
-  if (overlooked) exit_code = overlooked->exit_code;
+  if (overlooked && ending.state != "partial") exit_code = overlooked->exit_code;
   const auto* failure = overlooked ? &overlooked->error : outcome.returned ? nullptr : &outcome.error;
   try {
     write_ending(*run, failure, ending, exit_code);
@@ -140,11 +127,12 @@ void notify_site(Runtime& runtime, const Outcome& outcome, int exit_code) {
   if (runtime.scheduler().stopped_now() || !push_entry(runtime, "finished")) return;
   runtime.vm().on_loaded(nullptr);  // `result` stays the last record
   auto* run = runtime.vm().context().run;
-  const auto* result = run == nullptr ? nullptr : run->history().result();
+  const auto result = run == nullptr ? std::nullopt : run->history().last_process().result;
   ValueMap ending{{"exit_code", exit_code}};
   if (run != nullptr) ending.emplace_back("id", run->folder().id);
-  const bool is_recorded = result != nullptr && std::cmp_equal(result->count("exit_code"), exit_code);
-  ending.emplace_back("state", is_recorded ? result->text("state") : state_of(outcome, {}));
+  const bool is_recorded =
+      result && !result->flag("unchanged") && std::cmp_equal(result->count("exit_code"), exit_code);
+  ending.emplace_back("state", is_recorded ? result->text("state") : ending_of(outcome, {}, {}).state);
   if (const auto* error = is_recorded ? result->field("error") : nullptr) {
     ending.emplace_back("error", journal::from_journal_form(*error));
   } else if (!outcome.returned) {
@@ -200,6 +188,21 @@ std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options)
            .set = [options](const std::string& answer) { options->in_try = checked_choice("--in-try", answer); }}};
 }
 
+std::vector<Option> skip_options(RunOptions& options) {
+  return {{.name = "--skip-host",
+           .value_name = "HOST",
+           .doc = "leave out this host; its work stays pending",
+           .set = [&options](const std::string& host) { options.skip_hosts.push_back(host); }},
+          {.name = "--skip-step",
+           .value_name = "PATH",
+           .doc = "rollback: leave out the undo of this step; it stays pending",
+           .set = [&options](const std::string& path) { options.skip_steps.push_back(path); }},
+          {.name = "--ignore-later-runs",
+           .value_name = "",
+           .doc = "continue although a later run has changed the same hosts",
+           .set = [&options](const std::string&) { options.ignore_later_runs = true; }}};
+}
+
 std::vector<Option> watching_options(RunOptions& options) {
   return standing(
       Behind::unless_flag,
@@ -222,9 +225,6 @@ std::vector<Option> watching_options(RunOptions& options) {
       });
 }
 
-namespace {
-
-/// Sets the `known` options and takes them out of the words. `with_value`: flags of the procedure that take one.
 void take_options(std::vector<std::string>& words, const std::vector<Option>& known,
                   const std::vector<std::string>& with_value) {
   std::vector<std::string> left;
@@ -250,6 +250,8 @@ void take_options(std::vector<std::string>& words, const std::vector<Option>& kn
   }
   words = std::move(left);
 }
+
+namespace {
 
 /// Drops the options whose names are flags of the procedure. Returns those of its flags that take a value.
 std::vector<std::string> leave_its_flags(std::vector<Option>& options, Runtime& runtime, const ProcedureSlot& procedure,
@@ -340,6 +342,9 @@ Value options_value(const RunOptions& options) {
   if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
   if (options.as_planned) fields.emplace_back("as_planned", true);
   if (options.edited) fields.emplace_back("edited", true);
+  if (!options.skip_hosts.empty()) fields.emplace_back("skip_hosts", text_list(options.skip_hosts));
+  if (!options.skip_steps.empty()) fields.emplace_back("skip_steps", text_list(options.skip_steps));
+  if (options.ignore_later_runs) fields.emplace_back("ignore_later_runs", true);
   if (!options.fleet.empty()) fields.emplace_back("fleet", options.fleet);
   return fields;
 }
@@ -371,12 +376,12 @@ int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap req
                   const SessionOptions& session) {
   request.emplace_back("options", options_value(options));
   auto* run = runtime.vm().context().run;
-  const std::string state_before = run == nullptr ? "" : run->history().state();
+  const auto records_before = run == nullptr ? 0 : run->history().last_number();
   const auto repair = options.on_failure == "repl" ? std::make_unique<RepairPrompt>(runtime, session) : nullptr;
   RunScreen screen(runtime, options.live, options.events_file);
   const auto [outcome, returned] = start_procedure(runtime, procedure, request);
   screen.end(outcome.returned ? "" : redact(outcome.error.message()));
-  const int exit_code = finish(runtime, outcome, returned, state_before, session);
+  const int exit_code = finish(runtime, outcome, returned, records_before, session);
   if (!session.is_shard) notify_site(runtime, outcome, exit_code);
   return exit_code;
 }

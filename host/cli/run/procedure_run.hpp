@@ -22,6 +22,9 @@ struct RunOptions {
   std::optional<std::string> as_planned;    ///< --as-planned FILE
   std::optional<std::string> journal_copy;  ///< --journal-copy MACHINE; empty: none
   bool take_over = false;                   ///< --take-over, of resume
+  std::vector<std::string> skip_hosts;      ///< --skip-host, of resume
+  std::vector<std::string> skip_steps;      ///< --skip-step, of a rollback
+  bool ignore_later_runs = false;           ///< --ignore-later-runs
   ValueMap fleet;                           ///< --on and the other options of a fleet, by their names
 };
 
@@ -33,6 +36,9 @@ std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
 
 /// --reopened and --in-try. Only `resume` has them: `run` would take their names away from parameters of procedures.
 std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options);
+
+/// --skip-host, --skip-step and --ignore-later-runs. `options` must outlive them.
+std::vector<Option> skip_options(RunOptions& options);
 
 /// --on-failure, --events and --no-live. `options` must outlive them.
 std::vector<Option> watching_options(RunOptions& options);
@@ -52,6 +58,10 @@ class ProcedureSlot {
   int reference_ = LUA_NOREF;
   bool is_undefined_ = false;
 };
+
+/// Sets the `known` options and takes them out of the words. `with_value`: flags of the procedure that take one.
+void take_options(std::vector<std::string>& words, const std::vector<Option>& known,
+                  const std::vector<std::string>& with_value);
 
 /// Sets the options of opshost that stand behind the procedure's name, and takes them out of the words there. `ours`:
 /// all options of the command, which set `session`.

@@ -8,7 +8,9 @@
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/fleet_options.hpp"
 #include "host/cli/history/run_words.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/plan/saved_plan.hpp"
+#include "host/cli/run/failure_report.hpp"
 #include "host/cli/run/journal_copy.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/cli/run/recorded_setup.hpp"
@@ -19,7 +21,7 @@
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
-#include "host/runtime/journal/store/remove_runs.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/terminal/prompt.hpp"
@@ -30,64 +32,30 @@ namespace {
 
 using journal::History;
 
-/// Two runs may have worked on the same things. A run without recorded hosts may have worked anywhere.
-bool may_overlap(const std::vector<std::string>& own, const std::vector<std::string>& later) {
-  return own.empty() || later.empty() || std::ranges::any_of(later, [&own](const std::string& target) {
-           return std::find(own.begin(), own.end(), target) != own.end();
-         });
-}
-
-/// Throws if a later run changed something on the run's hosts, because an undo would overwrite its changes.
-void check_is_latest_of_its_targets(const History& history, const journal::RunFolder& folder) {
-  if (const auto removed = journal::latest_removed_run(); removed > folder.id) {
-    throw Error("procedure.refused", "runs up to " + removed +
-                                         " were deleted (`opshost runs --prune`), and one of them may have "
-                                         "made changes after the run " +
-                                         folder.id +
-                                         ", which an undo could overwrite; undo the "
-                                         "changes of " +
-                                         folder.id + " by hand");
-  }
-  const auto own = journal::targets_of(*history.start());
-  for (const auto& later : journal::list_runs()) {
-    if (later.id <= folder.id) return;
-    const auto summary = journal::read_summary(later);
-    if (!summary || summary->state == "rolled_back") continue;
-    if (!may_overlap(own, journal::targets_of(summary->start))) continue;
-    if (!journal::read_run(later).history.has_acted()) continue;
-    const bool can_be_rolled_back = summary->state != "abandoned" && !summary->start.flag("script");
-    throw Error("procedure.refused", "the run " + later.id + " (" + summary->state + ") made changes after the run " +
-                                         folder.id + ", and an undo could overwrite them; " +
-                                         (can_be_rolled_back ? "roll back that one first"
-                                                             : "undo the changes of " + folder.id + " by hand"));
-  }
-}
-
 Error nothing_to_resume(const journal::RunFolder& folder, const std::string& state) {
   return {"procedure.nothing_to_do",
           "the run " + folder.id + " is " + state + ", there is nothing to resume" + journal::open_run_hint()};
 }
 
-void check_can_be_taken_on(const History& history, const journal::RunFolder& folder, const std::string& mode) {
-  if (history.start() == nullptr) {
-    throw Error(
-        "procedure.nothing_to_do",
-        "the run " + folder.id + " was interrupted before it started; nothing was done. Run the procedure again");
-  }
-  if (history.start()->flag("script")) {
-    throw Error("procedure.nothing_to_do", "the run " + folder.id +
-                                               " belongs to a plain script, which cannot be resumed. Run it again, "
-                                               "or make it a procedure (`opshost help procedures`)");
-  }
-  if (mode == "rollback" && history.state() == "done") return check_is_latest_of_its_targets(history, folder);
-  const bool over = history.abandoned() != nullptr || history.state() == "done" || history.state() == "rolled_back";
-  if (history.abandoned() != nullptr || (over && history.owed().empty()))
-    throw nothing_to_resume(folder, history.state());
-  if (over && mode != "cleanup") {
-    throw Error("procedure.nothing_to_do", "the run " + folder.id + " is " + history.state() +
-                                               ", but has a pending clean-up; run it with `opshost cleanup " +
-                                               folder.id + "`");
-  }
+void check_state_allows(journal::RunJournal& run, const std::string& mode) {
+  using journal::Action;
+  const auto action = mode == "resume" ? Action::resume : mode == "cleanup" ? Action::cleanup : Action::rollback;
+  const auto& folder = run.folder();
+  const auto refusal = journal::is_fleet(run.history())
+                           ? journal::refusal_of(action, journal::history_with_shards(folder), folder.id)
+                           : journal::refusal_of(action, run.history(), folder.id);
+  if (!refusal) return;
+  const bool may_mean_other_run = refusal->code() == "procedure.nothing_to_do" && !run.history().unfinished();
+  throw Error(refusal->code(), refusal->message() + (may_mean_other_run ? journal::open_run_hint() : ""));
+}
+
+/// Throws if a later run is in the way of undos or of pending work. Returns the ids of those that are ignored, or null.
+Value check_later_runs(journal::RunJournal& run, const std::string& mode, const RunOptions& options, Runtime& runtime) {
+  const bool rolls_back = mode != "resume" || run.history().rolling_back();
+  if (mode == "cleanup" || (!rolls_back && run.history().state() != "partial")) return {};
+  return call_front_end(runtime, "history/later_runs",
+                        {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}},
+                         ValueMap{{"rolls_back", rolls_back}, {"ignore", options.ignore_later_runs}}});
 }
 
 /// Files of the run decide which steps follow, so a difference needs a confirmation. Returns the files that differ.
@@ -198,7 +166,8 @@ int take_on(const journal::RunFolder& folder, const std::string& mode, const Ses
   const bool plans = mode == "plan rollback";
   if (journal::is_given_up(folder)) throw nothing_to_resume(folder, "abandoned");
   auto run = reopen_run(runtime.scheduler().io(), folder);
-  check_can_be_taken_on(run->history(), folder, plans ? "rollback" : mode);
+  check_state_allows(*run, mode);
+  const auto ignored_runs = check_later_runs(*run, mode, options, runtime);
   if (mode == "rollback" && run->history().state() == "done") confirm_rollback_of_success(*run, options);
   take_on_hosts(*run, session.inventory);
   const auto edited = check_files(run->history(), runtime, plans, options);
@@ -225,6 +194,7 @@ int take_on(const journal::RunFolder& folder, const std::string& mode, const Ses
   if (const auto* unsafe = inventory == nullptr ? nullptr : inventory->field("unsafe"))
     request.emplace_back("unsafe_texts", journal::from_journal_form(*unsafe));
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
+  if (!ignored_runs.is_null()) request.emplace_back("ignored_runs", ignored_runs);
   const bool is_fleet = journal::is_fleet(run->history());
   if (plans && is_fleet) run->history() = journal::history_with_shards(folder);
   if (!plans && !is_fleet) settle_journal_copy(*run, options);
@@ -241,13 +211,35 @@ int continue_run(const std::string& name, const std::string& mode, const Session
                            });
 }
 
+/// Sorts the options of `resume` by the situation in which an operator needs them.
+void group_by_situation(std::vector<Option>& options) {
+  const std::vector<std::pair<const char*, std::vector<const char*>>> situations{
+      {"Undo the run", {"--rollback", "--ignore-later-runs"}},
+      {"A host is down, or a step fails again", {"--skip-host", "--skip-step", "--on-failure"}},
+      {"The run asks a question", {"--yes", "--answers", "--in-doubt", "--reopened", "--in-try"}},
+      {"Files have changed or moved",
+       {"--edited", "--scripts", "--inventory", "--limit", "--vault-password-file", "--as-planned"}},
+      {"A machine with the journal is lost", {"--take-over", "--journal-copy"}},
+      {"The run is a fleet", {"--image", "--pod-template", "--with", "--parallel", "--max-fail"}},
+      {"Output", {"--verbose", "--no-live", "--json", "--events", "--log"}},
+      {"Limits and other options", {"--until"}}};
+  auto next = options.begin();
+  for (const auto& [heading, names] : situations) {
+    const auto first = next;
+    for (const char* name : names)
+      next = std::stable_partition(next, options.end(), [name](const Option& option) { return option.name == name; });
+    first->heading = heading;
+  }
+}
+
 }  // namespace
 
 int with_reopened_run(const std::string& name, const std::string& mode, const SessionOptions& session,
                       const RunOptions& options, const Modules& modules, const ContinueRun& then) {
   std::unique_ptr<Runtime> runtime;
+  journal::RunFolder folder;
   try {
-    const auto folder = journal::find_run(name);
+    folder = journal::find_run_to_continue(name);
     runtime = open_session(journal::is_given_up(folder) ? session : with_recorded_setup(session, folder), modules);
     return take_on(folder, mode, session, options, *runtime, then);
   } catch (const Error& error) {
@@ -255,7 +247,9 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
     if (!runtime) runtime = open_session(session, modules);
     (void)runtime->run_text("require 'ops.procedure'", "=[opshost] resume", {});  // declares the advice for this error
     const auto outcome = refused(error);
-    report(outcome, session, *runtime);
+    // These errors come after the journal was read. The others are about the journal, or about the choice of the run.
+    const bool has_alternatives = error.code() == "procedure.no_return" || error.code() == "procedure.refused";
+    has_alternatives ? report_refusal(outcome, folder, session, *runtime) : report(outcome, session, *runtime);
     return outcome.exit_code;
   }
 }
@@ -285,6 +279,8 @@ Command resume_command(const Modules& modules) {
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
   for (auto& option : resumed_fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(json_option(session, "also print the result and errors as JSON on stdout"));
+  for (auto& option : skip_options(*options)) command.options.push_back(std::move(option));
+  group_by_situation(command.options);
   command.run = [=](const std::vector<std::string>& arguments) {
     return continue_run(arguments.front(), *rollback ? "rollback" : "resume", *session, *options, modules);
   };

@@ -13,11 +13,11 @@ namespace {
 
 /// True for a refusal by a guard, a precondition, a person, or another run's lock.
 bool is_refusal(std::string_view code) {
-  constexpr std::array<std::string_view, 13> kRefusals{
+  constexpr std::array<std::string_view, 14> kRefusals{
       "gate.observe_only",  "gate.not_confirmed",      "gate.not_planned",     "procedure.guard",
       "procedure.require",  "procedure.unvisited",     "procedure.unfinished", "procedure.target_busy",
       "procedure.run_busy", "procedure.nothing_to_do", "journal.newer",        "journal.copy_taken",
-      "procedure.paused"};
+      "procedure.paused",   "procedure.no_return"};
   return code.ends_with(".refused") || std::find(kRefusals.begin(), kRefusals.end(), code) != kRefusals.end();
 }
 

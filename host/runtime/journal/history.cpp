@@ -1,6 +1,7 @@
 #include "host/runtime/journal/history.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "host/runtime/journal/subject_host.hpp"
 
@@ -112,12 +113,11 @@ void History::apply(const Record& record) {
   if (kind == "answer") return apply_answer(record);
   if (kind == "log") return logs_.push_back(record);
   if (kind == "target") later_targets_.insert(record.text("name"));
-  if (kind == "rollback") (record.text("state") == "done" ? rolled_back_ : rolling_back_) = true;
-  if (kind == "result") {
-    result_ = record;
-    const auto* error = record.field("error");
-    left_plan_ = left_plan_ || (error != nullptr && text_field(*error, "code") == "gate.not_planned");
-  }
+  if (kind == "rollback") return apply_rollback(record);
+  if (kind == "result") return apply_result(record);
+  if (kind == "skip") pending_.push_back({record.text("path"), record.text("host"), record.text("by")});
+  if (kind == "skippable" && record.field("host") != nullptr) process_.skippable.hosts.insert(record.text("host"));
+  if (kind == "skippable" && record.field("step") != nullptr) process_.skippable.steps.insert(record.text("step"));
   if (kind == "abandon") abandoned_ = record;
   if (kind == "copy") journal_copy_.clear();
 }
@@ -150,21 +150,23 @@ std::vector<std::size_t> History::made_before_leaving_plan() const {
   return made;
 }
 
-void History::apply_session(const Record& record) {
-  apply_process(record);
-  last_session_ = record.number;
-  result_.reset();
-}
-
 void History::apply_step(const Record& record) {
-  auto& step = steps_[record.text("path")];
+  const auto path = record.text("path");
+  if (!is_own_step(path)) forget_withdrawn_undos();
+  // Before format 5, a process continued a rollback that had sent nothing without a new `rollback` record.
+  if (path.starts_with(kUndoStep) && std::exchange(has_withdrawn_undos_, false)) rolling_back_ = true;
+  auto& step = steps_[path];
   if (step.begun == 0) {
-    step.path = record.text("path");
+    step.path = path;
     step.first_begun = record.number;
     step.began_at = record.time;
   }
   step.begun = record.number;
   step.at = record.text("at");
+  step.has_undo = record.flag("undo");
+  step.handlers = record.texts("handlers");
+  step.subjects = record.texts("subjects");
+  if (record.field("no_return") != nullptr) step.no_return = record.text("no_return");
   step.state = "begun";
 }
 
@@ -172,6 +174,7 @@ void History::apply_attempt(const Record& record) {
   auto* step = this->step(record.text("path"));
   if (step == nullptr) return;
   ++step->attempts;
+  step->attempted = record.number;
   step->first_of_attempt = step->changes.size();
   step->acted = false;
   step->was_done = false;
@@ -226,11 +229,12 @@ void History::apply_end(const Record& record) {
   step->state = record.text("state");
   step->ended = record.number;
   step->ended_at = record.time;
-  step->spans_resume = step->first_begun < last_session_;
+  step->spans_resume = step->first_begun < process_.first_record;
   step->seen = copy_of(record.field("seen"));
   step->by = record.text("by");
   step->error = copy_of(record.field("error"));
   if (!step->finished()) return;
+  step->ever_finished = true;
   if (record.field("value") != nullptr) step->value = copy_of(record.field("value"));
   step->reopened = false;
   step->was_done = false;
@@ -281,7 +285,8 @@ void History::apply_answer(const Record& record) {
                                    .text = record.text("text"),
                                    .value = value == nullptr ? Value() : *value,
                                    .by = record.text("by"),
-                                   .record = record.number};
+                                   .record = record.number,
+                                   .no_return = record.text("no_return")};
 }
 
 void History::forget_change(ChangeId id) {
@@ -307,16 +312,18 @@ std::vector<const Change*> History::attempt_changes(const Step& step) const {
   return changes;
 }
 
-bool History::changed(const Step& step) const {
-  for (const auto id : step.changes) {
-    if (change(id)->sent()) return true;
+bool History::changed(const Step& step) const { return last_sent(step) != 0; }
+
+std::uint64_t History::last_sent(const Step& step) const {
+  for (auto i = step.changes.size(); i-- > 0;) {
+    if (const auto* one = change(step.changes[i]); one->sent()) return one->record;
   }
-  return false;
+  return 0;
 }
 
-bool History::sent_any_change() const {
+bool History::sent_any_change(std::uint64_t after_record) const {
   for (const auto& [id, change] : changes_) {
-    if (change.sent()) return true;
+    if (change.record > after_record && change.sent()) return true;
   }
   return false;
 }
@@ -341,16 +348,19 @@ const Answer* History::answer(const std::string& path) const {
   return found == answers_.end() ? nullptr : &found->second;
 }
 
-bool History::acted_upon(const std::string& path) const {
+bool History::acted_upon(const std::string& path, const std::optional<std::string>& scope) const {
   const auto* answer = this->answer(path);
   if (answer == nullptr) return false;
   const auto slash = path.rfind('/');
   const auto group = slash == std::string::npos ? std::string() : path.substr(0, slash);
   for (const auto& [step_path, step] : steps_) {
     if (is_within(step_path, group) && step.finished() && step.ended > answer->record) return true;
+    const bool follows_group = scope && is_within(step_path, *scope) && !is_within(step_path, group);
+    if (follows_group && step.first_begun > answer->record && changed(step)) return true;
   }
   for (const auto& [other_path, other] : answers_) {
-    if (other.kind == kManual && is_within(other_path, group) && other.record > answer->record) return true;
+    if (other.kind == kManual && is_within(other_path, scope.value_or(group)) && other.record > answer->record)
+      return true;
   }
   return false;
 }
@@ -377,20 +387,6 @@ std::vector<std::string> History::reopened(const std::string& group) {
     if (step.reopened) paths.push_back(step.path);
   });
   return paths;
-}
-
-std::string History::state() const {
-  if (abandoned_) return "abandoned";
-  // Killed behind its last undo, a run has no result, and must not go forward again.
-  if (!result_) return rolled_back() ? "rolled_back" : rolling_back() ? "rolling back" : "running";
-  return result_->text("state");
-}
-
-bool History::unfinished() const { return !abandoned_ && unfinished_as(state()); }
-
-bool History::unfinished_as(const std::string& state) const {
-  if (!owed().empty()) return true;
-  return state != "done" && state != "rolled_back" && has_acted();
 }
 
 std::set<std::string> History::hosts() const {

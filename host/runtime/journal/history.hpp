@@ -65,13 +65,19 @@ struct Step {
   std::string state = "begun";  ///< begun, failed, done, already, skipped
   std::optional<Value> seen;
   std::optional<Value> error;
-  std::string by;           ///< skipped: the person or the option that said so
-  std::uint64_t ended = 0;  ///< record
-  std::uint64_t kept = 0;   ///< record at which its group ended while it was reopened: it counts as begun there
-  bool reopened = false;    ///< a clean-up may have undone it
-  bool was_done = false;    ///< it was finished when it was reopened, and has not been attempted since
-  bool given_up = false;    ///< it was unfinished when a `try` around it ended, so the run continued without it
-  bool visited = false;     ///< reached in this process
+  std::string by;              ///< skipped: the person or the option that said so
+  std::uint64_t ended = 0;     ///< record
+  std::uint64_t kept = 0;      ///< record at which its group ended while it was reopened: it counts as begun there
+  bool reopened = false;       ///< a clean-up may have undone it
+  bool was_done = false;       ///< it was finished when it was reopened, and has not been attempted since
+  bool given_up = false;       ///< it was unfinished when a `try` around it ended, so the run continued without it
+  bool visited = false;        ///< reached in this process
+  bool ever_finished = false;  ///< also if it was reopened since, and its repetition has failed
+  bool has_undo = false;
+  std::uint64_t attempted = 0;        ///< record of its last attempt
+  std::vector<std::string> handlers;  ///< the paths of the handlers around it
+  std::vector<std::string> subjects;  ///< of a ready step: the target, and the path or name that it manages
+  std::string no_return;              ///< the point of no return before it, with its reason; empty: none
 
   [[nodiscard]] bool finished() const { return state == "done" || state == "already" || state == "skipped"; }
   /// Finished and not reopened.
@@ -93,6 +99,34 @@ struct Answer {
   Value value;
   std::string by;
   std::uint64_t record = 0;
+  std::string no_return;  ///< see Step
+};
+
+/// Work that the operator has skipped.
+struct Pending {
+  std::string path;  ///< of an item or a step; in a rollback it begins with kUndoStep
+  std::string host;  ///< empty: not known
+  std::string by;
+};
+
+/// Each as {path, host, by}, for JSON and Lua.
+ValueList pending_list(const std::vector<Pending>& pending);
+
+/// The values of --skip-host and --skip-step.
+struct Skips {
+  std::set<std::string> hosts;
+  std::set<std::string> steps;
+  [[nodiscard]] bool empty() const { return hosts.empty() && steps.empty(); }
+};
+
+/// The last process that worked on a run.
+struct LastProcess {
+  std::uint64_t first_record = 0;  ///< 0: it began the run
+  std::string mode;                ///< resume, cleanup, rollback; empty: it began the run
+  bool tried_rollback = false;
+  Skips given;      ///< on its command line
+  Skips skippable;  ///< would go round its failures
+  std::optional<Record> result;
 };
 
 class History {
@@ -112,7 +146,9 @@ class History {
   [[nodiscard]] const std::map<ChangeId, Change>& changes() const { return changes_; }
   [[nodiscard]] std::vector<const Change*> attempt_changes(const Step& step) const;
   [[nodiscard]] bool changed(const Step& step) const;
-  [[nodiscard]] bool sent_any_change() const;
+  /// The record of the step's last change that was or may have been sent; 0: none.
+  [[nodiscard]] std::uint64_t last_sent(const Step& step) const;
+  [[nodiscard]] bool sent_any_change(std::uint64_t after_record = 0) const;
   /// `manual` steps that a person did. Their effects are in no record of a change.
   [[nodiscard]] std::vector<std::string> done_by_hand() const;
   /// True if the run may have changed something: a change was or may have been sent, or a person did a manual step.
@@ -122,8 +158,9 @@ class History {
   [[nodiscard]] const std::map<std::string, Record>& recorded() const { return recorded_; }
   [[nodiscard]] const Answer* answer(const std::string& path) const;
   [[nodiscard]] const std::map<std::string, Answer>& answers() const { return answers_; }
-  /// False if a resume may ask again: since the answer no step of its group finished and no manual step was done.
-  [[nodiscard]] bool acted_upon(const std::string& path) const;
+  /// False if a resume may ask again: since the answer no step of its group finished, no manual step was done, and the
+  /// run has not acted after that group. `scope`: the outermost group whose later steps depend on the answer.
+  [[nodiscard]] bool acted_upon(const std::string& path, const std::optional<std::string>& scope) const;
   [[nodiscard]] const std::map<std::string, Cleanup>& cleanups() const { return cleanups_; }
   [[nodiscard]] std::vector<const Cleanup*> owed() const;
   [[nodiscard]] bool group_ended(const std::string& path) const { return groups_.contains(path); }
@@ -133,7 +170,11 @@ class History {
   [[nodiscard]] std::vector<std::string> reopened(const std::string& group);
   [[nodiscard]] const std::vector<Record>& logs() const { return logs_; }
 
-  /// The latest `result` record; nullptr: none, or the run was resumed since.
+  [[nodiscard]] const LastProcess& last_process() const { return process_; }
+  [[nodiscard]] const std::vector<Pending>& pending() const { return pending_; }
+  /// The state that the last process found, and that the run keeps if that process changes nothing.
+  [[nodiscard]] std::string state_before() const;
+  /// The `result` record that gave the run its state; nullptr: none, or the run was resumed since.
   [[nodiscard]] const Record* result() const { return result_ ? &*result_ : nullptr; }
   /// The machine that has the copy of this journal; empty: none.
   [[nodiscard]] const std::string& journal_copy() const { return journal_copy_; }
@@ -142,7 +183,11 @@ class History {
   [[nodiscard]] const Record* abandoned() const { return abandoned_ ? &*abandoned_ : nullptr; }
   [[nodiscard]] bool rolling_back() const { return rolling_back_ && !rolled_back_; }
   [[nodiscard]] bool rolled_back() const { return rolled_back_; }
-  /// running (or killed), done, failed, refused, interrupted, rolled_back, abandoned.
+  /// True if the run cannot go forward any more, because an undo has sent a change or is pending.
+  [[nodiscard]] bool is_bound_to_rollback() const;
+  /// True if a rollback has ever ended before its first change.
+  [[nodiscard]] bool had_empty_rollback() const { return had_empty_rollback_; }
+  /// See run_state.hpp.
   [[nodiscard]] std::string state() const;
   /// True if the run needs a resume or a clean-up: it has acted and is neither done nor abandoned, or a clean-up is
   /// owed.
@@ -174,6 +219,10 @@ class History {
   void apply_group(const Record& record);
   void apply_try(const Record& record);
   void apply_answer(const Record& record);
+  void apply_rollback(const Record& record);
+  void apply_result(const Record& record);
+  void withdraw_rollback();
+  void forget_withdrawn_undos();
   void reopen_after(const Cleanup& cleanup);
   void for_each_within(const std::string& group, const std::function<void(Step&)>& each);
 
@@ -192,13 +241,19 @@ class History {
   std::optional<Value> plan_;
   std::uint64_t planned_since_ = 0;  ///< the record that brought the plan
   bool left_plan_ = false;
-  std::uint64_t last_session_ = 0;  ///< the record with which the last resume began
+  LastProcess process_;
+  std::vector<Pending> pending_;
+  std::optional<Record> result_before_;  ///< these two: as the last process found them
+  std::vector<Pending> pending_before_;
   std::uint64_t last_number_ = 0;
   std::string last_time_;
   std::string journal_copy_;
   std::string machine_;
   bool rolling_back_ = false;
   bool rolled_back_ = false;
+  bool has_skipped_undos_ = false;
+  bool had_empty_rollback_ = false;
+  bool has_withdrawn_undos_ = false;
 };
 
 /// True for the group's path and all paths in it; "" is the whole run.

@@ -128,6 +128,14 @@ std::string Record::text(std::string_view name) const {
   return value == nullptr ? std::string() : bytes_from(*value);
 }
 
+std::vector<std::string> Record::texts(std::string_view name) const {
+  std::vector<std::string> texts;
+  const auto* value = field(name);
+  const auto* list = value == nullptr ? nullptr : value->get_if<ValueList>();
+  if (list != nullptr) std::ranges::transform(*list, std::back_inserter(texts), bytes_from);
+  return texts;
+}
+
 bool Record::flag(std::string_view name) const {
   const auto* value = field(name);
   const auto* flag = value == nullptr ? nullptr : value->get_if<bool>();

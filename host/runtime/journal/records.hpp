@@ -20,7 +20,8 @@
 //             setup: script_folders, memory, jit
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
-//             plan, copy, setup
+//             plan, copy, setup, skip_hosts,
+//             skip_steps, ignored_runs
 //   copy      state (taken over, given up), who     when this journal becomes the only one (copy/sender.hpp)
 //   file      name, sha256, origin                  for each Lua file loaded after the start
 //   fact      path, value                           when it was read; durable before its fiber continues
@@ -28,7 +29,8 @@
 //                                                   its long texts; failed_hosts: see tolerated.lua
 //   require   path, seen                            when the precondition held
 //   target    name                                  a host that is locked after the start
-//   step      path, at, parts, title, undo          when a step is reached; with the next durable record
+//   step      path, at, parts, title, undo,         when a step is reached; with the next durable record
+//             handlers, subjects, no_return         (see Step in history.hpp)
 //   attempt   path, number                          before `run` is called
 //   intent    id, step, function, subject,          durable before the change is sent; a plain script's: written
 //             arguments, repeatable, at, diff,
@@ -40,13 +42,15 @@
 //   shell     path, line                            before a `!` line of the prompt at the failed step `path` runs
 //   end       path, state, seen, value | error, by  state: done, already (nothing to do), skipped (`by` whom), failed
 //   cleanup   path, group, state                    state: registered, ran, failed
-//   answer    path, kind, value, by                 the answer of a person
+//   answer    path, kind, value, by, no_return      the answer of a person
 //   group     path                                  its body returned; its clean-ups run next
 //   log       path, text
 //   host      name, state, error, stops             in a shard: a host is done or failed; `stops`: all shards stop
-//   rollback  state: begun, done                    from `begun` on the run is rolled back
-//   result    state, exit_code, value | error,      when this process leaves the run: done, failed, refused,
-//             owed, unfinished, syncs               interrupted, rolled_back, settled
+//   skippable host | step                           a failure that --skip-host or --skip-step can go round
+//   skip      path, host, by                        an item or an undo is left out and stays pending
+//   rollback  state                                 begun, done, partial; in a fleet also withdrawn: it sent nothing
+//   result    state, exit_code, value | error,      when this process leaves the run; run_state.hpp has the states.
+//             owed, unfinished, syncs, unchanged    `unchanged`: the run keeps the result that it had before
 //   abandon   reason, who                           the run is given up
 //
 // Clean-ups and undos are recorded as steps, with "clean-up: " or "undo: " before the path.
@@ -65,6 +69,7 @@
 // A clean-up that ran before its group ended may have undone steps. It reopens all steps of the group that began after
 // its registration: for finished ones, `done` is checked again. Those without `done` whose changes cannot be repeated
 // are a question of their own: an answer about a step that was cut off says nothing about a step that was done.
+// stdlib/internal/procedure/reopened.lua decides whether a repetition could destroy the work of later steps.
 //
 // A step that is unfinished when a `try` around it ends is given up. It runs again only if it sent a change, a clean-up
 // has reopened it, and the operator says so.
@@ -80,7 +85,10 @@ namespace opshost::journal {
 /// Version of the format. Increase it with every change that an older opshost would misread in a resume. Each opshost
 /// can resume runs of all earlier formats. In every format the start record has `procedure`, `targets`, `version` and,
 /// from 2 on, `format`: a journal without it is of format 1.
-inline constexpr std::uint64_t kFormat = 4;
+inline constexpr std::uint64_t kFormat = 5;
+/// Format 5 adds skips, and runs that continue after a rollback that sent nothing. An older opshost would lose the
+/// pending work, or roll such a run back. Only the `session` records of these runs have it.
+inline constexpr std::uint64_t kFormatWithSkips = 5;
 /// Format 4 adds only fleets. An older opshost would not see the shards, and would change all hosts again.
 inline constexpr std::uint64_t kFormatOfFleet = 4;
 /// Format 3 adds only the copy of a journal, which an older opshost would let fall behind. So runs without a copy are
@@ -105,6 +113,8 @@ struct Record {
   [[nodiscard]] const Value* field(std::string_view name) const;
   /// Not in journal form; "" if there is no such text.
   [[nodiscard]] std::string text(std::string_view name) const;
+  /// The same for a list of texts.
+  [[nodiscard]] std::vector<std::string> texts(std::string_view name) const;
   [[nodiscard]] bool flag(std::string_view name) const;
   [[nodiscard]] std::uint64_t count(std::string_view name) const;
 };

@@ -42,12 +42,20 @@ void write(RunJournal& run, std::string kind, ValueMap fields) {
   if (auto failure = run.copy_failure()) throw Error(std::move(*failure));
 }
 
+/// The oldest format that has all that the run needs.
+std::uint64_t format_for(RunJournal& run, const ValueMap& fields) {
+  const auto has = [&fields](std::string_view name) {
+    return std::ranges::find(fields, name, &ValueMap::value_type::first) != fields.end();
+  };
+  if (has("skip_hosts") || has("skip_steps") || run.history().had_empty_rollback()) return kFormatWithSkips;
+  if (has("fleet") || is_fleet(run.history())) return kFormatOfFleet;
+  return run.copy_target().empty() ? kFormatWithoutCopy : kFormatWithCopy;
+}
+
 ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
   const bool has_copy = !run.copy_target().empty();
   if (has_copy) fields.emplace_back("copy", run.copy_target());
-  const bool has_shards =
-      is_fleet(run.history()) || std::ranges::any_of(fields, [](const auto& field) { return field.first == "fleet"; });
-  fields.emplace_back("format", has_shards ? kFormatOfFleet : has_copy ? kFormatWithCopy : kFormatWithoutCopy);
+  fields.emplace_back("format", format_for(run, fields));
   fields.emplace_back("version", std::string(build_info().version));
   fields.emplace_back("who", identity());
   fields.emplace_back("files", list_of(files));

@@ -93,6 +93,7 @@ return procedure.define {
   summary = "Install Ark on bare hosts",
   source = "Ark deployment guide 6",
   api = 1,
+  forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {
     target = param.host { doc = "the client host" },
     folder = param.string { doc = "folder of Ark on it, with bin/ark.properties and tasks/task_ID.tgz" },

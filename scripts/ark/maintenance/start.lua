@@ -222,6 +222,7 @@ return procedure.define {
   summary = "Bring one host of an Ark site back after maintenance",
   source = "Ark maintenance guide 3.1-3.5",
   api = 1,
+  forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {
     target = param.host { doc = "host of the inventory to bring back" },
     swarm = param.string { optional = true, doc = "HOST:PORT of a Swarm manager on another host; found by default" },

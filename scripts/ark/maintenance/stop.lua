@@ -330,6 +330,7 @@ return procedure.define {
   summary = "Stop one host of an Ark site for maintenance",
   source = "Ark maintenance guide 2.1-2.5",
   api = 1,
+  forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {
     target = param.host { doc = "host of the inventory to stop" },
     swarm = param.string { optional = true, doc = "HOST:PORT of a Swarm manager on another host; found by default" },

@@ -303,6 +303,7 @@ return procedure.define {
   summary = "Recover the business databases on a host of an Ark site",
   source = "Ark fault recovery guide 1.1, 2.1, 3.1, 4.1",
   api = 1,
+  forbid_skips = "a database pair could get two primaries",
   params = {
     target = param.host { doc = "their host" },
     port = param.integer { optional = true, doc = "port of one of them; default is all on the host" },

@@ -199,6 +199,7 @@ return procedure.define {
   summary = "Bring a host of an Ark site back after a crash",
   source = "Ark fault recovery guide 2.13, 3.14",
   api = 1,
+  forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {
     target = param.host { doc = "the host" },
     fault = param.choice { choices = component.FAULTS, default = "crash", doc = component.FAULT_DOC },

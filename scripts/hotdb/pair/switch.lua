@@ -36,6 +36,7 @@ return procedure.define {
   summary = "Switch a pair of compute nodes of HotDB over",
   source = "HotDB Server upgrade handbook, switch of the primary",
   api = 1,
+  forbid_skips = "two compute nodes could serve as the primary",
   params = { nodes = param.hosts { doc = "both compute nodes of the pair" } },
   uses = { ssh = "change", mysql = "change", ["local"] = "observe" },
   run = run,

@@ -245,6 +245,7 @@ return procedure.define {
   summary = "Upgrade a cluster of HotDB compute nodes",
   source = "HotDB Server upgrade handbook, cluster",
   api = 1,
+  forbid_skips = "the cluster could lose its majority",
   params = params,
   -- http is for the site's own functions.
   uses = { ssh = "change", mysql = "change", ["local"] = "observe", http = "change" },

@@ -159,6 +159,7 @@ return procedure.define {
   summary = "Upgrade a pair of compute nodes of HotDB",
   source = "HotDB Server upgrade handbook, primary and backup",
   api = 1,
+  forbid_skips = "two compute nodes could serve as the primary",
   params = params,
   uses = { ssh = "change", mysql = "change", ["local"] = "observe" },
   on_failure = "ask",

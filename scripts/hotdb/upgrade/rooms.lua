@@ -163,6 +163,7 @@ return procedure.define {
   summary = "Upgrade the compute nodes of a HotDB site with two rooms",
   source = "HotDB Server upgrade handbook, disaster recovery mode",
   api = 1,
+  forbid_skips = "two compute nodes could serve as the primary",
   params = params,
   -- http is for the site's own functions.
   uses = { ssh = "change", mysql = "change", ["local"] = "observe", http = "change" },

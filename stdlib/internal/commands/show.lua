@@ -31,6 +31,9 @@ local function head(run)
   add("by", start.who_text)
   for _, session in ipairs(run:records_of("session")) do
     add("continued", ("%s by %s at %s"):format(session.mode, session.who_text, session.t))
+    add("ignored", session.ignored_runs and "the later runs " .. table.concat(session.ignored_runs, ", "))
+    local ending = session.session.result
+    if ending and ending.unchanged and ending.error then add_error(lines, "no change  ", ending.error) end
   end
   add("journal", run.is_copy and "a copy of the journal on " .. (run.machine or "")
     or run.journal_copy and "copied to " .. run.journal_copy)
@@ -113,10 +116,9 @@ local function lines_of(run)
   section("pending clean-ups", text.map(run.owed, function(cleanup)
     return text.join(": ", cleanup.path, cleanup.error and Run.error_text(cleanup.error))
   end))
-  if run.next_command and not run.is_running then
-    local only_cleanups = run.state == "done" or run.state == "rolled_back"
-    lines[#lines + 1] = (only_cleanups and "run the pending clean-ups: " or "to continue: ") .. run.next_command
-    lines[#lines + 1] = run.rollback_command and "or roll back with: " .. run.rollback_command
+  section(run.abandoned and "skipped, and given up" or "pending", run:pending_lines())
+  for _, next_step in ipairs(not run.is_running and run.commands or {}) do
+    lines[#lines + 1] = next_step.purpose .. ": " .. next_step.command
   end
   return lines
 end

@@ -1,4 +1,5 @@
--- Makes one ctx:step of goals. Every change is repeatable and checks the state itself, so a resume never asks.
+-- Makes one ctx:step of goals. Every change is repeatable and checks the state itself, so an interrupted step
+-- runs again without a question.
 local native = ...
 
 local frames = native.internal("procedure/frame")
@@ -55,12 +56,29 @@ local function exclusively(key, fn)
   return result
 end
 
+--- For after_cleanup.lua, so only for a step that a clean-up can reopen.
+---@param target ensure.Target
+---@param step ensure.Step
+---@param goals ensure.Goal[]
+local function record_outcomes(target, step, goals)
+  if native.is_plan() or not goals[1].outcome or not frames.has_cleanups() then return end
+  local outcomes = {}
+  for i, goal in ipairs(goals) do outcomes[i] = goal.outcome() end
+  native.append("fact", { path = native.internal("procedure/effects").outcome_fact(step.path),
+    value = { target = target.id, outcomes = outcomes } })
+end
+
+---@param target ensure.Target
 ---@param step ensure.Step
 ---@param goals ensure.Goal[]
 ---@return table  StepOptions
-local function options_of(step, goals)
+local function options_of(target, step, goals)
   local pending, is_applied = nil, false
-  local options = { repeatable = true, timeout = 60, every = 1, is_ready_step = true }
+  local options = { repeatable = true, timeout = 60, every = 1, is_ready_step = true, subjects = {} }
+  for i, goal in ipairs(goals) do options.subjects[i] = target.id .. " " .. goal.subject end
+  function options.after_cleanup(...)
+    return frames.reading(native.internal("ensure/after_cleanup"), target, goals, ...)
+  end
   function options.done()
     if is_applied then return true end
     local open, seen = {}, nil
@@ -69,6 +87,10 @@ local function options_of(step, goals)
       if not reached then open[#open + 1], seen = goal, seen or state end
     end
     pending = open
+    -- A reopened step that has nothing to do leaves nothing new.
+    if #open == 0 and not native.is_plan() and not (native.step_state(step.path) or {}).ever_finished then
+      record_outcomes(target, step, goals)
+    end
     return #open == 0, seen
   end
   function options.run()
@@ -77,6 +99,7 @@ local function options_of(step, goals)
     local open = native.is_plan() and (#pending == 0 or not native.internal("ensure/model").is_complete()) and goals
     local to_apply = open or pending or {}
     pending = nil
+    record_outcomes(target, step, goals)
     for _, goal in ipairs(to_apply) do goal.apply(step) end
     is_applied = true
   end
@@ -103,7 +126,7 @@ return function(target, default_name, given, ...)
   local goals = { ... }
   local key = given.name or default_name:gsub("%c", function(c) return ("\\%d"):format(c:byte()) end)
     .. (target.name and " on " .. target.name or "")
-  local options = options_of(setmetatable({ path = frames.path(key) }, Step), goals)
+  local options = options_of(target, setmetatable({ path = frames.path(key) }, Step), goals)
   options.key, options.sensitive = key, given.sensitive
   local name = given.name or default_name:match("^%S+")
   -- The hooks are outside, because their steps may have the same subject.

@@ -6,6 +6,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local cleanup = native.internal("procedure/cleanup")
 local shardable = native.internal("procedure/shardable")
+local skips = native.internal("procedure/skips")
 local fan_out = native.internal("fan_out")
 local ending = native.internal("fleet/ending")
 local supplies = native.internal("fleet/supplies")
@@ -65,6 +66,7 @@ local function assignment_maker(definition, p, request)
       hosts = chosen and chosen.hosts(),
       -- Whether to roll back is decided here, for all shards.
       options = { yes = given.yes, answers = fleet.answers, on_failure = "stop",
+        skip_hosts = given.skip_hosts, skip_steps = given.skip_steps,
         in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil,
         in_try = is_first and given.in_try or nil } } }
     local its = fleet.supplies[number]
@@ -209,12 +211,28 @@ end
 
 local function to_clean_up(state) return state.owes and "cleanup" or nil end
 
+-- The run is partial if one of its shards is.
+local function take_pending()
+  for number = 1, #fleet.hosts do
+    for _, work in ipairs(native.shard_state(number).pending) do skips.add_pending(work.path, work.host) end
+  end
+end
+
+local function has_undone()
+  for number = 1, #fleet.hosts do
+    local state = native.shard_state(number)
+    if state.is_bound_to_rollback or state.state == "rolling back" then return true end
+  end
+  return false
+end
+
 --- Makes the shards finish. Returns the list of their results, or nil.
 function coordinator.run()
   make_round(function(state)
     if state.state == "done" then return to_clean_up(state) end
     return state.records == 0 and "run" or "resume"
   end, true)
+  take_pending()
   local results
   results, run.found = ending.results(fleet)
   return results
@@ -224,11 +242,16 @@ function coordinator.clean_up() make_round(to_clean_up, false) end
 
 function coordinator.roll_back()
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
-  make_round(function(state)
-    if state.state == "rolled_back" or not state.has_acted then return to_clean_up(state) end
+  local ok, failure = raw_pcall(make_round, function(state)
+    if state.state == "rolled_back" or not (state.has_acted or state.pending[1]) then return to_clean_up(state) end
     return "rollback"
   end, false)
-  native.record("rollback", { state = "done" }, true)
+  if not ok then
+    if not has_undone() then native.append("rollback", { state = "withdrawn" }, true) end
+    raw_error(failure, 0)
+  end
+  take_pending()
+  native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
 end
 
 return coordinator

@@ -9,6 +9,7 @@ local text = native.internal("front/text")
 ---@field state string
 ---@field unfinished boolean
 ---@field owed string[]  paths of clean-ups
+---@field pending table[]  see history.Run
 ---@field last_time string
 ---@field process { pid: integer, host: string, user: string }?  of a live run
 
@@ -43,17 +44,18 @@ function list.each(folders, visit)
 end
 
 local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_list", "began", "last", "who", "owed",
-  "process" }
+  "process", "pending" }
 
 ---@param run history.Summary
 ---@return table
 local function fields_of(run)
   local start = run.start
   local targets = start.targets and start.targets[1] and start.targets or native.parse_json("[]")
+  local skipped = native.internal("history/run").pending_lines(run)
   return { run = run.folder.id, procedure = start.procedure, state = run.state, unfinished = run.unfinished,
     targets = table.concat(targets, " "), target_list = targets, began = start.t, last = run.last_time,
-    who = start.who_text or "", by = start.who_text or "", owed = run.owed, owes = table.concat(run.owed, ", "),
-    process = run.process }
+    who = start.who_text or "", by = start.who_text or "", owed = run.owed, process = run.process,
+    pending = run.pending[1] and run.pending, owes = table.concat(text.append(skipped, run.owed), ", ") }
 end
 
 ---@param runs history.Summary[]

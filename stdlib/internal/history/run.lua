@@ -29,7 +29,10 @@ local text = native.internal("front/text")
 ---@field journal_copy string?
 ---@field last_time string
 ---@field next_command string?
----@field rollback_command string?
+---@field commands { action: string, purpose: string, command: string }[]  those that its state allows
+---@field pending { path: string, host: string?, by: string }[]  work that the operator has skipped
+---@field due_handlers string[]
+---@field is_bound_to_rollback boolean
 local Run = {}
 Run.__index = Run
 
@@ -60,7 +63,7 @@ local function describe_steps(run, described)
     step.parts = text.append({}, step.own_parts)
     step.parts[1] = prefix .. step.parts[1]
     step.is_undo = prefix == "undo: "
-    step.undone = undo ~= nil and (undo.state == "done" or undo.state == "already")
+    step.undone = run.is_bound_to_rollback and undo ~= nil and (undo.state == "done" or undo.state == "already")
     step.is_open = (step.reopened or not step.finished) and not step.undone
   end
 end
@@ -155,6 +158,12 @@ function Run.covers(shown, step)
     return true
   end
   return text.map(step.own_parts, function(item) return has(("  %s: %s\n"):format(item, message)) end)[1] ~= nil
+end
+
+---@param run history.Run|history.Summary
+---@return string[]
+function Run.pending_lines(run)
+  return text.map(run.pending, function(work) return ("%s (skipped by %s)"):format(work.path, work.by) end)
 end
 
 --- What a finished rollback has left: steps without an undo, the warnings of ready steps, and the work of people.

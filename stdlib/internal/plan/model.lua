@@ -4,7 +4,8 @@ local native = ...
 local text = native.internal("front/text")
 
 ---@class plan.Line
----@field mark string  + creates, ~ modifies, - removes, > acts, ! needs a person, * is a note, ? is not known
+---@field mark string  + creates, ~ modifies, - removes, > acts, ! needs a person, * is a note, ? is not known,
+---  = is a point of no return
 ---@field label string
 ---@field detail string?
 ---@field below string[]  a diff or a task; each begins with "+", "-" or " "
@@ -228,7 +229,9 @@ function Builder:add_remark(entry)
       below = text.map(text.lines(more or ""), function(line) return " " .. line end) })
   end
   local step = self.plan.steps[path] or {}
-  if step.remains then
+  if step.no_return then
+    add("=", "======== POINT OF NO RETURN: " .. name .. " ========", step.no_return)
+  elseif step.remains then
     table.insert(self.remaining, { label = name, target = groups[#groups] or "" })
   elseif step.doubt == said then
     -- The undo is planned all the same, so the page is complete.

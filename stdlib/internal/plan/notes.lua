@@ -13,7 +13,8 @@ local native = ...
 ---@field is_transfer boolean?  only prepares the next change of its step
 
 local notes = {
-  --- By path: title, impact, irreversible, verifies, is_handler, is_ready; in a rollback: is_undo, remains, doubt.
+  --- By path: title, impact, irreversible, verifies, is_handler, is_ready, no_return; in a rollback: is_undo, remains,
+  --- doubt.
   ---@type table<string, table>
   steps = {},
   ---@type table<integer, plan.ChangeNote>

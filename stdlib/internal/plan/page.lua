@@ -19,7 +19,7 @@ local LONGEST_KEY, MOST_REPEATED = 50, 5
 -- A longer parameter gets ranges for its numbered names.
 local LONGEST_LIST = 60
 
-local STYLES = { ["+"] = "good", ["-"] = "bad", ["!"] = "strong", ["?"] = "warning" }
+local STYLES = { ["+"] = "good", ["-"] = "bad", ["!"] = "strong", ["?"] = "warning", ["="] = "bad" }
 
 ---@param plan table
 ---@return plan.Section
@@ -146,6 +146,12 @@ end
 ---@return string? sentence
 ---@return plan.Line[] remaining  changes without an undo, if others have one
 local function rollback_of(lines, is_partial)
+  for i, line in ipairs(lines) do
+    if line.mark == "=" then
+      local _, remaining = rollback_of(text.append({}, lines, i - 1), false)
+      return "After the point of no return, a rollback is refused.", remaining
+    end
+  end
   local undone, remaining, is_complete, may_restore, obstacle = 0, {}, true, false, nil
   for _, line in ipairs(lines) do
     if line.mark == "!" or line.step and not line.step.is_cleanup then

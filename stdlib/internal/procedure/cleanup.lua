@@ -10,6 +10,36 @@ local raw_pcall = native.pcall
 
 local cleanup = {}
 
+--- path of a step -> the clean-up that was registered right before it, and so probably reverts it
+---@type table<string, string?>
+local cleanup_before = {}
+
+--- Call it for each step that the procedure reaches.
+---@param path string
+function cleanup.note_step(path)
+  local frame = frames.current()
+  cleanup_before[path], frame.last_cleanup = frame.last_cleanup, nil
+end
+
+--- A clean-up runs before the rollback. So the undos of the steps after a stop, for example, find a running service.
+---@param undos procedure.Undo[]  in their order
+function cleanup.warn_of_undos(undos)
+  for position, undo in ipairs(undos) do
+    local step = undo.path:sub(#"undo: " + 1)
+    local path = cleanup_before[step]
+    local record = path and native.step_state("clean-up: " .. path)
+    local prefix = "undo: " .. (undo.frame.path == "" and "" or undo.frame.path .. "/")
+    for i = 1, record and record.changed and position - 1 or 0 do
+      local later = undos[i]
+      if later.path:sub(1, #prefix) == prefix and not later.frame.handler and not later.options.is_handler then
+        return native.warn(('the clean-up "%s" has already run. If it has reverted the step "%s", then "%s" runs'
+          .. " without the effect of that step: a running service, for example, keeps the new configuration. Check"
+          .. " that afterwards. ctx:handler restarts a service after the undos"):format(path, step, later.path))
+      end
+    end
+  end
+end
+
 function cleanup.register(name, fn, options)
   local frame = frames.current()
   local path = frames.path(name)
@@ -18,6 +48,7 @@ function cleanup.register(name, fn, options)
   if run.shardable and not is_of_coordinator then run.shardable.check_place("the clean-up", path) end
   frames.claim("cleanup", path)
   replay.reach("cleanup", path)
+  frame.last_cleanup = path
   local state = run.mode ~= "plan" and native.cleanup_state(path) or nil
   -- It ran already. If its group or a `try` around it had ended, it is done. Otherwise the group continues now, and the
   -- clean-up is owed again.

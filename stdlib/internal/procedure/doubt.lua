@@ -40,18 +40,23 @@ local UNREACHED = {
 }
 
 local function text(step, kind, failure)
-  return 'The step "' .. step.path .. '" ' .. kind.state .. ":\n" .. native.attempt_text(step.path)
+  local sent = native.attempt_text(step.path)
+  return 'The step "' .. step.path .. '" ' .. kind.state .. ":\n" .. (sent == "" and "  nothing\n" or sent)
+    .. (kind == REOPENED and step.later_step
+      and ('Running it again may delete or overwrite the work of the later step "%s".\n'):format(step.later_step) or "")
     .. (failure and "  " .. tostring(failure) .. "\n" or "")
 end
 
 local function others_text(step)
   local others = step.also_unreached or native.also_in_doubt(step.path)
-  if #others == 0 then return "" end
+  -- The journal alone does not show which repeatable steps need an answer.
+  local further = step.later_step and "An option also answers for every further step in this situation.\n" or ""
+  if #others == 0 then return further end
   local names = {}
   for i = 1, math.min(#others, MOST_NAMED) do names[i] = '"' .. others[i] .. '"' end
   local unless = step.also_unreached and "" or ", if their `done` cannot decide"
   return "The answer also applies to these steps" .. unless .. ": " .. table.concat(names, ", ")
-    .. (#others > MOST_NAMED and " and " .. #others - MOST_NAMED .. " more" or "") .. ".\n"
+    .. (#others > MOST_NAMED and " and " .. #others - MOST_NAMED .. " more" or "") .. ".\n" .. further
 end
 
 -- The answers for the other kinds have to be given again.

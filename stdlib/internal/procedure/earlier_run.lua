@@ -1,5 +1,5 @@
 -- A new run skips the handlers and the `verify` of changes that an unfinished run has made. Host locks prevent such a
--- run, but a procedure without a host parameter has none.
+-- run, but a procedure without a host parameter has none, and `abandon` releases them.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -7,15 +7,17 @@ local text = native.internal("front/text")
 
 local FINISHED = { done = true, rolled_back = true, abandoned = true }
 
---- The other runs of this procedure, latest first. A damaged journal may be of any procedure; `runs` reports it.
----@return { folder: table, unfinished: boolean }[]
+--- The other runs of this procedure on these hosts, latest first. A damaged journal may be of any procedure; `runs`
+--- reports it.
+---@return { folder: table, unfinished: boolean, is_abandoned: boolean }[]
 local function other_runs()
   local own = run.mode ~= "plan" and native.run_folder().id
   return text.map(native.list_runs(), function(folder)
     local ok, summary = native.pcall(native.run_summary, folder)
     if not ok and (native.is_stop(summary) or not native.is_error(summary)) then error(summary, 0) end
     return ok and summary and folder.id ~= own and summary.start.procedure == run.procedure
-      and { folder = folder, unfinished = summary.unfinished }
+      and (run.is_unlocked or text.map(summary.start.targets or {}, function(name) return run.targets[name] end)[1])
+      and { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned" }
   end)
 end
 
@@ -28,7 +30,8 @@ end
 local function not_handled(changes, other)
   return text.map(changes, function(change)
     local step, handler = other.step[change.step], other.step[change.handler]
-    return not (step and handler and handler.finished and handler.ended >= step.begun and not step.undone) and change
+    return not (step and handler and handler.finished and handler.ended >= step.begun and not step.undone
+      and not text.find(other.due_handlers, change.handler)) and change
   end)
 end
 
@@ -37,7 +40,7 @@ end
 ---@return procedure.OpenChange[]
 local function changes_of(other)
   local changes = {}
-  for _, handler in ipairs(FINISHED[other.state] and {} or run.skipped_handlers) do
+  for _, handler in ipairs(FINISHED[other.state] and not other.abandoned and {} or run.skipped_handlers) do
     for _, path in ipairs(handler.steps) do
       local sent = (other.step[path] or {}).changes or {}
       if sent[1] then table.insert(changes, { step = path, handler = handler.path }) end
@@ -47,10 +50,10 @@ local function changes_of(other)
 end
 
 --- An unfinished run with a change that no handler has followed, in that run or a later one.
+---@param runs table[]  see other_runs
 ---@return string? id
 ---@return string? handler
-local function find_unhandled()
-  local runs = run.skipped_handlers[1] and other_runs() or {}
+local function find_unhandled(runs)
   local function read(i) return native.internal("history/run").read(runs[i].folder, 0) end
   for i, summary in ipairs(runs) do
     local open = summary.unfinished and changes_of(read(i)) or {}
@@ -71,8 +74,33 @@ local function message_for(id, handler)
     handler and "handler" or "`verify` of", handler or run.skipped_verify, id)
 end
 
+--- Names the handlers that an abandoned run has left due. The operator may have done their work by hand, so this is
+--- a warning, and only the first run that finishes afterwards gives it.
+---@param runs table[]  see other_runs
+local function warn_of_abandoned(runs)
+  local function read(i) return native.internal("history/run").read(runs[i].folder, 0) end
+  for i, summary in ipairs(runs) do
+    local other = summary.is_abandoned and not native.is_given_up(summary.folder) and read(i)
+    local open = other and not_handled(changes_of(other), other) or {}
+    for later = i - 1, 1, -1 do
+      if not open[1] then break end
+      local next_run = read(later)
+      open = text.map(not_handled(open, next_run), function(change)
+        return not (next_run.state == "done" and next_run.step[change.step]) and change
+      end)
+    end
+    for _, handler in ipairs(text.unique(text.map(open, function(change) return change.handler end))) do
+      native.warn(('the handler "%s" is still due: the abandoned run %s made its changes, so this run finds nothing to'
+        .. " change and skips it. Do its work by hand"):format(handler, summary.folder.id))
+    end
+  end
+end
+
 local function check()
-  local id, handler = find_unhandled()
+  local runs = run.skipped_handlers[1] and other_runs() or {}
+  warn_of_abandoned(runs)
+  if not run.is_unlocked then return end
+  local id, handler = find_unhandled(runs)
   if id and run.mode ~= "plan" then
     local earlier = run.found and run.found.message
     run.found = native.new_error("procedure.found", text.join("\n", earlier, message_for(id, handler)))

@@ -128,6 +128,32 @@ function frames.notify_handlers(path)
   end
 end
 
+--- The paths of the handlers around the caller; nil: there are none.
+---@return string[]?
+function frames.handler_paths()
+  local paths, handler = {}, frames.current().handler
+  while handler do paths[#paths + 1], handler = handler.path, handler.outer end
+  return paths[1] and paths
+end
+
+--- The value of `field` in the nearest frame that has it.
+---@param field string
+---@return any
+local function nearest(field)
+  local frame = frames.current()
+  while frame and not frame[field] do frame = frame.parent end
+  return frame and frame[field]
+end
+
+--- True if a clean-up is registered around the caller.
+---@return boolean
+function frames.has_cleanups() return nearest("cleanups") ~= nil end
+
+--- The point of no return that the caller has passed, with its reason. That of a parallel item counts once the item has
+--- ended.
+---@return string?
+function frames.no_return() return nearest("no_return") end
+
 --- Runs `fn` in read-only mode: changes, steps and clean-ups in it are refused.
 function frames.reading(fn, ...)
   return frames.scoped({ step = false, read_only = true }, fn, ...)
@@ -159,7 +185,7 @@ local function finish(frame, ok, ...)
   end
   if frame.cleanups and native.is_plan() then
     native.internal("procedure/cleanup").plan_all(frame)
-  elseif frame.cleanups and not run.still_runs then
+  elseif frame.cleanups and not native.internal("procedure/tracked").running_within(frame.path) then
     -- Record the end first: clean-ups after it do not reopen steps.
     if ok and not frame.incomplete and not native.group_ended(frame.path) then
       native.record("group", { path = frame.path }, true)
@@ -171,6 +197,7 @@ local function finish(frame, ok, ...)
   by_id[frame.id] = nil
   for _, id in ipairs(frame.views or {}) do by_id[id] = nil end
   if frame.parent then
+    frame.parent.no_return = frame.parent.no_return or frame.no_return
     native.end_part(frame.path)
     native.end_group(frame.path, failure)
   end
@@ -194,7 +221,8 @@ function frames.within(segment, body, scope, ...)
     caught = scope.caught, host = parent.host or scope.host, is_item = scope.is_item, enclosure = parent.enclosure,
     handler = parent.handler, procedure = scope.procedure or parent.procedure, is_procedure = scope.procedure ~= nil,
     uses = scope.uses or parent.uses, in_batch = scope.in_batch or parent.in_batch, hook = scope.hook,
-    is_past = scope.hook and scope.hook.is_past or parent.is_past }
+    is_past = scope.hook and scope.hook.is_past or parent.is_past, forbid_skips = scope.forbid_skips
+    or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host }
   by_id[frame.id] = frame
   scope.frame = frame.id
   native.begin_group(path)
@@ -206,7 +234,8 @@ end
 --- The frame of the run itself.
 function frames.root(uses, body, ...)
   last_id = last_id + 1
-  local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses }
+  local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses,
+    forbid_skips = run.forbid_skips }
   by_id[frame.id] = frame
   native.push_scope { frame = frame.id, uses = uses }
   return finish(frame, raw_pcall(body, ...))

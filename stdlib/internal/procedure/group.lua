@@ -6,6 +6,7 @@ local frames = native.internal("procedure/frame")
 local fan_out = native.internal("fan_out")
 local planned = native.internal("procedure/planned")
 local replay = native.internal("procedure/replay")
+local skips = native.internal("procedure/skips")
 local tolerated = native.internal("procedure/tolerated")
 local is_host = native.internal("inventory_host").is_host
 
@@ -21,6 +22,7 @@ end
 local function run_group(fn, options)
   local frame = frames.current()
   local value
+  frame.collects = options.on_error == "collect"
   local results = fan_out.group(function(spawner) value = fn(spawner) end, options)
   unwind_with_items(frame)
   if #results > 0 and type(value) == "nil" then return results end
@@ -38,21 +40,37 @@ function group.group(name, fn, options)
   return native.unknown('value of the group "' .. path .. '"')
 end
 
-local function tell_others(ok, ...)
+-- In a replay the other items continue: a dead host must not hide their undos and clean-ups.
+local function item_ended(ok, ...)
   if ok then return ... end
-  fan_out.failing((...))
-  raw_error((...), 0)
+  local frame, failure = frames.current(), ...
+  if run.mode ~= "settle" then
+    fan_out.failing(failure)
+    skips.offer(frame, failure)
+  elseif not native.is_stop(failure) then
+    table.insert(replay.failures, { frame = frame, error = failure })
+  end
+  raw_error(failure, 0)
+end
+
+local function run_item(name, scope, fn, item, index)
+  local parent, path = frames.current(), frames.path(name)
+  local ok, value = raw_pcall(frames.within, name, function()
+    if skips.leaves_out_item(path, name) then skips.leave_out_item(name) end
+    return item_ended(raw_pcall(fn, item, index))
+  end, scope)
+  if ok then return value end
+  -- The script has to take the branch that it took after the skip.
+  raw_error(not parent.settled and frames.is_unwinding(value) and skips.error_of(path) or value, 0)
 end
 
 -- `is_of_hosts`: each item is a host of a shardable procedure.
 local function in_frame(fn, is_of_hosts, in_batch)
-  local function body(item, index)
-    return tell_others(raw_pcall(fn, item, index))
-  end
   return function(item, index)
     local name = fan_out.item_name(item)
-    local scope = { is_item = true, host = is_of_hosts and name or nil, in_batch = in_batch }
-    if run.mode ~= "plan" then return frames.within(name, body, scope, item, index) end
+    local scope = { is_item = true, host = is_of_hosts and name or nil, in_batch = in_batch, item = name,
+      item_host = (run.targets[name] or is_host(item) or in_batch and not frames.current().item_host) and name or nil }
+    if run.mode ~= "plan" then return run_item(name, scope, fn, item, index) end
     local path = frames.path(name)
     local ok, value = raw_pcall(frames.within, name, fn, scope, item, index)
     if ok then return value end
@@ -103,7 +121,24 @@ local function ending_alone(settled, fn)
   end
 end
 
+-- Ends an item that has failed in the replay of a whole run, without failing its fan-out.
+local function unwind_item(frame, item)
+  frame.unwound = true
+  frames.unwind(frames.path(fan_out.item_name(item)))
+end
+
+local function replay_each(list, options, work)
+  local frame = frames.current()
+  return fan_out.each(list, options, function(item, index)
+    local ok, value = raw_pcall(work, item, index)
+    if ok then return value end
+    if options.on_error == "collect" or native.is_stop(value) or fan_out.is_left_out(value) then raw_error(value, 0) end
+    unwind_item(frame, item)
+  end)
+end
+
 function group.each(list, options, fn)
+  skips.check_items(list)
   keep_hosts(list)
   if run.mode == "plan" and #list > options.parallel then
     local work = fn
@@ -117,7 +152,9 @@ function group.each(list, options, fn)
   announce(frame, list)
   local is_of_hosts = run.shardable and run.shardable.is_over_hosts(list, options, frame)
   local results
-  if is_of_hosts and run.shard then
+  if run.mode == "settle" then
+    results = replay_each(list, options, in_frame(fn, is_of_hosts))
+  elseif is_of_hosts and run.shard then
     results = run.shardable.each_host(list, options, fn, function(work) return in_frame(work, true) end)
   else
     results = fan_out.each(list, options, in_frame(fn, is_of_hosts))
@@ -155,7 +192,7 @@ end
 
 -- Runs a batch. If more than max_fail hosts failed, it ends like a group after its first error.
 local function run_batch(batch, all, options, fn)
-  local failed = #all.failed
+  local frame, failed = frames.current(), #fan_out.real_failures(all)
   local guarded = in_frame(fn, false, true)
   local too_many
   local results = fan_out.each(batch, { parallel = #batch, on_error = "collect" }, function(host, index)
@@ -165,7 +202,8 @@ local function run_batch(batch, all, options, fn)
     if frames.is_unwinding(value) and failed < options.max_fail then
       value = tolerated.recorded_error(fan_out.item_name(host)) or value
     end
-    if not native.is_stop(value) then
+    if not native.is_stop(value) and not fan_out.is_left_out(value) then
+      if run.mode == "settle" and failed >= options.max_fail then unwind_item(frame, host) end
       failed = failed + 1
       too_many = too_many or failed > options.max_fail
     end
@@ -192,6 +230,7 @@ function group.rolling(hosts, options, fn)
   local all = fan_out.new_results()
   local size = batch_size(options.serial, #hosts)
   if options.max_fail < 0 then refuse_option("max_fail", "at least 0", options.max_fail) end
+  skips.check_items(hosts)
   keep_hosts(hosts)
   announce(frame, hosts, true)
   local from, unwound = 1, frame.unwound
@@ -201,7 +240,7 @@ function group.rolling(hosts, options, fn)
     if run.mode ~= "plan" and from > 1 then native.append("log", { path = frame.path, text = "next batch, from "
       .. fan_out.item_name(hosts[from]) }) end
     run_batch(next_batch(hosts, from, size), all, options, fn)
-    if #all.failed > options.max_fail then
+    if #fan_out.real_failures(all) > options.max_fail then
       for i = from + size, #hosts do all[#all + 1] = { item = hosts[i], ok = false, skipped = true } end
       raw_error(fan_out.group_error(all), 0)
     end
@@ -210,7 +249,7 @@ function group.rolling(hosts, options, fn)
   if not has_skipped(all) then frame.unwound = unwound end
   unwind_with_items(frame)
   if #all.failed > 0 then frames.mark_incomplete(frame) end
-  for _, result in ipairs(all.failed) do tolerated.add(fan_out.item_name(result.item), result.error) end
+  for _, one in ipairs(fan_out.real_failures(all)) do tolerated.add(fan_out.item_name(one.item), one.error) end
   return all
 end
 
@@ -221,7 +260,8 @@ function group.call(name, params)
   local p = native.internal("procedure/params").from_table(definition, params)
   if run.changes and not run.resuming then native.internal("procedure/host_names")(definition, p) end
   lock(main.targets(definition, p))
-  return frames.within(name, definition.run, { uses = definition.uses, procedure = name }, main.context,
+  local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips }
+  return frames.within(name, definition.run, scope, main.context,
     native.internal("procedure/params").strict(definition, p))
 end
 

@@ -16,6 +16,7 @@ local steps = native.internal("procedure/step")
 ---@field outer procedure.Handler?
 ---@field depth integer  1: the outermost
 ---@field enclosure table?
+---@field frame table
 ---@field was_running boolean?  the result of `running`
 ---@field last_change integer?  the journal record of the body's last change
 
@@ -88,7 +89,8 @@ local function follow_changes(handler, name)
     round = round + 1
     local next_name = ("%s (%d)"):format(name, round)
     -- An interrupted round may end after the body's last change, although it made its own change before that.
-    local ran = record and (record.changed and record.last_change or record.ended)
+    local ran = record and (record.changed and record.last_change or record.attempted > 0
+      and record.attempted or record.ended)
     if not ran or ran > last and not native.step_state(frames.path(next_name)) then return result end
     result = run_round(handler, next_name)
   end
@@ -122,7 +124,7 @@ function handlers.run(name, options, body)
   frames.claim("handler", path)
   ---@type procedure.Handler
   local handler = { path = path, options = options, steps = {}, rounds = {}, outer = frame.handler,
-    depth = frame.handler and frame.handler.depth + 1 or 1, enclosure = frame.enclosure,
+    depth = frame.handler and frame.handler.depth + 1 or 1, enclosure = frame.enclosure, frame = frame,
     was_running = read_running(name, options) }
   table.insert(run.handlers, handler)
   if run.mode == "plan" then
@@ -199,17 +201,17 @@ local function stop_options(handler)
   return stop and step_options(handler, { undo = stop }) or nil
 end
 
---- Adds the remaining undos of all handlers to a rollback, which runs the highest `order` first.
+--- Adds the undos of all handlers to a rollback, which runs the highest `order` first.
 ---@param list table[]
 ---@return table<string, true>  the paths of the steps that these undos cover
 function handlers.add_undos(list)
   local covered = {}
   for _, handler in ipairs(run.handlers) do
     local own = native.step_state(handler.path)
-    local function add(path, options, order)
-      local record = native.step_state("undo: " .. path)
-      if not options or record and record.finished then return end
+    local function add(path, options, order, body)
+      if not options then return end
       list[#list + 1] = { path = "undo: " .. path, options = options, order = order, enclosure = handler.enclosure,
+        frame = handler.frame, body = body,
         value = own and own.value, s = { attempt = own and own.attempts or 0, in_doubt = false } }
     end
     local first, last = change_range(handler.steps)
@@ -217,7 +219,7 @@ function handlers.add_undos(list)
       -- Between two records. An inner handler runs before the outer one, as in the run.
       local offset = 1 / (handler.depth + 2)
       add(handler.path .. " (stop)", stop_options(handler), (select(2, change_range(handler.rounds)) or last) + offset)
-      add(handler.path, has_undo(handler) and undo_options(handler), first - offset)
+      add(handler.path, has_undo(handler) and undo_options(handler), first - offset, handler.steps)
       covered[handler.path] = true
     end
   end

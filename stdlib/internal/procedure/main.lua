@@ -6,6 +6,8 @@ local frames = native.internal("procedure/frame")
 local tolerated = native.internal("procedure/tolerated")
 local params = native.internal("procedure/params")
 local planned = native.internal("procedure/planned")
+local replay = native.internal("procedure/replay")
+local skips = native.internal("procedure/skips")
 local site_file = native.internal("site/file")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -81,11 +83,24 @@ local function body(definition, p)
   return value
 end
 
-local function wants_rollback(definition, failure)
-  if run.mode ~= "run" or native.is_stop(failure) then return false end
-  local wanted = run.options.on_failure or definition.on_failure
-  if wanted == "rollback" then return true end
-  if wanted ~= "ask" or not native.has_terminal() then return false end
+-- The checks that `opshost resume --rollback` makes before it loads the procedure.
+local function check_rollback_allowed()
+  native.check_rollback_allowed()
+  if not run.resuming then return end
+  native.internal("history/later_runs")(native.run_folder(),
+    { rolls_back = true, ignore = run.options.ignore_later_runs })
+end
+
+local function wants_rollback(failure)
+  if run.mode ~= "run" or native.is_stop(failure) or run.aborted and run.aborted.is_refusal then return false end
+  if run.on_failure ~= "rollback" and not (run.on_failure == "ask" and native.has_terminal()) then return false end
+  local is_allowed, refusal = raw_pcall(check_rollback_allowed)
+  if not is_allowed then
+    if native.is_stop(refusal) then raw_error(refusal, 0) end
+    native.warn("the run stops instead of rolling back: " .. native.to_error(refusal).message)
+    return false
+  end
+  if run.on_failure == "rollback" then return true end
   local answer = native.internal("procedure/question").choose_at_terminal(
     "The run failed: " .. tostring(failure) .. "\nStop here (it can be resumed), or roll back?",
     { "stop", "rollback" })
@@ -135,44 +150,59 @@ end
 
 local function report_unmatched_hooks()
   local has_all_steps = run.mode == "plan" or not run.fleet and not run.shard
-  if run.site.steps and has_all_steps then native.internal("procedure/step_hooks").report_unmatched() end
+  if not run.site.steps or not has_all_steps or skips.items[1] then return end
+  native.internal("procedure/step_hooks").report_unmatched()
 end
 
 local function check_earlier_run()
-  if run.is_unlocked and (run.skipped_handlers[1] or run.skipped_verify) then
+  local is_new = run.is_unlocked ~= nil and not run.shard
+  if is_new and (run.skipped_handlers[1] or run.is_unlocked and run.skipped_verify) then
     native.internal("procedure/earlier_run")()
   end
 end
 
+-- `state`, unless the operator has left work pending.
+local function result_of(state, value)
+  skips.report_unused()
+  return skips.has_pending and { state = "partial" } or { state = state, value = data_or_nil(value) }
+end
+
 local function after(definition, ok, value)
   if run.aborted then ok, value = false, run.aborted.failure end
-  if not ok and wants_rollback(definition, value) then
+  if not ok and wants_rollback(value) then
     local undone, second = raw_pcall(roll_back, definition)
     if not undone then raise_both(value, second) end
-    raw_error(value, 0)
+    if not skips.has_pending then raw_error(value, 0) end
+    run.found = native.to_error(value)
+    return result_of("rolled_back")
   end
   if not ok then raw_error(value, 0) end
   report_unmatched_hooks()
   check_earlier_run()
   local failed_hosts = tolerated.error()
   if failed_hosts then raw_error(failed_hosts, 0) end
-  return { state = "done", value = data_or_nil(value) }
+  return result_of("done", value)
 end
 
 local function settle(definition, p, rolls_back)
   run.mode = "settle"
-  native.internal("procedure/replay").begin(rolls_back)
+  replay.begin(rolls_back)
   local ok, failure = raw_pcall(frames.root, definition.uses, body, definition, p)
+  if run.aborted then raw_error(run.aborted.failure, 0) end
   if not ok and not frames.is_unwinding(failure) then
-    -- The code failed in the replay. Continue with the registered clean-ups; the report has the error.
-    run.replay_failure = native.to_error(failure)
+    -- An interrupt or a deadline is not the end of the replay.
+    if native.is_stop(failure) and failure.code ~= "exit" then raw_error(failure, 0) end
+    -- The script may fail as it did in the run. That matters only if it hides an undo or a clean-up.
+    table.insert(replay.failures, { error = failure })
   end
-  if run.still_runs then raw_error(run.still_runs, 0) end
-  -- Steps behind the failure have not registered their undo.
-  if rolls_back and run.replay_failure and #native.unvisited("") > 0 then raw_error(failure, 0) end
+  local still_runs = native.internal("procedure/tracked").running_within("")
+  if still_runs then raw_error(still_runs, 0) end
   if rolls_back then roll_back(definition) end
-  if run.replay_failure and #native.owed_cleanups() > 0 then raw_error(failure, 0) end
-  return { state = rolls_back and "rolled_back" or "settled" }
+  for _, path in ipairs(not skips.has_pending and native.owed_cleanups() or {}) do
+    local cause = not run.claimed["cleanup:" .. path] and replay.failure_before(path)
+    if cause then raw_error(cause.error, 0) end
+  end
+  return result_of(rolls_back and "rolled_back" or "settled")
 end
 
 local function plan(definition, p)
@@ -218,9 +248,17 @@ local function begin(definition, p, request, fleet_options)
       frames.fail("usage.option", '--answers takes a JSON file such as {"path": answer}')
     end
   end
+  run.on_failure, run.forbid_skips = run.options.on_failure or definition.on_failure, definition.forbid_skips
+  for _, name in ipairs(main.targets(definition, p)) do run.targets[name] = true end
+  if request.mode ~= "run" and request.mode ~= "plan" then
+    run.rolls_back = request.mode:find("rollback") ~= nil or request.mode == "resume" and native.rolling_back()
+    for _, work in ipairs(native.run_state().pending) do skips.pending_before[work.path] = true end
+  end
+  if run.options.skip_hosts or run.options.skip_steps then native.internal("procedure/skip_options")(definition) end
   if run.options.on_failure == "repl" then native.internal("procedure/repair").prepare() end
   if native.is_plan() then return end
-  local fields, hosts = { mode = request.mode, edited = request.edited }, nil
+  local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
+    skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options,
@@ -240,9 +278,9 @@ local function work_as_fleet(definition, request)
   if request.mode == "cleanup" then
     coordinate(run.fleet.clean_up)
     return { state = "settled" }
-  elseif request.mode == "rollback" or native.rolling_back() then
+  elseif run.rolls_back then
     roll_back(definition)
-    return { state = "rolled_back" }
+    return result_of("rolled_back")
   end
   return after(definition, raw_pcall(coordinate, run.fleet.run))
 end
@@ -258,7 +296,7 @@ end
 local function work(definition, p, request)
   if run.fleet then return work_as_fleet(definition, request) end
   if request.mode == "cleanup" then return settle(definition, p, false) end
-  if request.mode == "rollback" or native.rolling_back() then return settle(definition, p, true) end
+  if run.rolls_back then return settle(definition, p, true) end
   return after(definition, raw_pcall(frames.root, definition.uses, body, definition, p))
 end
 

@@ -59,10 +59,20 @@ local function yes_or_no(line)
   if line == "n" or line == "no" or line == "" then return "no" end
 end
 
+-- The outermost group that cannot continue if the script rejects the answer. Its later steps depend on the answer.
+local function scope_of_answer()
+  local frame = frames.current()
+  while frame.parent and not (frame.is_item or frame.caught or frame.collects or frame.parent.collects) do
+    frame = frame.parent
+  end
+  return frame.path
+end
+
 -- The recorded answer. A resume asks again if nothing was done since the answer, except for typed values.
 local function recorded_answer(path, kind)
   local record = native.answer(path)
   if not record then return nil end
+  if kind ~= "confirm" or record.value == "yes" then record = native.answer(path, scope_of_answer()) end
   if frames.current().is_past then return record end
   if kind == "input" or record.acted_upon or not run.resuming or frames.replaying_for_cleanup() then return record end
 end
@@ -105,7 +115,8 @@ local function answer_of(path, kind, text, prompt, read, default)
     end
     answer, by = ask_until(text, prompt, read, path), "terminal"
   end
-  return native.record_value("answer", { path = path, kind = kind, text = text, by = by }, answer)
+  return native.record_value("answer", { path = path, kind = kind, text = text, by = by,
+    no_return = kind == "manual" and frames.no_return() or nil }, answer)
 end
 
 -- Reports the question and its answer: the given one, else `assumed`, which may be nil.

@@ -154,10 +154,15 @@ end
 --- Fills the environment of the prompt. Returns what it is about; nil: the run was stopped meanwhile.
 function repair.fill(environment)
   if not open or open.stopped then return nil end
+  local is_undo = run.mode == "rollback"
+  local forbids_skip = is_undo and open.step.frame.forbid_skips
   local values = open.step.raised[open.failure] or {}
   for name, value in pairs(values) do rawset(environment, name, value) end
   rawset(environment, "retry", function() decide("retry") end)
   rawset(environment, "skip", function(value)
+    if forbids_skip then
+      frames.fail("procedure.refused", native.internal("procedure/skips").forbidden_text(forbids_skip))
+    end
     if value ~= nil then value = native.plain_data(value) end
     decide("skip", value)
   end)
@@ -167,7 +172,9 @@ function repair.fill(environment)
   return 'The step "' .. open.step.path .. '" failed, and the run waits:\n  ' .. tostring(failure):gsub("\n", "\n  ")
     .. "\n" .. (sent == "" and "It sent no change.\n" or "It sent:\n" .. sent)
     .. "Values: " .. names_of(values) .. "\n"
-    .. "retry() checks its goal and runs it again, skip() marks it as done,\nabort() ends the run here.\n"
+    .. "retry() checks its goal and runs it again,"
+    .. (forbids_skip and "" or is_undo and " skip() leaves it pending," or " skip() marks it as done,")
+    .. "\nabort() ends the run here.\n"
 end
 
 return repair

@@ -6,7 +6,12 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 
-local replay = {}
+local replay = {
+  ---@type { frame: table?, error: any }[]  of items, then of the whole procedure
+  failures = {},
+  ---@type string?  a point of no return before a recorded change. The journal lacks one that was added after the run
+  passed_point = nil,
+}
 
 --- "KIND:PATH" -> true for the steps and clean-ups that the replay has yet to reach
 ---@type table<string, true?>
@@ -34,11 +39,45 @@ local function expect(kind, paths)
   end
 end
 
+--- The steps with changes whose undo, or that of a handler around them, is still to come.
+---@param prefix string  only steps and handlers whose paths begin so
+---@return string[]
+function replay.steps_with_work(prefix)
+  local paths, to_undo = {}, {}
+  for _, path in ipairs(native.steps_to_undo()) do to_undo[path] = true end
+  for _, step in ipairs(native.recorded_steps(prefix)) do
+    local has_work = to_undo[step.path]
+    for _, handler in ipairs(step.changed and not has_work and step.handlers or {}) do
+      local undo = native.step_state("undo: " .. handler)
+      has_work = has_work or handler:sub(1, #prefix) == prefix
+        and not (undo and undo.finished and undo.ended > native.step_state("undo: " .. step.path).ended)
+    end
+    -- The undos of a rollback that has sent nothing run again.
+    has_work = has_work or step.changed and not native.rolling_back() and native.step_state("undo: " .. step.path)
+    paths[#paths + 1] = has_work and step.path or nil
+  end
+  return paths
+end
+
+--- The failure that has kept the replay from reaching this step or clean-up.
+---@param path string
+---@return { frame: table?, error: any }?
+function replay.failure_before(path)
+  for _, failure in ipairs(replay.failures) do
+    if not failure.frame or path:sub(1, #failure.frame.path + 1) == failure.frame.path .. "/" then return failure end
+  end
+end
+
+--- True if the replay has yet to reach a step or a clean-up of this group.
+---@param group string
+---@return boolean
+function replay.expects_within(group) return (pending_within[group] or 0) > 0 end
+
 --- Reads from the journal what the replay has to reach.
 ---@param rolls_back boolean false: only the clean-ups
 function replay.begin(rolls_back)
   expect("cleanup", native.owed_cleanups())
-  if rolls_back then expect("step", native.steps_to_undo()) end
+  if rolls_back then expect("step", replay.steps_with_work("")) end
 end
 
 --- Notes that the procedure has reached a step or a clean-up.
@@ -57,7 +96,7 @@ function replay.must_continue()
   if run.mode ~= "settle" then return false end
   local frame = frames.current()
   while frame.parent and not frame.is_item and not frame.caught do frame = frame.parent end
-  return (pending_within[frame.path] or 0) > 0
+  return replay.expects_within(frame.path)
 end
 
 --- Call it for a check, step or clean-up that the journal lacks. In a replay it returns true if the caller has to skip

@@ -7,7 +7,10 @@ local steps = native.internal("procedure/step")
 local doubt = native.internal("procedure/doubt")
 local enclosures = native.internal("procedure/enclosures")
 local planned = native.internal("procedure/planned")
+local repair = native.internal("procedure/repair")
+local skips = native.internal("procedure/skips")
 local tracked = native.internal("procedure/tracked")
+local undo_list = native.internal("procedure/undo_list")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -15,40 +18,6 @@ local rollback = {}
 
 -- False if the run has failed in this process.
 local was_replayed = false
-
--- Refuses before the first undo if a recorded change was not reached: its undo is unknown, and those of earlier steps
--- may rely on it.
-local function check_reached(paths, after_failure)
-  local missing = {}
-  for _, path in ipairs(paths) do
-    if not run.claimed["step:" .. path] then missing[#missing + 1] = path end
-  end
-  if #missing == 0 then return end
-  local more = #missing > 1 and (" (and %d more)"):format(#missing - 1) or ""
-  frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
-    .. " `undo` is unknown. Nothing %swas undone. "):format(missing[1], more, native.rolling_back() and "more " or "")
-    .. (after_failure and "Roll back with `opshost resume RUN --rollback`"
-      or "Use the files with which the run began. If they are unchanged, a value that decides which steps follow was"
-      .. " not read with ctx:fact. Or undo the changes by hand, then abandon the run"))
-end
-
--- The undos that remain, latest change first, and the steps with changes that have none.
-local function undoable(after_failure)
-  local paths, list, without_undo = native.steps_to_undo(), {}, {}
-  check_reached(paths, after_failure)
-  local of_handlers = #run.handlers > 0 and native.internal("procedure/handler").add_undos(list) or {}
-  for _, path in ipairs(paths) do
-    local step, record = run.undos[path], native.step_state(path)
-    if step and not of_handlers[path] then
-      list[#list + 1] = { path = "undo: " .. path, options = step.options, s = step.s, enclosure = step.enclosure,
-        value = record.value, order = record.last_change }
-    elseif not step then
-      without_undo[#without_undo + 1] = path
-    end
-  end
-  table.sort(list, function(one, other) return one.order > other.order end)
-  return list, without_undo
-end
 
 -- The function that shows whether the undo has worked, and the result that it has then; nil: there is none.
 local function goal_of(undo)
@@ -80,6 +49,7 @@ local function finish(undo, state)
 end
 
 local function act(undo)
+  undo.decided = nil
   native.append("attempt", { path = undo.path })
   frames.scoped(scope_of(undo), enclosures.guarded, undo.enclosure, undo.options.undo, undo.value, undo.s)
   native.record("acted", { path = undo.path }, true)
@@ -121,23 +91,52 @@ local function undo_one(undo, record)
   finish(undo, "done")
 end
 
-local function run_one(undo)
-  local path = undo.path
-  local record = native.step_state(path)
-  if not record then native.internal("procedure/pause")(path) end
-  native.append("step", { path = path })
+-- The failure is recorded before this returns it.
+local function try_undo(undo)
+  local record = native.step_state(undo.path)
+  repair.begin_attempt(undo)
+  native.append("step", { path = undo.path })
   local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function() undo_one(undo, record) end)
-  if ok then return end
-  if not native.is_stop(failure) then
-    native.record("end", { path = path, state = "failed", error = native.to_error(failure) }, true)
+  if ok then return true end
+  if native.is_stop(failure) then raw_error(failure, 0) end
+  native.record("end", { path = undo.path, state = "failed", error = native.to_error(failure) }, true)
+  return false, failure
+end
+
+-- What a person wants after a failed undo: "retry", "skip", or anything else to stop.
+local function decide(undo, failure)
+  if run.on_failure == "repl" then return (repair.ask(undo, failure)) end
+  if run.on_failure ~= "ask" or not native.has_terminal() then return "stop" end
+  local answer = native.internal("procedure/question").choose_at_terminal(
+    ('The step "%s" failed: %s\n%sRun it again%s or stop here?'):format(undo.path, tostring(failure),
+      native.attempt_text(undo.path), undo.frame.forbid_skips and "" or ", skip it (it stays pending)"),
+    undo.frame.forbid_skips and { "retry", "stop" } or { "retry", "skip", "stop" })
+  native.record("decided", { path = undo.path, answer = answer, by = native.person() })
+  return answer
+end
+
+local function run_one(undo)
+  local record = native.step_state(undo.path)
+  if not record then native.internal("procedure/pause")(undo.path) end
+  -- It follows new changes, so its earlier attempt must not count as this one, also after a crash.
+  if undo.is_due_again and record.may_repeat then native.append("attempt", { path = undo.path }) end
+  while true do
+    local ok, failure = try_undo(undo)
+    if ok then return end
+    local answer = decide(undo, failure)
+    if answer == "skip" then return skips.add_pending(undo.path, undo.frame.item_host) end
+    if answer ~= "retry" then
+      skips.offer(undo.frame, failure, step_path(undo))
+      raw_error(failure, 0)
+    end
+    doubt.answer_next(undo, "retry")
   end
-  raw_error(failure, 0)
 end
 
 -- Without this, the progress of a resumed rollback would show the steps that are already undone as done.
 local function show_earlier_undos()
   local finished = {}
-  for path in pairs(run.undos) do
+  for path in pairs(native.rolling_back() and run.undos or {}) do
     local record = native.step_state("undo: " .. path)
     if record and record.finished then finished[#finished + 1] = { path = "undo: " .. path, record = record } end
   end
@@ -153,10 +152,13 @@ end
 function rollback.run(after_failure)
   was_replayed = not after_failure
   show_earlier_undos()
-  local undos = undoable(after_failure)
+  local list = undo_list(after_failure)
+  native.internal("procedure/cleanup").warn_of_undos(list.undos)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
-  enclosures.each_with_locks(undos, run_one)
-  native.record("rollback", { state = "done" }, true)
+  skips.has_pending = false
+  for _, work in ipairs(list.skipped) do skips.add_pending("undo: " .. work.path, work.host) end
+  enclosures.each_with_locks(list.undos, run_one)
+  native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
 end
 
 -- Describes a step or its undo for the page, and returns its entry in plan/notes.lua. A title says what the step did,
@@ -174,7 +176,7 @@ end
 
 local function plan_one(undo)
   local note = describe("undo: ", step_path(undo))
-  local record = native.step_state(undo.path)
+  local record = native.rolling_back() and native.step_state(undo.path)
   if record and record.verdict == "verify" and has_worked(undo) then return end
   if record and not record.may_repeat then
     note.doubt = "an earlier attempt may have been applied; the rollback asks whether to send it again"
@@ -190,9 +192,15 @@ end
 
 --- Lists the changes that a rollback would send, and the steps whose changes would remain.
 function rollback.plan()
-  local undos, without_undo = undoable(false)
-  for _, undo in ipairs(undos) do plan_one(undo) end
-  for _, path in ipairs(without_undo) do
+  local list = undo_list(false)
+  native.internal("procedure/cleanup").warn_of_undos(list.undos)
+  for _, undo in ipairs(list.undos) do plan_one(undo) end
+  for _, work in ipairs(list.skipped) do
+    planned.describe_step(work.path, work.path .. " (skipped; it stays pending)", nil, false)
+    native.internal("plan/notes").steps[work.path] = { remains = true }
+    native.plan_remark(work.path, "is skipped, so its undo stays pending")
+  end
+  for _, path in ipairs(list.without_undo) do
     describe("", path).remains = true
     native.plan_remark(path, "has no `undo`, so its changes remain")
   end

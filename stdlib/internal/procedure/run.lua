@@ -1,7 +1,11 @@
 -- Shared state of the current procedure; only one in a process.
 --   mode      "run"; "settle": replay, then only clean-ups and undos; "plan"
 --   resuming  the journal has records of an earlier process
---   options   from the command line: yes, in_doubt, reopened, in_try, answers, until, on_failure
+--   options   from the command line: yes, in_doubt, reopened, in_try, answers, until, on_failure, skip_hosts,
+--             skip_steps, ignore_later_runs
+--   rolls_back  this process was started to roll back, or to plan that
+--   on_failure  the option, or else that field of the procedure
+--   forbid_skips  that field of the procedure; targets  name -> true for the hosts in its parameters
 --   changes   it may make changes, so it locks its hosts
 --   undos     path -> the step with its `undo`
 --   handlers  those that the procedure has reached (handler.lua)
@@ -15,4 +19,4 @@
 --   site      the table of site.lua; hooks: its field of that name
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
 return { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
-  skipped_handlers = {}, site = {} }
+  skipped_handlers = {}, site = {}, targets = {} }

@@ -8,6 +8,7 @@ local check_pause = native.internal("procedure/pause")
 local doubt = native.internal("procedure/doubt")
 local replay = native.internal("procedure/replay")
 local repair = native.internal("procedure/repair")
+local skips = native.internal("procedure/skips")
 local try = native.internal("procedure/try")
 local person = native.internal("procedure/person")
 local waiting = native.internal("waiting")
@@ -95,6 +96,7 @@ end
 -- `by`: who skipped the step.
 local function finish(step, state, seen, value, by)
   record_with("end", { path = step.path, state = state, seen = seen, by = by }, value)
+  tracked.unended[step.path] = nil
   tell(step, state == "already" and "already done" or state)
   local record = native.step_state(step.path)
   return new_result(step.path, record.changed, record.seen, record.value)
@@ -226,15 +228,6 @@ local function run_from_start(step)
   return attempt_until_done(step, 1)
 end
 
--- Waits for a command that an interrupted process left running. If it does not end, no clean-up or undo may run beside
--- it.
-local function await_cut_off(step, record)
-  local ok, failure = raw_pcall(tracked.settle, step, record.state == "begun")
-  if ok then return end
-  if native.is_error(failure) and failure.code == "wait.timeout" then run.still_runs = failure end
-  raw_error(failure, 0)
-end
-
 -- An unrepeatable change was or may have been sent, and the goal is not reached: asks the operator.
 local function decide(step)
   local record = native.step_state(step.path)
@@ -263,11 +256,24 @@ local function take_on_acted(step, record, cut_off)
   return decide(step)
 end
 
+-- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
+local function has_goal(step)
+  if not step.options.done then return false end
+  local ok, reached = raw_pcall(ask, step, "done")
+  if not ok and native.is_stop(reached) then raw_error(reached, 0) end
+  return ok and reached
+end
+
 -- Continues a step that was interrupted, or that a clean-up reopened.
 local function take_on(step, record)
   local before, cut_off = record, record.state == "begun"
+  local after_cleanup = record.was_done and native.internal("procedure/reopened").verdict(step, record)
+  if after_cleanup == "keep" or after_cleanup == "ask" and has_goal(step) then
+    return finish(step, record.finished and record.state or record.changed and "done" or "already", record.seen)
+  end
+  if after_cleanup == "ask" then return decide(step) end
   if record.verdict ~= "verify" then
-    await_cut_off(step, record)
+    tracked.settle(step, cut_off)
     record = native.step_state(step.path)
   end
   if record.verdict == "verify" then return take_on_acted(step, record, cut_off) end
@@ -303,7 +309,8 @@ end
 local function try_to_run(step, record)
   repair.begin_attempt(step)
   native.append("step", { path = step.path, at = native.position(), parts = frames.parts(frames.current(), step.path),
-    title = step.options.title, undo = step.options.undo and true })
+    title = step.options.title, undo = step.options.undo and true, handlers = frames.handler_paths(),
+    subjects = step.options.subjects, no_return = step.no_return })
   local ok, result
   if record then
     ok, result = raw_pcall(take_on, step, record)
@@ -332,12 +339,11 @@ local function repaired(step, failure)
   return false, failure
 end
 
--- A `done` that fails does not tell: the step may have been given up because its server is down.
-local function has_goal(step)
-  if not step.options.done then return false end
-  local ok, reached = raw_pcall(ask, step, "done")
-  if not ok and native.is_stop(reached) then raw_error(reached, 0) end
-  return ok and reached
+-- In a replay: waits for a command that an interrupted process left running. Its result is recorded, and ignored here.
+local function await_cut_off(step, record)
+  if record.finished or native.is_plan() or skips.steps[step.path] then return end
+  local ok, failure = raw_pcall(tracked.settle, step, record.state == "begun")
+  if not ok and (tracked.unended[step.path] or native.is_stop(failure)) then raw_error(failure, 0) end
 end
 
 -- A replay begins no new step, and continues only those that a clean-up reopened. One that was given up runs again only
@@ -345,11 +351,7 @@ end
 local function runs_in_replay(step, record)
   if not record then return false end
   if run.mode == "run" and not record.given_up then return record.reopened end
-  if not record.finished and not native.is_plan() then
-    -- Ignore its result here: it is recorded.
-    local ok, failure = raw_pcall(await_cut_off, step, record)
-    if not ok and (run.still_runs or native.is_stop(failure)) then raw_error(failure, 0) end
-  end
+  await_cut_off(step, record)
   if run.mode ~= "run" then return false end
   local answer = native.step_state(step.path).in_doubt and not has_goal(step) and doubt.decide(step) or "skip"
   if answer == "stop" then doubt.refuse(step) end
@@ -405,12 +407,18 @@ function steps.without_hooks(name, options)
   end
   local record = native.step_state(path)
   replay.reach("step", path)
+  native.internal("procedure/cleanup").note_step(path)
   if not record and replay.must_continue() then return skipped_in_replay(path) end
-  local step = { path = path, options = options, enclosure = frames.current().enclosure,
+  local step = { path = path, options = options, enclosure = frames.current().enclosure, frame = frames.current(),
+    no_return = frames.no_return(),
     s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
   if options.undo then run.undos[path] = step end
-  if record and record.finished and not is_done_again(record) then
-    native.keep_step(path, record.state)
+  if record and record.changed then replay.passed_point = replay.passed_point or step.no_return end
+  -- The run had continued after this step before its repetition failed, so a replay has to continue, too.
+  local is_passed = record and record.ever_finished and run.mode == "settle"
+  if is_passed then await_cut_off(step, record) end
+  if is_passed or record and record.finished and not is_done_again(record) then
+    native.keep_step(path, record.finished and record.state or "done")
     return new_result(path, record.changed, record.seen, record.value)
   end
   return try.uncaught_in_replay(begin, step, record)

@@ -2,6 +2,7 @@
 -- is asked only if the result cannot be found.
 local native = ...
 
+local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -15,6 +16,20 @@ local tracked = {}
 ---   forget       deletes the stored data; the outcome is in the journal
 ---   records_before_sending  functions that write their note ("tracked" or "untracked") before they send anything
 tracked.command_stores = {}
+
+--- By the path of their step: commands that were not seen to end. No rollback begins beside them, and no clean-up around
+--- one that is known to run.
+---@type table<string, { step: table, failure: any, is_running: boolean? }?>
+tracked.unended = {}
+
+--- The error with which the wait for a running command of this group has ended; nil: none runs.
+---@param group string
+---@return any
+function tracked.running_within(group)
+  for path, command in pairs(tracked.unended) do
+    if command.is_running and (group == "" or path:sub(1, #group + 1) == group .. "/") then return command.failure end
+  end
+end
 
 local function outcome(change, fields)
   fields.id = change.id
@@ -40,8 +55,14 @@ local function is_failed_command(code)
 end
 
 -- Handles a job. It continues under its name, so the step runs again and finds it.
-local function take_job(change, answer)
-  if answer.state == "running" or answer.state == "ended" then
+local function take_job(change, answer, step)
+  if run.rolls_back and run.mode == "settle" and (answer.state == "running" or answer.state == "ended") then
+    -- The job counts as sent. An `undo` can end it.
+    if answer.state == "running" and not step.options.undo then
+      tracked.unended[step.path] = { step = step, failure = native.new_error("wait.timeout", ('the job of the step "%s"'
+        .. " still runs, and the step has no `undo`; roll back when the job has ended"):format(step.path)) }
+    end
+  elseif answer.state == "running" or answer.state == "ended" then
     not_sent(change, "procedure.goes_on", "the job still exists, and the step finds it by its name")
   elseif answer.state == "never_began" and not change.answered then
     not_sent(change, "procedure.never_began", "the job never began")
@@ -65,10 +86,15 @@ local function take_command(change, answer)
 end
 
 -- Handles an error of `ask`: the command failed, or its result cannot be found.
-local function take_failure(change, failure)
-  if native.is_stop(failure) then raw_error(failure, 0) end
-  local object = native.to_error(failure)
-  if object.code == "wait.timeout" then raw_error(failure, 0) end
+local function take_failure(change, failure, step)
+  local object = not native.is_stop(failure) and native.to_error(failure)
+  if not object or object.code == "wait.timeout" then
+    tracked.unended[step.path] = { step = step, failure = failure, is_running = true }
+    raw_error(failure, 0)
+  end
+  if object.code:find("%.unreachable$") or object.code == "ssh.lost" then
+    tracked.unended[step.path] = { step = step, failure = failure }
+  end
   if not is_failed_command(object.code) then return stays_open(change, object.message) end
   outcome(change, { error = object })
   forget(change)
@@ -82,16 +108,31 @@ local function keeper_of(change)
   return nil
 end
 
+-- Seconds after which a wait is announced.
+local QUIET_WAIT = 3
+
+local function await(keeper, note, step)
+  local timeout = step.options.timeout
+  if timeout > QUIET_WAIT then
+    local answer, failure = native.internal("waiting").try(function() return keeper.ask(note, QUIET_WAIT) end,
+      { "wait.timeout" })
+    if not failure then return answer end
+    native.warn(('the command of the step "%s" still runs; waiting up to %s for its end'):format(step.path,
+      native.duration_text(timeout)))
+  end
+  return keeper.ask(note, timeout)
+end
+
 local function ask(change, step)
   local keeper = tracked.command_stores[change.note.module]
   if not keeper then
     stays_open(change, "the script has not loaded " .. change.note.module .. ", which could ask")
     return false, nil
   end
-  local ok, answer = raw_pcall(frames.reading, keeper.ask, change.note, step.options.timeout)
-  if not ok then return false, take_failure(change, answer) end
+  local ok, answer = raw_pcall(frames.reading, await, keeper, change.note, step)
+  if not ok then return false, take_failure(change, answer, step) end
   if change.note.kind == "job" then
-    take_job(change, answer)
+    take_job(change, answer, step)
     return false, nil
   end
   return take_command(change, answer), nil
@@ -102,6 +143,7 @@ end
 --- `cut_off`: nothing is known after the step's last change.
 function tracked.settle(step, cut_off)
   local acted, failed = false, nil
+  tracked.unended[step.path] = nil
   for _, change in ipairs(native.tracked_changes(step.path)) do
     local done, failure = false, nil
     if change.open then

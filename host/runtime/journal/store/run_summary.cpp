@@ -22,7 +22,8 @@ std::optional<RunSummary> from_history(const RunFolder& folder) {
                      .state = state_text(folder, history),
                      .unfinished = history.unfinished(),
                      .owed = {},
-                     .last_time = history.last_time()};
+                     .last_time = history.last_time(),
+                     .pending = history.pending()};
   for (const auto* cleanup : history.owed()) summary.owed.push_back(cleanup->path);
   return summary;
 }
@@ -42,15 +43,14 @@ std::optional<RunSummary> read_summary(const RunFolder& folder) {
   }
 }
 
-std::vector<std::string> targets_of(const Record& start) {
-  std::vector<std::string> targets;
-  const auto* field = start.field("targets");
-  const auto* list = field == nullptr ? nullptr : field->get_if<ValueList>();
-  if (list == nullptr) return targets;
-  for (const auto& target : *list) {
-    if (const auto* name = target.get_if<std::string>()) targets.push_back(*name);
+std::vector<std::string> targets_of(const Record& start) { return start.texts("targets"); }
+
+RunFolder find_run_to_continue(const std::string& name) {
+  for (const auto& folder : name == "last" ? list_runs() : std::vector<RunFolder>()) {
+    const auto start = read_first(folder);
+    if (!start || start->text("procedure") != "shared.hosts") return folder;
   }
-  return targets;
+  return find_run(name);
 }
 
 std::string open_run_hint() {

@@ -14,6 +14,7 @@ struct RunSummary {
   bool unfinished = false;        ///< see History::unfinished
   std::vector<std::string> owed;  ///< paths of clean-ups
   std::string last_time;          ///< of its last record
+  std::vector<Pending> pending{};
 };
 
 /// nullopt: the first record is incomplete. Reads only the first and the last record if the run ended and needs no
@@ -22,6 +23,9 @@ std::optional<RunSummary> read_summary(const RunFolder& folder);
 
 /// The hosts of a run's parameters, from its `start` record. History::hosts has all.
 std::vector<std::string> targets_of(const Record& start);
+
+/// Like find_run, but "last" passes over the runs of `opshost hosts run`: they are common during a repair.
+RunFolder find_run_to_continue(const std::string& name);
 
 /// "; the latest that is not finished is RUN", or "". For messages only: "last" never selects that run by itself,
 /// because the user may have meant another.

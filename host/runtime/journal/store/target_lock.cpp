@@ -13,6 +13,7 @@
 
 #include "host/runtime/base/os/signals_held.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
@@ -124,7 +125,7 @@ void check_holder(const std::string& target, const std::string& holder) {
   const auto run = std::find_if(runs.begin(), runs.end(), [&](const RunFolder& known) { return known.id == holder; });
   if (run == runs.end() || is_given_up(*run)) return;
   const auto read = read_run(*run);
-  if (read.history.unfinished()) throw_unfinished(target, holder, read.history);
+  if (keeps_lock(read.history, target)) throw_unfinished(target, holder, read.history);
 }
 
 }  // namespace

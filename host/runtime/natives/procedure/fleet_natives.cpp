@@ -98,12 +98,15 @@ Fields shard_state(std::int64_t number, const Context* context) {
                {"state", history.start() == nullptr ? "not begun" : history.state()},
                {"records", history.last_number()},
                {"has_acted", history.has_acted()},
-               {"owes", !history.owed().empty()}};
-  const auto* result = history.result();
-  if (result == nullptr) return state;
+               {"owes", !history.owed().empty()},
+               {"is_bound_to_rollback", history.is_bound_to_rollback()},
+               {"pending", journal::pending_list(history.pending())}};
+  const auto& result = history.last_process().result;
+  if (!result) return state;
   state.emplace("result_at", result->number);
   // The error of a run that is done is what it has found.
-  if (const auto* error = result->field("error"); error != nullptr && history.state() != "done")
+  if (const auto* error = result->field("error");
+      error != nullptr && (history.state() != "done" || result->flag("unchanged")))
     state.emplace("error", journal::from_journal_form(*error));
   return state;
 }

@@ -4,6 +4,7 @@
 #include "host/runtime/journal/doubt.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/natives/declared.hpp"
 
 namespace opshost::lua {
@@ -36,9 +37,61 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"acted", step->acted},
                 {"attempts", step->attempts},
                 {"ended", step->ended},
+                {"first_begun", step->first_begun},
+                {"attempted", step->attempted},
+                {"ever_finished", step->ever_finished},
                 {"last_change", step->changes.empty() ? step->begun : history.change(step->changes.back())->record},
                 {"value", whole(step->value, context)},
                 {"seen", whole(step->seen, context)}};
+}
+
+std::vector<Fields> recorded_steps(const std::string& prefix, const Context* context) {
+  std::vector<Fields> list;
+  const auto& history = history_of(context);
+  const auto& steps = history.steps();
+  for (auto at = steps.lower_bound(prefix); at != steps.end() && at->first.starts_with(prefix); ++at) {
+    const auto& step = at->second;
+    list.push_back({{"path", step.path},
+                    {"first_begun", step.first_begun},
+                    {"finished", step.finished()},
+                    {"ever_finished", step.ever_finished},
+                    {"changed", history.changed(step)},
+                    {"handlers", ValueList(step.handlers.begin(), step.handlers.end())},
+                    {"subjects", ValueList(step.subjects.begin(), step.subjects.end())}});
+  }
+  return list;
+}
+
+std::vector<Fields> sent_changes(std::size_t after_record, const Context* context) {
+  std::vector<Fields> list;
+  for (const auto& [id, change] : history_of(context).changes()) {
+    if (change.record <= after_record || !change.sent()) continue;
+    list.push_back({{"record", change.record},
+                    {"step", change.step},
+                    {"called", change.function},
+                    {"subject", change.subject},
+                    {"arguments", whole(change.arguments, context)}});
+  }
+  for (const auto& path : history_of(context).done_by_hand()) {
+    const auto record = history_of(context).answer(path)->record;
+    if (record > after_record) list.push_back({{"record", record}, {"step", path}});
+  }
+  return list;
+}
+
+Fields run_state(const Context* context) {
+  const auto& history = history_of(context);
+  return {{"state", history.state()},
+          {"is_bound_to_rollback", history.is_bound_to_rollback()},
+          {"pending", journal::pending_list(history.pending())}};
+}
+
+void check_rollback_allowed(const Context* context) {
+  const auto& folder = context->run->folder();
+  const auto check = [&folder](const journal::History& history) {
+    if (auto refusal = journal::refusal_of(journal::Action::rollback, history, folder.id)) throw Error(*refusal);
+  };
+  journal::is_fleet(history_of(context)) ? check(journal::history_with_shards(folder)) : check(history_of(context));
 }
 
 std::string attempt_text(const std::string& path, const Context* context) {
@@ -109,10 +162,10 @@ std::optional<Fields> recorded(const std::string& kind, const std::string& path,
   return fields;
 }
 
-std::optional<Fields> answer(const std::string& path, const Context* context) {
+std::optional<Fields> answer(const std::string& path, const std::optional<std::string>& scope, const Context* context) {
   const auto* answer = history_of(context).answer(path);
   if (answer == nullptr) return std::nullopt;
-  return Fields{{"value", whole(answer->value, context)}, {"acted_upon", history_of(context).acted_upon(path)}};
+  return Fields{{"value", whole(answer->value, context)}, {"acted_upon", history_of(context).acted_upon(path, scope)}};
 }
 
 std::optional<std::string> cleanup_state(const std::string& path, const Context* context) {
@@ -176,6 +229,11 @@ bool rolling_back(const Context* context) { return history_of(context).rolling_b
 
 void declare_history_natives(Module& natives) {
   natives.observe("step_state", step_state, {{"path"}}, "The state of a step; nil: it never began");
+  natives.observe("recorded_steps", recorded_steps, {{"prefix"}},
+                  "The steps whose paths begin so; marks none as reached");
+  natives.observe("sent_changes", sent_changes, {{"after_record"}}, "The later changes, then the later manual steps");
+  natives.observe("run_state", run_state, {}, "{state, is_bound_to_rollback, pending} of the current run");
+  natives.observe("check_rollback_allowed", check_rollback_allowed, {}, "Raise if the run's state allows no rollback");
   natives.observe("attempt_text", attempt_text, {{"path"}}, "The changes of a step's current attempt, one a line");
   natives.observe("also_in_doubt", also_in_doubt, {{"path"}}, "Other steps for which the answer about this one holds");
   natives.observe("tracked_changes", tracked_changes, {{"path"}},
@@ -185,7 +243,7 @@ void declare_history_natives(Module& natives) {
   natives.observe("unanswered_changes", unanswered_changes, {},
                   "Changes in flight when a process of the run was killed, of steps that have not finished since");
   natives.observe("recorded", recorded, {{"kind"}, {"path"}}, "The record of a fact, try or require");
-  natives.observe("answer", answer, {{"path"}}, "The recorded answer of a person");
+  natives.observe("answer", answer, {{"path"}, {"scope"}}, "The recorded answer of a person");
   natives.observe("cleanup_state", cleanup_state, {{"path"}}, "registered, failed or ran; nil: not registered");
   natives.observe("group_ended", group_ended, {{"path"}}, "True if the group has ended");
   natives.observe("unvisited", unvisited, {{"path"}}, "Finished steps of the group that this process did not reach");

@@ -166,6 +166,7 @@ function M.define(about)
     summary = about.summary,
     source = about.source,
     api = 1,
+    forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
     params = {
       target = param.host { doc = "its host" },
       container = param.string { optional = true, doc = "one container; default is all of this kind on the host" },

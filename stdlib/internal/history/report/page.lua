@@ -89,9 +89,15 @@ local function add_pending(page, open)
     end
     page:add("</ul>\n")
   end
-  if run.is_running then return end
-  page:add('<p>To continue:</p>\n<code class="command">%s</code>\n', run.next_command)
-  page:add('<p>To roll back:</p>\n<code class="command">%s</code>\n', run.rollback_command)
+  if run.pending[1] then
+    page:add("<p>%s:</p>\n<ul>\n", run.abandoned and "Skipped, and given up" or "Pending")
+    for _, line in ipairs(run:pending_lines()) do page:add("<li>%s</li>\n", line) end
+    page:add("</ul>\n")
+  end
+  for _, next_step in ipairs(not run.is_running and run.commands or {}) do
+    page:add('<p>%s:</p>\n<code class="command">%s</code>\n', next_step.purpose:gsub("^%l", string.upper),
+      next_step.command)
+  end
 end
 
 ---@param page report.Html
@@ -129,7 +135,9 @@ local function add_trouble(page)
   local failure, cause
   for _, session in ipairs(run.sessions) do
     failure = session.result and session.result.error or failure
-    if session.result and session.result.state ~= "rollback failed" then cause = session.result.error or cause end
+    if session.result and session.result.state ~= "rollback failed" and session.first.mode ~= "rollback" then
+      cause = session.result.error or cause
+    end
   end
   if failure then
     page:add("<h2>%s</h2>\n", last.result and last.result.error and "What failed" or "Earlier failures")

@@ -46,7 +46,7 @@ local function periods_of(run)
     if record.k == "end" and is_open then
       period.to, period.state = record.t, (step.undone or step.is_undo) and record.state == "done"
         and "undone" or record.state
-    elseif record.k == "step" and not is_open then
+    elseif step and record.k == "step" and not is_open then
       if period then period.is_superseded = true end
       latest[record.path] = { session = record.session, from = record.t, to = record.session.ended, state = "begun",
         parts = step.own_parts, changes = step.changes, step = step }

@@ -1,0 +1,105 @@
+// The transitions between the states of a run; run_state.hpp says what each state allows.
+#include <utility>
+
+#include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/history.hpp"
+
+namespace opshost::journal {
+
+ValueList pending_list(const std::vector<Pending>& pending) {
+  ValueList list;
+  for (const auto& work : pending) {
+    ValueMap fields{{"path", work.path}, {"by", work.by}};
+    if (!work.host.empty()) fields.emplace_back("host", work.host);
+    list.emplace_back(std::move(fields));
+  }
+  return list;
+}
+
+void History::apply_session(const Record& record) {
+  apply_process(record);
+  // Only a process that was killed on its way forward makes the earlier result outdated.
+  if (result_ || process_.mode == "resume") {
+    result_before_ = result_;
+    pending_before_ = pending_;
+  }
+  result_.reset();
+  process_ = {};
+  process_.first_record = record.number;
+  process_.mode = record.text("mode");
+  process_.tried_rollback = process_.mode == "rollback" || (process_.mode == "resume" && rolling_back());
+  for (auto& host : record.texts("skip_hosts")) process_.given.hosts.insert(std::move(host));
+  for (auto& path : record.texts("skip_steps")) process_.given.steps.insert(std::move(path));
+  // The process does the pending work, or skips it again.
+  if (process_.mode != "cleanup") pending_.clear();
+}
+
+void History::apply_rollback(const Record& record) {
+  const auto state = record.text("state");
+  if (state == "withdrawn") withdraw_rollback();
+  if (state == "done") rolled_back_ = true;
+  if (state == "partial") has_skipped_undos_ = true;
+  if (state != "begun") return;
+  forget_withdrawn_undos();
+  rolling_back_ = process_.tried_rollback = true;
+  pending_.clear();
+}
+
+void History::apply_result(const Record& record) {
+  const auto* error = record.field("error");
+  left_plan_ = left_plan_ || (error != nullptr && text_field(*error, "code") == "gate.not_planned");
+  result_ = process_.result = record;
+  if (process_.mode != "cleanup" && rolling_back() && !is_bound_to_rollback()) withdraw_rollback();
+  // Before format 5, a rollback that had sent nothing also ended in this state.
+  const bool is_outdated = record.text("state") == "rollback failed" && !rolling_back();
+  if (result_before_ && (record.flag("unchanged") || (is_outdated && state_before() == "done"))) {
+    result_ = result_before_;
+    pending_ = pending_before_;
+  } else if (is_outdated) {
+    for (auto& [name, value] : result_->fields) {
+      if (name == "state") value = "failed";
+    }
+  }
+}
+
+void History::withdraw_rollback() {
+  rolling_back_ = false;
+  had_empty_rollback_ = has_withdrawn_undos_ = true;
+  pending_.clear();
+}
+
+// An undo that found nothing to do may find something next time. Until then its record stays, for the failure report.
+void History::forget_withdrawn_undos() {
+  if (!std::exchange(has_withdrawn_undos_, false)) return;
+  std::erase_if(steps_, [](const auto& step) { return step.first.starts_with(kUndoStep); });
+}
+
+bool History::is_bound_to_rollback() const {
+  // The undos of a fleet are in the journals of its shards, so its coordinator records when they have sent nothing.
+  if (rolled_back_ || has_skipped_undos_ || (rolling_back_ && is_fleet(*this))) return true;
+  for (const auto& [path, step] : steps_) {
+    if (path.starts_with(kUndoStep) && changed(step)) return true;
+  }
+  for (const auto& path : done_by_hand()) {
+    if (path.starts_with(kUndoStep)) return true;
+  }
+  return false;
+}
+
+std::string History::state() const {
+  if (abandoned_) return "abandoned";
+  // Killed behind its last undo, a run has no result, and must not go forward again.
+  if (!result_) return rolled_back() ? "rolled_back" : rolling_back() ? "rolling back" : "running";
+  return result_->text("state");
+}
+
+std::string History::state_before() const { return result_before_ ? result_before_->text("state") : "interrupted"; }
+
+bool History::unfinished() const { return !abandoned_ && unfinished_as(state()); }
+
+bool History::unfinished_as(const std::string& state) const {
+  if (!owed().empty() || state == "partial") return true;
+  return state != "done" && state != "rolled_back" && has_acted();
+}
+
+}  // namespace opshost::journal

@@ -1,0 +1,130 @@
+-- --skip-host and --skip-step: work that the operator leaves out. It stays pending, and the run ends as partial.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local replay = native.internal("procedure/replay")
+
+local skips = {
+  ---@type table<string, true?>
+  hosts = {},
+  ---@type table<string, true?>  by the path of the step, without "undo: "
+  steps = {},
+  ---@type { path: string, host: string }[]  the items that this process has left out
+  items = {},
+  ---@type table<string, true?>  the paths of the recorded steps in them
+  steps_of_items = {},
+  ---@type table<string, true?>  the paths that were pending when this process began
+  pending_before = {},
+  has_pending = false,
+}
+
+--- Ends the whole run. An error would be caught by ctx:try, or counted as one failed item.
+---@param message string
+local function refuse(message)
+  run.aborted = native.new_stop("procedure.aborted", message)
+  run.aborted.failure, run.aborted.is_refusal = native.new_error("procedure.refused", message), true
+  error(run.aborted, 0)
+end
+
+---@param reason string  the `forbid_skips` of a procedure
+---@return string
+function skips.forbidden_text(reason) return "the procedure allows no skips: " .. reason .. ". Nothing was skipped" end
+
+--- A `try` records its outcome, so no resume would do the pending work in it.
+---@param frame table?
+---@return string?  the path of the `try`
+local function open_try(frame)
+  while frame and not (frame.caught and not frame.settled) do frame = frame.parent end
+  return run.mode == "run" and frame and frame.path or nil
+end
+
+--- Refuses before the first item of a fan-out begins, if one of them must not be skipped.
+---@param list any[]
+function skips.check_items(list)
+  local frame = frames.current()
+  for _, item in ipairs(next(skips.hosts) and list or {}) do
+    local name = native.internal("fan_out").item_name(item)
+    if skips.hosts[name] and frame.forbid_skips then refuse(skips.forbidden_text(frame.forbid_skips)) end
+    if skips.hosts[name] and open_try(frame) then
+      refuse(('%s cannot be skipped inside the ctx:try "%s", because no resume could do its work later. Repair the'
+        .. " host, or roll back with --skip-host"):format(name, open_try(frame)))
+    end
+  end
+end
+
+---@param path string  of an item, or "undo: " and the path of an item or step
+---@param host string?
+function skips.add_pending(path, host)
+  skips.has_pending = true
+  native.append("skip", { path = path, host = host, by = native.person() }, true)
+end
+
+---@param path string  of an item
+---@return string
+local function fact_path(path) return path .. "/skipped by the operator" end
+
+--- What the script sees of an item that a process has skipped on its way forward; nil: none has.
+---@param path string
+---@return table?
+function skips.error_of(path)
+  return native.recorded("fact", fact_path(path)) and native.new_error("procedure.skipped", "skipped with --skip-host")
+end
+
+--- A replay does not need an item that was skipped before its first step, and its host may still be down.
+---@param path string
+---@param name string
+---@return boolean
+function skips.leaves_out_item(path, name)
+  return skips.hosts[name] or run.mode == "settle" and skips.pending_before[path]
+    and not native.has_steps_within(path) and not replay.expects_within(path) or false
+end
+
+--- Runs in the frame of an item, in place of its function. It always raises.
+---@param host string
+function skips.leave_out_item(host)
+  local frame = frames.current()
+  table.insert(skips.items, { path = frame.path, host = host })
+  native.visit_within(frame.path)
+  for _, step in ipairs(native.recorded_steps(frame.path .. "/")) do
+    skips.steps_of_items[step.path] = true
+    frames.notify_handlers(step.path)
+    replay.reach("step", step.path)
+  end
+  if frames.replaying_for_cleanup() then frames.unwind(frame.path) end
+  skips.add_pending(frame.path, host)
+  native.record_value("fact", { path = fact_path(frame.path) }, true)
+  error(skips.error_of(frame.path), 0)
+end
+
+--- Skipping would not help against these errors: the next item or step would have them, too.
+local OF_WHOLE_RUN = { answer = true, usage = true, gate = true, journal = true }
+
+--- Records the skips that would go round a failure, so that the last lines and `show` can offer them.
+---@param frame table  in which it happened
+---@param failure any
+---@param step string?  the path of the step whose undo cannot be done
+function skips.offer(frame, failure, step)
+  if native.is_stop(failure) or frame.forbid_skips or open_try(frame) then return end
+  local code = native.to_error(failure).code
+  if OF_WHOLE_RUN[code:match("^[^.]*")] then return end
+  local is_down = code:find("%.unreachable$") or code == "ssh.lost"
+  local host = frame.item_host or is_down and frame.item or nil
+  -- The other undos of a host that is down would fail, too.
+  if host and is_down then step = nil end
+  if host or step then native.append("skippable", { host = host, step = step }, true) end
+end
+
+--- Warns of each host that the procedure had no item for.
+function skips.report_unused()
+  local used = {}
+  for _, item in ipairs(skips.items) do used[item.host] = true end
+  for _, host in ipairs(not run.fleet and not run.shard and run.options.skip_hosts or {}) do
+    if not used[host] then
+      native.warn(("--skip-host %s has skipped nothing: the run reached no item of ctx:each or ctx:rolling with this"
+        .. " name"):format(host))
+    end
+  end
+end
+
+return skips

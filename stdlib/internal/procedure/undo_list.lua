@@ -1,0 +1,156 @@
+-- Finds what a rollback has to do, and refuses before the first undo if it cannot know that.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local replay = native.internal("procedure/replay")
+local skips = native.internal("procedure/skips")
+local text = native.internal("front/text")
+local tracked = native.internal("procedure/tracked")
+
+---@class procedure.Undo
+---@field path string  "undo: " and the path of its step
+---@field options table  StepOptions
+---@field s table
+---@field value any
+---@field order number  the highest runs first
+---@field frame table
+---@field enclosure procedure.Enclosure?
+---@field body string[]?  of a handler: the paths of its steps
+---@field is_due_again boolean?  it has run, but before a skipped undo that it has to follow
+
+---@class procedure.UndoList
+---@field undos procedure.Undo[]  in their order
+---@field without_undo string[]  steps whose changes remain
+---@field skipped { path: string, host: string? }[]  items and steps
+
+---@param path string
+---@return boolean
+local function is_left_out(path) return skips.steps[path] or skips.steps_of_items[path] or false end
+
+--- The undo of a step that was not reached is unknown, and the undos of earlier steps may rely on it.
+---@param after_failure boolean
+local function check_reached(after_failure)
+  local function is_missing(path) return not run.claimed["step:" .. path] and not is_left_out(path) and path end
+  -- Older journals do not show the handlers around a step, so a failure must not hide an undone step either.
+  local undone = text.map(replay.failures[1] and native.recorded_steps("") or {}, function(step)
+    return step.changed and native.step_state("undo: " .. step.path) and is_missing(step.path)
+  end)
+  local missing, first = text.map(replay.steps_with_work(""), is_missing), nil
+  for _, path in ipairs(text.append(undone, missing)) do
+    local failure = replay.failure_before(path)
+    if failure and failure.frame then skips.offer(failure.frame, failure.error) end
+    first = first or failure
+  end
+  if first then error(first.error, 0) end
+  if #missing == 0 then return end
+  local more = #missing > 1 and (" (and %d more)"):format(#missing - 1) or ""
+  frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
+    .. " `undo` is unknown. "):format(missing[1], more)
+    .. (after_failure and "Roll back with `opshost resume RUN --rollback`"
+      or "Use the files with which the run began. If they are unchanged, a value that decides which steps follow was"
+      .. " not read with ctx:fact. Or undo the changes by hand, then abandon the run"))
+end
+
+--- An undo beside a command that still runs would be overtaken by it.
+---@param after_failure boolean
+local function check_commands_ended(after_failure)
+  for _, path in ipairs(text.keys(tracked.unended)) do
+    local command = tracked.unended[path]
+    if command and after_failure and not command.is_running then
+      -- The host may be back. If the command has failed meanwhile, its outcome is recorded.
+      local ok, failure = native.pcall(tracked.settle, command.step)
+      if not ok and native.is_stop(failure) then error(failure, 0) end
+      command = tracked.unended[path]
+    end
+    if command and (command.is_running or not native.step_state(path).given_up) then
+      if not command.is_running then skips.offer(command.step.frame, command.failure, path) end
+      error(command.failure, 0)
+    end
+  end
+end
+
+--- True if `undo` has no lasting effect unless it runs after `earlier`.
+---@param undo procedure.Undo
+---@param earlier procedure.Undo
+---@return boolean
+local function has_to_follow(undo, earlier)
+  if undo.body then return text.find(undo.body, earlier.path:sub(#"undo: " + 1)) ~= nil end
+  for _, subject in ipairs(undo.options.subjects or {}) do
+    for _, other in ipairs(earlier.options.subjects or {}) do
+      if native.internal("procedure/effects").overlap(subject, other) then return true end
+    end
+  end
+  return false
+end
+
+--- Drops the finished undos, except for those that have overtaken a skipped one which they have to follow.
+---@param undos procedure.Undo[]
+---@return procedure.Undo[]
+local function remaining(undos)
+  local ended, latest = {}, 0
+  return text.map(undos, function(undo, position)
+    local record = native.rolling_back() and native.step_state(undo.path)
+    local own = record and record.finished and record.ended or math.huge
+    for i = 1, latest > own and position - 1 or 0 do
+      if ended[i] > own and has_to_follow(undo, undos[i]) then own, undo.is_due_again = math.huge, true end
+    end
+    ended[position] = own == math.huge and skips.steps[undo.path:sub(#"undo: " + 1)] and 0 or own
+    latest = math.max(latest, ended[position])
+    return own == math.huge and undo
+  end)
+end
+
+---@return procedure.Undo[]
+local function all_undos()
+  local list = {}
+  local of_handlers = #run.handlers > 0 and native.internal("procedure/handler").add_undos(list) or {}
+  for path, step in pairs(run.undos) do
+    local record = native.step_state(path)
+    if record and record.changed and not of_handlers[path] then
+      list[#list + 1] = { path = "undo: " .. path, options = step.options, s = step.s, enclosure = step.enclosure,
+        frame = step.frame, value = record.value, order = record.last_change }
+    end
+  end
+  table.sort(list, function(one, other) return one.order > other.order end)
+  return list
+end
+
+---@return { path: string, host: string }[]
+local function skipped_items()
+  return text.map(skips.items, function(item)
+    local prefix = item.path .. "/"
+    local has_cleanup = text.map(native.owed_cleanups(), function(path) return text.starts(path, prefix) end)[1]
+    local has_open_undo = text.find(native.recorded_steps("undo: " .. prefix), false, "finished")
+    return (has_cleanup or has_open_undo or replay.steps_with_work(prefix)[1]) and item
+  end)
+end
+
+---@param after_failure boolean  the procedure has run in this process, and was not replayed
+---@return procedure.UndoList
+return function(after_failure)
+  if replay.passed_point and not native.rolling_back() then
+    frames.fail("procedure.no_return", "the run cannot be rolled back, because it has passed the point of no return "
+      .. replay.passed_point)
+  end
+  check_commands_ended(after_failure)
+  check_reached(after_failure)
+  local list = { undos = {}, without_undo = {}, skipped = skipped_items() }
+  for _, undo in ipairs(remaining(all_undos())) do
+    local path = undo.path:sub(#"undo: " + 1)
+    if not skips.steps[path] then
+      table.insert(list.undos, undo)
+    elseif undo.frame.forbid_skips then
+      frames.fail("procedure.refused", skips.forbidden_text(undo.frame.forbid_skips))
+    else
+      table.insert(list.skipped, { path = path, host = undo.frame.item_host })
+    end
+  end
+  for _, path in ipairs(native.steps_to_undo()) do
+    if not run.undos[path] and not skips.steps_of_items[path] then
+      list.skipped[#list.skipped + 1] = skips.steps[path] and { path = path }
+      list.without_undo[#list.without_undo + 1] = not skips.steps[path] and path or nil
+    end
+  end
+  return list
+end

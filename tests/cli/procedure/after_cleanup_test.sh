@@ -1,0 +1,78 @@
+#!/usr/bin/env bash
+# A resume after a clean-up repeats what the clean-up has reverted, and keeps the work of later steps.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/incident.sh"
+
+IMPORT="ctx:step('import', { done = function() return machine.exists('shared/imported') ~= nil end,
+  run = function() machine.run { 'sh', '-c', 'mkdir -p shared/data; touch shared/data/rows shared/imported' } end })"
+# fail_below CLEANUP BODY [SETUP]: a run that fails after BODY, ready for its resume.
+fail_below() {
+  scenario "ctx:cleanup('leave', function() $1 end) $2 need('repaired')"
+  eval "${3:-}"
+  run run p.lua
+  exits 2 "the run fails"
+  touch repaired
+}
+
+TYPED="machine.write_file('shared/left', '')"
+for cleanup in "$TYPED" "machine.run({ 'sh', '-c', ':' }, { repeatable = true })"; do
+  for setup in "" "mkdir shared/data"; do
+    fail_below "$cleanup" "on:absent('shared/data', { recursive = true }) on:directory('shared/data') $IMPORT" "$setup"
+    run resume last
+    exits 0 "only the last step on a path is compared"
+    holds "the import stays" test -e shared/data/rows
+  done
+
+  fail_below "$cleanup" "on:copy('a/conf', 'a/conf.bak') ctx:rolling(p.hosts, {}, deploy)"
+  run resume last
+  exits 0 "a source that a later step has changed"
+  same "the copy" old "$(cat a/conf.bak)"
+  restarts "1 1 1"
+
+  fail_below "$cleanup" "on:copy('a/conf', 'a/conf.bak', { mode = '0600' }) on:file('a/conf', 'new')"
+  run resume last
+  same "a private copy, whose content is not recorded" old "$(cat a/conf.bak)"
+
+  fail_below "$cleanup" "on:directory('shared/tmp') on:file('shared/tmp/x', '') on:absent('shared/tmp', { recursive = true })"
+  run resume last
+  exits 0 "a file in a directory that a later step has removed"
+  shown '[.records[] | select(.k == "intent" and .description)] | length' 3
+
+  fail_below "$cleanup" "ctx:step('empty', { repeatable = true, run = function() machine.run { 'rm', '-rf', 'shared/data' } end }) $IMPORT"
+  run resume last
+  holds "an own step that deletes is not repeated unasked" test -e shared/data/rows
+done
+
+for way in "--reopened skip:new" "--rollback:old"; do
+  fail_below "$TYPED" "on:absent('shared/data', { recursive = true }) $IMPORT deploy('a')"
+  run resume last
+  exits 3 "a later step may have changed the path, so the resume asks"
+  said "Running it again may delete or overwrite the work of the later step"
+  # shellcheck disable=SC2086  # several words
+  run resume last ${way%:*}
+  exits 0 "after the question: ${way%:*}"
+  holds "the import stays" test -e shared/data/rows
+  serves "${way#*:} old old"
+done
+
+for cleanup in "machine.delete('shared/flag')" "machine.run({ 'rm', '-f', 'shared/flag' }, { repeatable = true })"; do
+  fail_below "$cleanup" "on:file('shared/flag', '') $IMPORT ctx:group('late', function() need('repaired') need('shared/flag') end)"
+  run resume last
+  exits 0 "a step is repeated if the clean-up has changed exactly its path"
+done
+
+fail_below "machine.write_file('a/conf', 'old\n')" "ctx:handler('reload', { run = function() machine.run { 'sh', '-c',
+  'cp a/conf a/served; echo >>a/restarts' } end }, function() on:line('a/conf', 'one') on:line('a/conf', 'two') end)"
+run resume last
+exits 0 "all edits of a reverted file are repeated"
+serves "old one two old old"
+restarts "2 0 0"
+
+START="machine.write_file('shared/running', '')"
+fail_below "$START" "ctx:step('stop', { run = function() machine.delete('shared/running') end, undo = function() $START end })
+  on:file('a/conf', 'new')" "touch shared/running"
+run resume last --rollback
+exits 0 "undos after their clean-up"
+said 'the clean-up "leave" has already run. If it has reverted the step "stop", then "undo: file a/conf" runs without'
+finish

@@ -1,0 +1,75 @@
+#!/usr/bin/env bash
+# Which later runs stand in the way of a rollback, and what an abandoned run leaves due.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/incident.sh"
+
+echo 'require("local").write_file("shared/by-hand", "")' >script.lua
+
+scenario "ctx:each(p.hosts, {}, deploy)"
+run run p.lua --hosts a
+id=$(last_id)
+run run p.lua --hosts b
+run run p.lua --hosts a
+run plan --rollback "$id"
+exits 10 "runs on other hosts, and runs without changes, are not in the way"
+TEXT=newer run run p.lua --hosts a
+later=$(last_id)
+run resume "$id" --rollback
+exits 5 "a later change on the host is"
+same "the message" "opshost: the rollback of the run $id could overwrite later changes:
+  the run $later of $PWD/p.lua (done): write a/conf
+Nothing was changed. Roll back $later first, or check these changes and add --ignore-later-runs [procedure.refused]" \
+  "$(head -n 3 "$TMPDIR/stderr")"
+run resume "$id" --rollback --ignore-later-runs
+exits 2 "with the override, a ready step still refuses the foreign file"
+shown '.records[] | .ignored_runs | values' "[\"$later\"]" "$id"
+echo new >a/conf
+run resume "$id" --rollback
+exits 0 "the override is journaled, and holds for the next attempt"
+
+scenario "deploy('a') need('repaired')"
+sed -i '/params =/d' p.lua
+run run p.lua
+id=$(last_id)
+run run script.lua
+run plan --rollback "$id"
+exits 10 "a repair by hand does not block an unfinished run"
+said "could overwrite later changes"
+touch repaired
+TEXT=newer run run p.lua
+later=$(last_id)
+run resume "$id" --rollback
+exits 5 "a later procedure does"
+rm repaired
+run resume "$id" --on-failure rollback
+said "the run stops instead of rolling back"
+serves "newer old old"
+run run script.lua
+run resume "$later" --rollback
+exits 5 "a script blocks a finished run"
+
+scenario "need('repaired') deploy('a')"
+run run p.lua
+id=$(last_id)
+touch repaired
+run run p.lua
+TEXT=newer run resume "$id"
+run resume last --rollback
+exits 5 "an earlier run that was resumed later is in the way, too"
+
+scenario "ctx:each(p.hosts, {}, function(host)
+  ctx:handler('reload', { run = function() machine.write_file(host .. '/served', 'new') end }, function()
+    on:file(host .. '/conf', 'new') need('repaired') end) end)"
+run run p.lua --hosts a
+touch repaired
+run abandon last --reason again
+holds "abandon names the handler" grep -qF 'The handler "a/reload" has not finished' "$TMPDIR/stdout"
+run run p.lua --hosts b
+says_nothing
+run run p.lua --hosts a
+exits 0 "the next run on that host"
+said 'the handler "a/reload" is still due'
+run run p.lua --hosts a
+says_nothing
+finish

@@ -1,0 +1,167 @@
+#!/usr/bin/env bash
+# --skip-host and --skip-step go round a failure. The work stays pending, and a later resume does it.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/incident.sh"
+
+for fan_out in rolling each; do
+  scenario "ctx:$fan_out(p.hosts, {}, deploy)"
+  run run p.lua
+  id=$(last_id)
+  dies b
+  run resume last --rollback
+  exits 2 "$fan_out: nothing is skipped unless the operator asks"
+  serves "new new new"
+  shown .state "done"
+  run plan --page --rollback last --skip-host b
+  exits 10 "the plan takes the skip"
+  holds "and names it" grep -qF "b (skipped; it stays pending)" "$TMPDIR/stdout"
+  offered "or roll back without b"
+  exits 7 "the offered command restores the other hosts"
+  serves "old new old"
+  shown '[.state, (.pending[] | .path, .host, .by != "")]' '["partial","undo: b","b",true]'
+  same "runs" '"undo: b"' "$("$OPSHOST" runs --json | jq '.[0].pending[].path')"
+  run report last -
+  holds "the report has it" grep -qF "undo: b (skipped by " "$TMPDIR/stdout"
+  run resume last
+  exits 2 "the host is still down"
+  shown '[.state, .pending[].path]' '["partial","undo: b"]'
+  returns b
+  run run p.lua --hosts b
+  exits 5 "it stays locked"
+  TEXT=newer run run p.lua --hosts a
+  exits 0 "the others are free"
+  run resume "$id"
+  exits 5 "the pending work checks for later runs"
+  run resume "$id" --ignore-later-runs
+  exits 0 "a resume keeps the direction"
+  serves "newer old old"
+  restarts "3 2 2"
+  shown '[.state, .pending]' '["rolled_back",[]]' "$id"
+
+  scenario "local results = ctx:$fan_out(p.hosts, {}, deploy)
+    for _, one in ipairs(results.failed) do print(one.item .. ' ' .. one.error.code) end on:file('shared/end', '')"
+  dies b
+  run run p.lua
+  offered "or continue without b"
+  exits 7 "$fan_out: forward"
+  prints "b procedure.skipped"
+  serves "new old new"
+  holds "the steps after the fan-out have run" test -e shared/end
+  returns b
+  offered "to continue"
+  exits 0 "the pending host"
+  serves "new new new"
+  restarts "1 1 1"
+done
+
+scenario "if ctx:rolling(p.hosts, {}, deploy).failed[1] then on:file('shared/degraded', '') end"
+dies b
+run run p.lua
+run resume last --skip-host b
+run resume last --rollback
+exits 0 "a host that was skipped before its first step is not needed for the rollback"
+serves "old old old"
+holds "which takes the branch of the skip" test ! -e shared/degraded
+
+HALF_DONE="ctx:rolling(p.hosts, {}, function(host) deploy(host) if host == 'b' then need('repaired') end end)"
+scenario "$HALF_DONE"
+run run p.lua
+journal=$(cat state/runs/*/journal.jsonl)
+run resume last --skip-host b
+exits 3 "skipping a half-done host asks"
+on_terminal resume last --skip-host b <<<stop
+exits 5 "the answer stop"
+for wrong in "--skip-host bb" "--skip-step b/conf" "--rollback --skip-step b/cnof"; do
+  # shellcheck disable=SC2086  # several words
+  run resume last $wrong
+  exits 1 "$wrong"
+done
+same "the journal after these refusals" "$journal" "$(cat state/runs/*/journal.jsonl)"
+on_terminal resume last --skip-host b,c <<<skip
+exits 7 "the answer skip"
+shown '[.pending[].host]' '["b","c"]'
+run abandon last --reason gone
+holds "abandon gives the work up" grep -qF 'The skipped work "b" is given up.' "$TMPDIR/stdout"
+run run p.lua --hosts c
+exits 0 "and frees its hosts"
+
+scenario "$HALF_DONE need('missing')"
+run run p.lua
+run resume last --skip-host b --yes --on-failure rollback
+exits 7 "a failure after a skip, with an automatic rollback"
+said '"missing" does not exist'
+serves "old new old"
+shown '[.state, .pending[].path]' '["partial","undo: b"]'
+
+scenario "ctx:try('all', function() $HALF_DONE end, { 'procedure.refused' })"
+run run p.lua
+run resume last --skip-host b --yes
+exits 5 "no skip inside ctx:try, which cannot catch the refusal"
+shown .state failed
+run resume last --rollback --skip-host b
+exits 7 "its rollback can skip"
+
+scenario "$HALF_DONE" 'forbid_skips = "two primaries",'
+run run p.lua
+shown '[.commands[].action]' '["resume","rollback"]'
+run resume last --rollback --skip-step b/conf
+refusal "forbid_skips" "the procedure allows no skips: two primaries. Nothing was skipped [procedure.refused]"
+mv p.lua inner.lua
+scenario "ctx:call('inner', {})"
+run run p.lua
+for skip in "--skip-host b" "--rollback --skip-host b" "--rollback --skip-step inner/b/conf"; do
+  # shellcheck disable=SC2086  # several words
+  run resume last --yes $skip
+  exits 5 "a called procedure forbids $skip"
+  serves "new new old"
+done
+
+scenario "ctx:rolling(p.hosts, {}, deploy)"
+run run p.lua
+echo edited >b/conf
+run resume last --rollback
+exits 2 "a file that was edited by hand"
+offered "or roll back without this step"
+exits 7 "--skip-step"
+serves "old edited old"
+echo new >b/conf
+run resume last
+exits 0 "the pending undo, and its handler again"
+serves "old old old"
+restarts "2 3 2"
+
+scenario "on:file('shared/x', '') on:absent('shared/x')"
+run run p.lua
+run resume last --rollback --skip-step "absent shared/x"
+run resume last
+exits 0 "an undo that has overtaken a skipped one on its path"
+holds "runs again after it" test ! -e shared/x
+
+scenario "ctx:handler('reload', { run = function() machine.run { 'sh', '-c', 'cat */conf >shared/all' } end },
+  function() ctx:each(p.hosts, {}, deploy) end)"
+echo new | tee {a,c}/conf >/dev/null
+run run p.lua
+run resume last --rollback --skip-host b
+exits 7 "a handler around the only changed host"
+run resume last
+same "follows its undo" "new old new" "$(xargs <shared/all)"
+
+is_asked() { (($(grep -c 'The step "undo: b/conf" failed' "$TMPDIR/stdout") >= $1)); }
+person() {
+  local call=
+  [[ $mode == ask ]] || call='()'
+  wait_until is_asked 1 && echo "retry$call"
+  wait_until is_asked 2 && echo "skip$call"
+  wait_until grep -q 'To continue' "$TMPDIR/stdout"
+}
+for mode in ask repl; do
+  scenario "ctx:rolling(p.hosts, {}, deploy)"
+  run run p.lua
+  echo edited >b/conf
+  with_person person resume last --rollback --yes --on-failure $mode
+  exits 7 "--on-failure $mode at a failed undo"
+  shown '[.records[] | select(.k == "decided").answer] + [.pending[].path]' '["retry","skip","undo: b/conf"]'
+  serves "old edited old"
+done
+finish
