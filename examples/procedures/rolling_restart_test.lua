@@ -51,11 +51,15 @@ t.crash_test("a rollback restores all hosts", function(site)
   all_serve(servers, "workers=4\n")
 end)
 
-t.failure_test("one server always serves, and a resume finishes both", function(site)
+t.failure_test("a rollback goes around a dead host, and finishes when the host is back", function(site)
   local servers = fleet(site, 3)
   site:run { "rolling_restart.lua", hosts = { "web1", "web2" }, workers = 8, batch = 1 }
-  t.truthy(servers[1].files[HEALTH] == "serving" or servers[2].files[HEALTH] == "serving", "a serving host")
-  site:reconnect()
-  site:resume()
-  all_serve({ servers[1], servers[2] }, "workers=8\n")
+  local fault = site:fault()
+  if fault and fault.kind == "unreachable" then
+    for _, work in ipairs(site:rollback { skip_host = fault.host }.pending) do t.equal(work.host, fault.host) end
+    all_serve({ servers[fault.host == "web1" and 2 or 1] }, "workers=4\n")
+    site:reconnect()
+  end
+  t.equal(site:rollback().state, "rolled_back")
+  all_serve(servers, "workers=4\n")
 end)
