@@ -82,9 +82,9 @@ std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const j
   return commands;
 }
 
-ValueList command_list(const journal::RunFolder& folder, const journal::History& history) {
+ValueList command_list(const std::vector<NextCommand>& commands) {
   ValueList list;
-  for (const auto& [action, purpose, command] : next_commands(folder, history))
+  for (const auto& [action, purpose, command] : commands)
     list.emplace_back(ValueMap{{"action", action}, {"purpose", purpose}, {"command", command}});
   return list;
 }

@@ -26,7 +26,7 @@ struct NextCommand {
 /// The commands that the state of the run allows and that bring it nearer to an end, the usual one first.
 std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const journal::History& history);
 /// Each as {action, purpose, command}, for JSON and Lua.
-ValueList command_list(const journal::RunFolder& folder, const journal::History& history);
+ValueList command_list(const std::vector<NextCommand>& commands);
 /// The first of them; empty: there is none.
 std::string next_command(const journal::RunFolder& folder, const journal::History& history);
 

@@ -115,7 +115,7 @@ Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) 
                              {"machine", history.machine()},
                              {"journal_copy", history.journal_copy()},
                              {"next_command", next_command(folder, history)},
-                             {"commands", command_list(folder, history)},
+                             {"commands", command_list(next_commands(folder, history))},
                              {"pending", journal::pending_list(history.pending())},
                              {"due_handlers", text_list(journal::due_handlers(history))},
                              {"is_bound_to_rollback", history.is_bound_to_rollback()},
@@ -144,7 +144,7 @@ std::string run_json(const Any& table) {
                             {"unfinished", read.history.unfinished()},
                             {"torn", read.torn},
                             {"pending", journal::pending_list(read.history.pending())},
-                            {"commands", command_list(folder, read.history)},
+                            {"commands", command_list(next_commands(folder, read.history))},
                             {"records", list_of(journal::records_with_shards(folder), document)}});
 }
 

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/lua/sandbox/globals.hpp"
 
 namespace opshost::cli {
@@ -31,6 +32,17 @@ std::string fitting(const std::string& advice, std::string_view message) {
   const bool shows =
       message.find("did you mean") != std::string_view::npos || message.find("the nearest") != std::string_view::npos;
   return shows ? advice : advice.substr(0, claim);
+}
+
+/// After a rollback that has sent nothing, a plain resume would go forward.
+std::string in_direction_of(journal::RunJournal* run, std::string advice) {
+  if (run == nullptr || run->history().last_process().mode != "rollback" || run->history().is_bound_to_rollback())
+    return advice;
+  for (const std::string_view words : {"then run or resume it", "then resume"}) {
+    if (const auto at = advice.find(words); at != std::string::npos)
+      return advice.replace(at, words.size(), "then resume with --rollback");
+  }
+  return advice;
 }
 
 /// The name in `attempt to call field 'popen' (a nil value)`: popen. Empty: another kind of error.
@@ -95,7 +107,7 @@ std::string advice_for(const Error& error, Runtime& runtime) {
   runtime.modules().find("ops");  // declares the errors that every script can raise
   for (const auto* module : runtime.modules().declared()) {
     for (const auto& declared : module->errors) {
-      if (declared.code == error.code()) return fitting(declared.advice, error.message());
+      if (declared.code == error.code()) return in_direction_of(runtime.vm().context().run, fitting(declared.advice, error.message()));
     }
   }
   return {};

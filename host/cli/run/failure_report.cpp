@@ -214,9 +214,9 @@ std::string owed_text(const History& history) {
 
 std::string command(RunJournal& run) { return next_command(run.folder(), run.history()); }
 
-std::string commands_text(const journal::RunFolder& folder, const History& history) {
+std::string commands_text(const std::vector<NextCommand>& commands) {
   std::string text;
-  for (auto [action, purpose, line] : next_commands(folder, history)) {
+  for (auto [action, purpose, line] : commands) {
     purpose.front() = static_cast<char>(std::toupper(purpose.front()));
     text += printable(purpose + ": " + line) + "\n";
   }
@@ -259,7 +259,7 @@ std::string run_text(RunJournal& run, const Error& error) {
     return text + named + " was rolled back" + (changes_remain(run) ? ", but the changes named above remain." : ".") +
            (next.empty() ? "" : " Run its pending clean-ups: " + next) + "\n";
   }
-  const auto commands = commands_text(run.folder(), history);
+  const auto commands = commands_text(next_commands(run.folder(), history));
   if (history.last_process().tried_rollback && !history.rolling_back()) text += "Nothing was undone.\n";
   if (history.state() == "done") return text + named + " is still done.\n" + commands;
   if (!history.unfinished())
@@ -305,7 +305,7 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
   report.emplace_back("owed", owed(history));
   report.emplace_back("command", command(run));
   report.emplace_back("pending", journal::pending_list(history.pending()));
-  report.emplace_back("commands", command_list(run.folder(), history));
+  report.emplace_back("commands", command_list(next_commands(run.folder(), history)));
   return report;
 }
 
@@ -325,7 +325,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
                     {"owed", list},
                     {"command", list.empty() && state != "partial" ? "" : command(run)},
                     {"pending", journal::pending_list(history.pending())},
-                    {"commands", command_list(run.folder(), history)}};
+                    {"commands", command_list(next_commands(run.folder(), history))}};
     if (overlooked != nullptr) fields.emplace_back("error", journal::error_fields(*overlooked));
     standard_output().write(json_text(fields) + "\n");
   }
@@ -347,7 +347,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
     say(typed + "opshost: the run " + run.folder().id + " is rolled back, but the changes named above remain\n");
   // After a clean-up the run itself may wait for a resume. Pipes get what they always got.
   if (list.empty() && history.unfinished() && is_terminal(STDERR_FILENO))
-    say("The run " + run.folder().id + " is not finished. " + commands_text(run.folder(), history));
+    say("The run " + run.folder().id + " is not finished. " + commands_text(next_commands(run.folder(), history)));
   if (list.empty()) return;
   say("opshost: the run " + run.folder().id + " is " + state + ", but has the pending clean-up " + names(list) +
       ". Run it with: " + program_for_runs() + " cleanup " + run.folder().id + "\n" + owed_text(history));
@@ -383,6 +383,11 @@ bool is_bug_in_script(const Outcome& outcome) {
 void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, const SessionOptions& session,
                     Runtime& runtime) {
   const auto history = journal::history_with_shards(folder);
+  auto commands = next_commands(folder, history);
+  for (auto& next : commands) {
+    const bool is_checked = history.rolling_back() || history.state() == "partial" || next.command.find(" --rollback") != std::string::npos;
+    if (is_checked && outcome.error.detail().field("later_runs") != nullptr) next.command += " --ignore-later-runs";
+  }
   auto reported = outcome;
   if (!is_bug_in_script(outcome)) reported.traceback.clear();
   report(reported, session, runtime,
@@ -390,8 +395,8 @@ void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, co
           {"state", history.state()},
           {"command", next_command(folder, history)},
           {"pending", journal::pending_list(history.pending())},
-          {"commands", command_list(folder, history)}});
-  if (history.unfinished()) say("The run " + folder.id + " is not finished. " + commands_text(folder, history));
+          {"commands", command_list(commands)}});
+  if (history.unfinished()) say("The run " + folder.id + " is not finished. " + commands_text(commands));
 }
 
 void report_failure(const Outcome& outcome, RunJournal& run, const SessionOptions& session, Runtime& runtime) {

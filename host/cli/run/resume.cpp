@@ -45,7 +45,7 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode) {
                            ? journal::refusal_of(action, journal::history_with_shards(folder), folder.id)
                            : journal::refusal_of(action, run.history(), folder.id);
   if (!refusal) return;
-  const bool may_mean_other_run = refusal->code() == "procedure.nothing_to_do" && !run.history().unfinished();
+  const bool may_mean_other_run = refusal->code() == "procedure.nothing_to_do" && !run.history().unfinished() && !is_script(run.history());
   throw Error(refusal->code(), refusal->message() + (may_mean_other_run ? journal::open_run_hint() : ""));
 }
 
@@ -245,6 +245,7 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
   } catch (const Error& error) {
     if (error.code().starts_with("usage.")) throw;
     if (!runtime) runtime = open_session(session, modules);
+    runtime->vm().context().run = nullptr;  // take_on may have been its only owner
     (void)runtime->run_text("require 'ops.procedure'", "=[opshost] resume", {});  // declares the advice for this error
     const auto outcome = refused(error);
     // These errors come after the journal was read. The others are about the journal, or about the choice of the run.

@@ -269,9 +269,9 @@ function M.end_way_back(ctx, upgrade, way_on)
     local serving = M.serving(upgrade.nodes, upgrade.before, upgrade.to, upgrade.package)
     if serving then
       ctx:refuse(("clients are served with version %s, and the backup of the config database lacks their later "
-        .. "changes; so nothing is rolled back. Abandon this run%s. If the old version has to come back all the same, "
-        .. "stop the compute nodes first, then resume; the database as it is then is kept in %s"):format(upgrade.to,
-        way_on, upgrade.copy), serving)
+        .. "changes; so nothing is rolled back. Resume this run to finish it, or abandon it%s. If the old version has "
+        .. "to come back all the same, stop the compute nodes first, then roll back again; the database as it is then "
+        .. "is kept in %s"):format(upgrade.to, way_on, upgrade.copy), serving)
     end
     local free, working = no_other_works(upgrade)
     if free then return end

@@ -137,7 +137,7 @@ function M.only_before_switch(ctx, pair, primary)
   return function()
     if pair:has_address(primary) then return end
     ctx:refuse(("%s does not have the virtual address any more, so there is no way back: it would be a second primary. "
-      .. "Abandon this run, and use hotdb.pair.rebuild"):format(primary.name))
+      .. "Resume without --rollback to finish the run, or abandon it and use hotdb.pair.rebuild"):format(primary.name))
   end
 end
 

@@ -79,7 +79,7 @@ local function end_way_back(ctx, platform, upgrade)
     if #platform:processes() == 0 or installed.is(platform, upgrade.package) == false then return end
     ctx:refuse(("the management platform on %s works with version %s, and its database of before lacks what was "
       .. "entered since; so nothing is rolled back. Abandon this run to leave it so. If the old version has to come "
-      .. "back all the same, stop the platform first, then resume"):format(platform.name, upgrade.to))
+      .. "back all the same, stop the platform first, then roll back again"):format(platform.name, upgrade.to))
   end)
 end
 

@@ -133,8 +133,7 @@ local function run(ctx, p)
   confirm(ctx, world, package)
   upgrade_center(ctx, world, p)
   end_way_back(ctx, world.center, world, package, #p.sql > 0, "The recovery room has its old version, and may not "
-    .. "be able to take over. Abandon this run, fix the cause of that room's failure, and run "
-    .. "hotdb.upgrade.rooms again: it continues with that room")
+    .. "be able to take over. Fix the cause of that room's failure, then resume without --rollback")
   local off = switched_off.names(world.recovery, world.before)
   local note = off and "; these are switched off: " .. off or ""
   if #upgrade.pending == 0 then

@@ -55,7 +55,7 @@ local function conflict(own, later)
   end
   local function describe(change)
     return native.internal("history/run").without_checksums(change.description
-      or text.join(" on ", change.call, change.subject))
+      or text.join(" on ", change.call, change.subject and (change.subject:gsub("^(this machine) > [^>]*$", "%1"))))
   end
   for _, change in ipairs(later.changes) do
     if shares(servers_of(change)) then return describe(change) end
@@ -132,14 +132,15 @@ return function(folder, options)
   local found = obstacles(folder, summary.start, own)
   if not found[1] then return nil end
   local blocking = text.map(found, function(one) return (one.is_procedure or summary.state == "done") and one end)
+  local ids = text.map(blocking, function(one) return one.id end)
   local risk = ("the %s of the run %s could overwrite later changes:"):format(
     options.rolls_back and "rollback" or "pending work", folder.id)
   if blocking[1] and not options.ignore then
     local can_roll_back = #text.map(blocking, function(one) return one.can_roll_back end) == #blocking
     local advice = not can_roll_back and "Check" or ("Roll back %s first, or check"):format(blocking[1].id)
     error(native.new_error("procedure.refused", ("%s%s\nNothing was changed. %s these changes and add"
-      .. " --ignore-later-runs"):format(risk, lines_of(blocking), advice)), 0)
+      .. " --ignore-later-runs"):format(risk, lines_of(blocking), advice), { detail = { later_runs = ids } }), 0)
   end
   native.warn(risk .. lines_of(found))
-  return blocking[1] and text.map(blocking, function(one) return one.id end)
+  return ids[1] and ids
 end

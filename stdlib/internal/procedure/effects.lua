@@ -66,10 +66,10 @@ local function add_command(effect, argv, options)
   end
 end
 
---- The fact in which a ready step records what it leaves.
+--- The fact in which a ready step records what it leaves. A suffix would be masked after a name like "PASSWORD=".
 ---@param step string
 ---@return string
-function effects.outcome_fact(step) return step .. "/leaves" end
+function effects.outcome_fact(step) return "state left by " .. step end
 
 ---@param change table
 ---@return procedure.Effect

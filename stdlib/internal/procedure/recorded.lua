@@ -124,7 +124,8 @@ function recorded.guard(name, fn, body, options)
   local function ask() return boolean_answer("the guard", name, fn()) end
   local function refuse(change, seen)
     fail("procedure.guard", 'the guard "' .. path .. '" does not allow ' .. change .. seen_text(seen)
-      .. "; nothing was sent. Make its condition true" .. way_on("resume"))
+      .. "; nothing was sent. Make its condition true" .. way_on(run.mode == "rollback" and "resume with --rollback"
+      or "resume"))
   end
   local function check(change)
     local holds, seen = frames.scoped({ step = false, read_only = true, unguarded = true }, ask)

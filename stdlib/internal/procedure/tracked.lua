@@ -114,10 +114,10 @@ local QUIET_WAIT = 3
 local function await(keeper, note, step)
   local timeout = step.options.timeout
   if timeout > QUIET_WAIT then
-    local answer, failure = native.internal("waiting").try(function() return keeper.ask(note, QUIET_WAIT) end,
-      { "wait.timeout" })
-    if not failure then return answer end
-    native.warn(('the command of the step "%s" still runs; waiting up to %s for its end'):format(step.path,
+    local ok, answer = raw_pcall(keeper.ask, note, QUIET_WAIT)
+    if ok then return answer end
+    if native.is_stop(answer) or not native.to_error(answer).code:find("%.timeout$") then raw_error(answer, 0) end
+    native.warn(('the command of the step "%s" has not ended yet; waiting up to %s for it'):format(step.path,
       native.duration_text(timeout)))
   end
   return keeper.ask(note, timeout)

@@ -119,7 +119,7 @@ holds "it stays as the latest" grep -qF "1 is the latest of its procedure" "$TMP
 # A plain script changed something after the run that stays, and is deleted.
 run resume "$latest" --rollback --yes
 exits 5 "a rollback that cannot see what came after it"
-holds "says why" grep -qE "^opshost: runs up to [0-9-]+ were deleted \(.opshost runs --prune.\), and one of them may have made changes after the run $latest," "$TMPDIR/stderr"
+holds "says why" grep -qE "^  runs up to [0-9-]+ were deleted" "$TMPDIR/stderr"
 run runs --yes
 exits 1 "--yes alone"
 says <<'END'

@@ -39,6 +39,7 @@ What to do: repair them, then resume.
 Step: b/work  (p.lua:5)
   local.write_file("order", {bytes = 2, sha256 = "fb8e20fc2e4c3f248c60c39bd652f3c1347298bb977b8b4d5903b85055620603"}): sent
 The run RUN is not finished. To continue: opshost resume RUN
+Or continue without b: opshost resume RUN --skip-host b
 SAYS
 holds "the others went on, and what follows them" test "$(cat order after)" = 'abcd3 1'
 rm broken-b order

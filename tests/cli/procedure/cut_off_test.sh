@@ -47,6 +47,14 @@ exits 2 "a resume that waited as long as the step may take"
 holds "began no second one" test "$(tr '\n' ' ' <log)" = "begins "
 holds "and names the one" grep -Eq 'waited 20s for process [0-9]+ \(sh\), which still runs' "$TMPDIR/stderr"
 
+"$OPSHOST" resume --rollback last 2>waiting &
+wait_until grep -qF 'the command of the step "migrate" has not ended yet; waiting up to 20s for it' waiting
+kill -s TERM $!
+wait $! || status=$?
+exits 143 "a rollback that is interrupted in this wait"
+same "leaves the run open" '["failed",true]' "$("$OPSHOST" show --json last | jq -c '[.state, .unfinished]')"
+holds "and runs no clean-up beside the command" test "$(cat log)" = begins
+
 let_go_soon
 run resume --rollback last
 exits 0 "a rollback"

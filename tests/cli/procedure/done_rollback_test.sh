@@ -35,7 +35,7 @@ run run p.lua --host a --word second
 second=$(basename "$(printf '%s\n' state/runs/* | tail -n 1)")
 run resume "$first" --rollback
 exits 5 "a later run worked on the same host"
-holds "it is named" grep -qF "the run $second (done) made changes after the run $first, and an undo could overwrite them; roll back that one first" "$TMPDIR/stderr"
+holds "it is named" grep -qF "Roll back $second first" "$TMPDIR/stderr"
 on_terminal resume "$second" --rollback
 exits 0 "the later one"
 holds "a terminal is told what was undone" grep -qF "the run $second is rolled back: \"write\"" "$TMPDIR/stdout"

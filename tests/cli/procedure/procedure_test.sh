@@ -69,6 +69,7 @@ Step: file 2  (three_files.lua:20)
   last output:
     oh no
 The run RUN on a is not finished. To continue: opshost resume RUN
+Or roll back with: opshost resume RUN --rollback
 SAYS
 run run three_files.lua --target a
 exits 5 "a new run on the host"
@@ -86,6 +87,7 @@ Step: file 2  (/PWD/three_files.lua:20)
   last output:
     oh no
 The run RUN on a is not finished. To continue: opshost resume RUN
+Or roll back with: opshost resume RUN --rollback
 SAYS
 run resume last --in-doubt maybe
 exits 1 "a wrong answer to it"
@@ -94,7 +96,7 @@ exits 5 "stop"
 run resume last --json --in-doubt=stop
 exits 5 "the report as JSON"
 hide_ids
-holds "with all of it" grep -q '^{"run":"RUN","state":"refused","error":{"code":"procedure.refused",.*"exit_code":5},"targets":\["a"\],"step":{"path":"file 2","at":".*","changes":\[{"call":"local.run(.*","subject":"this machine","state":"it ran and failed: local.exit"}\],"output":"oh no\\n"},"undone":\[\],"not_undone":\[\],"changes_remain":false,"by_hand":\[\],"owed":\[\],"command":"opshost resume RUN"}$' "$TMPDIR/stdout"
+holds "with all of it" grep -q '^{"run":"RUN","state":"refused","error":{"code":"procedure.refused",.*"exit_code":5},"targets":\["a"\],"step":{"path":"file 2","at":".*","changes":\[{"call":"local.run(.*","subject":"this machine","state":"it ran and failed: local.exit"}\],"output":"oh no\\n"},"undone":\[\],"not_undone":\[\],"changes_remain":false,"by_hand":\[\],"owed":\[\],"command":"opshost resume RUN","pending":\[\],"commands":\[{.*}\]}$' "$TMPDIR/stdout"
 run resume last --in-doubt skip
 exits 0 "skip"
 says_nothing
@@ -430,7 +432,7 @@ exits 0 "taken back"
 holds "there" test "$(cat here/odd*/limit)" = 100
 holds "its journal is whole where it was" test ! -e here/state -a ! -e $'here/odd\xff/state'
 
-procedure 'ctx:step("make", { run = function() machine.mkdir("made") end, undo = function() ctx:fail("stuck") end })
+procedure 'ctx:step("make", { run = function() machine.mkdir("made") end, undo = function() machine.delete("made") ctx:fail("stuck") end })
 ctx:step("fail", { run = function() ctx:fail("no") end })'
 run run p.lua
 run resume --rollback last

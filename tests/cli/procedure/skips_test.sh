@@ -131,6 +131,15 @@ exits 0 "the pending undo, and its handler again"
 serves "old old old"
 restarts "2 3 2"
 
+scenario "on:line('a/conf', 'PASSWORD=hunter2', { match = '^PASSWORD=' })"
+run run p.lua
+echo edited >a/conf
+run resume last --rollback
+offered "or roll back without this step"
+exits 7 "the masking of passwords leaves the path of a step, and the JSON around it, intact"
+run eval "print([[s/^PASSWORD=\"hunter2\"/ PASSWORD=' hunter2']])"
+prints "s/^PASSWORD=\"***\"/ PASSWORD='***'"
+
 scenario "on:file('shared/x', '') on:absent('shared/x')"
 run run p.lua
 run resume last --rollback --skip-step "absent shared/x"

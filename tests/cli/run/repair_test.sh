@@ -332,6 +332,9 @@ Step: break  (p.lua:6)
   it sent no change
 Step: undo: make
   it sent no change
-The run RUN is not finished. To continue: opshost resume RUN
+Nothing was undone.
+The run RUN is not finished. To try the rollback again: opshost resume RUN --rollback
+Or go forward instead: opshost resume RUN
+Or roll back without this step: opshost resume RUN --rollback --skip-step make
 SAYS
 finish

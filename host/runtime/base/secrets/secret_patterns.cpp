@@ -165,6 +165,17 @@ class Finder {
     return end >= word.size() && word_at(text_, end - word.size(), word);
   }
 
+  /// True for the quote that closes a pattern such as "^PASSWORD=", which is part of the path of a `line` step. Taken for
+  /// an opening quote, it would hide the rest of a report and break its JSON. Stored texts keep their released form.
+  [[nodiscard]] bool closes_pattern(std::size_t quote) const {
+    const auto before = text_.substr(quote - std::min(quote, kLongestName), std::min(quote, kLongestName));
+    const auto mark = before.find_last_of("^\"'\n");
+    if (kind_ == TextKind::stored || mark == std::string_view::npos || before[mark] != '^') return false;
+    const auto rest = text_.substr(quote + (text_.substr(quote).starts_with('\\') ? 1 : 0));
+    if (!rest.starts_with('"') && !rest.starts_with('\'')) return false;
+    return rest.size() == 1 || std::string_view(" \n,}]\"").find(rest[1]) != std::string_view::npos;
+  }
+
   /// NAME=value, NAME = "value", ["NAME"] = "value", NAME = 123456.
   void assignment(std::size_t equals) {
     std::size_t end = equals;
@@ -172,7 +183,7 @@ class Finder {
     const bool has_blanks = end < equals;
     if (end > 0 && text_[end - 1] == ']') --end;
     while (end > 0 && (text_[end - 1] == '"' || text_[end - 1] == '\\')) --end;
-    if (!is_secret_name(name_before(text_, end))) return;
+    if (!is_secret_name(name_before(text_, end)) || closes_pattern(equals + 1)) return;
     const std::size_t value = skip_blanks(text_, equals + 1);
     if (const auto quoted = quoted_at(text_, value)) return add(quoted);
     // Without quotes, "password = x" may be an ordinary sentence, but NAME=x is an assignment. Its value ends at a

@@ -27,7 +27,7 @@ same "the center" "MASTER ON 2.5.4" "$(node hotdb1)"
 config_sql hotdb1 'CREATE TABLE defined_since (a INT)'
 long resume last --rollback
 exits 5 "its rollback"
-same "what it says" "opshost: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so the rollback leaves the center as it is. The recovery room has its old version, and may not be able to take over. Abandon this run, fix the cause of that room's failure, and run hotdb.upgrade.rooms again: it continues with that room; seen: \"hotdb1\" [procedure.refused]" \
+same "what it says" "opshost: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so the rollback leaves the center as it is. The recovery room has its old version, and may not be able to take over. Fix the cause of that room's failure, then resume without --rollback; seen: \"hotdb1\" [procedure.refused]" \
   "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
 same "the site after it" "hotdb1 MASTER ON 2.5.4
 hotdb2 MASTER OFF 2.5.3
