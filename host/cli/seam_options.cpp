@@ -26,7 +26,8 @@ Option seam_option(const char* name, const char* value_name, const char* doc) {
 void add_seam_options(std::vector<Command>& commands) {
   for (auto& command : commands) {
     const bool begins = command.name == "run" || command.name == "plan";
-    if (begins || command.name == "resume") command.options.push_back(seam_option("--mock-fd", "NUMBER", ""));
+    if (begins || command.name == "resume" || command.name == "cleanup")
+      command.options.push_back(seam_option("--mock-fd", "NUMBER", ""));
     if (!begins) continue;
     command.options.push_back(seam_option("--record", "FILE", "save all calls and their answers, for `opshost test`"));
     command.options.push_back(
