@@ -92,6 +92,7 @@ Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) 
     const bool is_of_change = record.kind == "intent" || record.kind == "note" || record.kind == "outcome";
     if (!is_of_change || (is_typed(record) && !is_script(history))) records.push_back(record_table(record));
   }
+  journal::check_process(folder, history);
   ValueList changes;
   auto remaining = history.changes().size();
   for (const auto& [id, change] : history.changes()) {

@@ -107,7 +107,8 @@ std::string advice_for(const Error& error, Runtime& runtime) {
   runtime.modules().find("ops");  // declares the errors that every script can raise
   for (const auto* module : runtime.modules().declared()) {
     for (const auto& declared : module->errors) {
-      if (declared.code == error.code()) return in_direction_of(runtime.vm().context().run, fitting(declared.advice, error.message()));
+      if (declared.code == error.code())
+        return in_direction_of(runtime.vm().context().run, fitting(declared.advice, error.message()));
     }
   }
   return {};

@@ -382,17 +382,19 @@ bool is_bug_in_script(const Outcome& outcome) {
 
 void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, const SessionOptions& session,
                     Runtime& runtime) {
-  const auto history = journal::history_with_shards(folder);
+  auto history = journal::history_with_shards(folder);
+  history.note_process_gone();
   auto commands = next_commands(folder, history);
   for (auto& next : commands) {
-    const bool is_checked = history.rolling_back() || history.state() == "partial" || next.command.find(" --rollback") != std::string::npos;
+    const bool is_checked =
+        history.rolling_back() || history.state() == "partial" || next.command.find(" --rollback") != std::string::npos;
     if (is_checked && outcome.error.detail().field("later_runs") != nullptr) next.command += " --ignore-later-runs";
   }
   auto reported = outcome;
   if (!is_bug_in_script(outcome)) reported.traceback.clear();
   report(reported, session, runtime,
          {{"run", folder.id},
-          {"state", history.state()},
+          {"state", (history.result() == nullptr ? "killed while " : "") + history.state()},
           {"command", next_command(folder, history)},
           {"pending", journal::pending_list(history.pending())},
           {"commands", command_list(commands)}});

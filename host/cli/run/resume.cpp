@@ -45,7 +45,8 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode) {
                            ? journal::refusal_of(action, journal::history_with_shards(folder), folder.id)
                            : journal::refusal_of(action, run.history(), folder.id);
   if (!refusal) return;
-  const bool may_mean_other_run = refusal->code() == "procedure.nothing_to_do" && !run.history().unfinished() && !is_script(run.history());
+  const bool may_mean_other_run =
+      refusal->code() == "procedure.nothing_to_do" && !run.history().unfinished() && !is_script(run.history());
   throw Error(refusal->code(), refusal->message() + (may_mean_other_run ? journal::open_run_hint() : ""));
 }
 
@@ -55,7 +56,9 @@ Value check_later_runs(journal::RunJournal& run, const std::string& mode, const 
   if (mode == "cleanup" || (!rolls_back && run.history().state() != "partial")) return {};
   return call_front_end(runtime, "history/later_runs",
                         {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}},
-                         ValueMap{{"rolls_back", rolls_back}, {"ignore", options.ignore_later_runs}}});
+                         ValueMap{{"rolls_back", rolls_back},
+                                  {"is_done", run.history().state() == "done"},
+                                  {"ignore", options.ignore_later_runs}}});
 }
 
 /// Files of the run decide which steps follow, so a difference needs a confirmation. Returns the files that differ.

@@ -133,6 +133,12 @@ class History {
  public:
   void apply(const Record& record);
 
+  /// True if the last process has no result, and is in a rollback that has sent nothing.
+  [[nodiscard]] bool is_in_empty_rollback() const;
+  /// Call it if no process works on the run: a rollback that was killed before its first change leaves the state as it
+  /// was.
+  void note_process_gone();
+
   /// Removes a change whose intent could not be written: it was not sent.
   void forget_change(ChangeId id);
 

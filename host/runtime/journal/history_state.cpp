@@ -16,7 +16,18 @@ ValueList pending_list(const std::vector<Pending>& pending) {
   return list;
 }
 
+bool History::is_in_empty_rollback() const { return !result_ && process_.tried_rollback && !is_bound_to_rollback(); }
+
+void History::note_process_gone() {
+  if (!is_in_empty_rollback()) return;
+  if (rolling_back()) withdraw_rollback();
+  if (process_.mode != "rollback") return;
+  result_ = result_before_;
+  pending_ = pending_before_;
+}
+
 void History::apply_session(const Record& record) {
+  note_process_gone();
   apply_process(record);
   // Only a process that was killed on its way forward makes the earlier result outdated.
   if (result_ || process_.mode == "resume") {
@@ -49,7 +60,7 @@ void History::apply_result(const Record& record) {
   const auto* error = record.field("error");
   left_plan_ = left_plan_ || (error != nullptr && text_field(*error, "code") == "gate.not_planned");
   result_ = process_.result = record;
-  if (process_.mode != "cleanup" && rolling_back() && !is_bound_to_rollback()) withdraw_rollback();
+  if (rolling_back() && !is_bound_to_rollback()) withdraw_rollback();
   // Before format 5, a rollback that had sent nothing also ended in this state.
   const bool is_outdated = record.text("state") == "rollback failed" && !rolling_back();
   if (result_before_ && (record.flag("unchanged") || (is_outdated && state_before() == "done"))) {
@@ -59,6 +70,8 @@ void History::apply_result(const Record& record) {
     for (auto& [name, value] : result_->fields) {
       if (name == "state") value = "failed";
     }
+  } else if (process_.mode == "cleanup" && result_before_ && result_before_->field("value") != nullptr) {
+    result_->fields.emplace_back("value", *result_before_->field("value"));
   }
 }
 

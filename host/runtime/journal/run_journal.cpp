@@ -138,6 +138,7 @@ std::shared_ptr<RunJournal> RunJournal::reopen(asio::io_context& io, const RunFo
   }
   (void)::unlink((folder.path + "/pause").c_str());  // the request was for the process before
   auto read = read_run(folder);
+  read.history.note_process_gone();
   auto file = open_journal(folder);
   if (read.torn && ::ftruncate(file.get(), static_cast<off_t>(read.good_bytes)) != 0) {
     throw Error("journal.not_writable", "the incomplete last line of " + folder.path +

@@ -124,14 +124,14 @@ end
 
 --- Raises if a later run is in the way. Repairs by hand must not block an unfinished run, so it only warns of them.
 ---@param folder { id: string, path: string }
----@param options { rolls_back: boolean, ignore: boolean? }
+---@param options { rolls_back: boolean, is_done: boolean?, ignore: boolean? }
 ---@return string[]?  the ids of the runs that `ignore` has overridden
 return function(folder, options)
   local summary, own = native.run_summary(folder), native.run_footprint(folder, "")
   if options.rolls_back and not own.changes[1] then return nil end
   local found = obstacles(folder, summary.start, own)
   if not found[1] then return nil end
-  local blocking = text.map(found, function(one) return (one.is_procedure or summary.state == "done") and one end)
+  local blocking = text.map(found, function(one) return (one.is_procedure or options.is_done) and one end)
   local ids = text.map(blocking, function(one) return one.id end)
   local risk = ("the %s of the run %s could overwrite later changes:"):format(
     options.rolls_back and "rollback" or "pending work", folder.id)

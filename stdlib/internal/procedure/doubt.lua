@@ -43,7 +43,8 @@ local function text(step, kind, failure)
   local sent = native.attempt_text(step.path)
   return 'The step "' .. step.path .. '" ' .. kind.state .. ":\n" .. (sent == "" and "  nothing\n" or sent)
     .. (kind == REOPENED and step.later_step
-      and ('Running it again may delete or overwrite the work of the later step "%s".\n'):format(step.later_step) or "")
+      and ('Running it again may delete or overwrite the work of later steps, such as "%s".\n')
+        :format(step.later_step) or "")
     .. (failure and "  " .. tostring(failure) .. "\n" or "")
 end
 
@@ -70,6 +71,7 @@ local function given_text(kind)
 end
 
 local function refuse_without_terminal(step, kind, failure)
+  run.awaits_reopened = run.awaits_reopened or kind == REOPENED
   local retry = kind.cannot_retry and "" or kind.option .. "=retry (send it again), "
   raw_error(native.new_error("answer.needed", text(step, kind, failure) .. others_text(step)
     .. "There is no terminal to ask what to do. Check the state, then resume with " .. given_text(kind) .. retry

@@ -16,7 +16,8 @@ local function other_runs()
     local ok, summary = native.pcall(native.run_summary, folder)
     if not ok and (native.is_stop(summary) or not native.is_error(summary)) then error(summary, 0) end
     return ok and summary and folder.id ~= own and summary.start.procedure == run.procedure
-      and (run.is_unlocked or text.map(summary.start.targets or {}, function(name) return run.targets[name] end)[1])
+      and (not next(run.targets)
+        or text.map(summary.start.targets or {}, function(name) return run.targets[name] end)[1])
       and { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned" }
   end)
 end
@@ -113,7 +114,7 @@ local function check()
   end
 end
 
---- Called at the end of a new run or plan that has skipped one of them.
+--- Called at the end of a run or plan that has skipped one of them.
 return function()
   local ok, failure = native.pcall(check)
   if ok then return end

@@ -193,6 +193,8 @@ local function finish(frame, ok, ...)
     native.internal("procedure/cleanup").run_all(frame)
   end
   if not ok and frame.parent and frames.is_unwinding(failure) then frame.parent.unwound = true end
+  -- A reopened step can fail before steps that are done. If that failure is tolerated, it explains why they are missed.
+  if not ok and frame.is_item and run.resuming and run.mode == "run" then native.visit_within(frame.path) end
   native.pop_scope()
   by_id[frame.id] = nil
   for _, id in ipairs(frame.views or {}) do by_id[id] = nil end

@@ -93,6 +93,7 @@ end
 
 local function wants_rollback(failure)
   if run.mode ~= "run" or native.is_stop(failure) or run.aborted and run.aborted.is_refusal then return false end
+  if run.awaits_reopened then return false end
   if run.on_failure ~= "rollback" and not (run.on_failure == "ask" and native.has_terminal()) then return false end
   local is_allowed, refusal = raw_pcall(check_rollback_allowed)
   if not is_allowed then
@@ -155,8 +156,7 @@ local function report_unmatched_hooks()
 end
 
 local function check_earlier_run()
-  local is_new = run.is_unlocked ~= nil and not run.shard
-  if is_new and (run.skipped_handlers[1] or run.is_unlocked and run.skipped_verify) then
+  if not run.shard and (run.skipped_handlers[1] or run.is_unlocked and run.skipped_verify) then
     native.internal("procedure/earlier_run")()
   end
 end

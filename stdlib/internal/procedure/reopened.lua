@@ -41,7 +41,8 @@ function reopened.causes(path, since, target, names)
       if is_cleanup or follows_cleanup and reopened.position(effect.step) < reopened.position(path) then
         causes.reverted = causes.reverted == "surely" and "surely" or touches or causes.reverted
       elseif touches then
-        causes.later_step, causes.reverted = effect.step, causes.reverted and "maybe"
+        causes.later_step = touches ~= "surely" and causes.later_step or effect.step
+        causes.reverted = causes.reverted and "maybe"
       end
     end
   end

@@ -11,6 +11,7 @@
 --   handlers  those that the procedure has reached (handler.lua)
 --   procedure its absolute path, or its name for `require`
 --   aborted   the stop with which a person ended the run at a failed step; its `failure` is that of the step
+--   awaits_reopened  it has stopped at a finished step, for the answer of --reopened. That is no reason to roll back
 --   found     the error with all problems of ctx:found, for the end of the run
 --   skipped_handlers  those that had nothing to do; skipped_verify  the path of such a step (earlier_run.lua)
 --   is_unlocked  a new run or plan that may make changes, and locks no host

@@ -48,7 +48,7 @@ for way in "--reopened skip:new" "--rollback:old"; do
   fail_below "$TYPED" "on:absent('shared/data', { recursive = true }) $IMPORT deploy('a')"
   run resume last
   exits 3 "a later step may have changed the path, so the resume asks"
-  said "Running it again may delete or overwrite the work of the later step"
+  said "Running it again may delete or overwrite the work of later steps, such as \"import\""
   # shellcheck disable=SC2086  # several words
   run resume last ${way%:*}
   exits 0 "after the question: ${way%:*}"

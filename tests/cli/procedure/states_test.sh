@@ -55,6 +55,15 @@ wait $! || status=$?
 exits 143 "a signal in the replay of a rollback"
 shown '[.state, .unfinished]' '["failed",true]'
 
+scenario "ctx:step('mark', { run = function() machine.write_file('shared/mark', '') end,
+  undo = function() machine.read { 'sh', '-c', 'kill -KILL \$PPID' } end })"
+run run p.lua
+run resume last --rollback
+exits 137 "a rollback is killed before its first change"
+shown '[.state, .unfinished, .commands[].action]' '["done",false,"rollback"]'
+run run p.lua
+exits 0 "the hosts of the finished run stay free"
+
 # The point of no return -----------------------------------------------------------------------------------------------
 POINT="ctx:point_of_no_return('convert', 'version 1 cannot read the data')"
 CONVERT="ctx:step('convert', { run = function() machine.write_file('shared/converted', '') end })"

@@ -165,8 +165,9 @@ class Finder {
     return end >= word.size() && word_at(text_, end - word.size(), word);
   }
 
-  /// True for the quote that closes a pattern such as "^PASSWORD=", which is part of the path of a `line` step. Taken for
-  /// an opening quote, it would hide the rest of a report and break its JSON. Stored texts keep their released form.
+  /// True for the quote that closes a pattern such as "^PASSWORD=", which is part of the path of a `line` step. Taken
+  /// for an opening quote, it would hide the rest of a report and break its JSON. Stored texts keep their released
+  /// form.
   [[nodiscard]] bool closes_pattern(std::size_t quote) const {
     const auto before = text_.substr(quote - std::min(quote, kLongestName), std::min(quote, kLongestName));
     const auto mark = before.find_last_of("^\"'\n");

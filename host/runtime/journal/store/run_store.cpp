@@ -227,11 +227,28 @@ RunFolder find_run(const std::string& name) {
                                "; `opshost runs` lists those in " + wanted_state_folder());
 }
 
+namespace {
+
+bool has_no_process(const RunFolder& folder) {
+  try {
+    return lock_run(folder).has_value();
+  } catch (const Error&) {  // the file system has no locks; a resume reports that
+    return false;
+  }
+}
+
+}  // namespace
+
+void check_process(const RunFolder& folder, History& history) {
+  if (history.is_in_empty_rollback() && has_no_process(folder)) history.note_process_gone();
+}
+
 ReadRun read_run(const RunFolder& folder) {
   const auto text = whole_file(folder.path + kJournal);
   ReadRun run;
   run.good_bytes = read_lines(folder, text, [&run](const Record& record) { run.history.apply(record); });
   run.torn = run.good_bytes < text.size();
+  check_process(folder, run.history);
   return run;
 }
 
@@ -292,11 +309,7 @@ bool is_given_up(const RunFolder& folder) {
 std::string state_text(const RunFolder& folder, const History& history) {
   // Without a result the run is either in progress or was killed, at worst when it had just been rolled back.
   const bool open = history.result() == nullptr && history.abandoned() == nullptr && !history.rolled_back();
-  try {
-    return open && lock_run(folder) ? "killed while " + history.state() : history.state();
-  } catch (const Error&) {  // the file system has no locks; a resume reports that
-    return history.state();
-  }
+  return open && has_no_process(folder) ? "killed while " + history.state() : history.state();
 }
 
 std::optional<Descriptor> lock_run(const RunFolder& folder) {

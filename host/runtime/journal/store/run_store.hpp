@@ -73,4 +73,7 @@ std::optional<Descriptor> lock_run(const RunFolder& folder);
 /// Creates `path` and missing parent folders inside the state folder. Throws Error("journal.not_writable").
 void make_private_folder(const std::string& path);
 
+/// Calls History::note_process_gone if that matters and no process works on the run. read_run does it itself.
+void check_process(const RunFolder& folder, History& history);
+
 }  // namespace opshost::journal

@@ -34,6 +34,9 @@ What to do: repair the problem in the message, then resume.
 Step: h2/mark  (mark.lua:31)
   it sent no change
 The run RUN on h1, h2, h3, h4, h5, h6 is not finished. To continue: opshost resume RUN
+Or roll back with: opshost resume RUN --rollback
+Or continue without h2: opshost resume RUN --skip-host h2
+Or roll back without h2: opshost resume RUN --rollback --skip-host h2
 END
 are_marked "h1 h4"
 holds "the Jobs are gone" has_no_job
@@ -43,11 +46,16 @@ same "the shards in show" $'shard 1: failed\nshard 2: done, seen "stopped early"
 run run mark.lua --inventory hosts.yml --hosts h6 --world "$world"
 exits 5 "the hosts of all shards stay locked"
 
+run resume last --parallel 3 --skip-host h2 --json
+exits 7 "the shards skip a host"
+same "what is pending" h2 "$(jq -r '.pending[].path' "$TMPDIR/stdout")"
+are_marked "h1 h3 h4 h5 h6"
+
 rm "$world/fail.h2"
 run resume last --parallel 3 --json
 exits 0 "the resume"
 hide
-prints '{"run":"RUN","state":"done","result":[3,3],"not_undone":[],"changes_remain":false,"by_hand":[],"owed":[],"command":""}'
+same "its result" '["done",[3,3],[],[]]' "$(jq -c '[.state, .result, .pending, .commands]' "$TMPDIR/stdout")"
 says_nothing
 are_marked "$all"
 
@@ -60,10 +68,13 @@ holds "an older opshost leaves the run alone" grep -q '"k":"start".*"format":4' 
 run plan --page --rollback last
 exits 10 "the plan of its rollback"
 holds "it promises no order among the shards" grep -qxF 'h[1:6] (shards in parallel)' "$TMPDIR/stdout"
-run resume last --rollback
-exits 0 "the rollback"
+run resume last --rollback --skip-host h5
+exits 7 "the rollback without a host"
 holds "it names the run" grep -qxE 'The run [0-9-]+ of .*mark.lua succeeded .+ ago\. Rolling it back\.' "$TMPDIR/stderr"
-same "the lines on stderr" 1 "$(wc -l <"$TMPDIR/stderr")"
+are_marked "h1 h2 h3 h4 h6" undone
+run resume last
+exits 0 "the rest of it"
+says_nothing
 are_marked "$all" undone
 are_marked "$all"
 holds "the Jobs are gone" has_no_job

@@ -43,7 +43,7 @@ same "the first node" "MASTER ON 2.5.4" "$(node hotdb1)"
 
 config_sql hotdb1 'CREATE TABLE defined_since (a INT)'
 component hotdb1 stop
-long resume last
+long resume last --rollback
 exits 0 "its rollback when the first node is stopped"
 same "both nodes after it" "MASTER ON 2.5.3, MASTER ON 2.5.3" "$(node hotdb1), $(node hotdb3)"
 same "the schema after it" 2.5.3 "$(config_sql hotdb1 'SELECT MAX(version) FROM hotdb_schema_version')"
