@@ -7,7 +7,7 @@ local refused_variables = native.internal("refused_variables")
 
 local chosen = {}
 
-local known, given
+local known, given, corrected
 
 local loaded = {}
 
@@ -27,8 +27,11 @@ function chosen.absolute()
   return table.concat(paths, ","), #paths
 end
 
---- Raises if a secret variable of a resumed run's hosts is not available, as with a missing vault password.
-function chosen.check_secrets()
+--- Takes the corrected connection details of an earlier resume or of this one. Raises if a secret variable of the hosts
+--- is not available, as with a missing vault password.
+function chosen.resume(request)
+  corrected = request.corrected_hosts
+  if request.corrects_hosts then corrected = native.internal("inputs/corrected_hosts")() end
   for _, host in ipairs(chosen.hosts()) do
     while type(host) == "table" do
       for name, reason in pairs(host.refused or {}) do
@@ -51,7 +54,7 @@ end
 --- inventory.not_chosen.
 function chosen.hosts()
   if given then return given.hosts end
-  local recorded = native.recorded_hosts()
+  local recorded = corrected or native.recorded_hosts()
   if recorded then return refused_variables.prepare(recorded) end
   local path, limit = native.chosen_inventory(), native.chosen_limit()
   if not path then
@@ -63,7 +66,7 @@ function chosen.hosts()
   return known.hosts
 end
 
---- The inventory and its hosts for a run's first record; nil: no inventory was given.
+--- The inventory and its hosts for the journal; nil: no inventory was given.
 function chosen.record()
   if given then return given.record, given.hosts end
   local path, limit = native.chosen_inventory(), native.chosen_limit()

@@ -44,7 +44,10 @@ module.fn { "render",
   example = [[
 local template = require "ops.template"
 print(template.render("{% for name in servers %}server {{ name }};\n{% endfor %}", { servers = { "a", "b" } }))]],
-  run = function(text, vars, options) return native.internal("template/render")(text, vars, options) end,
+  run = function(text, vars, options)
+    native.internal("inputs/rendered_files").note_render(text)
+    return native.internal("template/render")(text, vars, options)
+  end,
 }
 
 return module.seal()

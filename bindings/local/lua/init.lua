@@ -49,7 +49,16 @@ print(machine.read_file(path))]],
   end,
 }))
 
-if native.is_plan() then native.internal("write_preview").add_to_module(module.exports) end
+if native.is_plan() then
+  native.internal("write_preview").add_to_module(module.exports)
+else
+  local read_file = module.exports.read_file
+  function module.exports.read_file(...)
+    local text = read_file(...)
+    native.internal("inputs/rendered_files").note_read((...), text)
+    return text
+  end
+end
 
 local ask_port = native.hidden("local").ask_port
 

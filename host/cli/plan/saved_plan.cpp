@@ -66,7 +66,8 @@ void hold_to_plan(const RunOptions& options, Runtime& runtime) {
   if (options.as_planned && !runtime.gate().signed_plan) hold_to(gate::SignedPlan::read(*options.as_planned), runtime);
 }
 
-void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJournal& run) {
+void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJournal& run, bool rolls_back) {
+  if (rolls_back || run.history().rolling_back() || run.history().rolled_back()) return;
   hold_to_plan(options, runtime);
   const auto& given = runtime.gate().signed_plan;
   const auto* known = run.history().plan();
@@ -86,7 +87,9 @@ gate::About about_script(const std::string& name, const std::vector<std::string>
 void save_plan_to(const std::string& path, Runtime& runtime) {
   const auto& plan = runtime.gate().plan;
   const auto page = front_end_text(runtime, "plan/show", {ValueMap{{"is_kept", true}}});
-  const auto saved = gate::save_plan(plan, page, lua::unknown_labels(runtime.vm().state()), loaded_files(runtime.vm()));
+  const auto inputs = plan.about().is_script ? Value() : call_front_end(runtime, "inputs/of_plan", {});
+  const auto saved =
+      gate::save_plan(plan, page, lua::unknown_labels(runtime.vm().state()), loaded_files(runtime.vm()), inputs);
   if (const int failed = replace_file(path, saved.text); failed != 0)
     throw Error("usage.option", "--save: cannot write " + path + ": " + errno_text(failed));
   std::string text = "The plan is saved. `opshost run --as-planned " + shell_word(path) +

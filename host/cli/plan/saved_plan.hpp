@@ -19,8 +19,9 @@ void take_saved_plan(std::vector<std::string>& words, RunOptions& options, const
 
 /// Under --as-planned, lets the gate refuse every change that is not in the plan. Throws Error("usage.option").
 void hold_to_plan(const RunOptions& options, Runtime& runtime);
-/// The same for a run that is continued: without a new plan, it is held to the one that it had.
-void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJournal& run);
+/// The same for a run that is continued: without a new plan, it is held to the one that it had. A rollback is
+/// held to none, because no plan of it can be saved.
+void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJournal& run, bool rolls_back);
 
 /// What a plain script is about: its name and arguments.
 gate::About about_script(const std::string& name, const std::vector<std::string>& arguments);

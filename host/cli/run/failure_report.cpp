@@ -146,6 +146,13 @@ ValueList not_taken_back(const History& history) {
   return paths;
 }
 
+/// The steps that have used a source before it was edited (stdlib/internal/inputs/edited_sources.lua).
+Value old_content(RunJournal& run) {
+  const auto* fact = run.history().rolled_back() ? nullptr : run.history().recorded("fact", "steps with old content");
+  auto steps = fact == nullptr || fact->field("value") == nullptr ? Value() : run.value_of(*fact->field("value"));
+  return steps.get_if<ValueList>() == nullptr ? Value(ValueList()) : steps;
+}
+
 ValueList by_hand(const History& history) { return text_list(history.done_by_hand()); }
 
 /// What a person changed at the prompt of a failed step, one line each. No rollback takes that back.
@@ -267,7 +274,7 @@ std::string run_text(RunJournal& run, const Error& error) {
   if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
     return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
   text += named + " is not finished. " + commands;
-  if (const auto* plan = history.plan())
+  if (const auto* plan = history.plan(); plan != nullptr && !history.rolling_back())
     text += "A resume must still match the plan " + text_field(*plan, "name") + "; --as-planned gives it a new one.\n";
   const auto unknown = unknown_target(history, error);
   if (unknown.empty()) return text;
@@ -301,6 +308,7 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
   report.emplace_back("undone", undone(history));
   report.emplace_back("not_undone", not_taken_back(history));
   report.emplace_back("changes_remain", changes_remain(run));
+  report.emplace_back("old_content", old_content(run));
   report.emplace_back("by_hand", by_hand(history));
   report.emplace_back("owed", owed(history));
   report.emplace_back("command", command(run));
@@ -321,6 +329,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
                     {"result", value},
                     {"not_undone", not_taken_back(history)},
                     {"changes_remain", changes_remain(run)},
+                    {"old_content", old_content(run)},
                     {"by_hand", by_hand(history)},
                     {"owed", list},
                     {"command", list.empty() && state != "partial" ? "" : command(run)},

@@ -4,8 +4,10 @@
 #include <filesystem>
 #include <set>
 
+#include "host/cli/run/procedure_run.hpp"
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/source/old_names.hpp"
 
 namespace opshost::cli {
@@ -58,6 +60,24 @@ bool has_moved(const std::string& file, const std::string& sha256, const Paths& 
     }
   }
   return false;
+}
+
+/// The sources of an inventory, which commas separate, as the journal has them.
+std::string lasting_sources(const std::string& sources) {
+  std::error_code ignored;
+  const auto comma = sources.find(',');
+  if (comma == std::string::npos || std::filesystem::exists(sources, ignored)) return lasting_script_name(sources);
+  return lasting_script_name(sources.substr(0, comma)) + "," + lasting_sources(sources.substr(comma + 1));
+}
+
+/// The start of the run, or the last session that has corrected its hosts.
+journal::Record record_with_hosts(journal::RunJournal& run) {
+  auto latest = *run.history().start();
+  if (latest.field("inventory") == nullptr) return latest;
+  for (auto& record : journal::read_records(run.folder())) {
+    if (record.kind == "session" && record.field("hosts") != nullptr) latest = std::move(record);
+  }
+  return latest;
 }
 
 }  // namespace
@@ -119,7 +139,43 @@ FileDifferences compare_files(const journal::History& history, std::vector<std::
     if (found && !found->built_in && !contents.contains(sha256_hex(found->text)))
       add_once(differences.edited, absolute_path(found->chunk_name.substr(1)));
   }
+  if (history.start()->flag("knows_inputs") && !modules.contains("site")) {
+    const auto site = lua::find_script("site", folders);
+    if (site) differences.edited.push_back(absolute_path(site->chunk_name.substr(1)) + " (added)");
+  }
   return differences;
+}
+
+ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, bool accepts_edits) {
+  const auto record = record_with_hosts(run);
+  const auto text = [inventory = record.field("inventory")](std::string_view name) -> std::optional<std::string> {
+    const auto* field = inventory == nullptr ? nullptr : inventory->field(name);
+    const auto* value = field == nullptr ? nullptr : field->get_if<std::string>();
+    return value == nullptr ? std::nullopt : std::optional(*value);
+  };
+  const InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
+  ValueMap request;
+  if (record.kind == "session") request.emplace_back("corrected_hosts", run.value_of(*record.field("hosts")));
+  const bool may_correct = recorded.file && (!given.limit || given.limit == recorded.limit);
+  if (given.file && may_correct && accepts_edits) {
+    use_inventory({.file = lasting_sources(*given.file), .limit = recorded.limit});
+    request.emplace_back("corrects_hosts", true);
+    return request;
+  }
+  const std::string advice = ". To take corrected connection details, resume with --edited --inventory FILE";
+  if (given.file && (lasting_sources(*given.file) != recorded.file || given.limit != recorded.limit)) {
+    const auto limit = recorded.limit ? " --limit '" + *recorded.limit + "'" : "";
+    throw Error("procedure.refused", "the run " + run.folder().id + " began with " +
+                                         (recorded.file ? "--inventory " + *recorded.file + limit : "no inventory") +
+                                         " and keeps those hosts; omit --inventory and --limit, or begin a new run" +
+                                         (may_correct ? advice : ""));
+  }
+  use_inventory(recorded);
+  if (recorded.file && text("sha256") && !journal::is_unchanged(*recorded.file, text("sha256").value_or(""))) {
+    log(Level::warn, "the inventory " + *recorded.file +
+                         " has changed since the run began; the run keeps its original hosts" + advice);
+  }
+  return request;
 }
 
 }  // namespace opshost::cli

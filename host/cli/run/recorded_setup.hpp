@@ -1,9 +1,10 @@
 #pragma once
-// Gives a process that continues a run the Lua files and the options of the run.
+// Gives a process that continues a run the Lua files, the hosts and the options of the run.
 #include <string>
 #include <vector>
 
 #include "host/cli/session.hpp"
+#include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
 
 namespace opshost::cli {
@@ -13,11 +14,15 @@ namespace opshost::cli {
 SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolder& run);
 
 struct FileDifferences {
-  std::vector<std::string> edited;   ///< they have another content, or now replace a file that the run used
+  std::vector<std::string> edited;   ///< they have another content, replace a file of the run, or are a new site.lua
   std::vector<std::string> missing;  ///< deleted, and not found with the same content in another script folder
 };
 
 /// Compares the Lua files of the run with those that `folders` have now. Built-in files may be newer.
 FileDifferences compare_files(const journal::History& history, std::vector<std::string> folders);
+
+/// Selects the run's inventory. A run keeps its hosts; with `accepts_edits` the given inventory corrects their
+/// connection details. Returns fields for the request of procedure/main.lua. Throws Error("procedure.refused").
+ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, bool accepts_edits);
 
 }  // namespace opshost::cli

@@ -107,40 +107,6 @@ void confirm_rollback_of_success(journal::RunJournal& run, const RunOptions& opt
     throw Error("procedure.refused", "the run " + run.folder().id + " is not rolled back; nothing was changed");
 }
 
-/// The sources of an inventory, which commas separate, as the journal has them.
-std::string lasting_sources(const std::string& sources) {
-  std::error_code ignored;
-  const auto comma = sources.find(',');
-  if (comma == std::string::npos || std::filesystem::exists(sources, ignored)) return lasting_script_name(sources);
-  return lasting_script_name(sources.substr(0, comma)) + "," + lasting_sources(sources.substr(comma + 1));
-}
-
-/// A resumed run keeps its original hosts, even if the inventory has changed.
-void take_on_hosts(journal::RunJournal& run, const InventoryChoice& given) {
-  const auto* began_with = run.history().start()->field("inventory");
-  const auto text = [&](std::string_view name) -> std::optional<std::string> {
-    const auto* field = began_with == nullptr ? nullptr : began_with->field(name);
-    const auto* value = field == nullptr ? nullptr : field->get_if<std::string>();
-    return value == nullptr ? std::nullopt : std::optional(*value);
-  };
-  const InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
-  const bool same_file = !given.file || (recorded.file && lasting_sources(*given.file) == *recorded.file);
-  const bool same_limit = !given.file || given.limit == recorded.limit;
-  if (!same_file || !same_limit) {
-    throw Error("procedure.refused",
-                "the run " + run.folder().id + " began with " +
-                    (recorded.file ? "--inventory " + *recorded.file +
-                                         (recorded.limit ? " --limit '" + *recorded.limit + "'" : "")
-                                   : "no inventory") +
-                    " and keeps those hosts; omit --inventory and --limit, or begin a new run");
-  }
-  use_inventory(recorded);
-  if (recorded.file && text("sha256") && !journal::is_unchanged(*recorded.file, text("sha256").value_or(""))) {
-    log(Level::warn,
-        "the inventory " + *recorded.file + " has changed since the run began; the run keeps its original hosts");
-  }
-}
-
 /// Changes to the folder in which the run began, for its relative paths.
 void go_to_folder_of(journal::RunJournal& run) {
   const auto* began_in = run.history().start()->field("cwd");
@@ -172,10 +138,10 @@ int take_on(const journal::RunFolder& folder, const std::string& mode, const Ses
   check_state_allows(*run, mode);
   const auto ignored_runs = check_later_runs(*run, mode, options, runtime);
   if (mode == "rollback" && run->history().state() == "done") confirm_rollback_of_success(*run, options);
-  take_on_hosts(*run, session.inventory);
+  const auto hosts = take_on_hosts(*run, session.inventory, options.edited);
   const auto edited = check_files(run->history(), runtime, plans, options);
   go_to_folder_of(*run);
-  plans ? runtime.begin_plan() : hold_to_plan(options, runtime, *run);
+  plans ? runtime.begin_plan() : hold_to_plan(options, runtime, *run, mode == "rollback");
   const auto script_name = run->history().start()->text("script");
   const auto script = find_named_script(script_name, runtime);
   ProcedureSlot procedure;
@@ -196,6 +162,7 @@ int take_on(const journal::RunFolder& folder, const std::string& mode, const Ses
   const auto* inventory = run->history().start()->field("inventory");
   if (const auto* unsafe = inventory == nullptr ? nullptr : inventory->field("unsafe"))
     request.emplace_back("unsafe_texts", journal::from_journal_form(*unsafe));
+  request.insert(request.end(), hosts.begin(), hosts.end());
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
   if (!ignored_runs.is_null()) request.emplace_back("ignored_runs", ignored_runs);
   const bool is_fleet = journal::is_fleet(run->history());

@@ -24,6 +24,9 @@
 //             skip_steps, ignored_runs
 //   copy      state (taken over, given up), who     when this journal becomes the only one (copy/sender.hpp)
 //   file      name, sha256, origin                  for each Lua file loaded after the start
+//   source    file, version, path | group, host,    a local file that a step sends (stdlib/internal/inputs/sources.lua)
+//             handler, leaves
+//   handled   path                                  a handler with sources has ended without a step of its own
 //   fact      path, value                           when it was read; durable before its fiber continues
 //   try       path, ok, value, error, failed_hosts  when its function ended; if it failed, `value` is the error with
 //                                                   its long texts; failed_hosts: see tolerated.lua

@@ -143,7 +143,7 @@ bool begins_as_plan(const std::string& path) {
 }
 
 SavedPlan save_plan(const Plan& plan, const std::string& page, const std::vector<std::string>& unknowns,
-                    const ValueList& files) {
+                    const ValueList& files, const Value& inputs) {
   Saver saver(plan, unknowns);
   const auto& about = plan.about();
   ValueMap parameters;
@@ -156,6 +156,7 @@ SavedPlan save_plan(const Plan& plan, const std::string& page, const std::vector
   fields.emplace_back("parameters", std::move(parameters));
   fields.emplace_back("folder", journal::bytes_form(std::filesystem::current_path(ignored).string()));
   fields.emplace_back("files", files);
+  if (!inputs.is_null()) fields.emplace_back("inputs", journal::to_journal_form(inputs));
   fields.emplace_back("page", lines_of(page));
   fields.emplace_back("changes", saver.changes());
   fields.emplace_back("steps", saver.steps());

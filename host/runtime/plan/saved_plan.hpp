@@ -25,7 +25,8 @@ struct SavedPlan {
 
 /// `page`: the plan for a person to read; it must not show secrets.
 /// `unknowns`: the names of all unknown values of the plan. `files`: the Lua files that it has loaded, as in a journal.
+/// `inputs`: the result of stdlib/internal/inputs/of_plan.lua; null for a plain script.
 SavedPlan save_plan(const Plan& plan, const std::string& page, const std::vector<std::string>& unknowns,
-                    const ValueList& files);
+                    const ValueList& files, const Value& inputs = {});
 
 }  // namespace opshost::gate

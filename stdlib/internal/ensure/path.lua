@@ -167,6 +167,7 @@ return function(target, path, options, spec)
   end
 
   return { subject = path, check = check, apply = apply, outcome = function() return outcome end,
+    is_as_left = function(step) return undo.is_as_left(target, step, spec, options.timeout) end,
     undo = function(step) undo.run(target, step, path, spec, options.timeout) end,
     is_undone = function(step) return undo.is_done(target, step, spec, options.timeout) end }
 end

@@ -175,4 +175,15 @@ function undo.is_done(target, step, spec, timeout)
   return has_to_stay or now.before == states.line(state), states.text(state)
 end
 
+--- True if the backup shows that the step has made the path's current state.
+---@param target ensure.Target
+---@param step ensure.Step
+---@param spec ensure.PathSpec
+---@param timeout number
+---@return boolean
+function undo.is_as_left(target, step, spec, timeout)
+  local now = inspect(target, step, spec, timeout)
+  return now ~= nil and now.is_own
+end
+
 return undo

@@ -10,6 +10,8 @@ local machine = native.globals.require("local")
 ---@field path string  absolute
 ---@field size integer
 ---@field sha256 string
+---@field mode string?
+---@field modified number?  nil: a planned change writes the file
 ---@field content string?  nil: the file is large
 
 local source = {}
@@ -37,13 +39,16 @@ function source.open(path)
     return { path = path, size = #content, content = content, sha256 = native.sha256(content) }
   end
   local info = with_local_reads(machine.stat, path)
+  local file = { path = path, size = info.size, mode = info.mode, modified = info.modified }
   if info.size <= states.SMALL then
-    local content = with_local_reads(machine.read_file, path)
-    return { path = path, size = info.size, content = content, sha256 = native.sha256(content) }
+    file.content = with_local_reads(machine.read_file, path)
+    file.sha256 = native.sha256(file.content)
+    return file
   end
   local key = ("%s %d %.6f"):format(path, info.size, info.modified)
   checksums[key] = checksums[key] or with_local_reads(machine.checksum, path, { timeout = "10m" })
-  return { path = path, size = info.size, sha256 = checksums[key] }
+  file.sha256 = checksums[key]
+  return file
 end
 
 ---@param file ensure.Source

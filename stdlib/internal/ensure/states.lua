@@ -104,6 +104,10 @@ local function without_password(line)
   end
 end
 
+---@param line string  of a file
+---@return boolean
+function states.has_password(line) return without_password("\n " .. line) ~= nil end
+
 --- True for names such as .pgpass, .netrc and db.secret, whose passwords have no names beside them.
 ---@param path string
 ---@return boolean

@@ -11,6 +11,8 @@ local steps = native.internal("procedure/step")
 ---@field apply fun(step: ensure.Step)  follows a check; returns when the goal is reached
 ---@field undo? fun(step: ensure.Step)
 ---@field is_undone? fun(step: ensure.Step): boolean, any
+---@field prepare? fun(step: ensure.Step, options: table)  when the step is reached, also in a replay
+---@field is_as_left? fun(step: ensure.Step): boolean  its backup shows that the step has made the current state
 ---@field outcome? fun(): ensure.Outcome  follows a check: the state that the step leaves
 ---@field read? fun(): ensure.Attributes  the current state, if the subject is not a path
 
@@ -126,7 +128,9 @@ return function(target, default_name, given, ...)
   local goals = { ... }
   local key = given.name or default_name:gsub("%c", function(c) return ("\\%d"):format(c:byte()) end)
     .. (target.name and " on " .. target.name or "")
-  local options = options_of(target, setmetatable({ path = frames.path(key) }, Step), goals)
+  local step = setmetatable({ path = frames.path(key) }, Step)
+  local options = options_of(target, step, goals)
+  if goals[1].prepare then goals[1].prepare(step, options) end
   options.key, options.sensitive = key, given.sensitive
   local name = given.name or default_name:match("^%S+")
   -- The hooks are outside, because their steps may have the same subject.

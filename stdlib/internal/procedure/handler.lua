@@ -18,6 +18,7 @@ local steps = native.internal("procedure/step")
 ---@field enclosure table?
 ---@field frame table
 ---@field was_running boolean?  the result of `running`
+---@field has_sources boolean?  a step in its body sends a local file (ensure/source_step.lua)
 ---@field last_change integer?  the journal record of the body's last change
 
 local handlers = {}
@@ -137,6 +138,9 @@ function handlers.run(name, options, body)
   end
   frames.with_view({ handler = handler }, body)
   local result = (run.mode == "plan" and plan or follow_changes)(handler, name)
+  if handler.has_sources and run.mode == "run" and not native.step_state(path) then
+    native.append("handled", { path = path })
+  end
   if not result then table.insert(run.skipped_handlers, handler) end
   return result or steps.new_result(path, false)
 end

@@ -4,6 +4,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local tolerated = native.internal("procedure/tolerated")
+local inputs = native.internal("procedure/inputs")
 local params = native.internal("procedure/params")
 local planned = native.internal("procedure/planned")
 local replay = native.internal("procedure/replay")
@@ -176,6 +177,7 @@ local function after(definition, ok, value)
     run.found = native.to_error(value)
     return result_of("rolled_back")
   end
+  inputs.report(not ok and value)
   if not ok then raw_error(value, 0) end
   report_unmatched_hooks()
   check_earlier_run()
@@ -261,9 +263,11 @@ local function begin(definition, p, request, fleet_options)
     skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
-      source = definition.source, fleet = fleet_options,
+      source = definition.source, fleet = fleet_options, knows_inputs = true,
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
-    if native.chosen_inventory() then fields.inventory, hosts = native.internal("chosen_inventory").record() end
+  end
+  if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
+    fields.inventory, hosts = native.internal("chosen_inventory").record()
   end
   -- For a resume: host/cli/run/recorded_setup.hpp.
   local setup = native.surroundings(true)
@@ -271,6 +275,7 @@ local function begin(definition, p, request, fleet_options)
     unsafe_lua = setup.unsafe_lua or nil }
   native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts,
     run.options.journal_copy)
+  inputs.begin(request)
   if run.resuming then native.internal("procedure/leftovers").delete() end
 end
 
@@ -309,8 +314,9 @@ function main.run(procedure, request)
   local p = request.params or params.parse(definition, request.arguments or {})
   if request.unsafe_texts then native.internal("ansible_templates").allow(request.unsafe_texts) end
   if native.chosen_inventory() and not request.shard then
-    native.internal("chosen_inventory")[request.params and "check_secrets" or "hosts"]()
+    native.internal("chosen_inventory")[request.params and "resume" or "hosts"](request)
   end
+  inputs.check(definition.name, request)
   if not request.params then native.internal("procedure/selection")(definition, p) end
   if definition.shardable then native.internal("procedure/shardable").begin(definition, p, request) end
   if request.mode == "preflight" then return native.internal("procedure/preflight")(definition, p) end

@@ -17,7 +17,8 @@
 --   is_unlocked  a new run or plan that may make changes, and locks no host
 --   shardable the rules of a shardable procedure (shardable.lua); nil: it is none
 --   shard     in a pod of a fleet: what its coordinator has assigned; given_secrets: what it has read, by reference
+--   outdated  path -> the finished step whose source was edited since; has_sources: the journal has sources (inputs/)
 --   site      the table of site.lua; hooks: its field of that name
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
 return { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
-  skipped_handlers = {}, site = {}, targets = {} }
+  skipped_handlers = {}, site = {}, outdated = {}, targets = {} }

@@ -169,6 +169,14 @@ function file.read()
   return type(site) == "table" and site or {}
 end
 
+--- The site's file for a saved plan; nil: there is none.
+---@return { file: string, sha256: string }?
+function file.identity()
+  local found = native.find_script("site")
+  if not found or found.is_main then return nil end
+  return { file = native.absolute_path(found.file), sha256 = native.sha256(found.text) }
+end
+
 --- Like `read`, but does not run a plain script that happens to be called site.lua.
 ---@return table
 function file.read_if_module()

@@ -1,7 +1,9 @@
-// The hosts of a run: from the command line and from the run's first record.
+// The inputs of a run: its hosts and sources, from the command line, the journal and the saved plan.
 #include <filesystem>
 
 #include "host/runtime/declare/inventory_choice.hpp"
+#include "host/runtime/gate/gate.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/natives/declared.hpp"
 
@@ -18,6 +20,23 @@ Value recorded_hosts(const Context* context) {
   return hosts == nullptr ? Value() : context->run->value_of(*hosts);
 }
 
+Value source_records(const Context* context) {
+  ValueList sources;
+  for (const auto& record : journal::records_with_shards(context->run->folder())) {
+    if (record.kind == "source") sources.push_back(journal::from_journal_form(record.fields));
+  }
+  return sources;
+}
+
+Value saved_plan_inputs(const Context* context) {
+  const auto& plan = context->gate->signed_plan;
+  const auto* inputs = plan ? plan->document().field("inputs") : nullptr;
+  if (inputs == nullptr) return {};
+  return ValueMap{{"name", plan->name()},
+                  {"procedure", journal::bytes_field(plan->document(), "procedure")},
+                  {"inputs", journal::from_journal_form(*inputs)}};
+}
+
 std::string absolute_path(const std::string& path) {
   return std::filesystem::absolute(path).lexically_normal().string();
 }
@@ -29,6 +48,9 @@ void declare_inventory_natives(Module& natives) {
   natives.observe("chosen_limit", inventory_limit, {}, "The value of --limit, or nil");
   natives.observe("recorded_hosts", recorded_hosts, {},
                   "The run's original hosts from its journal; nil outside of a run or without an inventory");
+  natives.observe("source_records", source_records, {}, "The `source` records of the run and its shards");
+  natives.observe("saved_plan_inputs", saved_plan_inputs, {},
+                  "{name, procedure, inputs} of the plan that the run is held to; nil: no plan, or it has no inputs");
   natives.observe("absolute_path", absolute_path, {{"path"}}, "The path from the root on, without . and ..");
 }
 

@@ -4,9 +4,8 @@ local native = ...
 local check_tar = native.internal("ensure/tar_check")
 local path_goal = native.internal("ensure/path")
 local scripts = native.internal("ensure/path_scripts")
-local source = native.internal("ensure/source")
+local source_step = native.internal("ensure/source_step")
 local states = native.internal("ensure/states")
-local step = native.internal("ensure/step")
 
 -- Lists the current directory. The backup keeps these lists, for the undo.
 local LISTS = [[
@@ -63,10 +62,11 @@ else open_stage; cp -a "$backup/old" "$new"; mv -fT "$new" "$path"; fi
 return function(target, from, path, options)
   local what = ("unpack %s into %s"):format(from, path)
   if options.strip < 0 then target:fail("usage.argument", what, "`strip` must not be negative") end
+  local step, open = source_step(from, false)
   return step(target, "archive " .. path, options, path_goal(target, path, options, {
     what = what, script = UNPACK, undo_script = REMOVE, follow = true,
     want = function(state, refuse)
-      local file = source.open(from)
+      local file = open()
       local marker = file.sha256 .. " " .. options.strip
       local is_there = state.holds == marker
       if state.type ~= "absent" and state.holds ~= "empty" and not is_there then

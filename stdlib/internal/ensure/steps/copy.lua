@@ -2,8 +2,7 @@
 local native = ...
 
 local content = native.internal("ensure/content")
-local source = native.internal("ensure/source")
-local step = native.internal("ensure/step")
+local source_step = native.internal("ensure/source_step")
 
 ---@param target ensure.Target
 ---@param from string
@@ -11,8 +10,9 @@ local step = native.internal("ensure/step")
 ---@param options table
 ---@return table
 return function(target, from, path, options)
+  local step, open = source_step(from, true)
   return step(target, "copy " .. path, options, content.goal(target, path, options, function()
-    local file = source.open(from)
+    local file = open()
     return { type = "file", source = file, content = file.content, detail = file.sha256,
       args = { "source=" .. file.sha256 } }
   end))

@@ -3,7 +3,7 @@ local native = ...
 
 local content = native.internal("ensure/content")
 local source = native.internal("ensure/source")
-local step = native.internal("ensure/step")
+local source_step = native.internal("ensure/source_step")
 
 ---@param target ensure.Target
 ---@param from string
@@ -11,8 +11,9 @@ local step = native.internal("ensure/step")
 ---@param options table
 ---@return table
 return function(target, from, path, options)
+  local step, open = source_step(from, true)
   return step(target, "template " .. path, options, content.goal(target, path, options, function()
-    local file, masked = source.open(from), nil
+    local file, masked = open(), nil
     -- Declares the errors of templates.
     native.globals.require("ops.template")
     local text = native.internal("template/render")(source.content(file), options.vars, { file = from, expand = false,

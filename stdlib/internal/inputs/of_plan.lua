@@ -1,0 +1,22 @@
+-- The field `inputs` of a saved plan (docs/saved-plan.md). host/cli/plan/saved_plan.cpp calls this after the plan.
+local native = ...
+
+local text = native.internal("front/text")
+
+---@class inputs.Planned
+---@field site { file: string, sha256: string }|false
+---@field modules { name: string, copy: string? }[]  the loaded library modules, and the files that replace them
+---@field sources { file: string, sha256: string }[]
+
+---@return inputs.Planned
+return function()
+  local planned, loaded = native.internal("inputs/sources").planned, native.globals.package.loaded
+  return {
+    site = native.internal("site/file").identity() or false,
+    modules = text.map(text.keys(native.built_in_paths()), function(name)
+      local script = loaded[name] and native.find_script(name)
+      return script and { name = name, copy = not script.is_built_in and native.absolute_path(script.file) or nil }
+    end),
+    sources = text.map(text.keys(planned), function(file) return { file = file, sha256 = planned[file] } end),
+  }
+end

@@ -1,0 +1,44 @@
+-- Finds the local file whose text a script passes to ops.template.render, by the checksums of its reads.
+local native = ...
+
+local rendered_files = {}
+
+local LARGEST_TEMPLATE = 1024 * 1024
+
+--- path -> the SHA-256 of its last text
+---@type table<string, string>
+local checksums = {}
+--- The same for the files that were rendered before the run began; nil once it has.
+---@type table<string, string>?
+local early = {}
+
+--- Called with each result of local.read_file.
+---@param path string
+---@param text string
+function rendered_files.note_read(path, text)
+  if #text > LARGEST_TEMPLATE or not (text:find("{{", 1, true) or text:find("{%", 1, true)) then return end
+  checksums[native.absolute_path(path)] = native.sha256(text)
+end
+
+---@param files table<string, string>
+local function record(files)
+  for path, sha256 in pairs(files) do native.internal("inputs/sources").note_rendered(path, sha256) end
+end
+
+---@param text string  a template
+function rendered_files.note_render(text)
+  local files, wanted = early or {}, next(checksums) and native.sha256(text)
+  for path, sha256 in pairs(checksums) do
+    if sha256 == wanted then files[path] = sha256 end
+  end
+  if not early and native.frame() ~= 0 then record(files) end
+end
+
+--- Called when a run has its journal.
+function rendered_files.begin()
+  local files = early or {}
+  early = nil
+  record(files)
+end
+
+return rendered_files

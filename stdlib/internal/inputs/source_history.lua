@@ -1,0 +1,166 @@
+-- Finds the finished steps of the current run that have used another version of a source than the present one.
+local native = ...
+
+local sources = native.internal("inputs/sources")
+local text = native.internal("front/text")
+
+---@class inputs.Outdated: inputs.Use
+---@field path string
+---@field present string  the version that the file has now
+---@field can_repeat boolean?  its handler has not finished, and no later ready step works on its path
+---@field has_later_changes boolean?
+
+---@class inputs.History: history.Run
+---@field first table<string, table>  path -> the first `step` record
+---@field finished_at table<string, integer?>  path -> the record with which the step last finished
+---@field hooked table<string, true?>  the steps around which hooks of the site have run
+---@field ended_tries table<string, true?>
+---@field ended_handlers table<string, true?>  also those without a step: they had nothing to do, or were replaced
+
+local source_history = {}
+
+--- The version that the file has now; nil: it has that of the record, or cannot be read.
+---@param use inputs.Use
+---@return string?
+function source_history.other_version(use)
+  local file = sources.latest[use.file]
+  local present = file and sources.version(file, text.starts(use.version, "modified "))
+  return present ~= use.version and present or nil
+end
+
+--- Reads the journal, and the last version of each file that each step has used.
+---@return inputs.History
+---@return table<string, table>  by step and file
+local function read()
+  local history = native.internal("history/run").read(native.run_folder(), 0)
+  local uses, rendered = {}, {}
+  history.first, history.finished_at, history.hooked = {}, {}, {}
+  history.ended_handlers, history.ended_tries = {}, {}
+  for _, record in ipairs(history.records) do
+    if record.k == "end" and record.state ~= "failed" then history.finished_at[record.path] = record.n end
+    if record.k == "step" then
+      local first = history.first[record.path] or record
+      -- An older opshost may have begun the step.
+      history.first[record.path], first.subjects = first, first.subjects or record.subjects
+    elseif record.k == "fact" then
+      history.hooked[record.path:match("^(.*)/site hooks apply$") or ""] = true
+    elseif record.k == "try" then
+      history.ended_tries[record.path] = true
+    elseif record.k == "handled" then
+      history.ended_handlers[record.path] = true
+    elseif record.k == "source" and record.path then
+      uses[record.path .. "\n" .. record.file] = record
+    elseif record.k == "source" and record.group then
+      rendered[record.group] = rendered[record.group] or {}
+      rendered[record.group][record.file] = record
+    elseif (record.k == "attempt" or record.k == "end" and record.state == "already") and next(rendered)
+      and not text.starts(record.path, "clean-up: ") then
+      for slash in ("/" .. record.path):gmatch("()/") do
+        for file, use in pairs(rendered[record.path:sub(1, math.max(slash - 2, 0))] or {}) do
+          uses[record.path .. "\n" .. file] = setmetatable({ path = record.path }, { __index = use })
+        end
+      end
+    end
+  end
+  return history, uses
+end
+
+---@param call string
+---@param file string  absolute
+---@return boolean
+local function names_file(call, file)
+  if not call:find(file:match("[^/]*$"), 1, true) then return false end
+  for _, word in ipairs(text.append(text.words(call, "[^%s\"';<>|&=]+"), text.words(call, '"([^"]*)"'))) do
+    if native.absolute_path(word) == file then return true end
+  end
+  return false
+end
+
+--- The record that ended the last step which has written the source itself; 0: none. Such a change is no edit.
+---@param history inputs.History
+---@param file string
+---@return number
+local function last_own_write(history, file)
+  local last = 0
+  for _, change in ipairs(history.changes) do
+    local step = history.step[change.step]
+    local subjects = step and history.first[step.path].subjects
+    local writes = false
+    for _, subject in ipairs(subjects or {}) do
+      writes = writes or text.starts(subject, "local ") and native.absolute_path(subject:sub(#"local " + 1)) == file
+    end
+    if step and not subjects and names_file(change.call, file) then
+      -- The call may only have read the file. A test has virtual times.
+      local answered = not history.start.mock and change.answered_at and native.parse_timestamp(change.answered_at)
+      writes = not answered or sources.latest[file].modified <= answered + 0.001
+    end
+    if writes then last = math.max(last, step.finished and step.ended or math.huge) end
+  end
+  return last
+end
+
+--- False if the step's handler has finished or was given up, or if the step would run without the hooks that it had.
+---@param history inputs.History
+---@param use inputs.Use
+---@return boolean
+local function is_in_open_handler(history, use)
+  local last, round = use.handler, 2
+  if not last or history.hooked[use.path] then return false end
+  for slash in use.path:gmatch("()/") do
+    if history.ended_tries[use.path:sub(1, slash - 1)] then return false end
+  end
+  while history.step[("%s (%d)"):format(use.handler, round)] do
+    last, round = ("%s (%d)"):format(use.handler, round), round + 1
+  end
+  if history.step[last] then return not history.finished_at[last] end
+  return not history.ended_handlers[last]
+end
+
+---@param history inputs.History
+---@param use inputs.Use
+---@return boolean is_last  no later ready step works on the step's path
+---@return boolean has_later_changes  these may have reached the file by another name, or by a command
+local function check_later_steps(history, use)
+  local own, has_changes = history.first[use.path], false
+  for _, step in ipairs(history.steps) do
+    local record = history.first[step.path]
+    if record.n > own.n and (step.changed or step.finished) and step.path:gsub(" %(%d+%)$", "") ~= use.handler then
+      if text.find(record.subjects or {}, own.subjects[1]) then return false, true end
+      has_changes = has_changes or step.changed and not text.starts(step.path, "clean-up: ") or false
+    end
+  end
+  return true, has_changes
+end
+
+--- True if a resume would not read the source for this step again.
+---@param history inputs.History
+---@param use table
+---@return boolean
+local function has_used(history, use)
+  local step = history.step[use.path]
+  if not step then return false end
+  if step.finished then return step.state ~= "skipped" end
+  -- Unlike a ready step, another one whose `run` has returned may only wait for its goal.
+  return step.reopened and (history.finished_at[use.path] or 0) > use.n
+    or step.acted and not history.first[use.path].subjects and step.state == "begun"
+end
+
+--- Compares the journal with sources.latest.
+---@return inputs.Outdated[]  sorted by step
+function source_history.outdated()
+  local history, uses = read()
+  local own_writes = {}
+  return text.map(text.keys(uses), function(key)
+    local use = uses[key]
+    use.present = source_history.other_version(use)
+    if not use.present or not has_used(history, use) then return nil end
+    -- The files of a test's model have no lasting time.
+    if history.start.mock and text.starts(use.version, "modified ") then return nil end
+    own_writes[use.file] = own_writes[use.file] or last_own_write(history, use.file)
+    if own_writes[use.file] > use.n then return nil end
+    if is_in_open_handler(history, use) then use.can_repeat, use.has_later_changes = check_later_steps(history, use) end
+    return use
+  end)
+end
+
+return source_history

@@ -1,0 +1,48 @@
+-- What a run depends on besides its parameters and Lua files: hosts, sources and site.lua. The parts are in inputs/.
+local native = ...
+
+local run = native.internal("procedure/run")
+
+local inputs = {}
+
+--- The edited sources that the operator has just accepted.
+---@type inputs.Use[]
+local accepted = {}
+
+---@param request table  that of main.run
+---@return boolean
+local function goes_forward(request)
+  return request.mode == "run" or request.mode == "resume" and not native.rolling_back()
+end
+
+--- Raises if the inputs are not those of the saved plan or of the run so far. Writes nothing to the journal.
+---@param procedure string
+---@param request table
+function inputs.check(procedure, request)
+  if not goes_forward(request) then return end
+  local options = request.options or {}
+  local plan = options.as_planned and native.saved_plan_inputs()
+  if plan then native.internal("inputs/plan_check")(plan, request.mode == "run" and procedure or nil) end
+  local records = request.mode == "resume" and native.source_records() or {}
+  if not records[1] then return end
+  run.has_sources = true
+  -- The coordinator has asked for all shards.
+  accepted = native.internal("inputs/edited_sources").check(records, options.edited or request.shard ~= nil)
+end
+
+--- Called when the journal is open.
+---@param request table
+function inputs.begin(request)
+  for _, record in ipairs(accepted) do native.append("source", record) end
+  if goes_forward(request) then native.internal("inputs/rendered_files").begin() end
+end
+
+--- Called when the procedure has ended or failed.
+---@param failure any  false: none
+function inputs.report(failure)
+  -- A stop must end the run at once, and a second error of the journal would hide the first.
+  if failure and (native.is_stop(failure) or native.to_error(failure).code:find("^journal%.")) then return end
+  if run.has_sources and run.mode == "run" and not run.shard then native.internal("inputs/edited_sources").report() end
+end
+
+return inputs
