@@ -2,6 +2,7 @@
 -- runs again without a question.
 local native = ...
 
+local facts = native.internal("ensure/facts")
 local frames = native.internal("procedure/frame")
 local steps = native.internal("procedure/step")
 
@@ -25,8 +26,7 @@ Step.__index = Step
 ---@return any  nil: not recorded
 function Step:recall(name)
   if native.is_plan() and not native.internal("procedure/run").undos[self.path] then return nil end
-  local record = native.recorded("fact", self.path .. "/" .. name)
-  return record and record.value
+  return facts.read(self.path, name)
 end
 
 --- Records a fact of the step before its first change. A retry gets the first value.
@@ -35,7 +35,7 @@ end
 ---@return any
 function Step:remember(name, value)
   if native.is_plan() then return value end
-  return self:recall(name) or native.record_value("fact", { path = self.path .. "/" .. name }, value)
+  return self:recall(name) or native.record_value("fact", { path = facts.path(self.path, name) }, value)
 end
 
 --- target and subject -> the latch of the step that works on it
