@@ -182,7 +182,7 @@ local function undo_options(handler)
       error(failure, 0)
     end,
     verify_undo = function(value, s)
-      if not applies() or services.left_stopped(handler) then return true end
+      if not applies() or services.skips_health_check(handler) then return true end
       if options.verify_undo then return options.verify_undo(value, s) end
       if options.undo or not options.verify then return true end
       return options.verify(s)
