@@ -3,12 +3,13 @@ local native = ...
 
 local declare = native.internal("declare")
 local in_place = native.internal("place")
+local start_limit = native.internal("start_limit")
 local waiting = native.internal("waiting")
 
 local module = declare.module("ops.service", "Services of a machine: start, stop, restart, reload, status, wait", {
   doc = [[
 `place` is a connection from `ssh.connect`, or the module `local`. Services are managed with `systemctl` on machines
-with systemd, on others with `service`.]],
+with systemd, on others with `service`. `start` and `restart` reset systemd's start limit of a unit that has crashed.]],
 })
 
 module.error("service.not_found", "the machine has no such service", "correct the name: systemctl list-units")
@@ -105,22 +106,54 @@ local function status(place, name, options)
   return script_status(place, manager, name, options)
 end
 
-local function act(verb)
+local RESET = "reset the start limit of the service "
+
+-- The description of a function covers only one change, so each of two needs its own.
+local function described(text, fn, ...)
+  if not native.is_plan() then return fn(...) end
+  return native.internal("procedure/frame").scoped({ caller = text, caller_says_all = true }, fn, ...)
+end
+
+local function start_after_crash(unit, verb, send)
+  if native.step_path() then
+    described(RESET .. unit.name, start_limit.reset, unit)
+    return described(verb .. " the service " .. unit.name, send)
+  end
+  -- The saved plan of a plain script is not available here, and may lack the reset. So only a failure leads to one.
+  local ok, failure = native.pcall(send)
+  if ok then return end
+  if not native.is_error(failure) or not failure.code:find("%.exit$") then error(failure, 0) end
+  start_limit.reset(unit)
+  send()
+end
+
+local function act(requested)
   return function(place, name, options)
     local manager = manager_of(place)
-    local systemd = manager == "systemd"
+    local systemd, state = manager == "systemd", nil
     -- Check the status first: otherwise the error for an unknown service depends on systemctl's version or on the
     -- script.
     local function current()
-      return systemd and systemd_status(place, name, options) or script_status(place, manager, name, options)
+      local found = systemd and systemd_status(place, name, options) or script_status(place, manager, name, options)
+      state = found.state
+      return found
     end
     local handled = native.internal("procedure/handled_services")
     local skipped = handled.before_change(place, name, options, current)
     if skipped then return skipped end
+    local is_down = state ~= "running" and state ~= "unknown"
+    -- A service that the new configuration has killed cannot reload the old one.
+    local verb = requested == "reload" and is_down and handled.must_run_again(place, name) and "restart" or requested
     local command = systemd and { "systemctl", verb, "--", name } or { manager, name, verb }
     local restarted = verb == "restart" and handled.has_restarted(place, command) and current()
     if restarted and restarted.state ~= "stopped" and restarted.state ~= "failed" then return restarted end
-    call(place, "run", command, options, { repeatable = verb ~= "restart" })
+    local function send() call(place, "run", command, options, { repeatable = verb ~= "restart" }) end
+    local unit = { place = place, name = name, options = options }
+    if systemd and (verb == "restart" or verb == "start" and is_down) and start_limit.has_crashed(unit) then
+      start_after_crash(unit, verb, send)
+    else
+      send()
+    end
     if native.is_plan() then return native.unknown("the status of " .. name) end
     return status(place, name, options)
   end
@@ -151,6 +184,20 @@ verb("stop", "Stop a service if it is running", "stop the service {name}")
 verb("restart", "Stop and start a service", "restart the service {name}")
 verb("reload", "Reload the configuration of a running service",
   "reload the service {name}")
+
+module.fn { "reset_start_limit",
+  says = RESET .. "{name}",
+  params = name_params,
+  effect = "change",
+  repeatable = true,
+  touches = "the machine",
+  waits = true,
+  doc = "Run `systemctl reset-failed` if a systemd unit has crashed. Call it before your own command starts the unit",
+  run = function(place, name, options)
+    local unit = { place = place, name = name, options = options }
+    if start_limit.has_crashed(unit) then start_limit.reset(unit) end
+  end,
+}
 
 module.fn { "status",
   params = name_params,

@@ -50,6 +50,10 @@ function resource.check_name(target, kind, name)
   target:fail("usage.argument", ("manage the %s %s"):format(kind, native.describe(name)), "this is not a valid name")
 end
 
+---@param path string  of a step
+---@return ensure.Attributes?  nil: the step has not begun its change
+function resource.state_before(path) return native.internal("ensure/facts").read(path, "state before") end
+
 ---@param target ensure.Target
 ---@param spec ensure.ResourceSpec
 ---@return ensure.Goal

@@ -3,6 +3,7 @@
 local native = ...
 
 local connections = native.internal("connections")
+local run = native.internal("procedure/run")
 local waiting = native.internal("waiting")
 
 local services = {}
@@ -84,10 +85,69 @@ function services.uninstall(place, name)
   if native.is_plan() then planned_removals[path] = true else native.record_value("fact", { path = path }, true) end
 end
 
---- True if the handler's undo has left a service stopped, so that the health check cannot succeed.
+--- name of a place -> the finished ready steps that may have started a service there
+---@type table<string, { path: string, has_started: fun(name: string): boolean }[]>
+local starters = {}
+
+--- Registers a ready step whose undo stops or removes the services for which `has_started` is true.
+---@param place any
+---@param result table  StepResult
+---@param has_started fun(name: string): boolean  gets a name without ".service"; called only in a rollback
+function services.add_starter(place, result, has_started)
+  -- A plan reports each use of an uncertain result.
+  if run.mode == "plan" then return end
+  starters[name_of(place)] = starters[name_of(place)] or {}
+  table.insert(starters[name_of(place)], { path = result.path, has_started = has_started })
+end
+
+---@param path string
+---@return boolean
+local function is_undone(path)
+  return native.internal("procedure/planned").changing["undo: " .. path] ~= nil
+    or (native.step_state("undo: " .. path) or {}).finished == true
+end
+
+--- True if the run has started or installed the service before this handler, so that a later undo stops it.
+---@param handler procedure.Handler
+---@param place any
+---@param name string
+---@return boolean
+local function is_started_by_run(handler, place, name)
+  for _, other in ipairs(run.handlers) do
+    if other == handler then break end
+    if state_before(other, place, name) == "stopped" and not is_undone(other.path) then return true end
+  end
+  for _, starter in ipairs(starters[name_of(place)] or {}) do
+    if not is_undone(starter.path) and starter.has_started((name:gsub("%.service$", ""))) then return true end
+  end
+  return false
+end
+
+---@param handler procedure.Handler
+---@param what string
+---@param name string
+local function note(handler, what, name)
+  if not native.is_plan() then native.record_value("fact", { path = handler.path .. "/" .. what }, name) end
+end
+
+--- True if the health check cannot succeed after the handler's undo: a service stays stopped, or has only the
+--- configuration of a first installation. A `verify_undo` is written for the second case.
 ---@param handler procedure.Handler
 ---@return boolean
-function services.left_stopped(handler) return native.recorded("fact", handler.path .. "/left stopped") ~= nil end
+function services.skips_health_check(handler)
+  return native.recorded("fact", handler.path .. "/left stopped") ~= nil
+    or not handler.options.verify_undo and native.recorded("fact", handler.path .. "/new service") ~= nil
+end
+
+--- True in the undo of a handler that found the service running.
+---@param place any
+---@param name string
+---@return boolean
+function services.must_run_again(place, name)
+  local path = native.step_path()
+  local handler = watched[path]
+  return handler ~= nil and path:find("^undo: ") ~= nil and state_before(handler, place, name) == "running"
+end
 
 --- ops.service calls this before each change.
 ---@param place any
@@ -108,8 +168,13 @@ function services.before_change(place, name, options, read_status)
     local status = not is_removed and waiting.try(read_status, { "service.not_found" }) or NOT_INSTALLED
     services.record(handler, place, name, options.as_user, status.state)
     local before = state_before(handler, place, name) or status.state
-    if before ~= "stopped" and status ~= NOT_INSTALLED then return nil end
-    if not native.is_plan() then native.record_value("fact", { path = handler.path .. "/left stopped" }, name) end
+    if before ~= "stopped" and status ~= NOT_INSTALLED then
+      if not is_started_by_run(handler, place, name) then return nil end
+      note(handler, "new service", name)
+      -- The undos of earlier steps may need the service, such as one that drops a database.
+      if before ~= "failed" and before ~= "changing" then return nil end
+    end
+    note(handler, "left stopped", name)
     return status
   elseif native.is_plan() then
     waiting.try(read_status, { "service.not_found" })  -- the body may install it
@@ -166,10 +231,11 @@ function services.stopper(handler)
   end
   if #started == 0 then return nil end
   return function()
+    -- This declares the error code below. The handler may require the module only inside its `run`.
+    local stop = native.globals.require("ops.service").stop
     for _, service in ipairs(started) do
       waiting.try(function()
-        native.globals.require("ops.service").stop(find_place(handler, service.place), service.name,
-          { as_user = service.as_user })
+        stop(find_place(handler, service.place), service.name, { as_user = service.as_user })
       end, { "service.not_found" })
     end
   end

@@ -71,9 +71,16 @@ echo "$all" | awk 'FILENAME == "open" { old[$1] = $2; cut = 1; next }
   END { for (name in old) if (!(name in now)) print "+" old[name] }' $(ls | grep -xE 'open|added|removed') - | sort
 ]]
 
-local SERVICES = MANAGER .. [[
+local LIST_SERVICES = [[
 files "$@" | sed -n 's|^/etc/.*init\.d/||p; s|.*/systemd/system/\([^/]*\.service\)$|\1|p'
 ]]
+local SERVICES = MANAGER .. LIST_SERVICES
+
+-- The services of the packages in the list `added` of the backup $1. The step's own undo reports a lost backup.
+local NEW_SERVICES = MANAGER .. [[
+[ -r "$1/added" ] && [ -s "$1/added" ] || exit 0
+set -- $(cut -d' ' -f1 "$1/added")
+]] .. LIST_SERVICES
 
 local RESTORE = MANAGER
   .. 'exec >&2; umask 022; action=$1; shift; if [ "$action" = remove ]; then drop "$@"; else add "$@"; fi'
@@ -157,6 +164,20 @@ local function goal_of(target, names, options)
 end
 
 ---@param target ensure.Target
+---@param path string  of the step
+---@param service string
+---@return boolean
+local function has_installed(target, path, service)
+  local backup = backups.recorded { path = path }
+  local units = backup and target:read { script = NEW_SERVICES, args = { "new services", backup },
+    what = "list the services of the packages", touches = model.read_path("/var/lib") }
+  for unit in (units or ""):gmatch("%S+") do
+    if unit:gsub("%.service$", "") == service:gsub("@.*", "@") then return true end
+  end
+  return false
+end
+
+---@param target ensure.Target
 ---@param given any
 ---@param options table
 ---@return table
@@ -170,5 +191,9 @@ return function(target, given, options)
     end
   end
   local name = "package " .. (options.absent and "without " or "") .. table.concat(names, ",")
-  return step(target, name, options, goal_of(target, names, options))
+  local result = step(target, name, options, goal_of(target, names, options))
+  handled.add_starter(target.place, result, function(service)
+    return not options.absent and has_installed(target, result.path, service)
+  end)
+  return result
 end

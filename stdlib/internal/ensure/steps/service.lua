@@ -73,7 +73,7 @@ return function(target, name, options)
     end, { timeout = options.timeout, every = 0.5, what = ("service %s %s"):format(name, to.state) })
   end
   local label = table.concat({ "service", name, wanted.state or wanted.boot, wanted.state and wanted.boot }, " ")
-  return step(target, label, options, resource.goal(target, {
+  local result = step(target, label, options, resource.goal(target, {
     subject = "service " .. name, wanted = wanted, is_volatile = true,
     read = function()
       local attributes = read(target, name, options)
@@ -89,4 +89,9 @@ return function(target, name, options)
     end,
     restore = set,
   }))
+  handled.add_starter(target.place, result, function(other)
+    local before = wanted.state and other == name:gsub("%.service$", "") and resource.state_before(result.path)
+    return before and before.state == "stopped" or false
+  end)
+  return result
 end

@@ -34,6 +34,7 @@ local IN_CONTAINER = { ["list wrong_type"] = "docker.exit", ["delete_path not_em
 local UNITS = { running = "active\nSubState=running", stopped = "inactive\nSubState=dead",
   failed = "failed\nSubState=failed", changing = "activating\nSubState=start" }
 local VERBS = { start = "running", stop = "stopped", restart = "running", reload = "running" }
+local CRASHES = "--property=Result,NRestarts"
 
 ---@param site test.Site
 ---@param state table
@@ -105,7 +106,14 @@ local function systemctl(script, verb, ...)
   if verb == "show" then
     return ("LoadState=%s\nActiveState=%s\n"):format(current and "loaded" or "not-found", UNITS[current or "stopped"])
   end
+  if verb == CRASHES then
+    return ("Result=%s\nNRestarts=0\n"):format(current == "failed" and "exit-code" or "success")
+  end
   if not current then error({ exit_code = 5, stderr = "Unit " .. name .. ".service not found." }, 0) end
+  if verb == "reset-failed" then
+    state.services[name] = current == "failed" and "stopped" or current
+    return nil
+  end
   if verb == "reload" and current ~= "running" then
     error({ exit_code = 1, stderr = name .. ".service is not active" }, 0)
   end
@@ -131,7 +139,8 @@ local function script_for(verb, argv)
     return path_scripts[verb][action] or system_scripts[verb][action], 3
   end
   if argv[1] == "systemctl" and argv[#argv - 1] == "--"
-    and (VERBS[argv[2]] or argv[4] == "LoadState,ActiveState,SubState") then
+    and (VERBS[argv[2]] or argv[2] == CRASHES or argv[2] == "reset-failed"
+      or argv[4] == "LoadState,ActiveState,SubState") then
     return systemctl, 2
   end
   local asks_manager = tostring(argv[3]):find("if [ -d /run/systemd/system ]; then echo systemd;", 1, true) == 1
@@ -146,6 +155,14 @@ function model.knows(call)
     return false
   end
   return (file_calls[method] or script_for(method, call.args[1])) ~= nil
+end
+
+--- True for the probes that older recordings and stubs lack. After an empty answer, a run sends what it sent then.
+---@param call test.Call
+---@return boolean
+function model.is_optional(call)
+  return model.knows(call) and type(call.args[1]) == "table"
+    and (call.args[1][2] == CRASHES or call.args[1][2] == "new services")
 end
 
 --- The status of a file has fewer fields in a container.

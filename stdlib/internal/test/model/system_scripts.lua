@@ -103,6 +103,13 @@ end
 
 -- The model knows a package's service only if both have the same name.
 scripts.read.services = function(_, ...) return table.concat({ ... }, "\n") end
+scripts.read["new services"] = function(script, name)
+  local added = {}
+  for package, was_installed in pairs(script.host.backups[name] or {}) do
+    if not was_installed then added[#added + 1] = package end
+  end
+  return table.concat(added, "\n")
+end
 
 ---@param script test.Script
 ---@param name string

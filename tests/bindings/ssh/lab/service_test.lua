@@ -31,13 +31,15 @@ test("systemd: a name is no option, and is looked for before anything is done", 
   local place = machine_with {
     manager = "systemd",
     ["systemctl show -p LoadState,ActiveState,SubState -- ssh"] = shown("loaded", "active", "running"),
+    ["systemctl --property=Result,NRestarts show -- ssh"] = { "Result=success\nNRestarts=0\n" },
     ["systemctl restart -- ssh"] = { "" },
     ["systemctl show -p LoadState,ActiveState,SubState -- --no"] = shown("not-found", "inactive", "dead"),
   }
   t.equal(service.restart(place, "ssh", { as_user = "root" }),
     { state = "running", manager = "systemd", seen = "active (running)" })
   local look = "systemctl show -p LoadState,ActiveState,SubState -- ssh as root"
-  t.equal(place.asked, { look, "systemctl restart -- ssh as root", look })
+  t.equal(place.asked,
+    { look, "systemctl --property=Result,NRestarts show -- ssh as root", "systemctl restart -- ssh as root", look })
   for _, verb in ipairs { "start", "stop", "restart", "status" } do
     t.raises("service.not_found", "the machine has no service --no", function() service[verb](place, "--no") end)
   end

@@ -1,0 +1,88 @@
+-- systemd refuses to start a unit that was started too often (StartLimitBurst), also after the cause of its crashes is
+-- repaired. It does not report the counter, so every unit that has crashed gets `reset-failed` before its next start.
+local native = ...
+
+local in_place = native.internal("place")
+
+local start_limit = {}
+
+---@class start_limit.Unit
+---@field place any
+---@field name string
+---@field options table  ServiceOptions
+
+--- A failure must not prevent the start: sudo may allow only certain commands, and systemd may have unloaded the unit.
+---@param unit start_limit.Unit
+---@param verb "read"|"run"
+---@param command string[]
+---@return any  nil: sudo has refused it
+local function try(unit, verb, command)
+  local options = unit.options
+  local ok, result = native.pcall(in_place.call, unit.place, verb, command, { as_user = options.as_user,
+    as_user_password = options.as_user_password, timeout = options.timeout, accept = "any",
+    repeatable = verb == "run" or nil })
+  if ok then return result end
+  if not native.is_error(result) or not result.code:find("%.as_user$") then error(result, 0) end
+end
+
+--- A unit in a crash loop is "running" for part of the time, so its state is not enough.
+---@param unit start_limit.Unit
+---@return boolean
+function start_limit.has_crashed(unit)
+  local result = try(unit, "read", { "systemctl", "--property=Result,NRestarts", "show", "--", unit.name })
+  local shown = result and result.stdout or ""
+  return (shown:match("Result=(%S+)") or "success") ~= "success" or shown:find("NRestarts=[1-9]") ~= nil
+end
+
+--- The start of the subject of the unit's changes.
+---@param unit start_limit.Unit
+---@return string
+local function machine_of(unit)
+  return type(unit.place) == "table" and "this machine" or tostring(unit.place):sub(2, -2)
+end
+
+---@type table[]|false|nil
+local saved_changes
+
+--- The changes of the saved plan that this run is held to; false: there is no such plan.
+---@return table[]|false
+local function read_saved_changes()
+  local folder, plan = native.run_folder(), nil
+  for _, record in ipairs(native.parse_json(native.run_json(folder)).records) do plan = record.plan or plan end
+  return plan ~= nil and native.stored_value(folder.path, plan.document).changes
+end
+
+--- False if a saved plan lacks the reset, which would end the run. A plan allows every change of an undo.
+---@param unit start_limit.Unit
+---@return boolean
+local function is_allowed(unit)
+  local path = native.step_path()
+  if native.is_plan() or not path or path:find("^undo: ") then return true end
+  if saved_changes == nil then saved_changes = read_saved_changes() end
+  for _, change in ipairs(saved_changes or {}) do
+    local attempt = change.step == path and native.step_state(path).attempts
+    local argv = attempt and change.sent_in ~= attempt and change.arguments[1]
+    if type(argv) == "table" and argv[2] == "reset-failed" and argv[4] == unit.name
+      and (tostring(change.subject) .. " "):find(machine_of(unit) .. " ", 1, true) == 1 then
+      -- Each attempt may send a planned change once.
+      change.sent_in = attempt
+      return true
+    end
+  end
+  return not saved_changes
+end
+
+--- Resets the limit of a unit that has crashed.
+---@param unit start_limit.Unit
+function start_limit.reset(unit)
+  local problem = "the saved plan does not have that change"
+  if is_allowed(unit) then
+    local result = try(unit, "run", { "systemctl", "reset-failed", "--", unit.name })
+    if native.is_plan() or result and result.exit_code == 0 then return end
+    problem = result and result.stderr:gsub("%s+$", "") or "sudo does not allow it"
+  end
+  native.warn(("the service %s has crashed, and its start limit was not reset: %s. If it does not start, run"
+    .. " `systemctl reset-failed %s` on %s, then resume"):format(unit.name, problem, unit.name, machine_of(unit)))
+end
+
+return start_limit
