@@ -107,7 +107,10 @@ local function restart_docker(ctx, one)
       local state = one:unit("docker")
       return state == "running" and started() ~= before, state
     end,
-    run = function() one:run({ "systemctl", "restart", "docker" }, { repeatable = true }) end,
+    run = function()
+      one:reset_start_limit("docker")
+      one:run({ "systemctl", "restart", "docker" }, { repeatable = true })
+    end,
   })
 end
 

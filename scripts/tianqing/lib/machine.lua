@@ -21,6 +21,9 @@ function Machine:unit(name)
   return status and status.state
 end
 
+--- Lets a unit start again after a crash loop.
+function Machine:reset_start_limit(name) service.reset_start_limit(self.ssh, name, { as_user = self.root }) end
+
 local function unknown_output(program, text)
   error(("the output of %s has an unknown format: %q"):format(program, text:sub(1, 200)), 0)
 end

@@ -119,6 +119,7 @@ function M.start(ctx, machine, unit, before)
       return serves(machine, unit, before)
     end,
     run = function()
+      machine:reset_start_limit(unit)
       machine:run({ "sh", "-euc", START, "sh", unit, settings_of(unit) or "" },
         { repeatable = true, timeout = site.times.start })
     end,

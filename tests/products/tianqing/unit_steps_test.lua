@@ -15,6 +15,7 @@ local function machine(units)
   end
   function one.answers(_) return one.is_on, one.is_on and "h1 answers" or "h1 does not answer" end
   function one.unit(_, name) return units[name] end
+  function one.reset_start_limit() end
   function one.containers(_) return one.count end
   function one.listeners(_)
     local list = {}

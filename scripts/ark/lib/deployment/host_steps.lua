@@ -1,6 +1,7 @@
 -- Step 2 of the deployment guide: settings of the hosts, besides those that `ark.lib.deployment.fixes` corrects.
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local hosts_file = require "ark.lib.deployment.hosts_file"
+local service = require "ops.service"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
 
@@ -72,6 +73,7 @@ local function set_time(ctx, machine, server)
         return ("%s%sserver %s iburst\n"):format(text, text:find("[^\n]$") and "\n" or "", server)
       end, EDIT)
       machine.ssh:run({ "systemctl", "enable", found.unit }, EDIT)
+      service.reset_start_limit(machine.ssh, found.unit, ROOT)
       machine.ssh:run({ "systemctl", "restart", found.unit }, EDIT)
     end,
     repeatable = true,
