@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# Runs of opshost 2aae08a1 with ready steps are resumed and rolled back, with the backups of that release.
+# runs_of_2aae08a1/make.sh has made them in /mnt, which their journals name; here it is a folder of this test's own.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+
+enter_mount_namespace
+mount -t tmpfs tmpfs /mnt
+umask 022
+export OPSHOST_STATE=/mnt/state SHOP_PASSWORD=summer-2031
+fixtures=$OPSHOST_SOURCE/tests/cli/history/runs_of_2aae08a1
+mkdir /mnt/runs
+tar -C /mnt/runs -xpf "$fixtures/runs.tar.gz"
+cp "$fixtures/upgrade.lua" /mnt/runs/shop.tar /mnt
+
+left() {
+  cd /mnt
+  rm -rf work state backups
+  cp -a "runs/$1"/* .
+  cd work
+}
+picture() { (cd "$1" && find . -printf '%p %m %l\n' | sort && grep -r '' . | sort); }
+# ends_as STATE FOLDER
+ends_as() {
+  same "the files" "$(picture "/mnt/runs/$2")" "$(picture .)"
+  same "the state" "$1" "$("$OPSHOST" runs --json | grep -oP '"state": ?"\K[^"]*')"
+}
+rolls_back() {
+  run resume --rollback last
+  exits 0 "$1: rolled back"
+  ends_as rolled_back before
+}
+
+for name in "done" failed killed paused half_undone refused; do
+  left "$name"
+  run plan --rollback last
+  exits 10 "$name: the plan of a rollback"
+  rolls_back "$name"
+done
+
+for name in failed killed paused refused; do
+  left "$name"
+  run resume last
+  if [[ $name != killed ]]; then
+    # These journals lack the states that the steps left, so the effect of the clean-up is unknown.
+    exits 3 "$name: the resume asks before it removes the data again"
+    run resume last --reopened skip
+  fi
+  exits 0 "$name: resumed"
+  ends_as "done" done/work
+  rolls_back "$name and resumed"
+done
+
+left half_undone
+run resume last
+exits 0 "a resume continues a rollback that has made changes"
+ends_as rolled_back before
+
+lose_password_backup() { rm -r /mnt/backups/*/"$(printf 'line login ^password=' | sha256sum | cut -c-16)"; }
+left failed
+lose_password_backup
+rolls_back "a rejected password, without its backup"
+left killed
+lose_password_backup
+run resume --rollback last
+exits 2 "a changed password, without its backup"
+holds "the error" grep -qF '[ensure.no_backup]' "$TMPDIR/stderr"
+finish
