@@ -63,15 +63,19 @@ end
 ---@param own ensure.RecordedOutcome
 ---@return ensure.Outcome[]
 ---@return integer  the record of the last step that has set one of them
+---@return string[]  the steps whose changes have made them
 local function expected_states(target, own)
-  local expected, since, is_later = { own }, own.record, false
+  local expected, since, makers, is_later = { own }, own.record, {}, false
   for _, other in ipairs(recorded_on(target)) do
     local state = is_later and state_after(expected[1], other)
     if state and other.is_finished then expected, since = {}, math.max(since, other.record) end
     expected[#expected + 1] = state or nil
+    if (state == other or other == own) and effects.of_step(other.step)[1] then
+      makers = text.append(other.is_finished and {} or makers, { other.step })
+    end
     is_later = is_later or other == own
   end
-  return expected, since
+  return expected, since, makers
 end
 
 ---@param expected ensure.Outcome
@@ -91,13 +95,17 @@ end
 ---@return procedure.Reopened
 local function verdict_of(target, goal, own, step)
   local id = native.redact_as_stored(target.id)
-  local expected, since = expected_states(id, own)
+  local expected, since, makers = expected_states(id, own)
   local found = not goal.read
     and probe.path(target, own.subject, { limit = states.SMALL, timeout = PROBE_TIMEOUT }).state
   local current = found and outcomes.of_path(own.subject, found).state or goal.read()
   local match = text.map(expected, function(state) return matches(state, current) and state end)[1]
   -- Only the goal of an archive knows what its directory has to contain.
   if match and not match.is_incomplete and not (match == own and current.type == "directory") then return "keep" end
+  -- The backup on the target has the checksum that the journal must not have.
+  for _, path in ipairs(match and match.is_incomplete and makers or {}) do
+    if goal.is_as_left { path = path } then return "keep" end
+  end
   local service = own.subject:match("^service (.*)")
   local causes = reopened.causes(step.path, since, id,
     { own.subject, found and effects.normalized(id, goal.subject) or service and effects.service(service) or nil })
@@ -105,7 +113,8 @@ local function verdict_of(target, goal, own, step)
   if match and not causes.reverted then return "keep" end
   local would_delete_files = found and own.state.type == "absent" and found.type == "directory"
     and found.holds ~= "empty"
-  if would_delete_files and (causes.later_step or expected[1] ~= own) then return "ask" end
+  step.may_delete = would_delete_files and (causes.later_step or expected[1] ~= own)
+  if step.may_delete then return "ask" end
   if causes.reverted == "surely" then return nil end
   return (causes.later_step or match and match.is_incomplete) and "ask" or nil
 end
@@ -124,7 +133,7 @@ return function(target, goals, step, record)
     local service = subject:match("^service (.*)")
     local causes = reopened.causes(step.path, record.first_begun, id,
       { service and effects.service(service) or effects.normalized(id, subject) })
-    step.later_step = causes.later_step
+    step.later_step, step.may_delete = causes.later_step, causes.later_step and step.options.is_absent
     return causes.reverted ~= "surely" and causes.later_step and "ask" or nil
   end
   local verdicts = text.map(goals, function(goal, i) return verdict_of(target, goal, own[i], step) or "repeat" end)

@@ -70,8 +70,18 @@ local function given_text(kind)
   return given
 end
 
+local ASKED = "asked about reopened steps"
+
+-- An answer to the question about one step must not delete data in a step that the operator has not seen.
+local function is_meant_for_other_step(step)
+  return step.may_delete and native.recorded("fact", ASKED) and not native.recorded("fact", ASKED .. ": " .. step.path)
+end
+
 local function refuse_without_terminal(step, kind, failure)
-  run.awaits_reopened = run.awaits_reopened or kind == REOPENED
+  if kind == REOPENED then
+    run.awaits_reopened = true
+    native.append("fact", { path = step.may_delete and ASKED .. ": " .. step.path or ASKED, value = true }, true)
+  end
   local retry = kind.cannot_retry and "" or kind.option .. "=retry (send it again), "
   raw_error(native.new_error("answer.needed", text(step, kind, failure) .. others_text(step)
     .. "There is no terminal to ask what to do. Check the state, then resume with " .. given_text(kind) .. retry
@@ -96,7 +106,7 @@ end
 
 local function ask(step, kind, failure)
   local answer, by = run.options[kind.key], kind.option
-  if not answer or answer == "retry" and kind.cannot_retry then
+  if not answer or answer == "retry" and (kind.cannot_retry or kind == REOPENED and is_meant_for_other_step(step)) then
     if not native.has_terminal() then refuse_without_terminal(step, kind, failure) end
     answer = native.internal("procedure/question").choose_at_terminal(text(step, kind, failure),
       kind.cannot_retry and { "skip", "stop" } or { "retry", "skip", "stop" })

@@ -65,11 +65,12 @@ local function of_own_step(step, record)
       end
     end
   end
+  step.may_delete = could_delete
   if is_at_risk and is_untouched then return step.options.done and "ask" or "keep" end
   return could_delete and "ask" or nil
 end
 
---- Sets `step.later_step` for the question, if it knows whose work is at risk.
+--- For the question it sets `step.later_step`, whose work is at risk, and `step.may_delete`.
 ---@param step table
 ---@param record table  native.step_state
 ---@return procedure.Reopened

@@ -32,7 +32,8 @@ for cleanup in "$TYPED" "machine.run({ 'sh', '-c', ':' }, { repeatable = true })
 
   fail_below "$cleanup" "on:copy('a/conf', 'a/conf.bak', { mode = '0600' }) on:file('a/conf', 'new')"
   run resume last
-  same "a private copy, whose content is not recorded" old "$(cat a/conf.bak)"
+  exits 0 "a private copy, whose checksum is only in the backup"
+  same "the copy" old "$(cat a/conf.bak)"
 
   fail_below "$cleanup" "on:directory('shared/tmp') on:file('shared/tmp/x', '') on:absent('shared/tmp', { recursive = true })"
   run resume last
@@ -68,6 +69,16 @@ run resume last
 exits 0 "all edits of a reverted file are repeated"
 serves "old one two old old"
 restarts "2 0 0"
+
+fail_below "machine.run({ 'sh', '-c', 'rm -f shared/flag' }, { repeatable = true })" \
+  "on:file('shared/flag', '') on:absent('shared/data', { recursive = true }) $IMPORT"
+run resume last
+run resume last --reopened retry
+exits 3 "the answer about one step does not cover another one that deletes"
+holds "the import stays" test -e shared/data/rows
+run resume last --reopened retry
+exits 0 "the answer about that step does"
+holds "as the operator has asked" test ! -e shared/data
 
 START="machine.write_file('shared/running', '')"
 fail_below "$START" "ctx:step('stop', { run = function() machine.delete('shared/running') end, undo = function() $START end })
