@@ -407,7 +407,9 @@ void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, co
           {"command", next_command(folder, history)},
           {"pending", journal::pending_list(history.pending())},
           {"commands", command_list(commands)}});
-  if (history.unfinished()) say("The run " + folder.id + " is not finished. " + commands_text(commands));
+  // A question names the option that answers it; the same command without it would ask again.
+  if (history.unfinished() && outcome.error.code() != "answer.needed")
+    say("The run " + folder.id + " is not finished. " + commands_text(commands));
 }
 
 void report_failure(const Outcome& outcome, RunJournal& run, const SessionOptions& session, Runtime& runtime) {
