@@ -128,7 +128,7 @@ return function(target, path, options, spec)
       end
     end
     local reached = states.line(wanted) == states.line(found.state) and wanted.holds == found.state.holds
-    outcome = native.internal("ensure/outcome").of_path(found.path, wanted)
+    outcome = native.internal("ensure/outcome").of_path(found.path, wanted, options.sensitive)
     -- The step lives until the run ends, for its undo.
     if reached and not native.is_plan() then found, wanted = nil, nil end
     return reached

@@ -65,7 +65,8 @@ chmod 700 "$backups"
 
 has_no_script() { ! pgrep -f -- "ops.ensure $dir" >/dev/null; }
 outcomes=
-for point in $(grep -n -B 1 -A 4 '^change' points | grep -o '^[0-9]*'); do
+answered=$(grep -n '^change' points | cut -d: -f1)
+for point in $(seq $((answered - 1)) $((answered + 4))); do
   afresh
   killed_at "$point" run p.lua
   if ! has_begun || [[ $(changes_sent) == 0 ]]; then continue; fi
@@ -114,8 +115,9 @@ echo hello >"$dir/motd"
 rolls_back "restored by hand"
 
 afresh
-steps "on:file(dir .. '/motd', 'bye', { sensitive = true })"
+steps "ctx:cleanup('end', function() end) on:file(dir .. '/motd', 'bye', { sensitive = true })"
 run run p.lua
+exits 0 "a sensitive step below a clean-up"
 same "checksums of a sensitive text" "" "$(grep -rl "$(printf bye | sha256sum | cut -c-16)" "$OPSHOST_STATE")"
 
 afresh

@@ -86,6 +86,13 @@ t.test("the model gets the changes of the real unit", function(site)
   site:run "p.lua"
   t.equal(site:differences(), {})
 end)
+t.test("a reset that sudo refuses does not prevent the start", function(site)
+  local host = site:host "$LAB_NODE1"
+  host.services.fragile = "failed"
+  host:on("run", t.like "^systemctl reset", t.error "ssh.as_user")
+  site:run "p.lua"
+  t.equal(host.services.fragile, "running")
+end)
 END
 run test offline_test.lua
 exits 0 "the model"
