@@ -41,6 +41,7 @@ std::shared_ptr<journal::RunJournal> reopened(asio::io_context& io, const journa
 /// What a resume would have done, and a new run will not do.
 std::string given_up_text(const journal::History& history) {
   std::string text;
+  if (history.rolling_back()) text += "Its rollback is not finished; `opshost show` lists which steps are undone.\n";
   for (const auto& work : history.pending()) text += "The skipped work \"" + printable(work.path) + "\" is given up.\n";
   for (const auto& handler : journal::due_handlers(history)) {
     text += "The handler \"" + printable(handler) +

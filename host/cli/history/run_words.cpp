@@ -72,7 +72,9 @@ std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const j
     commands.push_back({"rollback", "to try the rollback again", resume + " --rollback"});
     if (can_resume) commands.push_back({"resume", "or go forward instead", resume});
   } else if (can_resume) {
-    commands.push_back({"resume", "to continue", resume});
+    // The question may be about the skipped hosts.
+    const auto skips = history.state() == "waiting for an answer" ? skip_words(process.given) : "";
+    commands.push_back({"resume", history.rolling_back() ? "to continue the rollback" : "to continue", resume + skips});
     if (can_roll_back && !history.rolling_back())
       commands.push_back({"rollback", "or roll back with", resume + " --rollback"});
   }

@@ -132,7 +132,8 @@ NextState state_after(const ProcessEnd& end, const History& history) {
 }
 
 bool keeps_lock(const History& history, const std::string& host) {
-  if (history.state() != "partial") return history.unfinished();
+  const bool has_only_pending_work = history.state() == "partial" || !state_allows(Action::resume, history);
+  if (!history.unfinished() || !has_only_pending_work) return history.unfinished();
   const auto hosts = history.hosts();
   const auto names = [](const std::string& path, const std::string& name) {
     const auto own = path.substr(path.starts_with(kUndoStep) ? kUndoStep.size() : 0);

@@ -63,7 +63,7 @@ end
 ---@param edit fun(text: string, refuse: fun(reason: string)): string
 ---@return ensure.Goal
 function content.edit_goal(target, path, options, is_secret, edit)
-  return content.goal(target, path, options, function(state, refuse)
+  local goal = content.goal(target, path, options, function(state, refuse)
     if state.type == "absent" and options.absent then return { type = "absent" } end
     if state.type == "absent" and not options.create then refuse("it does not exist; `create = true` creates it") end
     if state.type == "file" and not state.content then refuse("it is larger than 16MiB, the limit for edits") end
@@ -71,6 +71,22 @@ function content.edit_goal(target, path, options, is_secret, edit)
     if text:find("\0", 1, true) then refuse("it contains NUL bytes, so it is binary or UTF-16; convert it to UTF-8") end
     return content.of(edit(text, refuse), is_secret)
   end, LARGEST_EDIT)
+  local undo, is_undone = goal.undo, goal.is_undone
+  ---@cast undo function
+  ---@cast is_undone function
+  local function after_skip(action, step)
+    return native.internal("procedure/skips").has_skipped_undos() and native.internal("ensure/shared_file")[action](
+      { target = target, goal = goal, options = options, is_secret = is_secret, limit = LARGEST_EDIT, apply = edit },
+      step)
+  end
+  function goal.undo(step)
+    if not after_skip("revert", step) then undo(step) end
+  end
+  function goal.is_undone(step)
+    if after_skip("is_reverted", step) then return true end
+    return is_undone(step)
+  end
+  return goal
 end
 
 ---@class ensure.Lines

@@ -22,6 +22,7 @@ function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(bac
 ---@field found ensure.Probe
 ---@field before string?  nil: there is no backup
 ---@field access ensure.BackupAccess?
+---@field after string  the states that the step has made, one a line
 ---@field is_own boolean  the step has made the current state
 ---@field is_staged boolean
 
@@ -39,8 +40,9 @@ local function inspect(target, step, spec, timeout)
   local found = probe.path(target, fact.path, { limit = spec.limit, timeout = timeout })
   return { fact = fact, backup = backup, found = found, before = before and before:match(".+"),
     is_staged = staged == "staged", access = (after or ""):match("^\naccess (%l+)"),
-    is_own = (after or ""):find("\n" .. states.line(found.state) .. "\n", 1, true) ~= nil }
+    after = after or "", is_own = (after or ""):find("\n" .. states.line(found.state) .. "\n", 1, true) ~= nil }
 end
+undo.inspect = inspect
 
 ---@param target ensure.Target
 ---@param now ensure.Situation

@@ -4,6 +4,7 @@ local native = ...
 local text = native.internal("front/text")
 
 local THIS_MACHINE = "this machine"
+local MOST_CHANGES = 3
 local LOOPBACK = { ["127.0.0.1"] = true, ["::1"] = true, localhost = true }
 
 ---@class history.Footprint
@@ -53,13 +54,9 @@ local function conflict(own, later)
   local function shares(servers)
     return not names or not servers[1] or text.map(servers, function(name) return names[name] end)[1]
   end
-  local function describe(change)
-    return native.internal("history/run").without_checksums(change.description
-      or text.join(" on ", change.call, change.subject and (change.subject:gsub("^(this machine) > [^>]*$", "%1"))))
-  end
-  for _, change in ipairs(later.changes) do
-    if shares(servers_of(change)) then return describe(change) end
-  end
+  local function describe(change) return native.internal("history/run").without_checksums(change.call) end
+  local shared = text.map(later.changes, function(change) return shares(servers_of(change)) and describe(change) end)
+  if shared[1] then return table.concat(text.append({}, shared, MOST_CHANGES), "; ") end
   if not (later.targets[1] or later.by_hand) or not shares(later.targets) then return nil end
   return later.changes[1] and describe(later.changes[1]) or "a manual step"
 end
@@ -82,7 +79,7 @@ local function obstacle_of(other, own, since)
   local is_procedure = summary.start.script ~= true
   local name = summary.start.procedure == "shared.hosts" and "`opshost hosts run`" or summary.start.procedure
   return { id = other.id, is_procedure = is_procedure, can_roll_back = is_procedure and summary.state ~= "abandoned",
-    text = ("the run %s of %s (%s): %s"):format(other.id, name, summary.state, change) }
+    text = ("the run %s of %s (%s), for example: %s"):format(other.id, name, summary.state, change) }
 end
 
 ---@param folder { id: string, path: string }

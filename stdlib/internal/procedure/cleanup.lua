@@ -28,14 +28,19 @@ function cleanup.warn_of_undos(undos)
     local step = undo.path:sub(#"undo: " + 1)
     local path = cleanup_before[step]
     local record = path and native.step_state("clean-up: " .. path)
-    local prefix = "undo: " .. (undo.frame.path == "" and "" or undo.frame.path .. "/")
+    local prefix, exposed = "undo: " .. (undo.frame.path == "" and "" or undo.frame.path .. "/"), nil
     for i = 1, record and record.changed and position - 1 or 0 do
       local later = undos[i]
-      if later.path:sub(1, #prefix) == prefix and not later.frame.handler and not later.options.is_handler then
-        return native.warn(('the clean-up "%s" has already run. If it has reverted the step "%s", then "%s" runs'
-          .. " without the effect of that step: a running service, for example, keeps the new configuration. Check"
-          .. " that afterwards. ctx:handler restarts a service after the undos"):format(path, step, later.path))
+      if later.path:sub(1, #prefix) == prefix then
+        -- A script with a handler restarts its service itself.
+        if later.options.is_handler then return end
+        exposed = exposed or later.path
       end
+    end
+    if exposed then
+      return native.warn(('the clean-up "%s" has already run. If it has reverted the step "%s", then "%s" runs without'
+        .. " the effect of that step. A service that runs again would keep the new configuration: restart it after"
+        .. " the rollback, or use ctx:handler"):format(path, step, exposed))
     end
   end
 end

@@ -53,10 +53,19 @@ function skips.check_items(list)
   end
 end
 
+local UNDOS_SKIPPED = "undos were skipped"
+
+--- True if undos of this run may run, or have run, in another order than that of their steps.
+---@return boolean
+function skips.has_skipped_undos()
+  return (next(skips.hosts) or next(skips.steps) or native.recorded("fact", UNDOS_SKIPPED)) ~= nil
+end
+
 ---@param path string  of an item, or "undo: " and the path of an item or step
 ---@param host string?
 function skips.add_pending(path, host)
   skips.has_pending = true
+  if run.mode == "rollback" then native.append("fact", { path = UNDOS_SKIPPED, value = true }, true) end
   native.append("skip", { path = path, host = host, by = native.person() }, true)
 end
 
@@ -100,6 +109,15 @@ end
 --- Skipping would not help against these errors: the next item or step would have them, too.
 local OF_WHOLE_RUN = { answer = true, usage = true, gate = true, journal = true }
 
+--- True if the inventory shows that the error is from another machine, such as the host's load balancer.
+---@param host string
+---@param target string?  of the error
+---@return boolean
+local function is_other_machine(host, target)
+  local known = target and native.chosen_inventory() and native.internal("chosen_inventory").by_name()[host]
+  return known and target and not (target:find(known.address, 1, true) or target:find(host, 1, true)) or false
+end
+
 --- Records the skips that would go round a failure, so that the last lines and `show` can offer them.
 ---@param frame table  in which it happened
 ---@param failure any
@@ -110,6 +128,7 @@ function skips.offer(frame, failure, step)
   if OF_WHOLE_RUN[code:match("^[^.]*")] then return end
   local is_down = code:find("%.unreachable$") or code == "ssh.lost"
   local host = frame.item_host or is_down and frame.item or nil
+  if host and is_down and is_other_machine(host, native.to_error(failure).target) then host = nil end
   -- The other undos of a host that is down would fail, too.
   if host and is_down then step = nil end
   if host or step then native.append("skippable", { host = host, step = step }, true) end

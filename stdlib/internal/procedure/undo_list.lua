@@ -76,9 +76,11 @@ end
 ---@return boolean
 local function has_to_follow(undo, earlier)
   if undo.body then return text.find(undo.body, earlier.path:sub(#"undo: " + 1)) ~= nil end
+  -- An undo that has restored its own subject did not need the skipped one.
   for _, subject in ipairs(undo.options.subjects or {}) do
     for _, other in ipairs(earlier.options.subjects or {}) do
-      if native.internal("procedure/effects").overlap(subject, other) then return true end
+      local overlaps = native.internal("procedure/effects").overlap(subject, other)
+      if overlaps and not (subject == other and native.step_state(undo.path).changed) then return true end
     end
   end
   return false

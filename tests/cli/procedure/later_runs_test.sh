@@ -18,7 +18,7 @@ later=$(last_id)
 run resume "$id" --rollback
 exits 5 "a later change on the host is"
 same "the message" "opshost: the rollback of the run $id could overwrite later changes:
-  the run $later of $PWD/p.lua (done): write a/conf
+  the run $later of $PWD/p.lua (done), for example: write a/conf
 Nothing was changed. Roll back $later first, or check these changes and add --ignore-later-runs [procedure.refused]" \
   "$(head -n 3 "$TMPDIR/stderr")"
 run resume "$id" --rollback --ignore-later-runs

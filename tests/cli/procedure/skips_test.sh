@@ -140,6 +140,49 @@ exits 7 "the masking of passwords leaves the path of a step, and the JSON around
 run eval "print([[s/^PASSWORD=\"hunter2\"/ PASSWORD=' hunter2']])"
 prints "s/^PASSWORD=\"***\"/ PASSWORD='***'"
 
+BALANCED="ctx:rolling(p.hosts, {}, function(host)
+  on:line('shared/lb', host .. '=drained', { name = 'drain', match = '^' .. host }) deploy(host)
+  on:line('shared/lb', host .. '=' .. os.getenv('AFTER'), { name = 'enable', match = '^' .. host })
+  on:line('shared/members', host, { name = 'join' })
+  on:line('shared/retired', host, { name = 'retire', absent = true }) end)"
+balanced() {
+  scenario "$BALANCED"
+  printf '%s\n' {a,b,c}=v1 >shared/lb
+  printf '%s\n' a b c >shared/retired
+  echo z >shared/members
+  run run p.lua
+}
+shared_files() { same "the shared files" "$1" "$(cat shared/{lb,members,retired} | xargs)"; }
+for AFTER in v1 v2; do
+  export AFTER
+  balanced
+  run plan --json --rollback last --skip-host b
+  planned=$(jq '.changes | length' "$TMPDIR/stdout")
+  run resume last --rollback --skip-host b
+  exits 7 "hosts that edit shared files"
+  shared_files "a=v1 b=$AFTER c=v1 z b a c"
+  UNDOS='[.records[] | select(.k == "intent" and (.step | startswith("undo: ")))] | length'
+  shown "$UNDOS" "$planned"
+  run resume last
+  exits 0 "and their pending edits"
+  shared_files "a=v1 b=v1 c=v1 z a b c"
+  shown "$UNDOS" 18
+done
+balanced
+echo foreign >>shared/lb
+run resume last --rollback --skip-host c
+exits 2 "an edit by somebody else is still refused"
+
+scenario "ctx:rolling(p.hosts, {}, function(host) ctx:cleanup('tidy', function() machine.stat(host) end) deploy(host) end)"
+dies b
+run run p.lua
+run resume last --rollback
+exits 6 "a dead host has only a pending clean-up"
+run run p.lua --hosts b
+exits 5 "which locks that host"
+run run p.lua --hosts a,c
+exits 0 "but not the others"
+
 scenario "on:file('shared/x', '') on:absent('shared/x')"
 run run p.lua
 run resume last --rollback --skip-step "absent shared/x"

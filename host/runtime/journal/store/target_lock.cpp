@@ -104,18 +104,17 @@ std::string owed_text(const std::vector<const Cleanup*>& owed) {
 
 [[noreturn]] void throw_unfinished(const std::string& target, const std::string& id, const History& history) {
   const auto owed = history.owed();
-  const bool only_owed = history.state() == "done" || history.state() == "rolled_back";
+  const bool only_owed = refusal_of(Action::resume, history, id).has_value();
   // The caller holds the target's lock, so no process works on that run.
   const auto state = (history.result() == nullptr ? "killed while " : "") + history.state();
   const auto what = owed.empty() ? std::string("is not finished (" + state + ")")
                                  : (only_owed ? "has the pending clean-up "
                                               : "is not finished (" + state + ") and has the pending clean-up ") +
                                        owed_text(owed);
+  const auto resume = only_owed ? ". Run" : ". Resume it: `opshost resume " + id + "`; run only";
   throw Error("procedure.unfinished", "the run " + id + " of " + name_of(history) + " on " + target + " " + what +
-                                          ". Resume it: `opshost resume " + id +
-                                          "`; run only its pending clean-ups: "
-                                          "`opshost cleanup " +
-                                          id + "`; or abandon it: `opshost abandon " + id + " --reason TEXT`")
+                                          resume + " its pending clean-ups: `opshost cleanup " + id +
+                                          "`; or abandon it: `opshost abandon " + id + " --reason TEXT`")
       .on(target);
 }
 

@@ -206,13 +206,13 @@ TEST_CASE("an answer counts once a step of its group has finished after it") {
   Run run;
   run.begin("g/before").end("g/before", "done");
   run.add("answer", {{"path", "g/sure"}, {"kind", "confirm"}, {"value", "yes"}});
-  CHECK_FALSE(run.history.acted_upon("g/sure"));
+  CHECK_FALSE(run.history.acted_upon("g/sure", {}));
   run.begin("other").end("other", "done");
-  CHECK_FALSE(run.history.acted_upon("g/sure"));
+  CHECK_FALSE(run.history.acted_upon("g/sure", {}));
   run.begin("g/after").end("g/after", "failed");
-  CHECK_FALSE(run.history.acted_upon("g/sure"));
+  CHECK_FALSE(run.history.acted_upon("g/sure", {}));
   run.end("g/after", "done");
-  CHECK(run.history.acted_upon("g/sure"));
+  CHECK(run.history.acted_upon("g/sure", {}));
 }
 
 TEST_CASE("a run is unfinished where it has sent a change or owes a clean-up, and nobody has ended it") {
