@@ -17,6 +17,8 @@ local function bodies(body, list)
   return list
 end
 
+shrink.copy, shrink.bodies = copy, bodies
+
 local function has_once(step)
   for _, action in ipairs(step.actions) do
     if action[1] == "edit" or action[1] == "run" then return true end
@@ -77,12 +79,13 @@ function shrink.smaller(case)
 end
 
 --- `shows(case)` returns what it found, or nil. Returns the smallest case and what was found of it.
-function shrink.smallest(case, found, shows, most)
+--- `candidates` replaces shrink.smaller for another kind of case.
+function shrink.smallest(case, found, shows, most, candidates)
   local tries = 0
   local again = true
   while again do
     again = false
-    for _, smaller in ipairs(shrink.smaller(case)) do
+    for _, smaller in ipairs((candidates or shrink.smaller)(case)) do
       tries = tries + 1
       if tries > most then return case, found end
       local seen = shows(smaller)
