@@ -37,7 +37,14 @@ end
 ---@return function
 return function(connect)
   return function(options, ...)
-    local host, kept = connect(options, ...), {}
+    local frames, kept = (native.frame() or 0) ~= 0 and native.internal("procedure/frame"), {}
+    local host
+    if frames and frames.is_left_out() then
+      -- Every call is refused there, but a handle does not connect before its first use.
+      host = frames.scoped({ uses = { ssh = "observe" } }, connect, options, ...)
+    else
+      host = connect(options, ...)
+    end
     if type(host) ~= "userdata" then return host end  -- unknown in a plan
     for name, value in pairs(options) do kept[name] = value end
     -- Not the handle itself, which would stay open for one more cycle of the garbage collector.

@@ -49,6 +49,7 @@
 //   group     path                                  its body returned; its clean-ups run next
 //   log       path, text
 //   host      name, state, error, stops             in a shard: a host is done or failed; `stops`: all shards stop
+//   item      path                                  the function of an item of a fan-out has returned
 //   skippable host | step                           a failure that --skip-host or --skip-step can go round
 //   skip      path, host, by                        an item or an undo is left out and stays pending
 //   rollback  state                                 begun, done, partial; in a fleet also withdrawn: it sent nothing
@@ -73,7 +74,6 @@
 // its registration: for finished ones, `done` is checked again. Those without `done` whose changes cannot be repeated
 // are a question of their own: an answer about a step that was cut off says nothing about a step that was done.
 // stdlib/internal/procedure/reopened.lua decides whether a repetition could destroy the work of later steps.
-//
 // A step that is unfinished when a `try` around it ends is given up. It runs again only if it sent a change, a clean-up
 // has reopened it, and the operator says so.
 #include <cstdint>

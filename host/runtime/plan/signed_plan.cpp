@@ -256,9 +256,13 @@ void SignedPlan::check_turn(std::size_t change, const Sent& sent) {
 
 std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, const Scope* scope) {
   const auto& subject = intent.compared.subject.empty() ? intent.subject : intent.compared.subject;
+  // A further round "reload (2)" of a handler runs inside the part "reload (rounds)", and may repeat its planned
+  // changes.
+  const auto handler = intent.step.substr(0, intent.step.rfind(" ("));
+  const bool is_round = !by_step_.contains(intent.step) && open_parts_.contains(handler + " (rounds)");
   const Sent sent{
       .intent = intent,
-      .step = redact(intent.step, TextKind::stored),
+      .step = redact(is_round ? handler : intent.step, TextKind::stored),
       .subject = redact(subject, TextKind::stored),
       .path = signed_path(intent.subject, intent.path),
       .arguments = sent_arguments(intent.arguments, scope == nullptr ? std::vector<std::string>() : scope->filled)};

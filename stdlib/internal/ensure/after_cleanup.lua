@@ -115,8 +115,14 @@ local function verdict_of(target, goal, own, step)
     and found.holds ~= "empty"
   step.may_delete = would_delete_files and (causes.later_step or expected[1] ~= own)
   if step.may_delete then return "ask" end
-  if causes.reverted == "surely" then return nil end
-  return (causes.later_step or match and match.is_incomplete) and "ask" or nil
+  local has_other_text = found and found.type == "file" and found.content ~= ""
+    and not (current.content and current.content == expected[1].state.content)
+  if causes.reverted == "surely" and not (causes.keeps_content and has_other_text) then return nil end
+  if causes.later_step or match and match.is_incomplete then return "ask" end
+  if has_other_text then
+    native.warn(('a clean-up or somebody else has changed %s since the step "%s", so that step runs again')
+      :format(own.subject, step.path))
+  end
 end
 
 ---@param target ensure.Target
@@ -133,7 +139,7 @@ return function(target, goals, step, record)
     local service = subject:match("^service (.*)")
     local causes = reopened.causes(step.path, record.first_begun, id,
       { service and effects.service(service) or effects.normalized(id, subject) })
-    step.later_step, step.may_delete = causes.later_step, causes.later_step and step.options.is_absent
+    step.later_step, step.may_delete = causes.later_step, causes.later_step and step.options.kind == "absent"
     return causes.reverted ~= "surely" and causes.later_step and "ask" or nil
   end
   local verdicts = text.map(goals, function(goal, i) return verdict_of(target, goal, own[i], step) or "repeat" end)

@@ -132,8 +132,8 @@ return function(target, default_name, given, ...)
   local options = options_of(target, step, goals)
   if goals[1].prepare then goals[1].prepare(step, options) end
   options.key, options.sensitive = key, given.sensitive
-  options.is_absent = default_name:find("^absent ") ~= nil
-  local name = given.name or default_name:match("^%S+")
+  options.kind = default_name:match("^%S+")
+  local name = given.name or options.kind
   -- The hooks are outside, because their steps may have the same subject.
   return steps.hooked(name, options, function(own)
     return exclusively(target.id .. " " .. goals[#goals].subject, function() return steps.without_hooks(name, own) end)

@@ -65,6 +65,7 @@ end
 ---@field id string
 ---@field text string
 ---@field is_procedure boolean?
+---@field only_warns boolean?
 ---@field can_roll_back boolean?
 
 ---@param other { id: string, path: string }
@@ -73,9 +74,14 @@ end
 ---@return history.Obstacle?
 local function obstacle_of(other, own, since)
   local summary = native.run_summary(other)
-  if not summary or summary.state == "rolled_back" or summary.last_time <= since then return nil end
+  if not summary or summary.last_time <= since then return nil end
   local change = conflict(own, native.run_footprint(other, since))
   if not change then return nil end
+  if summary.state == "rolled_back" then
+    local left = native.internal("history/run").read(other):remains()[1]
+    return left and { id = other.id, only_warns = true,
+      text = ("the run %s is rolled back, except for %s"):format(other.id, left) }
+  end
   local is_procedure = summary.start.script ~= true
   local name = summary.start.procedure == "shared.hosts" and "`opshost hosts run`" or summary.start.procedure
   return { id = other.id, is_procedure = is_procedure, can_roll_back = is_procedure and summary.state ~= "abandoned",
@@ -128,7 +134,9 @@ return function(folder, options)
   if options.rolls_back and not own.changes[1] then return nil end
   local found = obstacles(folder, summary.start, own)
   if not found[1] then return nil end
-  local blocking = text.map(found, function(one) return (one.is_procedure or options.is_done) and one end)
+  local blocking = text.map(found, function(one)
+    return (one.is_procedure or options.is_done) and not one.only_warns and one
+  end)
   local ids = text.map(blocking, function(one) return one.id end)
   local risk = ("the %s of the run %s could overwrite later changes:"):format(
     options.rolls_back and "rollback" or "pending work", folder.id)

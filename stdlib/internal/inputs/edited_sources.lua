@@ -75,6 +75,13 @@ end
 
 --- Names the steps that keep old content.
 function edited_sources.report()
+  for _, path in ipairs(text.keys(run.outdated)) do
+    local use = run.outdated[path]
+    if use.can_repeat and use.readers[1] then
+      native.warn(('the step "%s" has the new content, but these finished steps after it were not repeated. If they use'
+        .. " its file, start a new run: %s"):format(path, table.concat(use.readers, ", ")))
+    end
+  end
   local outdated = sources.may_differ and source_history.outdated() or {}
   if not outdated[1] and not native.recorded("fact", OLD_CONTENT) then return end
   native.record_value("fact", { path = OLD_CONTENT }, text.map(outdated, function(use)

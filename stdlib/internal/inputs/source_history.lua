@@ -9,6 +9,7 @@ local text = native.internal("front/text")
 ---@field present string  the version that the file has now
 ---@field can_repeat boolean?  its handler has not finished, and no later ready step works on its path
 ---@field has_later_changes boolean?
+---@field readers string[]?  finished steps after it in its handler that may have read its file
 
 ---@class inputs.History: history.Run
 ---@field first table<string, table>  path -> the first `step` record
@@ -132,6 +133,21 @@ local function check_later_steps(history, use)
   return true, has_changes
 end
 
+---@param history inputs.History
+---@param uses table<string, table>
+---@param use inputs.Use
+---@return string[]
+local function later_readers(history, uses, use)
+  local own = history.first[use.path]
+  local file = own.subjects[1]:match("^local (.*)")
+  return text.map(history.steps, function(step)
+    local record = history.first[step.path]
+    return record.n > own.n and step.finished and text.find(record.handlers or {}, use.handler)
+      and (not record.subjects and step.changed or file and uses[step.path .. "\n" .. native.absolute_path(file)])
+      and step.path
+  end)
+end
+
 --- True if a resume would not read the source for this step again.
 ---@param history inputs.History
 ---@param use table
@@ -159,6 +175,7 @@ function source_history.outdated()
     own_writes[use.file] = own_writes[use.file] or last_own_write(history, use.file)
     if own_writes[use.file] > use.n then return nil end
     if is_in_open_handler(history, use) then use.can_repeat, use.has_later_changes = check_later_steps(history, use) end
+    use.readers = use.can_repeat and later_readers(history, uses, use) or nil
     return use
   end)
 end

@@ -53,6 +53,7 @@ function cleanup.register(name, fn, options)
   if run.shardable and not is_of_coordinator then run.shardable.check_place("the clean-up", path) end
   frames.claim("cleanup", path)
   replay.reach("cleanup", path)
+  if frame.is_left_out then return end
   frame.last_cleanup = path
   local state = run.mode ~= "plan" and native.cleanup_state(path) or nil
   -- It ran already. If its group or a `try` around it had ended, it is done. Otherwise the group continues now, and the
@@ -65,7 +66,7 @@ function cleanup.register(name, fn, options)
   end
   frame.cleanups = frame.cleanups or {}
   frame.cleanups[#frame.cleanups + 1] = { path = path, name = name, fn = fn, timeout = options.timeout,
-    title = options.title }
+    title = options.title, no_return = frames.no_return() }
 end
 
 local function after_deadline(id, ok, failure)
@@ -76,7 +77,7 @@ end
 
 local function run_one(frame, entry)
   local step = "clean-up: " .. entry.path
-  native.append("step", { path = step, parts = frames.parts(frame, entry.path) })
+  native.append("step", { path = step, parts = frames.parts(frame, entry.path), no_return = entry.no_return })
   native.append("attempt", { path = step })
   native.push_scope { step = { path = step, only_repeatable = true }, unguarded = true }
   local ok, failure = after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn))

@@ -43,8 +43,7 @@ local function text(step, kind, failure)
   local sent = native.attempt_text(step.path)
   return 'The step "' .. step.path .. '" ' .. kind.state .. ":\n" .. (sent == "" and "  nothing\n" or sent)
     .. (kind == REOPENED and step.later_step
-      and ('Running it again may delete or overwrite the work of later steps, such as "%s".\n')
-        :format(step.later_step) or "")
+      and "Running it again may delete or overwrite the work of later steps.\n" or "")
     .. (failure and "  " .. tostring(failure) .. "\n" or "")
 end
 

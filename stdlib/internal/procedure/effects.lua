@@ -10,6 +10,10 @@ local text = native.internal("front/text")
 ---@field subjects string[]  paths, and names such as "service shop"
 ---@field is_complete boolean?  it has touched nothing else
 ---@field deletes boolean?
+---@field keeps_content boolean?  it only creates a path, or sets its attributes
+---@field sha256 string?  of the text that it has written
+---@field position number  of its step in the run
+---@field last_cleanup integer  the record of the latest change of a clean-up until then, which may be this one
 
 local effects = {}
 
@@ -57,7 +61,7 @@ local function add_command(effect, argv, options)
   local program = argv[1]:match("[^/]*$")
   local operands = text.map(argv, function(word, i) return i > 1 and not word:find("^%-") and word end)
   if PATH_PROGRAMS[program] ~= nil and not options.cwd then
-    effect.deletes = PATH_PROGRAMS[program]
+    effect.deletes, effect.keeps_content = PATH_PROGRAMS[program], not PATH_PROGRAMS[program]
     add_paths(effect, operands)
   elseif program == "systemctl" then
     effect.subjects = text.map(operands, function(unit, i) return i > 1 and effects.service(unit) end)
@@ -88,7 +92,8 @@ local function effect_of(change)
   local name, arguments = change.called:match("^local%.(.*)") or change.called:match("^Host:(.*)"), change.arguments
   effect.target = change.called:find("^local%.") and "local" or "<" .. change.subject .. ">"
   if PATH_ARGUMENT[name] then
-    effect.deletes = name == "delete"
+    effect.deletes, effect.keeps_content = name == "delete", name == "mkdir" or name == "chmod"
+    effect.sha256 = name == "write_file" and (arguments[2] or {}).sha256 or nil
     add_paths(effect, { arguments[PATH_ARGUMENT[name]] })
   elseif name == "run" and are_texts(arguments[1]) then
     add_command(effect, arguments[1], arguments[2] or {})
@@ -96,55 +101,103 @@ local function effect_of(change)
   return effect
 end
 
----@type procedure.Effect[], table<string, procedure.Effect[]?>
-local all, by_step = {}, {}
+---@type table<string, integer?>?
+local positions
 
---- All effects until now, in their order.
----@return procedure.Effect[]
-function effects.all()
-  local changes = native.sent_changes(all[1] and all[#all].record or 0)
+---@param path string  of a step
+---@return number  higher for the steps that began later
+function effects.position(path)
+  if not positions then
+    positions = {}
+    for _, step in ipairs(native.recorded_steps("")) do positions[step.path] = step.first_begun end
+  end
+  return positions[path] or math.huge
+end
+
+--- Lists of effects in their order, so that a step need not search those of all other hosts and paths.
+---@type table<string, procedure.Effect[]?>
+local index = {}
+local last_record, last_cleanup = 0, 0
+
+---@param ... string
+---@return string
+local function key(...) return table.concat({ ... }, "\0") end
+
+--- All logins to one address count as one machine.
+---@param target string?
+---@return string machine
+---@return boolean is_remote
+local function machine_of(target)
+  local address = (target or ""):match("^<host ([^ >]+)[^>]*>$")
+  return address or target or "", address ~= nil
+end
+
+---@param path string
+---@return string[]
+local function directories_of(path)
+  local directories = {}
+  for slash in path:gmatch(".()/") do directories[#directories + 1] = path:sub(1, slash - 1) end
+  return directories
+end
+
+---@param effect procedure.Effect
+local function add_to_index(effect)
+  local function add(...) index[key(...)] = text.append(index[key(...)] or {}, { effect }) end
+  local machine, is_remote = machine_of(effect.target)
+  add("step", effect.step)
+  if not effect.is_complete then
+    add("unknown")
+    add("unknown", is_remote and machine or "anywhere")
+  end
+  for _, subject in ipairs(effect.subjects) do
+    add("at", machine, subject)
+    add(effect.deletes and "deleted" or "changed", machine, subject)
+    for _, directory in ipairs(directories_of(subject)) do add("below", machine, directory) end
+  end
+end
+
+local function read_new_changes()
+  local changes = native.sent_changes(last_record)
   table.sort(changes, function(one, other) return one.record < other.record end)
   for _, change in ipairs(changes) do
-    all[#all + 1] = effect_of(change)
-    by_step[change.step] = text.append(by_step[change.step] or {}, { all[#all] })
+    local effect = effect_of(change)
+    last_record, last_cleanup = change.record, text.starts(change.step, "clean-up: ") and change.record or last_cleanup
+    effect.position, effect.last_cleanup = effects.position(change.step), last_cleanup
+    add_to_index(effect)
   end
-  return all
 end
 
 ---@param path string
 ---@return procedure.Effect[]
 function effects.of_step(path)
-  effects.all()
-  return by_step[path] or {}
+  read_new_changes()
+  return index[key("step", path)] or {}
 end
 
---- True if the subjects are equal, or one is a directory with the other in it.
----@param one string
----@param other string
----@return boolean
-function effects.overlap(one, other)
-  return one == other or text.starts(one, other .. "/") or text.starts(other, one .. "/")
-end
-
---- "surely": the effect has changed exactly this subject, or deleted its directory. nil: it cannot have changed it.
----@param effect procedure.Effect
+--- The effects that have changed exactly this subject or deleted its directory, and those that may have changed it.
 ---@param target string
 ---@param names string[]  of one subject: a path as the script has it, and with its links resolved
----@return "surely"|"maybe"|nil
-function effects.touches(effect, target, names)
-  local result = not effect.is_complete and "maybe" or nil
-  if effect.target ~= target then
-    local host, other = target:match("^<host ([^ >]+)"), (effect.target or ""):match("^<host ([^ >]+)")
-    if host and other then return host == other and "maybe" or nil end
-    return result
+---@return procedure.Effect[][] certain
+---@return procedure.Effect[][] possible
+function effects.on(target, names)
+  read_new_changes()
+  local certain, possible, machine, is_remote = {}, {}, machine_of(target)
+  local function take(lists, ...) lists[#lists + 1] = index[key(...)] end
+  if is_remote then
+    take(possible, "unknown", machine)
+    take(possible, "unknown", "anywhere")
+  else
+    take(possible, "unknown")
   end
-  for _, subject in ipairs(effect.subjects) do
-    for _, name in ipairs(names) do
-      if subject == name or effect.deletes and text.starts(name, subject .. "/") then return "surely" end
-      result = effects.overlap(subject, name) and "maybe" or result
+  for _, name in ipairs(names) do
+    take(certain, "at", machine, name)
+    take(possible, "below", machine, name)
+    for _, directory in ipairs(directories_of(name)) do
+      take(certain, "deleted", machine, directory)
+      take(possible, "changed", machine, directory)
     end
   end
-  return result
+  return certain, possible
 end
 
 return effects

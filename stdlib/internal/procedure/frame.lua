@@ -41,8 +41,12 @@ end
 --- True in a replay, which begins no new step and collects clean-ups and undos: of the whole run, or of a `try` with a
 --- recorded outcome. The replay of a `try` also repeats reopened steps.
 function frames.replaying_for_cleanup()
-  return run.mode == "settle" or frames.current().settled ~= nil
+  return run.mode == "settle" or frames.current().settled ~= nil or frames.current().is_left_out == true
 end
+
+--- True inside the item of a skipped host, which may use only the journal (skips.lua).
+---@return boolean
+function frames.is_left_out() return (by_id[native.frame()] or {}).is_left_out == true end
 
 --- True for the stop of `frames.unwind`.
 function frames.is_unwinding(failure)
@@ -168,7 +172,10 @@ function frames.refuse_in_read_only(what, path)
 end
 
 local function check_visited(frame)
-  local missing = native.unvisited(frame.path)
+  local missing = {}
+  for _, path in ipairs(native.unvisited(frame.path)) do
+    if not native.internal("procedure/late_work").note_missed(path) then missing[#missing + 1] = path end
+  end
   if #missing == 0 then return end
   fail("procedure.unvisited", 'the step "' .. missing[1]
     .. '" is done, but the resumed procedure did not reach it'
@@ -224,7 +231,8 @@ function frames.within(segment, body, scope, ...)
     handler = parent.handler, procedure = scope.procedure or parent.procedure, is_procedure = scope.procedure ~= nil,
     uses = scope.uses or parent.uses, in_batch = scope.in_batch or parent.in_batch, hook = scope.hook,
     is_past = scope.hook and scope.hook.is_past or parent.is_past, forbid_skips = scope.forbid_skips
-    or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host }
+    or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host,
+    is_left_out = parent.is_left_out }
   by_id[frame.id] = frame
   scope.frame = frame.id
   native.begin_group(path)

@@ -42,8 +42,12 @@ end
 
 -- In a replay the other items continue: a dead host must not hide their undos and clean-ups.
 local function item_ended(ok, ...)
-  if ok then return ... end
   local frame, failure = frames.current(), ...
+  if ok then
+    if not frame.incomplete and not frames.replaying_for_cleanup() then native.append("item", { path = frame.path }) end
+    return ...
+  end
+  if frame.is_left_out and not native.is_stop(failure) then frames.unwind(frame.path) end
   if run.mode ~= "settle" then
     fan_out.failing(failure)
     skips.offer(frame, failure)
@@ -56,7 +60,9 @@ end
 local function run_item(name, scope, fn, item, index)
   local parent, path = frames.current(), frames.path(name)
   local ok, value = raw_pcall(frames.within, name, function()
-    if skips.leaves_out_item(path, name) then skips.leave_out_item(name) end
+    if skips.leaves_out_item(path, name) and not parent.is_left_out then
+      return skips.leave_out_item(name, function() return fn(item, index) end)
+    end
     return item_ended(raw_pcall(fn, item, index))
   end, scope)
   if ok then return value end
@@ -159,6 +165,7 @@ function group.each(list, options, fn)
   else
     results = fan_out.each(list, options, in_frame(fn, is_of_hosts))
   end
+  run.follows_skip = skips.has_pending
   if has_failed(results) then frames.mark_incomplete(frame) end
   unwind_with_items(frame)
   return results
@@ -248,6 +255,7 @@ function group.rolling(hosts, options, fn)
   end
   if not has_skipped(all) then frame.unwound = unwound end
   unwind_with_items(frame)
+  run.follows_skip = skips.has_pending
   if #all.failed > 0 then frames.mark_incomplete(frame) end
   for _, one in ipairs(fan_out.real_failures(all)) do tolerated.add(fan_out.item_name(one.item), one.error) end
   return all

@@ -93,7 +93,12 @@ local function follow_changes(handler, name)
     local ran = record and (record.changed and record.last_change or record.attempted > 0
       and record.attempted or record.ended)
     if not ran or ran > last and not native.step_state(frames.path(next_name)) then return result end
-    result = run_round(handler, next_name)
+    -- For host/runtime/plan/signed_plan.cpp: a saved plan lists only the first round.
+    native.begin_part(handler.path .. " (rounds)")
+    local ok, value = native.pcall(run_round, handler, next_name)
+    native.end_part(handler.path .. " (rounds)")
+    if not ok then error(value, 0) end
+    result = value
   end
 end
 
@@ -127,7 +132,7 @@ function handlers.run(name, options, body)
   local handler = { path = path, options = options, steps = {}, rounds = {}, outer = frame.handler,
     depth = frame.handler and frame.handler.depth + 1 or 1, enclosure = frame.enclosure, frame = frame,
     was_running = read_running(name, options) }
-  table.insert(run.handlers, handler)
+  if not frame.is_left_out then table.insert(run.handlers, handler) end
   if run.mode == "plan" then
     -- A saved plan allows the undos of the steps that it lists.
     planned.describe_step(path, name, frame, has_undo(handler))

@@ -178,6 +178,7 @@ local function after(definition, ok, value)
     return result_of("rolled_back")
   end
   inputs.report(not ok and value)
+  if run.resuming then native.internal("procedure/late_work").report() end
   if not ok then raw_error(value, 0) end
   report_unmatched_hooks()
   check_earlier_run()
@@ -254,7 +255,7 @@ local function begin(definition, p, request, fleet_options)
   for _, name in ipairs(main.targets(definition, p)) do run.targets[name] = true end
   if request.mode ~= "run" and request.mode ~= "plan" then
     run.rolls_back = request.mode:find("rollback") ~= nil or request.mode == "resume" and native.rolling_back()
-    for _, work in ipairs(native.run_state().pending) do skips.pending_before[work.path] = true end
+    for _, work in ipairs(native.pending_work()) do skips.pending_before[work.path] = true end
   end
   if run.options.skip_hosts or run.options.skip_steps then native.internal("procedure/skip_options")(definition) end
   if run.options.on_failure == "repl" then native.internal("procedure/repair").prepare() end

@@ -2,6 +2,8 @@
 -- always safe after later steps: it may delete or overwrite their work.
 local native = ...
 
+local connections = native.internal("connections")
+local place = native.internal("place")
 local effects = native.internal("procedure/effects")
 
 --- "keep": it is still done. "ask": the operator decides, unless its goal holds. nil: the rules of a resume apply.
@@ -9,44 +11,56 @@ local effects = native.internal("procedure/effects")
 
 local reopened = {}
 
----@type table<string, integer?>?
-local first_begun
-
----@param path string
----@return number  the position of the step in the run
-function reopened.position(path)
-  if not first_begun then
-    first_begun = {}
-    for _, step in ipairs(native.recorded_steps("")) do first_begun[step.path] = step.first_begun end
-  end
-  return first_begun[path] or math.huge
-end
-
 ---@class procedure.Causes
 ---@field reverted "surely"|"maybe"|nil  by a clean-up, or by an earlier step that was repeated after it
+---@field keeps_content boolean?  what has surely reverted it has left the content of an existing file as it was
 ---@field later_step string?  one that may have changed the subject
 
 --- What may have changed a subject of the step after the record `since`.
 ---@param path string  of the step
 ---@param since integer
 ---@param target string
----@param names string[]  see effects.touches
+---@param names string[]  see effects.on
 ---@return procedure.Causes
 function reopened.causes(path, since, target, names)
-  local causes, follows_cleanup = {}, false
-  for _, effect in ipairs(effects.all()) do
-    if effect.record > since and effect.step ~= path then
-      local is_cleanup, touches = effect.step:find("^clean%-up: ") ~= nil, effects.touches(effect, target, names)
-      follows_cleanup = follows_cleanup or is_cleanup
-      if is_cleanup or follows_cleanup and reopened.position(effect.step) < reopened.position(path) then
-        causes.reverted = causes.reverted == "surely" and "surely" or touches or causes.reverted
-      elseif touches then
-        causes.later_step = touches ~= "surely" and causes.later_step or effect.step
-        causes.reverted = causes.reverted and "maybe"
+  local position, causes, last_later, last_certain = effects.position(path), {}, 0, nil
+  local function search(list, is_certain)
+    for i = #list, 1, -1 do
+      local effect = list[i]
+      if effect.record <= since then return end
+      if effect.last_cleanup == effect.record or effect.last_cleanup > since and effect.position < position then
+        causes.reverted = "maybe"
+        if is_certain and effect.record > (last_certain and last_certain.record or 0) then last_certain = effect end
+      elseif effect.step ~= path then
+        causes.later_step, last_later = causes.later_step or effect.step, math.max(last_later, effect.record)
+        if causes.reverted or effect.last_cleanup <= since then return end
       end
     end
   end
+  local certain, possible = effects.on(target, names)
+  for _, list in ipairs(certain) do search(list, true) end
+  for _, list in ipairs(possible) do search(list, false) end
+  if last_certain and last_certain.record > last_later then
+    causes.reverted, causes.keeps_content = "surely", last_certain.keeps_content
+  end
   return causes
+end
+
+--- False if the path is absent, or still has the text that the step wrote. What cannot be read counts as changed.
+---@param effect procedure.Effect
+---@param path string
+---@return boolean
+local function has_other_content(effect, path)
+  local machine = effect.target == "local" and native.globals.require("local")
+  for host in pairs(machine and {} or connections) do
+    if tostring(host) == effect.target then machine = host end
+  end
+  local ok, differs = native.pcall(function()
+    return not machine or place.call(machine, "exists", path) ~= nil
+      and not (effect.sha256 and effect.sha256 == place.call(machine, "checksum", path))
+  end)
+  if not ok and native.is_stop(differs) then error(differs, 0) end
+  return not ok or differs
 end
 
 --- The journal does not show what most commands do, so the `done` and `repeatable` of their steps have to decide.
@@ -54,20 +68,19 @@ end
 ---@param record table
 ---@return procedure.Reopened
 local function of_own_step(step, record)
-  local is_untouched, is_at_risk, could_delete = true, false, false
+  local may_be_reverted, is_at_risk = false, false
   for _, effect in ipairs(effects.of_step(step.path)) do
-    is_untouched = is_untouched and effect.is_complete or false
-    for _, subject in ipairs(effect.is_complete and effect.subjects or {}) do
+    may_be_reverted = may_be_reverted or not effect.is_complete
+    for _, subject in ipairs(effect.is_complete and effect.record > record.attempted and effect.subjects or {}) do
       local causes = reopened.causes(step.path, record.last_change, effect.target, { subject })
-      is_untouched = is_untouched and not causes.reverted
-      if causes.later_step and causes.reverted ~= "surely" then
-        is_at_risk, could_delete, step.later_step = true, could_delete or effect.deletes or false, causes.later_step
+      may_be_reverted = may_be_reverted or causes.reverted ~= nil
+      if causes.later_step and (causes.reverted ~= "surely" or causes.keeps_content)
+        and not effect.keeps_content and has_other_content(effect, subject) then
+        is_at_risk, step.later_step, step.may_delete = true, causes.later_step, step.may_delete or effect.deletes
       end
     end
   end
-  step.may_delete = could_delete
-  if is_at_risk and is_untouched then return step.options.done and "ask" or "keep" end
-  return could_delete and "ask" or nil
+  if is_at_risk then return (may_be_reverted or step.options.done) and "ask" or "keep" end
 end
 
 --- For the question it sets `step.later_step`, whose work is at risk, and `step.may_delete`.

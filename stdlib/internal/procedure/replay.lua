@@ -44,9 +44,11 @@ end
 ---@return string[]
 function replay.steps_with_work(prefix)
   local paths, to_undo = {}, {}
-  for _, path in ipairs(native.steps_to_undo()) do to_undo[path] = true end
+  -- Only the whole run has paths of undos, clean-ups and a coordinator among its steps.
+  for _, path in ipairs(prefix == "" and native.steps_to_undo() or {}) do to_undo[path] = true end
   for _, step in ipairs(native.recorded_steps(prefix)) do
     local has_work = to_undo[step.path]
+      or prefix ~= "" and step.changed and not (native.step_state("undo: " .. step.path) or {}).finished
     for _, handler in ipairs(step.changed and not has_work and step.handlers or {}) do
       local undo = native.step_state("undo: " .. handler)
       has_work = has_work or handler:sub(1, #prefix) == prefix

@@ -115,11 +115,22 @@ local function decide(undo, failure)
   return answer
 end
 
+-- False if the skipped steps turned out to have had no effect. An operator may have restored a finished one by hand.
+local function follows_changes(undo)
+  for _, other in ipairs(undo.overtaken) do
+    if native.step_state(other.path).changed or (native.step_state(step_path(other)) or {}).finished then
+      return true
+    end
+  end
+  return false
+end
+
 local function run_one(undo)
   local record = native.step_state(undo.path)
   if not record then native.internal("procedure/pause")(undo.path) end
+  if undo.overtaken and not follows_changes(undo) then return finish(undo, record.state) end
   -- It follows new changes, so its earlier attempt must not count as this one, also after a crash.
-  if undo.is_due_again and record.may_repeat then native.append("attempt", { path = undo.path }) end
+  if undo.overtaken and record.may_repeat then native.append("attempt", { path = undo.path }) end
   while true do
     local ok, failure = try_undo(undo)
     if ok then return end
@@ -164,7 +175,7 @@ end
 -- Describes a step or its undo for the page, and returns its entry in plan/notes.lua. A title says what the step did,
 -- so it does not replace the calls of the undo.
 local function describe(prefix, path)
-  local step = planned.replayed[path]
+  local step = planned.replayed[path] or { name = path, options = {} }
   local name, title = step.options.key or step.name, step.options.title
   -- Several steps may have one title, and only an undo has calls that tell them apart.
   if title then name = prefix == "" and ("%s (%s)"):format(title, name) or title end

@@ -12,6 +12,7 @@
 --   procedure its absolute path, or its name for `require`
 --   aborted   the stop with which a person ended the run at a failed step; its `failure` is that of the step
 --   awaits_reopened  it has stopped at a finished step, for the answer of --reopened. That is no reason to roll back
+--   follows_skip  a fan-out has ended without a host, so the script may act on its incomplete result
 --   found     the error with all problems of ctx:found, for the end of the run
 --   skipped_handlers  those that had nothing to do; skipped_verify  the path of such a step (earlier_run.lua)
 --   is_unlocked  a new run or plan that may make changes, and locks no host

@@ -68,7 +68,10 @@ local function confirm_half_done(history)
   for _, step in ipairs(history.steps) do
     for i = 1, step.changed and #step.own_parts - 1 or 0 do
       local host = step.own_parts[i]
-      if skips.hosts[host] and not text.find(history.pending, host, "host") then changed[host] = step.path end
+      if skips.hosts[host] and not text.find(history.pending, host, "host")
+        and (step.reopened or not skips.finished_items[table.concat(step.own_parts, "/", 1, i)]) then
+        changed[host] = step.path
+      end
     end
   end
   local lines = text.map(text.keys(changed), function(host)
@@ -88,13 +91,14 @@ end
 ---@param definition table
 return function(definition)
   if definition.forbid_skips then frames.fail("procedure.refused", skips.forbidden_text(definition.forbid_skips)) end
+  local options, history = run.options, native.internal("history/run").read(native.run_folder())
+  for _, record in ipairs(history:records_of("item")) do skips.finished_items[record.path] = true end
   -- The coordinator of a fleet has checked them for all shards.
-  local options, history = run.options, not run.shard and native.internal("history/run").read(native.run_folder())
-  if history then
+  if not run.shard then
     options.skip_hosts = options.skip_hosts and checked_hosts(options.skip_hosts, history)
     options.skip_steps = options.skip_steps and checked_steps(options.skip_steps, history)
   end
   for _, host in ipairs(options.skip_hosts or {}) do skips.hosts[host] = true end
   for _, path in ipairs(options.skip_steps or {}) do skips.steps[path] = true end
-  if history and not run.rolls_back then confirm_half_done(history) end
+  if not run.shard and not run.rolls_back then confirm_half_done(history) end
 end

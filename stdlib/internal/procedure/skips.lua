@@ -16,6 +16,8 @@ local skips = {
   steps_of_items = {},
   ---@type table<string, true?>  the paths that were pending when this process began
   pending_before = {},
+  ---@type table<string, true?>  the paths of the items whose function has returned in an earlier process
+  finished_items = {},
   has_pending = false,
 }
 
@@ -33,9 +35,10 @@ function skips.forbidden_text(reason) return "the procedure allows no skips: " .
 
 --- A `try` records its outcome, so no resume would do the pending work in it.
 ---@param frame table?
+---@param is_reopened boolean?  the item has work although the `try` has ended
 ---@return string?  the path of the `try`
-local function open_try(frame)
-  while frame and not (frame.caught and not frame.settled) do frame = frame.parent end
+local function open_try(frame, is_reopened)
+  while frame and not (frame.caught and (is_reopened or not frame.settled)) do frame = frame.parent end
   return run.mode == "run" and frame and frame.path or nil
 end
 
@@ -46,9 +49,10 @@ function skips.check_items(list)
   for _, item in ipairs(next(skips.hosts) and list or {}) do
     local name = native.internal("fan_out").item_name(item)
     if skips.hosts[name] and frame.forbid_skips then refuse(skips.forbidden_text(frame.forbid_skips)) end
-    if skips.hosts[name] and open_try(frame) then
+    local try = skips.hosts[name] and open_try(frame, native.reopened_within(frames.path(name))[1] ~= nil)
+    if try then
       refuse(('%s cannot be skipped inside the ctx:try "%s", because no resume could do its work later. Repair the'
-        .. " host, or roll back with --skip-host"):format(name, open_try(frame)))
+        .. " host, or roll back with --skip-host"):format(name, try))
     end
   end
 end
@@ -89,9 +93,35 @@ function skips.leaves_out_item(path, name)
     and not native.has_steps_within(path) and not replay.expects_within(path) or false
 end
 
---- Runs in the frame of an item, in place of its function. It always raises.
+---@param path string  of an item
+---@return boolean
+local function has_forward_work(path)
+  for _, cleanup in ipairs(native.owed_cleanups()) do
+    if cleanup:sub(1, #path + 1) == path .. "/" then return true end
+  end
+  return native.reopened_within(path)[1] ~= nil
+end
+
+--- Later steps and their undos may need what a finished item has returned or stored. So its function runs on the values
+--- of the journal, with every call to a server refused.
+---@param frame table
+---@param fn function
+---@return boolean has_returned
+---@return any value
+local function replay_offline(frame, fn)
+  if not skips.finished_items[frame.path] or run.mode == "run" and has_forward_work(frame.path) then return false end
+  frame.is_left_out, frame.uses = true, {}
+  local ok, value = native.pcall(frames.scoped, { uses = {} }, fn)
+  frame.is_left_out = nil
+  if not ok and native.is_stop(value) and not frames.is_unwinding(value) then error(value, 0) end
+  return ok and not frame.incomplete, value
+end
+
+--- Runs in the frame of an item. It raises, unless the item was finished and its result is known.
 ---@param host string
-function skips.leave_out_item(host)
+---@param fn function  that of the item, with its arguments
+---@return any
+function skips.leave_out_item(host, fn)
   local frame = frames.current()
   table.insert(skips.items, { path = frame.path, host = host })
   native.visit_within(frame.path)
@@ -100,6 +130,8 @@ function skips.leave_out_item(host)
     frames.notify_handlers(step.path)
     replay.reach("step", step.path)
   end
+  local has_returned, value = replay_offline(frame, fn)
+  if has_returned then return value end
   if frames.replaying_for_cleanup() then frames.unwind(frame.path) end
   skips.add_pending(frame.path, host)
   native.record_value("fact", { path = fact_path(frame.path) }, true)
@@ -123,7 +155,7 @@ end
 ---@param failure any
 ---@param step string?  the path of the step whose undo cannot be done
 function skips.offer(frame, failure, step)
-  if native.is_stop(failure) or frame.forbid_skips or open_try(frame) then return end
+  if native.is_stop(failure) or frame.forbid_skips or open_try(frame, true) then return end
   local code = native.to_error(failure).code
   if OF_WHOLE_RUN[code:match("^[^.]*")] then return end
   local is_down = code:find("%.unreachable$") or code == "ssh.lost"

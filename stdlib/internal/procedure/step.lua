@@ -412,7 +412,12 @@ function steps.without_hooks(name, options)
   local step = { path = path, options = options, enclosure = frames.current().enclosure, frame = frames.current(),
     no_return = frames.no_return(),
     s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
+  if step.frame.is_left_out then
+    if not (record and record.ever_finished) then frames.unwind(path) end
+    return new_result(path, record.changed, record.seen, record.value)
+  end
   if options.undo then run.undos[path] = step end
+  if run.resuming and run.mode == "run" then native.internal("procedure/late_work").note_step(step, record) end
   if record and record.changed then replay.passed_point = replay.passed_point or step.no_return end
   -- The run had continued after this step before its repetition failed, so a replay has to continue, too.
   local is_passed = record and record.ever_finished and run.mode == "settle"

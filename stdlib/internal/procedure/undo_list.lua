@@ -17,7 +17,7 @@ local tracked = native.internal("procedure/tracked")
 ---@field frame table
 ---@field enclosure procedure.Enclosure?
 ---@field body string[]?  of a handler: the paths of its steps
----@field is_due_again boolean?  it has run, but before a skipped undo that it has to follow
+---@field overtaken procedure.Undo[]?  it has already run, but before these skipped undos, which it has to follow
 
 ---@class procedure.UndoList
 ---@field undos procedure.Undo[]  in their order
@@ -43,6 +43,10 @@ local function check_reached(after_failure)
     first = first or failure
   end
   if first then error(first.error, 0) end
+  -- The skipped host is done by now, so the script takes another branch. These steps are reported as not undone.
+  missing = text.map(missing, function(path)
+    return not native.internal("procedure/late_work").follows_skip(path) and path
+  end)
   if #missing == 0 then return end
   local more = #missing > 1 and (" (and %d more)"):format(#missing - 1) or ""
   frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
@@ -79,7 +83,7 @@ local function has_to_follow(undo, earlier)
   -- An undo that has restored its own subject did not need the skipped one.
   for _, subject in ipairs(undo.options.subjects or {}) do
     for _, other in ipairs(earlier.options.subjects or {}) do
-      local overlaps = native.internal("procedure/effects").overlap(subject, other)
+      local overlaps = text.starts(subject .. "/", other .. "/") or text.starts(other, subject .. "/")
       if overlaps and not (subject == other and native.step_state(undo.path).changed) then return true end
     end
   end
@@ -95,8 +99,11 @@ local function remaining(undos)
     local record = native.rolling_back() and native.step_state(undo.path)
     local own = record and record.finished and record.ended or math.huge
     for i = 1, latest > own and position - 1 or 0 do
-      if ended[i] > own and has_to_follow(undo, undos[i]) then own, undo.is_due_again = math.huge, true end
+      if ended[i] > own and has_to_follow(undo, undos[i]) then
+        undo.overtaken = text.append(undo.overtaken or {}, { undos[i] })
+      end
     end
+    if undo.overtaken then own = math.huge end
     ended[position] = own == math.huge and skips.steps[undo.path:sub(#"undo: " + 1)] and 0 or own
     latest = math.max(latest, ended[position])
     return own == math.huge and undo
@@ -135,6 +142,8 @@ return function(after_failure)
     frames.fail("procedure.no_return", "the run cannot be rolled back, because it has passed the point of no return "
       .. replay.passed_point)
   end
+  -- A clean-up of the replay may have passed the point.
+  if not native.rolling_back() then native.check_rollback_allowed() end
   check_commands_ended(after_failure)
   check_reached(after_failure)
   local list = { undos = {}, without_undo = {}, skipped = skipped_items() }

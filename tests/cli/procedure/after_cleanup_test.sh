@@ -49,7 +49,7 @@ for way in "--reopened skip:new" "--rollback:old"; do
   fail_below "$TYPED" "on:absent('shared/data', { recursive = true }) $IMPORT deploy('a')"
   run resume last
   exits 3 "a later step may have changed the path, so the resume asks"
-  said "Running it again may delete or overwrite the work of later steps, such as \"import\""
+  said "Running it again may delete or overwrite the work of later steps."
   # shellcheck disable=SC2086  # several words
   run resume last ${way%:*}
   exits 0 "after the question: ${way%:*}"
@@ -79,6 +79,17 @@ holds "the import stays" test -e shared/data/rows
 run resume last --reopened retry
 exits 0 "the answer about that step does"
 holds "as the operator has asked" test ! -e shared/data
+
+APPEND="ctx:step('import', { done = function() return machine.read_file('a/conf'):find('rows') ~= nil end,
+  run = function() machine.run { 'sh', '-c', 'echo rows >>a/conf' } end })"
+for cleanup in "machine.run({ 'true' }, { repeatable = true })" "machine.chmod('a/conf', '0664')"; do
+  for write in "on:file('a/conf', '')" "ctx:step('empty', { run = function() machine.write_file('a/conf', '') end })"; do
+    fail_below "$cleanup" "$write $APPEND"
+    run resume last
+    exits 3 "a file with later content is not overwritten unasked"
+    same "the file" rows "$(cat a/conf)"
+  done
+done
 
 START="machine.write_file('shared/running', '')"
 fail_below "$START" "ctx:step('stop', { run = function() machine.delete('shared/running') end, undo = function() $START end })

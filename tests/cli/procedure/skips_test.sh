@@ -140,6 +140,43 @@ exits 7 "the masking of passwords leaves the path of a step, and the JSON around
 run eval "print([[s/^PASSWORD=\"hunter2\"/ PASSWORD=' hunter2']])"
 prints "s/^PASSWORD=\"***\"/ PASSWORD='***'"
 
+scenario "local results = ctx:each(p.hosts, {}, function(host)
+    return ctx:fact('version', function() return machine.read_file(host .. '/conf') end) end)
+  for i = 1, #results do assert(results[i].value == 'old\n') end
+  ctx:group('deploy', function() $HALF_DONE end)"
+run run p.lua
+dies b
+run resume last --skip-host b --yes
+exits 7 "a finished item of a skipped host keeps its result"
+shown '[.pending[].path]' '["deploy/b"]'
+run resume last --rollback --skip-host b
+exits 7 "also in a rollback"
+serves "old new old"
+
+scenario "local results = ctx:rolling(p.hosts, {}, deploy) on:file('shared/pool', tostring(#results.succeeded))
+  if results.failed[1] then on:file('shared/degraded', '') end"
+dies b
+run run p.lua
+run resume last --skip-host b
+returns b
+run resume last
+exits 0 "steps that have used an incomplete result"
+same "are named" "file shared/degraded file shared/pool" "$(tail -n 2 "$TMPDIR/stderr" | xargs)"
+run resume last --rollback --json
+exits 0 "a branch that only the skip took does not block the rollback"
+same "which names it" '["file shared/degraded"]' "$(jq -c .not_undone "$TMPDIR/stdout")"
+
+scenario "ctx:handler('reload', { run = function() machine.run { 'sh', '-c', 'cat */conf >shared/all' } end },
+  function() ctx:rolling(p.hosts, {}, deploy) end)"
+run plan --save shared/plan p.lua
+dies b
+run run --as-planned shared/plan p.lua
+run resume last --skip-host b
+returns b
+run resume last
+exits 0 "a saved plan allows the handler's round after the pending host"
+same "its result" "new new new" "$(xargs <shared/all)"
+
 BALANCED="ctx:rolling(p.hosts, {}, function(host)
   on:line('shared/lb', host .. '=drained', { name = 'drain', match = '^' .. host }) deploy(host)
   on:line('shared/lb', host .. '=' .. os.getenv('AFTER'), { name = 'enable', match = '^' .. host })

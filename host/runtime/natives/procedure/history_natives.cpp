@@ -64,8 +64,10 @@ std::vector<Fields> recorded_steps(const std::string& prefix, const Context* con
 
 std::vector<Fields> sent_changes(std::size_t after_record, const Context* context) {
   std::vector<Fields> list;
-  for (const auto& [id, change] : history_of(context).changes()) {
-    if (change.record <= after_record || !change.sent()) continue;
+  const auto& changes = history_of(context).changes();
+  for (auto at = changes.rbegin(); at != changes.rend() && at->second.record > after_record; ++at) {
+    const auto& change = at->second;
+    if (!change.sent()) continue;
     list.push_back({{"record", change.record},
                     {"step", change.step},
                     {"called", change.function},
@@ -79,12 +81,7 @@ std::vector<Fields> sent_changes(std::size_t after_record, const Context* contex
   return list;
 }
 
-Fields run_state(const Context* context) {
-  const auto& history = history_of(context);
-  return {{"state", history.state()},
-          {"is_bound_to_rollback", history.is_bound_to_rollback()},
-          {"pending", journal::pending_list(history.pending())}};
-}
+Value pending_work(const Context* context) { return journal::pending_list(history_of(context).pending()); }
 
 void check_rollback_allowed(const Context* context) {
   const auto& folder = context->run->folder();
@@ -231,8 +228,8 @@ void declare_history_natives(Module& natives) {
   natives.observe("step_state", step_state, {{"path"}}, "The state of a step; nil: it never began");
   natives.observe("recorded_steps", recorded_steps, {{"prefix"}},
                   "The steps whose paths begin so; marks none as reached");
-  natives.observe("sent_changes", sent_changes, {{"after_record"}}, "The later changes, then the later manual steps");
-  natives.observe("run_state", run_state, {}, "{state, is_bound_to_rollback, pending} of the current run");
+  natives.observe("sent_changes", sent_changes, {{"after_record"}}, "The later changes and manual steps, in any order");
+  natives.observe("pending_work", pending_work, {}, "{path, host, by} of all that the operator has skipped");
   natives.observe("check_rollback_allowed", check_rollback_allowed, {}, "Raise if the run's state allows no rollback");
   natives.observe("attempt_text", attempt_text, {{"path"}}, "The changes of a step's current attempt, one a line");
   natives.observe("also_in_doubt", also_in_doubt, {{"path"}}, "Other steps for which the answer about this one holds");

@@ -44,7 +44,8 @@ end
 ---@return boolean
 local function is_for_undo(record, steps)
   local step, name = (record.path or ""):match("^(.*)/(%l+)$")
-  return record.k == "fact" and steps[step] == true and (name == "before" or name == "backup")
+  return record.k == "fact" and (steps[step] == true and (name == "before" or name == "backup")
+    or steps[record.path:match("^state left by (.*)")] == true)
 end
 
 ---@param page report.Html
