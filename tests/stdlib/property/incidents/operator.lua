@@ -67,6 +67,8 @@ function operator:command(line, action)
   self:count(result, obstacle)
   if command.ignores_later_runs then self.run.later = {} end
   self.report = result.report
+  -- on_failure = "rollback" also follows a question without an answer.
+  if self.run.state == "rolled_back" then return result, obstacle end
   local answer = command.verb ~= "run" and self:answer(result, action.pick, action.fault)
   if answer then return self:command(line .. " " .. answer, action) end
   -- A step that would delete later work asks once more, although the option is given.

@@ -65,7 +65,7 @@ local function check_files(run, excused)
   local difference = model.difference(expected, run.files, function(path)
     if without_foreign_lines(expected[path]) == without_foreign_lines(run.files[path]) then return true end
     return run:find(function(step)
-      local has_no_goal = (step.hook_of or step.is_retried) and not run.rolls_back
+      local has_no_goal = (step.hook_of or step.is_retried or step.is_named_as_overtaken) and not run.rolls_back
       if has_no_goal and model.is_within(path, step.file) then return true end
       return excused[step] and step.file and model.overlap(path, step.file)
     end)
@@ -198,7 +198,9 @@ function oracle.judge(run, command, result, site, case)
   end) then
     violation(2, "a run with a skipped host has passed the point of no return without a question")
   end
-  for _, step in ipairs(run.steps) do step.was_due = step.was_due and not names(result, step.name) end
+  for _, step in ipairs(run.steps) do
+    if names(result, step.name) then step.was_due, step.is_named_as_overtaken = false, step.is_overtaken end
+  end
   local state = result.report.state or site:opshost("opshost show $run --json").report.state
   local has_new_end = state ~= run.state and (state == "done" or state == "rolled_back")
   if not is_cleanup and (succeeded or has_new_end) then
