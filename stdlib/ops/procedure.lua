@@ -391,7 +391,7 @@ method { "cleanup",
   run = cleanup.register }
 method { "point_of_no_return",
   params = { { "name", "string", "its name" }, { "reason", "string", "why the run cannot be undone after it" } },
-  waits = true, raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
+  raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
   doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
   run = function(name, reason) native.internal("procedure/no_return")(name, reason) end }
 method { "confirm",

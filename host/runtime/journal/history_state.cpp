@@ -28,6 +28,13 @@ void History::note_process_gone() {
 
 void History::apply_session(const Record& record) {
   note_process_gone();
+  // A clean-up that was killed after its change has no record of its end, but may have undone steps all the same.
+  for (const auto* cleanup : owed()) {
+    const auto* own = step(std::string(kCleanupStep) + cleanup->path);
+    const bool was_cut_off = own != nullptr && own->state != "failed" && last_sent(*own) > cleanup->registered &&
+                             last_sent(*own) > process_.first_record;
+    if (was_cut_off && !group_ended(cleanup->group)) reopen_after(*cleanup);
+  }
   apply_process(record);
   // Only a process that was killed on its way forward makes the earlier result outdated.
   if (result_ || process_.mode == "resume") {

@@ -17,8 +17,8 @@ local tracked = {}
 ---   records_before_sending  functions that write their note ("tracked" or "untracked") before they send anything
 tracked.command_stores = {}
 
---- By the path of their step: commands that were not seen to end. No rollback begins beside them, and no clean-up around
---- one that is known to run.
+--- By the path of their step: commands that were not seen to end. No rollback begins beside them, and no clean-up
+--- around one that is known to run.
 ---@type table<string, { step: table, failure: any, is_running: boolean? }?>
 tracked.unended = {}
 

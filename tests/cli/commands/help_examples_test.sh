@@ -165,4 +165,39 @@ same "the plan that the topic shows" "$example" "$(grep -A 3 '^stop:' "$TMPDIR/s
 run_line plan --as-planned
 same "the changes" $'stop web\nstart web' "$(cat systemctl.log)"
 
+# --- after a failure
+
+stands_for RUN last
+stands_for PATH web4/first
+stands_for 'inventory mode.lua' 'inventory hosts.ini'
+echo web4 >hosts.ini
+sed 's/run = function(ctx)$/& ctx:each({ "web4" }, {}, function()/; s/^  end,$/end) end,/' two_steps.lua >hosts.lua
+failed_run() {
+  rm -f first second repaired
+  run run --inventory hosts.ini hosts.lua
+  exits 2 "a failed run"
+  touch repaired
+}
+for fragment in 'fixed the cause' 'corrected a script' 'an address or login'; do
+  failed_run
+  run_line failures "$fragment"
+  holds "  finishes it" test -e second
+done
+failed_run
+run_line_on_terminal failures --on-failure
+failed_run
+EXIT=10 run_line failures 'opshost plan'
+run_line failures $'RUN --rollback\n'
+holds "  undoes it" test ! -e first
+failed_run
+EXIT=3 run_line failures 'finish the other hosts'  # web4 is half changed
+EXIT=7 run_line failures 'restore the other hosts'
+EXIT=7 run_line failures --skip-step
+run_line failures 'what was skipped'
+holds "  finishes the rollback" test ! -e first
+failed_run
+run_line failures 'opshost cleanup'
+run_line failures 'opshost abandon'
+not_run failures 'hosts locked' "it is a table"
+
 finish_examples

@@ -91,6 +91,15 @@ for cleanup in "machine.run({ 'true' }, { repeatable = true })" "machine.chmod('
   done
 done
 
+scenario "ctx:cleanup('leave', function()
+  machine.run({ 'sh', '-c', 'rm shared/flag; [ -e repaired ] || kill -KILL \$PPID' }, { repeatable = true }) end)
+  on:file('shared/flag', '') need('repaired') need('shared/flag')"
+run run p.lua
+exits 137 "a clean-up is killed after its effect"
+touch repaired
+run resume last
+exits 0 "it reopens the steps all the same"
+
 START="machine.write_file('shared/running', '')"
 fail_below "$START" "ctx:step('stop', { run = function() machine.delete('shared/running') end, undo = function() $START end })
   on:file('a/conf', 'new')" "touch shared/running"

@@ -29,9 +29,9 @@ while ((code == 137)); do
   OPSHOST_KILL_AT=$point run resume last --rollback
   code=$status
   ((code == 137)) || break
-  # A rollback that has begun goes on by itself, and one that is over does not begin the work again.
+  # A rollback that has sent a change goes on by itself, and one that is over does not begin the work again.
   rollback=(--rollback)
-  ! grep -q '"k":"rollback"' state/runs/*/journal.jsonl || rollback=()
+  ! grep -q '"k":"intent".*"step":"undo: ' state/runs/*/journal.jsonl || rollback=()
   touch missing
   run resume last "${rollback[@]}"
   if ((status == 3)); then
