@@ -48,6 +48,7 @@ opshost: interrupted; changes in flight get 10 s to answer, clean-ups run. Inter
 opshost: interrupted while waiting for the shards [interrupted]
 What to do: resume a procedure, or run a plain script again.
 The run RUN on h1, h2, h3, h4, h5 is not finished. To continue: opshost resume RUN
+Or roll back with: opshost resume RUN --rollback
 END
 holds "the Jobs of both coordinators are gone" has_no_job
 
