@@ -14,6 +14,7 @@ cp "$OPSHOST" programs/opshost
 # The containers have no systemd. The stand-in records who asked for which change.
 cat >programs/systemctl <<'SH'
 #!/bin/sh
+[ "$2" != show ] || { echo Result=success; echo NRestarts=0; exit; }
 if [ "$1" = show ]; then
   printf 'LoadState=loaded\nActiveState=active\nSubState=running\n'
 else

@@ -19,11 +19,11 @@ exits 3 "no way back"
 holds "somebody has to type that" grep -qF 'Without snapshots and without a backup, a failed upgrade leaves the site down' "$TMPDIR/stderr"
 jq '. + {"no way back": "no way back"}' answers.json >more.json && mv more.json answers.json
 
-# Without the lab's hooks the run stops behind its checks, which are old when it is resumed.
+# Without the lab's hooks the run stops behind its checks, which are old when it is resumed. The resume adds site.lua.
 OPSHOST_SCRIPTS=${OPSHOST_SCRIPTS/":$LAB_TIANQING_SCRIPTS"/} procedure run upgrade "${upgrade[@]}"
 exits 3 "nobody has switched the clients' updates off"
 kubectl cordon node2 >/dev/null
-long resume --yes --answers answers.json last
+long resume --edited --yes --answers answers.json last
 exits 5 "a node that takes no pods any more"
 holds "it is the guard" grep -qF 'the guard "all nodes take pods" does not allow' "$TMPDIR/stderr"
 holds "it says why" grep -qF 'node2: it takes no new pods (cordoned)' "$TMPDIR/stderr"
@@ -57,7 +57,7 @@ jq '. + {"second installation": "the vendor agrees"}' answers.json >more.json &&
 OPSHOST_SCRIPTS=${OPSHOST_SCRIPTS/":$LAB_TIANQING_SCRIPTS"/} long resume --yes --answers answers.json last
 exits 3 "nobody has switched the clients' updates off"
 kubectl cordon node2 >/dev/null
-long resume --yes --answers answers.json last
+long resume --edited --yes --answers answers.json last
 exits 5 "the guard right before the installer"
 holds "it is the guard" grep -qF 'the guard "all nodes take pods" does not allow' "$TMPDIR/stderr"
 same "the list of workloads" "$first_list" "$(kept)"
