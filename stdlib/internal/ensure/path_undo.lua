@@ -100,13 +100,8 @@ local function is_digest_complete(spec, now)
   return now.fact.to ~= "absent" and (not spec.undo_script or state.holds == "empty")
 end
 
---- True if the step's only attempt ended with the exit code of its script, and not with a lost answer.
----@param step ensure.Step
----@return boolean
-local function has_script_failed(step)
-  return native.step_state(step.path).attempts == 1
-    and native.attempt_text(step.path):find(": it ran and failed: %w+%.exit") ~= nil
-end
+--- The exit codes with which a script refuses, always before its change. After any other it may have made the change.
+local REFUSALS = { [71] = true, [72] = true, [73] = true, [74] = true }
 
 --- For a backup without `before`. False only if the path has its previous state, or the step has not changed it.
 ---@param step ensure.Step
@@ -121,10 +116,10 @@ local function needs_backup(step, spec, now)
   if backups.was_used(step) then return true end
   -- A script writes `before` ahead of its change, and replaces content by a rename, which changes the stamp.
   if now.access == "readable" or has_old_attributes and fact.stamp and fact.stamp == state.stamp then return false end
-  if not has_script_failed(step) then return true end
+  local record = native.step_state(step.path)
+  if record.attempts > 1 or not record.failed_exit_code then return true end
   -- Older journals have no stamp.
-  if seems_unchanged then return fact.stamp ~= nil end
-  return digest == fact.to or fact.to == "secret" or fact.no_diff == true
+  return not (REFUSALS[record.failed_exit_code] or seems_unchanged and not fact.stamp)
 end
 
 ---@param target ensure.Target
@@ -138,8 +133,9 @@ function undo.run(target, step, path, spec, timeout)
   local current, fact = now.found.state, now.fact
   local differs = now.before ~= nil and now.before ~= states.line(current)
   if not now.before and needs_backup(step, spec, now) then
-    target:fail("ensure.no_backup", "restore " .. path, ("%s. Before the step it was %s"):format(
-      backups.problem(now.backup, now.access), fact.state))
+    target:fail("ensure.no_backup", "restore " .. path, ("%s. Before the step it was %s%s"):format(
+      backups.problem(now.backup, now.access), fact.state,
+      backups.was_used(step) and "" or ". The step did not finish, so it may not have changed the path"))
   end
   if now.before and not differs then refuse_recreated_directory(target, path, now, timeout) end
   if differs and not now.is_own then refuse_foreign_state(target, path, now, timeout) end

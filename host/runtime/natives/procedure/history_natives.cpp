@@ -18,6 +18,15 @@ Value whole(const std::optional<Value>& field, const Context* context) {
   return field ? context->run->value_of(*field) : Value();
 }
 
+/// Null unless the step's last change is a command that ran and failed.
+Value failed_exit_code(const journal::History& history, const journal::Step& step) {
+  if (step.changes.empty()) return {};
+  const auto& error = history.change(step.changes.back())->error;
+  const Value* detail = error ? error->field("detail") : nullptr;
+  const Value* code = detail == nullptr ? nullptr : detail->field("exit_code");
+  return code == nullptr ? Value() : *code;
+}
+
 std::optional<Fields> step_state(const std::string& path, const Context* context) {
   auto& history = history_of(context);
   auto* step = history.step(path);
@@ -41,6 +50,7 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"attempted", step->attempted},
                 {"ever_finished", step->ever_finished},
                 {"last_change", step->changes.empty() ? step->begun : history.change(step->changes.back())->record},
+                {"failed_exit_code", failed_exit_code(history, *step)},
                 {"value", whole(step->value, context)},
                 {"seen", whole(step->seen, context)}};
 }

@@ -107,6 +107,28 @@ done
 chmod 700 "$backups"
 
 afresh
+steps "on:file(dir .. '/motd', 'bye', { validate = { 'false', '%s' } })"
+run run p.lua
+rm -r "$backups"
+echo edited >"$dir/motd"
+run resume --rollback last
+exits 0 "a rejected text needs no backup, also after an edit by hand"
+same "the edit" edited "$(cat "$dir/motd")"
+
+# The script fails after its rename, when it flushes the directory.
+afresh
+mkdir bin
+printf '#!/bin/sh\n! grep -q bye "%s"\n' "$dir/motd" >bin/sync
+chmod +x bin/sync
+steps "on:file(dir .. '/motd', 'bye')"
+PATH=$PWD/bin:$PATH run run p.lua
+same "a step that failed after its change" "2 bye" "$status $(cat "$dir/motd")"
+rm -r "$backups"
+echo edited >>"$dir/motd"
+stops_with no_backup "an edit by hand does not hide that change"
+mentions "The step did not finish, so it may not have changed the path"
+
+afresh
 steps "on:file(dir .. '/motd', 'bye')"
 run run p.lua
 rm -r "$backups"

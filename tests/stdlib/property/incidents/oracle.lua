@@ -158,9 +158,9 @@ local function has_cause(run, command, result)
     if call.fault or call.flags:find("unhealthy") then return true end
   end
   if result.code == "ensure.no_backup" then
-    -- A secret has no digest, so an edit by hand looks like the change that never arrived.
+    -- A change that never arrived has no backup. After an edit by hand, that looks like a change whose backup is lost.
     return command.lacks_backups
-      or run:find(function(step) return step.kind == "secret" and not step.apply.applied and run.edited[step.file] end)
+      or run:find(function(step) return step.apply.sent and not step.apply.applied and run.edited[step.file] end)
   end
   if result.code == "ensure.changed" then
     return next(run.edited) or run.has_skipped_step
