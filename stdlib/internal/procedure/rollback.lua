@@ -125,9 +125,23 @@ local function follows_changes(undo)
   return false
 end
 
+--- Marks the undos before which a host of ctx:rolling is half restored. A pause waits for it, as in the run.
+---@param undos procedure.Undo[]
+local function mark_batches(undos)
+  local previous = {}
+  for i, undo in ipairs(undos) do
+    local item = undo.frame.in_batch and undo.frame
+    while item and item.parent.in_batch do item = item.parent end
+    if item then
+      for between = (previous[item.path] or i) + 1, i do undos[between].is_within_batch = true end
+      previous[item.path] = i
+    end
+  end
+end
+
 local function run_one(undo)
   local record = native.step_state(undo.path)
-  if not record then native.internal("procedure/pause")(undo.path) end
+  if not record and not undo.is_within_batch then native.internal("procedure/pause")(undo.path) end
   if undo.overtaken and not follows_changes(undo) then return finish(undo, record.state) end
   -- It follows new changes, so its earlier attempt must not count as this one, also after a crash.
   if undo.overtaken and record.may_repeat then native.append("attempt", { path = undo.path }) end
@@ -168,6 +182,7 @@ function rollback.run(after_failure)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
   skips.has_pending = false
   for _, work in ipairs(list.skipped) do skips.add_pending("undo: " .. work.path, work.host) end
+  mark_batches(list.undos)
   enclosures.each_with_locks(list.undos, run_one)
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
 end

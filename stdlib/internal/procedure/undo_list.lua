@@ -17,6 +17,7 @@ local tracked = native.internal("procedure/tracked")
 ---@field frame table
 ---@field enclosure procedure.Enclosure?
 ---@field body string[]?  of a handler: the paths of its steps
+---@field is_within_batch boolean?  a pause must not come before it
 ---@field overtaken procedure.Undo[]?  it has already run, but before these skipped undos, which it has to follow
 
 ---@class procedure.UndoList

@@ -7,20 +7,22 @@ cat >marks.lua <<'END'
 local machine, ops = require "local", require "ops"
 local function trace() return machine.exists("trace") and machine.read_file("trace") or "" end
 local function add(line) machine.run({ "sh", "-c", 'echo "$0" >>trace', line }) end
--- A file fail.NAME makes the step fail. A file hold.NAME makes it wait, which the file in.NAME shows.
+local function hold(name)
+  if not machine.exists("hold." .. name) then return end
+  machine.write_file("in." .. name, "")
+  ops.wait_until(function() return not machine.exists("hold." .. name) end, { timeout = "50s", every = "20ms" })
+end
+-- A file fail.NAME makes the step fail. A file hold.NAME makes it wait, which the file in.NAME shows; hold.-NAME its undo.
 return function(ctx, name)
   return ctx:step(name, {
     done = function() return trace():find("+" .. name, 1, true) ~= nil and not trace():find("-" .. name, 1, true) end,
     run = function()
       assert(not machine.exists("fail." .. name), "it fails")
-      if machine.exists("hold." .. name) then
-        machine.write_file("in." .. name, "")
-        ops.wait_until(function() return not machine.exists("hold." .. name) end, { timeout = "50s", every = "20ms" })
-      end
+      hold(name)
       add("+" .. name)
       return name
     end,
-    undo = function() add("-" .. name) end,
+    undo = function() hold("-" .. name) add("-" .. name) end,
   })
 end
 END

@@ -52,6 +52,18 @@ exits 5 "a batch ends first"
 run resume last --rollback
 traced "+a1 +a2 -a2 -a1"
 
+steps 'ctx:rolling({ "a", "b" }, {}, function(host) mark(ctx, host .. 1) mark(ctx, host .. 2) end)'
+fresh
+run run p.lua
+touch hold.-b2
+begin resume last --rollback
+wait_until test -e in.-b2
+run pause last
+rm hold.-b2
+await
+exits 5 "a rollback finishes its host first"
+traced "+a1 +a2 +b1 +b2 -b2 -b1"
+
 steps 'ctx:group("g", function(group) group:spawn(mark, ctx, "z1")
   ctx:each({ "a", "b", "c" }, { parallel = 2, on_error = "collect" }, function(host) mark(ctx, host .. 1) mark(ctx, host .. 2) end) end)'
 pause_in a1 b1 z1
