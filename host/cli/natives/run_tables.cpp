@@ -131,7 +131,7 @@ Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) 
   return run;
 }
 
-std::string run_json(const Any& table) {
+std::string run_json(const Any& table, const std::optional<Any>& commands) {
   const auto folder = folder_of(table);
   auto read = journal::read_run(folder);
   if (journal::is_fleet(read.history)) read.history = journal::history_with_shards(folder);
@@ -140,13 +140,14 @@ std::string run_json(const Any& table) {
     members.insert(members.end(), record.fields.begin(), record.fields.end());
     return members;
   };
-  return json_text(ValueMap{{"run", folder.id},
-                            {"state", journal::state_text(folder, read.history)},
-                            {"unfinished", read.history.unfinished()},
-                            {"torn", read.torn},
-                            {"pending", journal::pending_list(read.history.pending())},
-                            {"commands", command_list(next_commands(folder, read.history))},
-                            {"records", list_of(journal::records_with_shards(folder), document)}});
+  return json_text(
+      ValueMap{{"run", folder.id},
+               {"state", journal::state_text(folder, read.history)},
+               {"unfinished", read.history.unfinished()},
+               {"torn", read.torn},
+               {"pending", journal::pending_list(read.history.pending())},
+               {"commands", commands ? Value(*commands) : Value(command_list(next_commands(folder, read.history)))},
+               {"records", list_of(journal::records_with_shards(folder), document)}});
 }
 
 Any summary_table(const Any& folder) {
@@ -160,7 +161,8 @@ Any summary_table(const Any& folder) {
                   {"last_time", run->last_time}};
 }
 
-/// One change for each host or server, because a plain script can have a million changes.
+/// One change for each host or server, because a plain script can have a million changes. A run with locked hosts also
+/// has one in `local_changes` for each path on this machine.
 Any run_footprint(const Any& folder, const std::string& since) {
   journal::History history;
   std::vector<std::string> targets;
@@ -174,15 +176,22 @@ Any run_footprint(const Any& folder, const std::string& since) {
     by_hand = by_hand || (record.kind == "answer" && record.text("kind") == "manual" && record.time > since);
   }
   std::set<std::string> servers;
+  std::set<std::string> local_paths;
   ValueList changes;
+  ValueList local_changes;
   for (const auto& [id, change] : history.changes()) {
     if (!change.sent() || change.time <= since) continue;
     if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
     if (servers.insert(change.subject.substr(0, change.subject.find(kWithin))).second)
       changes.push_back(change_table(change, ""));
+    const bool is_local = change.function.starts_with("local.") && change.function != "local.mkdir";
+    if (is_local && !targets.empty() && local_paths.insert(change.subject).second)
+      local_changes.push_back(change_table(change, ""));
   }
   return ValueMap{{"targets", text_list(targets)},
                   {"changes", std::move(changes)},
+                  {"local_changes", std::move(local_changes)},
+                  {"cwd", history.start() == nullptr ? std::string() : history.start()->text("cwd")},
                   {"by_hand", by_hand},
                   {"sessions", std::move(sessions)}};
 }
@@ -224,7 +233,7 @@ void declare_run_tables(lua::Module& natives) {
   natives.observe("find_run", found_folder, {{"name"}}, "The folder for an id, a part of one, or \"last\"");
   natives.observe("run_summary", summary_table, {{"folder"}}, "{start, state, unfinished, owed, last_time}, or nil");
   natives.observe("read_run", read_run_table, {{"folder"}, {"last_of_script"}}, "The history of a run and its shards");
-  natives.observe("run_json", run_json, {{"folder"}}, "All records as they are stored");
+  natives.observe("run_json", run_json, {{"folder"}, {"commands"}}, "All records as they are stored");
   natives.observe("run_hosts", hosts_of_run, {{"folder"}}, "The hosts that the run locked or changed");
   natives.observe("run_footprint", run_footprint, {{"folder"}, {"since"}}, "Where the run has worked after that time");
   natives.observe("latest_removed_run", journal::latest_removed_run, {}, "The id of the latest pruned run, or \"\"");

@@ -117,6 +117,7 @@ local function lines_of(run)
     return text.join(": ", cleanup.path, cleanup.error and Run.error_text(cleanup.error))
   end))
   section(run.abandoned and "skipped, and given up" or "pending", run:pending_lines())
+  section("later runs in the way", run:check_later_runs())
   for _, next_step in ipairs(not run.is_running and run.commands or {}) do
     lines[#lines + 1] = next_step.purpose .. ": " .. next_step.command
   end
@@ -128,7 +129,8 @@ end
 return function(arguments, options)
   local folder = native.find_run(arguments[1])
   if options.json then
-    native.write(native.run_json(folder) .. "\n")
+    local run = (native.run_summary(folder) or {}).unfinished and Run.read(folder, 0)
+    native.write(native.run_json(folder, run and run:check_later_runs()[1] and run.commands or nil) .. "\n")
     return
   end
   local run = Run.read(folder, LAST_CHANGES)

@@ -1,119 +1,8 @@
--- Finds the runs whose changes a rollback, or the pending work of a partial run, could overwrite.
+-- Refuses a rollback, or the pending work of a partial run, that could overwrite the changes of later runs.
 local native = ...
 
+local obstacles = native.internal("history/obstacles")
 local text = native.internal("front/text")
-
-local THIS_MACHINE = "this machine"
-local MOST_CHANGES = 3
-local LOOPBACK = { ["127.0.0.1"] = true, ["::1"] = true, localhost = true }
-
----@class history.Footprint
----@field targets string[]  the hosts that the run has locked
----@field changes table[]  one for each host or server
----@field by_hand boolean  a person has done a manual step
----@field sessions table[]
-
---- The names and addresses of the hosts or servers that a change went to. Empty: they cannot be identified.
----@param change table
----@return string[]
-local function servers_of(change)
-  local server = (change.subject or ""):gsub(" > .*", "")
-  if server == THIS_MACHINE then return { server } end
-  -- Two contexts can be one cluster, and a journal has only the name of the context.
-  if server:find("^cluster ") then return { "Kubernetes" } end
-  local ensemble, jump_host = server:match("^ensemble ([^ /]+)"), server:match(" via [^ @]*@([^ :]+)")
-  local addresses = ensemble and text.words(ensemble .. ",", "%[?([^,]-)%]?:%d+,") or { change.address }
-  return text.append(text.map(addresses, function(address)
-    return LOOPBACK[address] and (jump_host or "localhost") or address:lower()
-  end), { change.host })
-end
-
---- nil: the run may have worked anywhere.
----@param footprint history.Footprint
----@return table<string, true?>?
-local function all_servers(footprint)
-  local names = {}
-  for _, name in ipairs(footprint.targets) do names[name] = true end
-  for _, change in ipairs(footprint.changes) do
-    local servers = servers_of(change)
-    if not servers[1] then return nil end
-    for _, name in ipairs(servers) do names[name] = true end
-  end
-  return next(names) and names or nil
-end
-
---- What the later run has done where the run has worked; nil: nothing.
----@param own history.Footprint
----@param later history.Footprint
----@return string?
-local function conflict(own, later)
-  if not later.changes[1] and not later.by_hand then return nil end
-  local names = all_servers(own)
-  -- Runs for different hosts all keep their notes and downloads on the operator's machine.
-  if names and own.targets[1] and later.targets[1] then names[THIS_MACHINE] = nil end
-  local function shares(servers)
-    return not names or not servers[1] or text.map(servers, function(name) return names[name] end)[1]
-  end
-  local function describe(change) return native.internal("history/run").without_checksums(change.call) end
-  local shared = text.map(later.changes, function(change) return shares(servers_of(change)) and describe(change) end)
-  if shared[1] then return table.concat(text.append({}, shared, MOST_CHANGES), "; ") end
-  if not (later.targets[1] or later.by_hand) or not shares(later.targets) then return nil end
-  return later.changes[1] and describe(later.changes[1]) or "a manual step"
-end
-
----@class history.Obstacle
----@field id string
----@field text string
----@field is_procedure boolean?
----@field only_warns boolean?
----@field can_roll_back boolean?
-
----@param other { id: string, path: string }
----@param own history.Footprint
----@param since string  only changes after this time count
----@return history.Obstacle?
-local function obstacle_of(other, own, since)
-  local summary = native.run_summary(other)
-  if not summary or summary.last_time <= since then return nil end
-  local change = conflict(own, native.run_footprint(other, since))
-  if not change then return nil end
-  if summary.state == "rolled_back" then
-    local left = native.internal("history/run").read(other):remains()[1]
-    return left and { id = other.id, only_warns = true,
-      text = ("the run %s is rolled back, except for %s"):format(other.id, left) }
-  end
-  local is_procedure = summary.start.script ~= true
-  local name = summary.start.procedure == "shared.hosts" and "`opshost hosts run`" or summary.start.procedure
-  return { id = other.id, is_procedure = is_procedure, can_roll_back = is_procedure and summary.state ~= "abandoned",
-    text = ("the run %s of %s (%s), for example: %s"):format(other.id, name, summary.state, change) }
-end
-
----@param folder { id: string, path: string }
----@param start table  the first record of its run
----@param own history.Footprint
----@return history.Obstacle[]  latest first
-local function obstacles(folder, start, own)
-  local ignored_at = {}
-  for _, session in ipairs(own.sessions) do
-    for _, id in ipairs(session.ignored_runs or {}) do ignored_at[id] = session.t end
-  end
-  local found = text.map(native.list_runs(), function(other)
-    -- An earlier run may have been resumed since. The clock of a test does not show that.
-    local is_later = other.id > folder.id
-    if other.id == folder.id or not is_later and start.mock then return nil end
-    local ok, result = native.pcall(obstacle_of, other, own, ignored_at[other.id] or is_later and "" or start.t)
-    if ok then return result end
-    if native.is_stop(result) or not native.is_error(result) then error(result, 0) end
-    return is_later and not ignored_at[other.id]
-      and { id = other.id, is_procedure = true, text = ("the run %s: %s"):format(other.id, result.message) }
-  end)
-  local pruned = native.latest_removed_run()
-  if pruned > folder.id and not ignored_at[pruned] then
-    found[#found + 1] = { id = pruned,
-      text = ("runs up to %s were deleted (`opshost runs --prune`), so their changes are unknown"):format(pruned) }
-  end
-  return found
-end
 
 local MOST_NAMED = 10
 
@@ -125,18 +14,14 @@ local function lines_of(list)
   end)) .. (#list > MOST_NAMED and ("\n  and %d more"):format(#list - MOST_NAMED) or "")
 end
 
---- Raises if a later run is in the way. Repairs by hand must not block an unfinished run, so it only warns of them.
+--- Raises if a later run is in the way. It warns of those that do not block.
 ---@param folder { id: string, path: string }
 ---@param options { rolls_back: boolean, is_done: boolean?, ignore: boolean? }
 ---@return string[]?  the ids of the runs that `ignore` has overridden
 return function(folder, options)
-  local summary, own = native.run_summary(folder), native.run_footprint(folder, "")
-  if options.rolls_back and not own.changes[1] then return nil end
-  local found = obstacles(folder, summary.start, own)
+  local found = obstacles(folder, options)
   if not found[1] then return nil end
-  local blocking = text.map(found, function(one)
-    return (one.is_procedure or options.is_done) and not one.only_warns and one
-  end)
+  local blocking = text.map(found, function(one) return one.blocks and one end)
   local ids = text.map(blocking, function(one) return one.id end)
   local risk = ("the %s of the run %s could overwrite later changes:"):format(
     options.rolls_back and "rollback" or "pending work", folder.id)

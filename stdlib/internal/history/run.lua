@@ -166,6 +166,23 @@ function Run.pending_lines(run)
   return text.map(run.pending, function(work) return ("%s (skipped by %s)"):format(work.path, work.by) end)
 end
 
+--- Adds --ignore-later-runs to the commands that a later run would block.
+---@return string[]  those runs, each with a change
+function Run:check_later_runs()
+  local checks_resume = self.is_bound_to_rollback or self.state == "partial"
+  local checked = text.map(not self.is_running and self.commands or {}, function(one)
+    return (one.command:find(" --rollback", 1, true) or checks_resume and one.action ~= "cleanup") and one
+  end)
+  if not checked[1] then return {} end
+  local found = native.internal("history/obstacles")({ id = self.id, path = self.path },
+    { rolls_back = self.is_bound_to_rollback or self.state ~= "partial" })
+  local blocking = text.map(found, function(one) return one.blocks and one.text end)
+  for _, one in ipairs(blocking[1] and checked or {}) do
+    one.command = one.command .. " --ignore-later-runs"
+  end
+  return blocking
+end
+
 --- What a finished rollback has left: steps without an undo, the warnings of ready steps, and the work of people.
 ---@return string[]
 function Run:remains()

@@ -28,6 +28,28 @@ echo new >a/conf
 run resume "$id" --rollback
 exits 0 "the override is journaled, and holds for the next attempt"
 
+scenario "ctx:each(p.hosts, {}, function(host)
+  ctx:step('note', { undo = function() end, run = function()
+    machine.mkdir('shared/notes', { parents = true })
+    machine.write_file(os.getenv('NOTE') or 'shared/notes/' .. host, host)
+  end })
+end) need('repaired')"
+run run p.lua --hosts a
+id=$(last_id)
+run run p.lua --hosts b
+shown '[.commands[].command] | last' "opshost resume $id --rollback" "$id"
+for note in shared/notes/a "$PWD/shared//notes/../notes/a"; do
+  NOTE=$note run run p.lua --hosts c
+  later=$(last_id)
+  run resume "$id" --rollback
+  exits 5 "a run on another host that has written the same local file is in the way"
+  said "the run $later of"
+  run abandon "$later" --reason test
+done
+run show "$id"
+holds "show names it" grep -qF "  the run $later of $PWD/p.lua (abandoned), for example: " "$TMPDIR/stdout"
+shown '[.commands[].command] | join(", ")' "opshost resume $id, opshost resume $id --rollback --ignore-later-runs" "$id"
+
 scenario "deploy('a') need('repaired')"
 sed -i '/params =/d' p.lua
 run run p.lua

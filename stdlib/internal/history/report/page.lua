@@ -94,6 +94,7 @@ local function add_pending(page, open)
     for _, line in ipairs(run:pending_lines()) do page:add("<li>%s</li>\n", line) end
     page:add("</ul>\n")
   end
+  for _, line in ipairs(run:check_later_runs()) do page:add("<p>In the way: %s</p>\n", line) end
   for _, next_step in ipairs(not run.is_running and run.commands or {}) do
     page:add('<p>%s:</p>\n<code class="command">%s</code>\n', next_step.purpose:gsub("^%l", string.upper),
       next_step.command)
