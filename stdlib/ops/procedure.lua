@@ -139,6 +139,8 @@ local KINDS = {
   { "hosts", "names of hosts, separated by commas or repeated" },
   { "string", "text" },
   { "strings", "several texts, separated by commas or repeated" },
+  { "path", "a file or directory of this machine. The procedure sees it as an absolute path, resolved against the"
+    .. " operator's working directory" },
   { "integer", "a whole number" },
   { "number", "a number" },
   { "boolean", "a flag: --name or --no-name" },
@@ -246,6 +248,12 @@ module.record("StepOptions", "A step", {
     .. " but quotes what a program or server answered. The state that `done` and `verify` return is recorded and shown",
     default = false },
 })
+module.record("ContextWaitOptions", "A step that only waits", {
+  { "timeout", "duration", "how long to wait", default = "60s" },
+  { "every", "duration", "pause between two checks", default = "1s" },
+  { "key", "string", "its name in the journal, if the name itself may differ in a resume" },
+  { "title", "string", "its line on the plan page, in place of its name" },
+})
 module.record("HandlerOptions", "The step of a handler", {
   { "run", "function", "called as run(s): restarts or reloads", required = true },
   { "verify", "function", "the health check after `run`. Returns a boolean and the observed state" },
@@ -348,6 +356,17 @@ method { "step",
     "procedure.refused", "answer.needed" },
   doc = "Make changes as one recorded step; skipped if its goal is already reached",
   run = steps.step }
+method { "wait",
+  params = { { "name", "string", "its name" },
+    { "fn", "function", "only reads; returns a boolean, the observed state and optionally a value" },
+    { "options", "ContextWaitOptions?", "how long and how often to check" } },
+  returns = "StepResult", waits = true,
+  raises = { "procedure.goal", "procedure.not_boolean", "procedure.step_in_step", "procedure.path_used" },
+  doc = "Wait until a condition holds, as a step without changes. After a timeout, a resume waits again",
+  run = function(name, fn, options)
+    options.done, options.run, options.is_wait = fn, function() end, true
+    return steps.step(name, options)
+  end }
 method { "handler",
   params = { { "name", "string", "its name" }, { "step", "HandlerOptions", "what to do after a change" },
     { "body", "function", "the steps that it watches" } },

@@ -8,7 +8,7 @@ local params = {}
 -- kind -> type of its value
 local TYPES = {
   host = "string", hosts = "string[]", string = "string", strings = "string[]", integer = "integer", number = "number",
-  boolean = "boolean", duration = "duration", size = "size", choice = "string",
+  boolean = "boolean", duration = "duration", size = "size", choice = "string", path = "string",
 }
 
 -- Options of opshost itself, which a parameter must not hide.
@@ -76,7 +76,22 @@ local function checked(param, value, what)
     fail("usage.parameter", what .. ': expected "' .. table.concat(param.choices, '" or "') .. '", got '
       .. shown(normal, what) .. native.nearest(normal, param.choices))
   end
-  return normal
+  if param.kind ~= "path" then return normal end
+  if normal == "" then fail("usage.parameter", what .. ": expected a path, got an empty text") end
+  -- The shell expands neither a default nor --flag=~/file.
+  return native.absolute_path((normal:gsub("^~%f[/%z]", { ["~"] = os.getenv("HOME") })))
+end
+params.checked = checked
+
+--- Why the parameter does not take this value; nil: it does.
+---@param param table
+---@param value any
+---@param what string  the start of the message
+---@return string?
+function params.problem(param, value, what)
+  local ok, failure = native.pcall(checked, param, value, what)
+  if not ok and native.is_stop(failure) then raw_error(failure, 0) end
+  return not ok and native.to_error(failure).message or nil
 end
 
 local function with_defaults(definition, given, how)

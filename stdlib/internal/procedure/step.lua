@@ -54,8 +54,8 @@ local function ask(step, what)
   local reached, seen, value = frames.scoped({ step = false, read_only = true, sensitive = step.options.sensitive },
     fn, step.s)
   if type(reached) ~= "boolean" then
-    fail("procedure.not_boolean", "`" .. what .. '` of the step "' .. step.path .. '" returned ' .. type(reached)
-      .. ", not a boolean (a missing return?)")
+    fail("procedure.not_boolean", (step.options.is_wait and "the condition" or "`" .. what .. "`") .. ' of the step "'
+      .. step.path .. '" returned ' .. type(reached) .. ", not a boolean (a missing return?)")
   end
   return reached, seen, value
 end
@@ -71,7 +71,8 @@ local function await(step, what, wanted, give_up)
   local reached, seen, value = waiting.until_true(give_up - native.now(), step.options.every, look)
   if reached then return seen, value end
   fail("procedure.goal", 'the step "' .. step.path .. '" waited ' .. native.duration_text(step.options.timeout)
-    .. " for its `" .. what .. "` to be " .. tostring(wanted) .. seen_text(seen))
+    .. (step.options.is_wait and " for its condition" or " for its `" .. what .. "` to be " .. tostring(wanted))
+    .. seen_text(seen))
 end
 steps.await = await
 

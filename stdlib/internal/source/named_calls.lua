@@ -71,7 +71,9 @@ end
 return function(source)
   local list, locate, calls = tokens.list(source), tokens.locator(source), {}
   for i = 1, #list - 2 do
-    if list[i].tag == ":" and METHODS[list[i + 1].text] then
+    -- Jobs and containers have a method `wait`, too.
+    local is_wait = list[i + 1].text == "wait" and i > 1 and list[i - 1].text == "ctx"
+    if list[i].tag == ":" and (METHODS[list[i + 1].text] or is_wait) then
       local expression = list[i + 2].tag == "(" and split(list, i + 3, ",", 1)[1] or { list[i + 2] }
       local name, pattern = read_name(expression)
       if name then
