@@ -187,6 +187,13 @@ module.record("TargetOptions", "How ready steps work on a target", {
   { "backups", "string", "an absolute path: the directory for backups on the target, owned by that user" },
 })
 
+---@param ctx any
+---@param caller string
+local function check_context(ctx, caller)
+  if ctx and rawequal(ctx, native.internal("procedure/main").context) then return end
+  frames.fail("usage.argument", caller .. ": the first argument must be the `ctx` of a procedure's `run`")
+end
+
 module.fn { "on",
   params = { { "ctx", "any", "the procedure's context" },
     { "target", "any", "the module `local`, a host from ssh.connect, a container or a pod" },
@@ -194,15 +201,63 @@ module.fn { "on",
   returns = "Ensure",
   doc = "The ready steps for a target; nothing is sent yet",
   run = function(ctx, place, options)
-    if not ctx or not rawequal(ctx, native.internal("procedure/main").context) then
-      frames.fail("usage.argument", "ops.ensure.on: the first argument must be the `ctx` of a procedure's `run`")
-    end
+    check_context(ctx, "ops.ensure.on")
     if options.backups and not options.backups:find("^/%C+$") then
       frames.fail("usage.argument",
         "ops.ensure.on: `backups` must be an absolute path, got " .. native.describe(options.backups))
     end
     local target = Target.new(place, options)
     return handle.new(target, "ready steps on " .. (target.name or "this machine"))
+  end,
+}
+
+module.exports.absent = native.internal("ensure/absent_value")
+
+module.record("StepDefinition", "Your own kind of ready step", {
+  { "kind", "string", 'what it manages, for the names of steps: "variable"', required = true },
+  { "read", "function", "called as read(target, name, wanted); only reads. Returns a table of attributes, or"
+    .. " `ensure.absent` if the thing does not exist. Values are compared as texts, and tables as JSON",
+    required = true },
+  { "apply", "function", "called as apply(target, name, wanted, current), again if a resume finds the goal not reached."
+    .. " `wanted`, or one of its attributes, may be `ensure.absent`: remove that", required = true },
+  { "restore", "function", "called as restore(target, name, before, current) in a rollback; default: `apply`."
+    .. " `before` has no secret attributes" },
+  { "secret", "string[]", "attributes that are never shown or journaled. A step with one has an undo only with"
+    .. " `restore`" },
+  { "timeout", "duration", "how long `read` may still show the old state after `apply`", default = "0s" },
+})
+
+module.fn { "define",
+  params = { { "definition", "StepDefinition", "how to read and change it" } },
+  returns = "any",
+  returns_doc = "a function(ctx, target, name, wanted, {name = STEP}?) that makes one step and returns its StepResult",
+  doc = "Define your own ready step. It changes only what differs, shows old and new values in a plan, checks its"
+    .. " result, resumes without a question, and has an undo that stops at somebody else's change",
+  example = [[
+local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
+
+local flag = ensure.define {
+  kind = "flag",
+  read = function(here, path) return here.exists(path) and { reason = here.read_file(path) } or ensure.absent end,
+  apply = function(here, path, wanted)
+    if wanted == ensure.absent then here.delete(path) else here.write_file(path, wanted.reason) end
+  end,
+}
+
+return procedure.define { summary = "Begin the maintenance", api = 1, uses = { ["local"] = "destroy" },
+  run = function(ctx) flag(ctx, machine, "maintenance", { reason = "upgrade" }) end }]],
+  run = function(definition)
+    return function(ctx, target, name, wanted, options)
+      check_context(ctx, "the ready step " .. definition.kind)
+      for key in pairs(options or {}) do
+        if key ~= "name" then
+          frames.fail("usage.argument", ("the ready step %s has only the option `name`, got %s"):format(definition.kind,
+            native.describe(key)))
+        end
+      end
+      return native.internal("ensure/defined")(definition, target, native.normalize("string", name, "its name"), wanted,
+        options or {})
+    end
   end,
 }
 

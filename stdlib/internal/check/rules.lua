@@ -21,7 +21,8 @@ local named, required = Declarations.named, Declarations.required
 local rules = {}
 
 --- Fields of modules that are neither functions nor types.
-local MODULE_VALUES = { ops = { "args", "null" }, ["ops.procedure"] = { "param" }, ["ops.test"] = { "any", "hang" } }
+local MODULE_VALUES = { ops = { "args", "null" }, ["ops.procedure"] = { "param" }, ["ops.test"] = { "any", "hang" },
+  ["ops.ensure"] = { "absent" } }
 local TAKES_TABLE = { any = true, list = true, map = true, record = true }
 local TAKES_NIL = { any = true, nothing = true, optional = true, record = true }
 
