@@ -4,11 +4,13 @@
 #include <filesystem>
 
 #include "host/cli/natives/front_end.hpp"
+#include "host/cli/project.hpp"
 #include "host/cli/script_source.hpp"
 #include "host/cli/usage.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
+#include "host/runtime/lua/source/manifests.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/natives/natives.hpp"
 
@@ -23,7 +25,12 @@ struct LuaCommandLine {
 };
 
 std::string own_program() { return std::filesystem::read_symlink("/proc/self/exe").string(); }
-void set_script_folder(lua::RawString folder) { lua::Vm::of(folder.state).set_script_folder(std::string(folder.text)); }
+
+std::string set_script_folder(lua::RawString folder) {
+  auto root = lua::script_root(std::string(folder.text));
+  lua::Vm::of(folder.state).set_script_folder(root);
+  return root;
+}
 
 lua::Fields named_script(const lua::RawString& name) {
   const auto source = find_script_source(std::string(name.text), lua::Vm::of(name.state));
@@ -35,7 +42,8 @@ const lua::Module& command_natives() {
   static const lua::Module module = [] {
     lua::Module natives("", "");
     natives.observe("own_program", own_program, {}, "The path of this opshost");
-    natives.observe("set_script_folder", set_script_folder, {{"folder"}}, "Make `require` search this folder first");
+    natives.observe("set_script_folder", set_script_folder, {{"folder"}},
+                    "Make `require` search this folder first, or the one above its library; returns that");
     natives.observe("named_script", named_script, {{"name"}}, "{text, is_file} of a file, a library or stdin");
     return natives;
   }();
@@ -117,6 +125,9 @@ Command read_command(lua_State* state, int index, const Modules& modules, const 
   const auto line = std::make_shared<LuaCommandLine>();
   lua_getfield(state, index, "options");
   consume_list(state, [&](int option) { command.options.push_back(read_option(state, option, line)); });
+  // A wrong project file must not keep an operator from reading a run.
+  if (std::ranges::find(command.options, "--project", &Option::name) == command.options.end())
+    line->session->project = kNoProject;
   command.run = [name = command.name, line, modules, &commands](const std::vector<std::string>& arguments) {
     return run_lua_command(name, *line, arguments, modules, commands);
   };

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include <cstdlib>
+#include "host/cli/project.hpp"
 #include "host/cli/run/advice.hpp"
 #include "host/cli/script_source.hpp"
 #include "host/cli/seam_options.hpp"
@@ -17,7 +18,11 @@
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/source/manifests.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/lua/value.hpp"
+#include "host/runtime/natives/natives.hpp"
 #include "host/runtime/terminal/output.hpp"
 #include "host/runtime/terminal/output_format.hpp"
 
@@ -61,6 +66,18 @@ std::string causes_text(const Error& error) {
   return text;
 }
 
+/// Sets `native.project`.
+void publish_project(const Value& project, Runtime& runtime) {
+  const auto set = [&project](lua_State* state) {
+    lua::push_natives(state);
+    lua::push_value(state, project);
+    lua_setfield(state, -2, "project");
+    return 0;
+  };
+  int count = 0;
+  if (!lua::protect(runtime.vm().state(), set, count)) throw lua::to_error(runtime.vm().state(), -1);
+}
+
 }  // namespace
 
 void end_output() {
@@ -99,6 +116,10 @@ std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& optio
        .value_name = "FOLDER",
        .doc = "search this folder for script libraries first",
        .set = [options](const std::string& folder) { options->script_folders.push_back(folder); }},
+      {.name = "--project",
+       .value_name = "FILE",
+       .doc = "instead of the nearest opshost.toml; none: use no project",
+       .set = [options](const std::string& file) { options->project = file; }},
       {.name = "--log",
        .value_name = "FILE",
        .doc = "append every message to FILE as JSON lines",
@@ -138,10 +159,12 @@ std::unique_ptr<Runtime> open_session(const SessionOptions& options, const Modul
   const Level usual = is_terminal(STDERR_FILENO) ? Level::info : Level::warn;
   log_to_stderr(options.verbose ? Level::debug : usual);
   if (options.log_file) log_to_file(*options.log_file);
+  const auto& project = use_project(options.project, modules);
   auto vm = options.vm;
   vm.script_path = options.script_folders;
   for (auto& folder : lua::default_script_folders()) vm.script_path.push_back(std::move(folder));
   auto runtime = std::make_unique<Runtime>(std::move(vm), modules);
+  if (!project.is_null()) publish_project(project, *runtime);
   runtime->gate().observe_only = options.observe_only;
   use_json_output(options.json);
   choose_inventory(options.inventory);
@@ -149,11 +172,12 @@ std::unique_ptr<Runtime> open_session(const SessionOptions& options, const Modul
   return runtime;
 }
 
-void choose_inventory(const InventoryChoice& choice) {
+void choose_inventory(InventoryChoice choice) {
+  if (!choice.file) choice.file = default_inventory();
   if (choice.limit && !choice.file) {
     throw Error("usage.option", "--limit selects from an inventory; name it with --inventory FILE");
   }
-  use_inventory(choice);
+  use_inventory(std::move(choice));
 }
 
 std::optional<int> read_inventory(const SessionOptions& options, Runtime& runtime) {
@@ -194,7 +218,7 @@ lua::ScriptSource find_script_source(const std::string& name, lua::Vm& vm) {
   if (std::filesystem::exists(name, ignored) || name.ends_with(".lua") || name.find('/') != std::string::npos) {
     auto source = lua::read_script_file(name);
     const auto folder = std::filesystem::path(name).parent_path().string();
-    vm.set_script_folder(folder.empty() ? "." : folder);
+    vm.set_script_folder(lua::script_root(folder.empty() ? "." : folder));
     return source;
   }
   if (auto source = lua::find_script(name, vm.options().script_path)) return *source;

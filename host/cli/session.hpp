@@ -15,6 +15,7 @@ namespace opshost::cli {
 struct SessionOptions {
   lua::VmOptions vm;
   std::vector<std::string> script_folders;  ///< --scripts, before the default ones
+  std::optional<std::string> project;       ///< --project: a file, or kNoProject; nullopt: the nearest one
   std::optional<std::string> log_file;
   bool verbose = false;
   bool json = false;
@@ -36,8 +37,9 @@ Option json_option(const std::shared_ptr<SessionOptions>& options, const char* d
 /// Creates the runtime and sets up the log.
 std::unique_ptr<Runtime> open_session(const SessionOptions& options, const Modules& modules);
 
-/// Selects the hosts for scripts. Throws Error usage.option for --limit without --inventory.
-void choose_inventory(const InventoryChoice& choice);
+/// Selects the hosts for scripts, by default from default_inventory(). Throws Error usage.option for --limit without
+/// an inventory.
+void choose_inventory(InventoryChoice choice);
 
 /// Reads the inventory before the script starts and reports errors in it, also if it selects no host. Returns the exit
 /// code, or nullopt to continue.

@@ -14,6 +14,7 @@
 
 #include "host/cli/commands.hpp"
 #include "host/cli/natives/front_end.hpp"
+#include "host/cli/project.hpp"
 #include "host/runtime/base/build_info.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/terminal/output.hpp"
@@ -83,7 +84,9 @@ std::string version_text() {
 int check_version(const std::vector<std::string>& scripts, const Modules& modules) {
   auto result = ExitCode::done;
   for (const auto& name : scripts) {
-    const auto runtime = open_session({}, modules);
+    SessionOptions session;
+    session.project = kNoProject;
+    const auto runtime = open_session(session, modules);
     const auto script = find_named_script(name, *runtime);
     if (call_front_end(*runtime, "check/version", {version_text(), name, script.built_in ? "" : script.text}) !=
         Value(true))

@@ -199,20 +199,33 @@ local function run_module(name, text, chunk_name)
   return module
 end
 
-local function run_built_in(name) return run_module(name, select(2, native.find_built_in(name))) end
-native.run_built_in = run_built_in
+native.run_module = run_module
 
--- library -> the module with its settings
-native.settings_modules = { ark = "ark.site", ["ark.recovery"] = "ark.recovery.settings",
-  ["ark.deployment"] = "ark.deployment.site", hotdb = "hotdb.site", tianqing = "tianqing.site" }
+local is_own_prefix
 
--- name -> true if a site's file replaces that built-in script
+-- The registry of libraries; nil for a module that cannot be in one, so that most runs never load it.
+local function registry_for(name)
+  if not is_own_prefix then
+    is_own_prefix = { site = true }
+    for _, module in ipairs(native.own_modules()) do is_own_prefix[module:match("^[^.]*")] = true end
+  end
+  local prefix = name:match("^[^.]*")
+  return not (is_own_prefix[prefix] or libraries[prefix]) and native.internal("library/registry") or nil
+end
+
+-- name -> true if a site's file replaces the original
 local overridden = {}
 local has_checked_overrides = false
 
 function native.warn_of_unused_overrides()
   local files = native.script_folder_files()
   if files[1] then native.internal("site/unused_overrides")(files) end
+end
+
+local function check_overrides_once()
+  if has_checked_overrides then return end
+  has_checked_overrides = true
+  native.warn_of_unused_overrides()
 end
 
 local function load_module(name)
@@ -222,22 +235,24 @@ local function load_module(name)
   if loaded[old_name] ~= nil and native.current_module_name(old_name) == name then return loaded[old_name] end
   local built_in = native.unsafe_lua and (raw_package.preload[name] or raw_package.loaded[name])
   if built_in then return raw_type(built_in) == "function" and built_in(name) or built_in end
+  local registry = registry_for(name)
+  local library = registry and registry.use(name)
+  if library then check_overrides_once() end
+  -- A site's own module may hide the library.lua of a built-in library.
+  if library and library.handle and name == library.name .. ".library"
+    and native.find_script(name).file == library.file then
+    return library.handle
+  end
   local kind, text, chunk_name, origin = native.find_module(name)
   if kind == "binding" then return text end
-  if origin ~= "own" and not has_checked_overrides then
-    has_checked_overrides = true
-    native.warn_of_unused_overrides()
-  end
+  if origin ~= "own" then check_overrides_once() end
   local file = chunk_name:sub(2)
   local function run() return run_module(name, text, chunk_name) end
   if name == "site" then return native.internal("site/file").load(file, run) end
-  overridden[name] = origin == "override" or nil
+  overridden[name] = registry and origin ~= "built in" and registry.is_copy(name, file) or nil
   if overridden[name] then native.internal("overrides").warn_if_outdated(name, file) end
-  for library, module in raw_next, native.settings_modules do
-    if module == name then
-      return native.internal("site/settings").complete(library, run(), overridden[name] and file)
-    end
-  end
+  local section = library and registry.section_of(name)
+  if section then return native.internal("site/settings").complete(section, run(), overridden[name] and file) end
   if overridden[name] then return native.internal("overrides").complete(name, run()) end
   return run()
 end
@@ -295,10 +310,8 @@ function base.require(name)
   end
   if loaded[name] == nil then name = native.current_module_name(name) end
   -- site.lua has the settings of a library, and may require its modules, so it comes first.
-  if loaded[name] == nil and loaded.site == nil and not loading.site
-    and native.settings_modules[name:match("^%l*")] then
-    native.internal("site/file").read_if_module()
-  end
+  local registry = loaded[name] == nil and loaded.site == nil and not loading.site and registry_for(name)
+  if registry and registry.locate(name:match("^[^.]*")) then native.internal("site/file").read_if_module() end
   local fiber = native.fiber()
   while loaded[name] == nil do
     local stack = stacks[fiber] or {}
@@ -309,7 +322,7 @@ function base.require(name)
       return module
     end
     -- An override that requires its own name gets the module that it replaces.
-    if overridden[name] and stack[#stack] == name then return run_built_in(name) end
+    if overridden[name] and stack[#stack] == name then return registry_for(name).run_original(name) end
     -- Another fiber is loading it, and is waiting.
     await_loaded(fiber, name)
   end

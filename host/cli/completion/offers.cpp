@@ -25,7 +25,7 @@ void offer_kind(const std::string& kind, const Position& position, const Modules
   if (kind == "FILE") return offers.add_files(":files");
   if (kind == "FOLDER") return offers.add_files(":folders");
   if (kind != "SCRIPT" && kind != "PROCEDURE") return;
-  offer_scripts(kind == "PROCEDURE", offers);
+  offer_scripts(kind == "PROCEDURE", modules, offers);
   offers.add_files(":scripts");
 }
 
@@ -43,7 +43,7 @@ void offer_options(const std::vector<Option>& options, Offers& offers) {
 void offer_parameter(const Value& parameter, const Position& position, const Modules& modules, Offers& offers) {
   const auto kind = text_field(parameter, "kind");
   if (kind == "host" || kind == "hosts") return offer_hosts(position.inventory, modules, offers);
-  if (kind == "string" || kind == "strings") return offers.add_files(":files");
+  if (kind == "string" || kind == "strings" || kind == "path") return offers.add_files(":files");
   for (const auto& choice : text_list_field(parameter, "choices")) offers.add(choice, "");
 }
 

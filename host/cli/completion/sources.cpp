@@ -5,6 +5,7 @@
 
 #include "host/cli/check/script_kind.hpp"
 #include "host/cli/natives/front_end.hpp"
+#include "host/cli/project.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
@@ -55,7 +56,9 @@ void offer_states(Offers& offers) {
   for (const auto& state : states) offers.add(state, "");
 }
 
-void offer_hosts(const std::string& inventory, const Modules& modules, Offers& offers) {
+void offer_hosts(const std::string& named, const Modules& modules, Offers& offers) {
+  use_project({}, modules);
+  const auto inventory = named.empty() ? default_inventory().value_or("") : named;
   if (inventory.empty()) {
     std::set<std::string> hosts;
     for_each_run(offers, [&](const std::string&, const journal::RunSummary& run) {
@@ -76,7 +79,8 @@ void offer_hosts(const std::string& inventory, const Modules& modules, Offers& o
   for (const auto& name : text_list_field(found, "groups")) offers.add_to_list("@" + name, "group");
 }
 
-void offer_scripts(bool only_procedures, Offers& offers) {
+void offer_scripts(bool only_procedures, const Modules& modules, Offers& offers) {
+  use_project({}, modules);
   const auto built_in = lua::built_in_scripts();
   for (const auto& script : lua::list_scripts(lua::default_script_folders())) {
     if (!script.name.starts_with(offers.word())) continue;
@@ -95,8 +99,8 @@ void offer_scripts(bool only_procedures, Offers& offers) {
 }
 
 void offer_help(const Modules& modules, Offers& offers) {
-  Runtime runtime({}, modules);
-  const auto names = call_front_end(runtime, "help/names", {offers.word()});
+  const auto runtime = open_session({}, modules);
+  const auto names = call_front_end(*runtime, "help/names", {offers.word()});
   for (const auto& name : std::get<ValueList>(names.data())) offers.add(std::get<std::string>(name.data()), "");
 }
 

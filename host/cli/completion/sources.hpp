@@ -7,10 +7,10 @@ namespace opshost::cli {
 /// The latest runs, first those that can be resumed.
 void offer_runs(Offers& offers);
 void offer_states(Offers& offers);
-/// Hosts and groups of the inventory; without one, the hosts of earlier runs.
-void offer_hosts(const std::string& inventory, const Modules& modules, Offers& offers);
+/// Hosts and groups of the named or the default inventory; without one, the hosts of earlier runs.
+void offer_hosts(const std::string& named, const Modules& modules, Offers& offers);
 /// Libraries that `run` takes. `only_procedures`: without plain scripts.
-void offer_scripts(bool only_procedures, Offers& offers);
+void offer_scripts(bool only_procedures, const Modules& modules, Offers& offers);
 /// Modules, functions, errors and topics of `opshost help`.
 void offer_help(const Modules& modules, Offers& offers);
 

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "host/cli/project.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/runtime/base/os/account.hpp"
 #include "host/runtime/base/os/replace_file.hpp"
@@ -69,6 +70,7 @@ SessionOptions session_of(const Value& assignment) {
   session.vm.jit = is_set(assignment, "jit");
   session.vm.unsafe_lua = is_set(assignment, "unsafe_lua");
   session.inventory = {.file = text_if_given(assignment, "inventory"), .limit = text_if_given(assignment, "limit")};
+  session.project = kNoProject;
   session.is_shard = true;
   return session;
 }

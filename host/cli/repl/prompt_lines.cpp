@@ -145,7 +145,7 @@ bool ReplPrompt::save(const std::string& file) {
   const auto session = present_fields({{"lines", lines_},
                                        {"modules", text_list(runtime_.vm().bindings())},
                                        {"saved", saved_},
-                                       {"inventory", options_.inventory.file.value_or("")}});
+                                       {"inventory", chosen_inventory().file.value_or("")}});
   const auto path = call_helper("prompt/save", {file, session});
   if (!path.is_null()) saved_.push_back(path);
   return !path.is_null();

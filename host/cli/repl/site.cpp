@@ -28,14 +28,15 @@ std::string name_of_file(const std::string& file) {
 }  // namespace
 
 Site read_site(const SessionOptions& options, Runtime& runtime) {
-  if (!options.inventory.file) return {};
+  const auto& inventory = chosen_inventory().file;
+  if (!inventory) return {};
   lua::push_internal(runtime.vm().state(), "prompt/site");
   Value found;
   const auto outcome = runtime.run_prepared(0, [&found](lua_State* thread, int results) {
     if (results > 0) found = lua::value_from_lua(thread, -1);
   });
   Site site{.name = printable(text_field(found, "name"))};
-  if (site.name.empty()) site.name = name_of_file(*options.inventory.file);
+  if (site.name.empty()) site.name = name_of_file(*inventory);
   if (!outcome.returned) {
     report(outcome, options, runtime);
     say("The site is unknown, so changes need confirmation.\n");

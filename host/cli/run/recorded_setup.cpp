@@ -1,13 +1,16 @@
 #include "host/cli/run/recorded_setup.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <set>
 
+#include "host/cli/project.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/source/manifests.hpp"
 #include "host/runtime/lua/source/old_names.hpp"
 
 namespace opshost::cli {
@@ -104,6 +107,10 @@ SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolde
     if (path != nullptr && !path->empty()) add_once(folders, absolute_path(*path));
   }
   given.script_folders = std::move(folders);
+  // What the run needs of its own project is recorded, so the project around the operator does not apply.
+  if (!given.project) given.project = kNoProject;
+  if (const auto password = text_field(setup, "vault_password_file"); !password.empty())
+    ::setenv("ANSIBLE_VAULT_PASSWORD_FILE", password.c_str(), 0);
   given.vm.jit = given.vm.jit || setup.field("jit") != nullptr;
   given.vm.unsafe_lua = given.vm.unsafe_lua || setup.field("unsafe_lua") != nullptr;
   const auto memory = parse_size(text_field(setup, "memory") + "B");
@@ -113,7 +120,7 @@ SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolde
 
 FileDifferences compare_files(const journal::History& history, std::vector<std::string> folders) {
   const std::filesystem::path script = history.start()->text("script");
-  if (script.is_absolute()) folders.insert(folders.begin(), script.parent_path().string());
+  if (script.is_absolute()) folders.insert(folders.begin(), lua::script_root(script.parent_path().string()));
   std::ranges::transform(folders, folders.begin(), absolute_path);
   FileDifferences differences;
   std::set<std::string> contents;

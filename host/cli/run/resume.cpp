@@ -10,6 +10,7 @@
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/plan/saved_plan.hpp"
+#include "host/cli/project.hpp"
 #include "host/cli/run/failure_report.hpp"
 #include "host/cli/run/journal_copy.hpp"
 #include "host/cli/run/procedure_run.hpp"
@@ -188,7 +189,7 @@ void group_by_situation(std::vector<Option>& options) {
       {"A host is down, or a step fails again", {"--skip-host", "--skip-step", "--on-failure"}},
       {"The run asks a question", {"--yes", "--answers", "--in-doubt", "--reopened", "--in-try"}},
       {"Files have changed or moved",
-       {"--edited", "--scripts", "--inventory", "--limit", "--vault-password-file", "--as-planned"}},
+       {"--edited", "--scripts", "--project", "--inventory", "--limit", "--vault-password-file", "--as-planned"}},
       {"A machine with the journal is lost", {"--take-over", "--journal-copy"}},
       {"The run is a fleet", {"--image", "--pod-template", "--with", "--parallel", "--max-fail"}},
       {"Output", {"--verbose", "--no-live", "--json", "--events", "--log"}},
@@ -208,13 +209,16 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
                       const RunOptions& options, const Modules& modules, const ContinueRun& then) {
   std::unique_ptr<Runtime> runtime;
   journal::RunFolder folder;
+  auto without_project = session;
+  without_project.project = kNoProject;
   try {
     folder = journal::find_run_to_continue(name);
-    runtime = open_session(journal::is_given_up(folder) ? session : with_recorded_setup(session, folder), modules);
+    runtime =
+        open_session(journal::is_given_up(folder) ? without_project : with_recorded_setup(session, folder), modules);
     return take_on(folder, mode, session, options, *runtime, then);
   } catch (const Error& error) {
     if (error.code().starts_with("usage.")) throw;
-    if (!runtime) runtime = open_session(session, modules);
+    if (!runtime) runtime = open_session(without_project, modules);
     runtime->vm().context().run = nullptr;  // take_on may have been its only owner
     (void)runtime->run_text("require 'ops.procedure'", "=[opshost] resume", {});  // declares the advice for this error
     const auto outcome = refused(error);

@@ -4,9 +4,15 @@
 #include <filesystem>
 #include <set>
 
+#include "host/runtime/base/build_info.hpp"
+#include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/error.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/module_list.hpp"
+#include "host/runtime/journal/store/run_store.hpp"
+#include "host/runtime/journal/store/shared_files.hpp"
+#include "host/runtime/lua/source/manifests.hpp"
 #include "host/runtime/lua/source/old_names.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/source_lexer.hpp"
@@ -17,10 +23,53 @@ namespace opshost::lua {
 
 namespace {
 
-std::optional<Fields> found_script(const RawString& name, std::optional<bool> only_built_in) {
-  const auto& vm = Vm::of(name.state);
+std::vector<std::string> searched_folders(const RawValue& caller) {
+  const auto& vm = Vm::of(caller.state);
   auto folders = vm.options().script_path;
   if (!vm.script_folder().empty()) folders.insert(folders.begin(), vm.script_folder());
+  return folders;
+}
+
+std::vector<Fields> library_manifests(const std::string& name, const std::vector<std::string>& folders) {
+  std::vector<Fields> all;
+  for (const auto& found : find_manifests(name, folders)) {
+    all.push_back({{"name", found.name},
+                   {"folder", found.folder},
+                   {"file", found.source.chunk_name.substr(1)},
+                   {"text", found.source.text}});
+  }
+  return all;
+}
+
+/// The path depends only on the content, so a plan, its run and a resume get the same one.
+std::optional<std::string> unpack_built_in(const std::string& relative) {
+  namespace fs = std::filesystem;
+  const auto text = embedded_text("scripts/" + relative);
+  if (text.data() == nullptr) return std::nullopt;
+  constexpr std::size_t kDigits = 16;
+  const auto folder = fs::absolute(journal::state_folder()) / "library-files";
+  const auto path = folder / (sha256_hex(text).substr(0, kDigits) + "-" + fs::path(relative).filename().string());
+  std::error_code failed;
+  if (fs::exists(path, failed)) return path.string();
+  int error = fs::create_directories(folder, failed) ? journal::share_with_group(folder.string()) : failed.value();
+  if (error == 0) error = journal::replace_state_file(path.string(), text);
+  if (error != 0) {
+    throw Error("journal.not_writable",
+                "cannot unpack the built-in file " + relative + " to " + path.string() + ": " + errno_text(error));
+  }
+  return path.string();
+}
+
+bool path_exists(const std::string& path) {
+  std::error_code missing;
+  return std::filesystem::exists(path, missing);
+}
+
+std::string opshost_version() { return std::string(build_info().version); }
+
+std::optional<Fields> found_script(const RawString& name, std::optional<bool> only_built_in) {
+  const auto& vm = Vm::of(name.state);
+  auto folders = searched_folders({.state = name.state, .index = 1});
   if (only_built_in.value_or(false)) folders.clear();
   const auto found = find_script(current_module_name(std::string(name.text)), folders);
   if (!found) return std::nullopt;
@@ -111,6 +160,12 @@ void declare_script_natives(Module& natives) {
   natives.observe("current_module_name", current_module_name, {{"name"}}, "The name itself, unless it is an old one");
   natives.observe("find_script", found_script, {{"name"}, {"only_built_in"}},
                   "{text, file, is_built_in, is_main} of the file that `require` would load, or nil");
+  natives.observe("searched_folders", searched_folders, {{"unused"}}, "The folders of `require`, in their order");
+  natives.observe("library_manifests", library_manifests, {{"name"}, {"folders"}},
+                  "{name, folder, file, text} of each library.lua of that library; \"\": of all");
+  natives.observe("unpack_built_in", unpack_built_in, {{"relative"}}, "A copy of a file of scripts/ on disk, or nil");
+  natives.observe("path_exists", path_exists, {{"path"}}, "True for a file or folder; no mock of a test sees it");
+  natives.observe("opshost_version", opshost_version, {}, "The version of this program");
   natives.observe("script_listings", script_listings, {{"folders"}}, "Their modules and the built-in ones, by name");
   natives.observe("text_if_exists", text_if_exists, {{"path"}}, "Read a script that is no file of the run, or nil");
   natives.observe("own_modules", own_modules, {}, "The sorted names of the bindings and of stdlib's modules");

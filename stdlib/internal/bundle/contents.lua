@@ -1,5 +1,5 @@
--- What goes into a bundle: only Lua, rewritten inventories, and files that the user names. So keys, password files and
--- unforeseen kinds of secrets are left out.
+-- What goes into a bundle: only Lua, the templates and files of libraries, rewritten inventories, and files that the
+-- user names. So keys, password files and unforeseen kinds of secrets are left out.
 local native = ...
 
 local machine = native.globals.require("local")
@@ -9,6 +9,7 @@ local text = native.internal("front/text")
 
 ---@class bundle.Contents
 ---@field site string  the real path of the folder that becomes site/
+---@field script_folders string[]
 ---@field files table<string, bundle.File>  by their paths in the bundle
 ---@field variables string[]  those of --variables that an inventory has
 ---@field named table<string, boolean>  the files of --with -> whether they are in the bundle
@@ -71,10 +72,11 @@ local function has_scripts(folder)
 end
 
 ---@param site string
+---@param script_folders string[]
 ---@return bundle.Contents
-function Contents.new(site)
+function Contents.new(site, script_folders)
   return setmetatable({ site = site, files = {}, variables = {}, named = {}, taken = {}, files_left = {},
-    variables_left = "", inventories = 0 }, Contents)
+    variables_left = "", inventories = 0, script_folders = script_folders }, Contents)
 end
 
 ---@param path string
@@ -161,12 +163,38 @@ function Contents:add_script(file, to)
   self:add(to, { text = source, mode = mode_like(file) })
 end
 
+--- A library cannot work without its files, so one is never left out.
+---@param file string
+---@param to string
+function Contents:add_library_file(file, to)
+  local source = native.internal("ensure/source").open(file)
+  if self.named[file] == nil and native.internal("inputs/sources").has_secret(source) then
+    text.fail("bundle.failed", "%s is private or seems to have a secret, so no bundle was made; correct the file, or"
+      .. " include it unchanged: --with %s", self:shown(file), file)
+  end
+  self:add(to, { source = file, mode = mode_like(file) })
+end
+
+--- True for templates/ and files/ of a library, and for a site's directories that replace files in them.
+---@param directory string
+---@return boolean
+function Contents:has_library_files(directory)
+  local folder, library, name = directory:match("^(.*)/([^/]+)/([^/]+)$")
+  return text.find(native.internal("library/files").DIRECTORIES, name) ~= nil
+    and native.library_manifests(library, { folder, unpack(self.script_folders) })[1] ~= nil
+end
+
 ---@param path string
 ---@param entry table  FileInfo
 ---@param to string
+---@param takes_all boolean?  it is among the files of a library
 ---@return boolean  false: nothing of it is taken
-function Contents:add_entry(path, entry, to)
+function Contents:add_entry(path, entry, to, takes_all)
   local type, before = not text.starts(entry.name, ".") and Contents.type_of(path), #self.files_left
+  if type == "file" and takes_all then
+    self:add_library_file(path, to)
+    return true
+  end
   if type == "file" and path:find("%.lua$") and (self.named[path] ~= nil or not is_editor_stub(path)) then
     self:add_script(path, to)
     return true
@@ -175,7 +203,10 @@ function Contents:add_entry(path, entry, to)
     text.fail("bundle.failed", "%s is a link to a folder with scripts, so no bundle was made; put a copy of that folder"
       .. " in its place", self:shown(path))
   end
-  if self.taken[path] or type and entry.type == "directory" and self:add_folder(path, to) then return true end
+  if self.taken[path] or type and entry.type == "directory"
+    and self:add_folder(path, to, takes_all or self:has_library_files(path)) then
+    return true
+  end
   -- A folder that is left out as a whole gets one line.
   for i = #self.files_left, before + 1, -1 do self.files_left[i] = nil end
   table.insert(self.files_left, self:shown(path) .. (({ directory = "/", link = " (a link)" })[entry.type] or ""))
@@ -185,10 +216,11 @@ end
 --- Adds the Lua files in and below a folder. Call it after add_named and add_inventory.
 ---@param folder string
 ---@param to string
+---@param takes_all boolean?  also the other files
 ---@return boolean  false: nothing of it is taken
-function Contents:add_folder(folder, to)
+function Contents:add_folder(folder, to, takes_all)
   return #text.map(machine.list(folder), function(entry)
-    return self:add_entry(folder .. "/" .. entry.name, entry, to .. "/" .. entry.name)
+    return self:add_entry(folder .. "/" .. entry.name, entry, to .. "/" .. entry.name, takes_all)
   end) > 0
 end
 

@@ -1,8 +1,10 @@
--- Checks the site.lua and the copies of settings files that a script folder gives. It runs them, but allows no change.
+-- Checks the site.lua, the libraries and the copies of settings files that a script folder gives. It runs them, but
+-- allows no change.
 local native = ...
 
 local file = native.internal("site/file")
 local names = native.internal("site/names")
+local registry = native.internal("library/registry")
 local settings = native.internal("site/settings")
 local validation = native.internal("site/validation")
 
@@ -36,18 +38,21 @@ return function(folder)
   native.set_script_folder(folder)
   local site, copies = native.find_script("site"), {}
   local key = site and native.absolute_path(site.file) or ""
-  for _, library in ipairs(names.sorted(settings.MODULES)) do
-    local script = native.find_script(settings.MODULES[library])
-    if not script.is_built_in then
-      copies[#copies + 1], key = settings.MODULES[library], key .. "\0" .. native.absolute_path(script.file)
+  local scoped, uses = native.internal("procedure/frame").scoped, {}
+  for _, module in ipairs(native.own_modules()) do uses[module] = "observe" end
+  local sections = scoped({ uses = uses }, registry.all_sections)
+  for _, name in ipairs(names.sorted(sections)) do
+    local module = sections[name].module
+    local script = module and native.find_script(module)
+    if script and registry.is_copy(module, script.file) then
+      copies[#copies + 1], key = module, key .. "\0" .. native.absolute_path(script.file)
     end
   end
   if key == "" or checked[key] then return true end
   checked[key], file.settings, settings.loaded = true, nil, {}
-  local loaded, uses = native.globals.package.loaded, {}
-  for _, module in ipairs(native.own_modules()) do uses[module] = "observe" end
+  local loaded = native.globals.package.loaded
   for name in pairs(loaded) do
     if not uses[name] then loaded[name] = nil end
   end
-  return native.internal("procedure/frame").scoped({ uses = uses }, check, copies)
+  return scoped({ uses = uses }, check, copies)
 end

@@ -71,7 +71,7 @@ end
 ---@param folders string[]
 ---@return string  the launcher's line with their search path
 local function add_libraries(contents, folders)
-  local paths = text.map(text.unique(text.map(folders, existing_folder)), function(folder, i)
+  local paths = text.map(folders, function(folder, i)
     local path = contents:in_site(folder)
     if not path or path:find("/%.") then
       path = "scripts/" .. i
@@ -83,15 +83,41 @@ local function add_libraries(contents, folders)
   return "export OPSHOST_SCRIPTS=" .. table.concat(paths, ":") .. '"${OPSHOST_SCRIPTS:+:$OPSHOST_SCRIPTS}"\n'
 end
 
+--- Writes the project file of the bundle. The launcher has the script folders, and a vault's password stays behind.
+---@param contents bundle.Contents
+---@param project Project
+---@param variables string[]|false  false: without its inventory
+local function add_project(contents, project, variables)
+  local sources = variables and project.inventory and native.internal("inventory/sources").split(project.inventory)
+  local inventory = text.map(sources or {}, function(source)
+    return native.json_text(contents:add_inventory(source, variables or {}))
+  end)
+  contents.taken[project.file] = true
+  contents:add("site/opshost.toml", { mode = "0644", text = ("inventory = [%s]\nscripts = [%s]\n"):format(
+    table.concat(inventory, ", "), text.find(contents.script_folders, contents.site) and '"."' or "") })
+end
+
+--- That of the folder, unless --project names another; else the one around the operator.
+---@param site string
+---@param options table
+---@return Project?
+local function project_of(site, options)
+  local file = site .. "/opshost.toml"
+  local is_other = not options.project and machine.exists(file) and file ~= (native.project or {}).file
+  return is_other and native.internal("project")(file, false) or native.project
+end
+
 ---@param contents bundle.Contents
 ---@param options table
 ---@param name string  of the bundle
+---@param project Project?
 ---@return string  the commands that use them
-local function add_inventories(contents, options, name)
+local function add_inventories(contents, options, name, project)
   local variables = text.words(table.concat(options.variables, ","), "[^,]+")
   local flags = text.map(options.inventory, function(file)
     return "--inventory " .. native.shell_word(contents:add_inventory(file, variables)) .. " "
   end)
+  if project then add_project(contents, project, not flags[1] and variables) end
   for _, variable in ipairs(variables) do
     if not text.find(contents.variables, variable) then
       text.fail("usage.option", '--variables names "%s", which no --inventory has', variable)
@@ -115,12 +141,15 @@ return function(arguments, options)
   if native.internal("waiting").try(status, { "local.not_found" }) then
     text.fail("usage.argument", "%s exists already; delete it, or name another target", to)
   end
-  local contents = Contents.new(site)
+  local project = project_of(site, options)
+  local folders = text.append(options.scripts, project ~= native.project and assert(project).scripts or {})
+  folders = text.unique(text.map(text.append(folders, native.default_script_folders()), existing_folder))
+  local contents = Contents.new(site, folders)
   contents:add("bin/opshost", { source = program_for(options.program), mode = "0755" })
   for _, file in ipairs(options.with) do contents:add_named(file) end
-  local usage = add_inventories(contents, options, output.name_of(to))
+  local usage = add_inventories(contents, options, output.name_of(to), project)
   contents:add_folder(site, "site")
-  local libraries = add_libraries(contents, text.append(options.scripts, native.default_script_folders()))
+  local libraries = add_libraries(contents, folders)
   contents:add("opshost", { text = LAUNCHER:format(libraries), mode = "0755" })
   contents:check_named()
   local notes = contents:left_out() .. "It runs in its folder site/, wherever it is called:\n" .. usage

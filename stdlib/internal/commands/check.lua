@@ -5,11 +5,13 @@ local machine = native.globals.require("local")
 local declarations = native.internal("source/declarations").load()
 local findings = native.internal("check/findings")
 local own_modules = native.internal("check/own_modules")
+local registry = native.internal("library/registry")
 local tokens = native.internal("source/tokens")
 
 local is_fine = true
 --- absolute path -> true
 local checked = {}
+local reported = {}
 
 --- Reports an error of fn(...), so that the other files are still checked.
 ---@param fn function
@@ -21,7 +23,10 @@ local function reporting(fn, ...)
   local problem = native.to_error(failure)
   local at = (problem.at or "") ~= "" and problem.code ~= "script.site" and problem.at .. ": " or ""
   is_fine = false
-  native.say("opshost: " .. at .. problem.message .. "\n")
+  local line = "opshost: " .. at .. problem.message .. "\n"
+  -- An invalid library fails the check of each of its files.
+  if not reported[line] then native.say(line) end
+  reported[line] = true
 end
 
 ---@param module string
@@ -51,8 +56,9 @@ local function with_modules(name, text, folders)
         by_module[module] = { name = script.file:gsub("^%./", ""), text = script.text }
         files[#files + 1] = by_module[module]
       end
-      -- A copy also has the functions of the built-in module.
-      file.modules[module] = not native.find_script(module, true) and by_module[module] or nil
+      -- A copy also has the functions of its original.
+      local own = by_module[module]
+      file.modules[module] = own and not registry.is_copy(module, own.name) and own or nil
     end
   end
   return files
@@ -91,9 +97,9 @@ end
 local function site_folder(name, text, folder)
   local path = native.absolute_path(name)
   local is_site_file = text:find("%f[%w]steps%s*=") or text:find("return%s*{%s*settings%s*=")
-  for _, module in pairs(is_site_file and {} or native.settings_modules) do
-    local root = path:match("^(.*)/" .. module:gsub("%.", "/") .. "%.lua$")
-    if root then return root end
+  for slash in path:gmatch(is_site_file and "%z" or "()/") do
+    local module = path:sub(slash + 1):gsub("%.lua$", ""):gsub("/", ".")
+    if registry.section_of(module) then return path:sub(1, slash - 1) end
   end
   -- A module of that name which takes arguments is something else.
   return (path:find("/site%.lua$") and not text:find("= %.%.%.") or text:find("%.define%s*[({]")) and folder or nil

@@ -60,11 +60,12 @@ return {
       { name = "--verbose", shared = true }, { name = "--observe-only", shared = true },
       { name = "--jit", shared = true }, { name = "--unsafe-lua", shared = true },
       { name = "--inventory", shared = true }, { name = "--limit", shared = true },
+      { name = "--project", shared = true },
     },
   },
   {
     name = "help", after = "check", summary = "how to write a script; modules, functions, errors, topics",
-    arguments = "[NAME...]",
+    arguments = "[NAME...]", options = { { name = "--scripts", shared = true }, { name = "--project", shared = true } },
   },
   {
     name = "types", after = "help", summary = "write editor stubs and a luacheck standard into a script project",
@@ -79,7 +80,7 @@ return {
     summary = "list procedures, their settings and steps; show a site's changes, or export copies",
     arguments = "[list | settings LIBRARY | steps NAME | diff [NAME...] | merged NAME... | export FOLDER [NAME...]]",
     options = {
-      { name = "--scripts", shared = true, repeated = true },
+      { name = "--scripts", shared = true, repeated = true }, { name = "--project", shared = true },
       { name = "--all", doc = "list the built-in modules too" },
       { name = "--json", shared = true, doc = "as JSON; the list has all modules" },
     },
@@ -92,12 +93,14 @@ return {
       { name = "--variables", value = "NAMES", repeated = true, doc = "non-secret variables to include: a,b,c" },
       { name = "--with", value = "FILE", repeated = true, doc = "include this file of the site, unchanged" },
       { name = "--scripts", value = "FOLDER", repeated = true, doc = "also include these script libraries" },
+      { name = "--project", shared = true },
       { name = "--program", value = "FILE", doc = "the opshost executable to pack; default: this one" },
     },
   },
   {
-    name = "new", after = "preflight", summary = "create a working starter procedure and its test",
+    name = "new", after = "preflight", summary = "create a working starter procedure or library, and its test",
     arguments = "NAME", required_arguments = 1,
+    options = { { name = "--library", doc = "a library: the directory NAME with settings, a procedure and a doctor" } },
   },
   {
     name = "test", after = "check", summary = "test procedures without servers, also with a crash at every point",
@@ -105,7 +108,7 @@ return {
     options = {
       { name = "--filter", value = "TEXT", doc = "only the tests with TEXT in their file or name" },
       { name = "--point", value = "NUMBER", doc = "only this point of the crash tests and failure tests" },
-      { name = "--scripts", shared = true },
+      { name = "--scripts", shared = true }, { name = "--project", shared = true },
       { name = "--verbose", doc = "show the output of runs, every failed point and inferred answers" },
       { name = "--tap", doc = "write the results as TAP" },
       { name = "--junit", value = "FILE", doc = "also write them to FILE as JUnit XML" },

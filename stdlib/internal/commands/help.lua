@@ -6,11 +6,10 @@ local native = ...
 ---@param usage string of the command that the words name, or ""
 ---@return integer
 return function(words, _, usage)
-  for library, module in pairs(#words == 1 and native.settings_modules or {}) do
-    if words[1] == library .. ".settings" or words[1] == module then
-      native.write_verbatim(native.internal("site/settings_page").help(library))
-      return 0
-    end
+  local of_library = #words == 1 and native.internal("library/page").help(words[1])
+  if of_library then
+    native.write_verbatim(of_library)
+    return 0
   end
   local summary = #words == 1 and words[1]:find("%.") and native.procedure_summary(words[1])
   if summary then

@@ -1,4 +1,4 @@
--- opshost new NAME: writes a procedure to begin with, and its test.
+-- opshost new NAME: writes a procedure or a library to begin with, and its test.
 local native = ...
 
 -- It runs as it is, can be planned, resumed and rolled back, and changes one file in the current folder.
@@ -52,18 +52,44 @@ end)
 
 --- Other scripts call a procedure by its name, so `require` must accept the name.
 ---@param name string
-local function check_name(name)
+---@param what string
+local function check_name(name, what)
   if name:find("^[%w_]+$") then return end
   local better = name == "" and "" or ('; did you mean "%s"?'):format((name:gsub("[^%w_]", "_")))
-  error(native.new_error("usage.argument", "the name of a procedure has letters, digits and _, so that other scripts "
-    .. 'can call it; got "' .. native.printable(name) .. '"' .. better), 0)
+  error(native.new_error("usage.argument", "the name of a " .. what .. " has letters, digits and _, so that other"
+    .. ' scripts can call it; got "' .. native.printable(name) .. '"' .. better), 0)
+end
+
+---@param directory string
+local function write_library(directory)
+  local text = native.internal("front/text")
+  local name, machine = directory:match("[^/]*$"), require "local"
+  check_name(name, "library")
+  local is_taken = name == "site" or name == "shared" or native.library_manifests(name, {})[1]
+  for _, module in ipairs(native.own_modules()) do is_taken = is_taken or module:match("^[^.]*") == name end
+  if is_taken then text.fail("usage.argument", "%s is the name of a part of opshost; choose another one", name) end
+  if machine.exists(directory) then text.fail("script.exists", "%s exists already; it was left as it is", directory) end
+  for path, content in pairs(native.internal("library/starter")) do
+    native.create_file(directory .. "/" .. path:gsub("NAME", name),
+      (content:gsub("VERSION", native.opshost_version()):gsub("NAME", name)))
+  end
+  local folder = directory:match("^(.*)/") or "."
+  native.write(native.printable(("wrote the library %s. With --scripts %s, or in a project that has this directory in"
+    .. " `scripts`:"):format(directory, folder)) .. ([[
+
+  opshost plan NAME.configure
+  opshost run NAME.doctor
+  opshost help NAME
+]]):gsub("NAME", name) .. native.printable(("Run its tests with: opshost test %s"):format(directory)) .. "\n")
 end
 
 ---@param arguments string[]
-return function(arguments)
+---@param options { library: boolean? }
+return function(arguments, options)
+  if options.library then return write_library((arguments[1]:gsub("(.)/+$", "%1"))) end
   local stem = arguments[1]:gsub("%.lua$", "")
   local name = stem:match("[^/]*$")
-  check_name(name)
+  check_name(name, "procedure")
   native.create_file(stem .. ".lua", (PROCEDURE:gsub("NAME", name)))
   local has_test = require("local").exists(stem .. "_test.lua")
   if not has_test then native.create_file(stem .. "_test.lua", (TEST:gsub("NAME", name))) end

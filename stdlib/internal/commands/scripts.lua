@@ -4,6 +4,7 @@ local native = ...
 local machine = native.globals.require("local")
 local names = native.internal("site/names")
 local overrides = native.internal("overrides")
+local registry = native.internal("library/registry")
 
 ---@class scripts.Options
 ---@field scripts string[]
@@ -30,6 +31,7 @@ local function folders_of(options)
   for folder in (native.globals.os.getenv("OPSHOST_SCRIPTS") or ""):gmatch("[^:]+") do
     add(folder, "OPSHOST_SCRIPTS")
   end
+  for _, folder in ipairs(native.project and native.project.scripts or {}) do add(folder, "opshost.toml") end
   for _, folder in ipairs(native.surroundings(true).script_folders) do add(folder) end
   return folders, named_by
 end
@@ -68,6 +70,8 @@ local function row_of(script, entry)
   local remark = notes[1] and (entry.summary == "" and "(" or "  (") .. table.concat(notes, "; ") .. ")" or ""
   return { entry.name, entry.path, entry.summary .. remark }
 end
+
+local COPY = "site version of the library module"
 
 local actions = {}
 
@@ -113,62 +117,65 @@ end
 function actions.diff(wanted, options)
   local paths = {}
   for _, script in ipairs(native.script_listings((folders_of(options)))) do
-    paths[script.name] = script.hides_built_in and script.path or nil
+    paths[script.name] = script.folder ~= "" and registry.is_copy(script.name, script.path) and script.path or nil
   end
   if not next(paths) and not wanted[1] then
-    native.say("no script folder has a copy of a built-in file; name yours with --scripts FOLDER\n")
+    native.say("no script folder has a copy of a library's file; name yours with --scripts FOLDER\n")
   end
-  local is_settings = {}
-  for _, module in pairs(native.settings_modules) do is_settings[module] = true end
   local function show(before, after, before_name, after_name)
     native.write(native.internal("plain_text").for_terminal(native.globals.require("ops.text").diff(before, after,
       { before_name = before_name, after_name = after_name })))
   end
-  for _, name in ipairs(chosen(wanted, paths, "site version of the built-in library")) do
-    local path, built_in = paths[name], native.find_script(name, true).text
-    local base = overrides.base_of(path) or built_in
-    local base_name = base == built_in and "built in" or "built in, when it was copied"
+  for _, name in ipairs(chosen(wanted, paths, COPY)) do
+    local path, original = paths[name], assert(registry.original(name))
+    local now, origin = overrides.normalized(original.text), original.is_built_in and "built in" or original.file
+    local base = overrides.base_of(path) or now
+    local base_name = base == now and origin or origin .. ", when it was copied"
     show(base, overrides.normalized(native.text_if_exists(path)), base_name, path)
-    if is_settings[name] and not overrides.base_of(path) then
+    if registry.section_of(name) and not overrides.base_of(path) then
       native.say(("%s is merged over the defaults, so settings that it omits still apply. `opshost scripts settings"
         .. " LIBRARY` shows the values in use.\n"):format(native.printable(path)))
     end
-    if base ~= built_in then
-      show(base, built_in, base_name, "built in, now")
+    if base ~= now then
+      show(base, now, base_name, origin .. ", now")
       native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.\n"):format(path, name))
     end
   end
 end
 
---- Records that copies have all changes of the present built-in files.
+--- Records that copies have all changes of the present originals.
 ---@param wanted string[]
 function actions.merged(wanted)
   for _, name in ipairs(wanted) do
-    local copy, built_in = native.find_script(name), native.find_script(name, true)
-    if not built_in or copy.is_built_in then chosen({ name }, {}, "site version of the built-in library") end
-    machine.write_file(overrides.base_path(copy.file), built_in.text)
+    name = native.current_module_name(name)
+    local copy = native.find_script(name)
+    if not copy or not registry.is_copy(name, copy.file) then chosen({ name }, {}, COPY) end
+    machine.write_file(overrides.base_path(copy.file), registry.original(name).text)
   end
 end
 
 ---@param arguments string[]
 function actions.export(arguments)
-  local folder, known, count = table.remove(arguments, 1), {}, 0
-  for _, script in ipairs(native.script_listings({})) do known[script.name] = true end
+  local folder, count = table.remove(arguments, 1), 0
+  local paths, prefix = registry.original_paths(), folder:gsub("[^/]$", "%0/")
+  -- A second library.lua would make the copies a library of their own.
+  for _, library in ipairs(registry.names()) do paths[library .. ".library"] = nil end
   native.set_script_folder(folder)
-  for _, name in ipairs(chosen(arguments, known, "built-in library")) do
-    local built_in, present = native.find_script(name, true), native.find_script(name)
-    local prefix = folder:gsub("[^/]$", "%0/")
+  for _, name in ipairs(chosen(arguments, paths, "module to copy with the name")) do
+    local original, present = assert(registry.original(name)), native.find_script(name)
     -- It may be there under an old name.
-    local is_present = not present.is_built_in and present.file:sub(1, #prefix) == prefix
+    local directory = prefix .. name:match("^[^.]*") .. "/"
+    local is_present = not present.is_built_in and present.file:sub(1, #directory) == directory
     if not is_present then
-      local path = prefix .. built_in.file:gsub("^scripts/", "")
-      native.create_file(path, built_in.text)
+      local path = prefix .. paths[name]
+      native.create_file(path, original.text)
       if machine.exists(overrides.base_path(path)) then machine.delete(overrides.base_path(path)) end
-      native.create_file(overrides.base_path(path), built_in.text)
+      native.create_file(overrides.base_path(path), original.text)
       count = count + 1
-    elseif present.text ~= built_in.text then
-      error(native.new_error("script.exists", ("%s exists already and differs from the built-in %s; compare them with"
-        .. " `opshost scripts diff`, or export elsewhere"):format(native.printable(present.file), name)), 0)
+    elseif present.text ~= original.text then
+      error(native.new_error("script.exists", ("%s exists already and differs from the %s %s; compare them with"
+        .. " `opshost scripts diff`, or export elsewhere"):format(native.printable(present.file),
+          original.is_built_in and "built-in" or "original", name)), 0)
     end
   end
   native.write(("%d %s written to %s\n"):format(count, count == 1 and "file" or "files", native.printable(folder)))
@@ -179,11 +186,12 @@ end
 function actions.settings(arguments, options)
   local page = native.internal("site/settings_page")
   local library = arguments[1]
-  if not native.settings_modules[library] then
+  local section = registry.section(library)
+  if not section then
     error(native.new_error("usage.name", ("there are no settings %q; use one of %s"):format(library,
-      table.concat(names.sorted(native.settings_modules), ", "))), 0)
+      table.concat(names.sorted(registry.all_sections()), ", "))), 0)
   end
-  local values, rows = page.values(library), {}
+  local values, rows = page.values(section), {}
   for index, entry in ipairs(values) do rows[index] = { entry.name, entry.from, page.literal(entry.value) } end
   if options.json then native.write(json(values) .. "\n") else write_rows(rows) end
 end

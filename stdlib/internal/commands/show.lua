@@ -27,6 +27,8 @@ local function head(run)
   add("run", run.id)
   add("procedure", start.procedure)
   add("source", start.source)
+  add("project", start.setup and start.setup.project)
+  for _, line in ipairs(run:library_lines()) do add("library", line) end
   add("parameters", start.params and run:value_text(start.params))
   add("by", start.who_text)
   for _, session in ipairs(run:records_of("session")) do

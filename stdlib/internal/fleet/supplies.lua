@@ -1,5 +1,5 @@
 -- What the pods of a fleet get of this machine. A key or a secret goes only where somebody has named it: in the
--- inventory for a host of the shard, in a parameter with the name of a secret, or with --with.
+-- inventory for a host of the shard, in a parameter that is a path or has the name of a secret, or with --with.
 local native = ...
 
 local inventory_host = native.internal("inventory_host")
@@ -87,9 +87,21 @@ end
 function Collector:common(definition, p, named)
   local common = { files = {}, variables = {}, secrets = {} }
   for _, path in ipairs(native.site_scripts(true)) do common.files[path] = true end
+  local registry = native.internal("library/registry")
+  for _, name in ipairs(registry.names()) do
+    local library = assert(registry.locate(name))
+    for _, path in ipairs(native.internal("library/files").for_transfer(library)) do common.files[path] = true end
+    if library.folder ~= "" then common.files[native.absolute_path(library.file)] = true end
+  end
+  -- A copy may require its original.
+  for module in pairs(registry.original_paths()) do
+    local original = assert(registry.original(module))
+    if not original.is_built_in then common.files[native.absolute_path(original.file)] = true end
+  end
   for _, what in ipairs(named) do self:add_named(common, what) end
   for name, value in pairs(p) do
     if definition.params[name].kind == "host" then self:add_hosts(common, { value }) end
+    if definition.params[name].kind == "path" then self:add_file(common, value) end
     if native.is_secret_name(name) then add_secret(common, value) end
   end
   return common

@@ -42,9 +42,13 @@ return function(about, is_terminal)
   local values, words = native.internal("prompt/values"), text.words(about, "%S+")
   local declarations, asked = native.internal("source/declarations").load(), words[1]
   if #words == 1 then words[1] = values.help_name(declarations, asked) end
-  if not is_terminal then
+  local is_variable = words[1] == asked and native.internal("prompt/session").variables[asked]
+  local of_library = #words == 1 and not is_variable and native.internal("library/page").help(words[1])
+  if of_library then
+    native.write_verbatim(of_library)
+  elseif not is_terminal then
     native.write((native.internal("help/lookup")(words)))
-  elseif words[1] == asked and native.internal("prompt/session").variables[asked] then
+  elseif is_variable then
     local fields = table.concat(values.fields(asked), ", ")
     native.say(text.join(", with the fields ", asked .. " is your variable", fields) .. "\n")
   else

@@ -166,6 +166,19 @@ function Run.pending_lines(run)
   return text.map(run.pending, function(work) return ("%s (skipped by %s)"):format(work.path, work.by) end)
 end
 
+--- "etcd 1.2.0, commit 4f0c9a1d2e3b, /srv/ops/etcd" for each library, and again if a resume had another version.
+---@return string[]
+function Run:library_lines()
+  local libraries = {}
+  for _, record in ipairs(self:records_of("start", "session", "library")) do
+    text.append(libraries, record.k == "library" and { record } or record.libraries or {})
+  end
+  return text.unique(text.map(libraries, function(library)
+    return text.join(", ", library.name .. " " .. library.version,
+      library.commit and "commit " .. library.commit:sub(1, 12), library.directory or "built in")
+  end))
+end
+
 --- Adds --ignore-later-runs to the commands that a later run would block.
 ---@return string[]  those runs, each with a change
 function Run:check_later_runs()

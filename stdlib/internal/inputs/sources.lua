@@ -46,6 +46,8 @@ local function has_secret(file)
   return text:find("PRIVATE KEY-----", 1, true) ~= nil or native.redact_as_stored(text) ~= text
 end
 
+sources.has_secret = has_secret
+
 ---@param file { sha256: string, modified: number? }
 ---@param by_time boolean?
 ---@return string

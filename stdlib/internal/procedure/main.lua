@@ -7,6 +7,7 @@ local tolerated = native.internal("procedure/tolerated")
 local inputs = native.internal("procedure/inputs")
 local params = native.internal("procedure/params")
 local planned = native.internal("procedure/planned")
+local registry = native.internal("library/registry")
 local replay = native.internal("procedure/replay")
 local skips = native.internal("procedure/skips")
 local site_file = native.internal("site/file")
@@ -237,6 +238,8 @@ local function read_site(definition, request)
     notifications = native.internal("site/notifications")
     notifications.prepare(definition, request.mode)
   end
+  -- A procedure's file need not require any module of its library.
+  if not definition.name:find("/", 1, true) then registry.use(definition.name) end
   native.internal("site/validation").before_run(run.site, request.mode, definition.name)
   local copy = not definition.name:find("/", 1, true) and native.find_script(definition.name)
   if copy and not copy.is_built_in then native.internal("overrides").warn_if_outdated(definition.name, copy.file) end
@@ -271,11 +274,16 @@ local function begin(definition, p, request, fleet_options)
     fields.inventory, hosts = native.internal("chosen_inventory").record()
   end
   -- For a resume: host/cli/run/recorded_setup.hpp.
-  local setup = native.surroundings(true)
+  local setup, project = native.surroundings(true), native.project or {}
   fields.setup = { script_folders = setup.script_folders, memory = setup.memory, jit = setup.jit or nil,
-    unsafe_lua = setup.unsafe_lua or nil }
+    unsafe_lua = setup.unsafe_lua or nil, project = project.file, vault_password_file = project.vault_password_file }
+  for i, library in ipairs(registry.used()) do
+    fields.libraries = fields.libraries or {}
+    fields.libraries[i] = native.internal("library/files").identity(library)
+  end
   native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts,
     run.options.journal_copy)
+  function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
   if run.resuming then native.internal("procedure/leftovers").delete() end
 end

@@ -2,9 +2,11 @@
 local native = ...
 
 local names = native.internal("site/names")
+local registry = native.internal("library/registry")
 
 ---@class site.File
 ---@field path string?
+---@field is_loading boolean? it may read a library's settings meanwhile
 ---@field settings table<string, table>? by library, once the file has run
 local file = {}
 
@@ -62,13 +64,25 @@ local function check_shape(site)
       if not next(hooks) then file.fail("%s has no function; add before, after or replace", key) end
     end)
   end)
-  check_entries(site.checks or {}, "checks", { "ark" }, function(checks, library)
+  local with_checks = {}
+  for _, name in ipairs(site.checks and registry.names() or {}) do
+    with_checks[#with_checks + 1] = (registry.find(name).definition or {}).checks and name
+  end
+  check_entries(site.checks or {}, "checks", with_checks, function(checks, library)
     check_entries(checks, library, nil, expect_function)
   end)
   check_entries(site.uses or {}, "uses", nil, function(effect, place)
     if RANKS[effect] then return end
     file.fail('%s must be "observe", "change" or "destroy", got %s', place, native.describe(effect))
   end)
+end
+
+--- A script beside the copy of a settings file LIBRARY/site.lua finds that file under the name "site".
+---@return boolean
+local function is_settings_file()
+  local directory = file.path and native.absolute_path(file.path):match("([^/]+)/site%.lua$")
+  local section = directory and registry.section_of(directory .. ".site")
+  return section and registry.run_original(section.module).settings ~= nil or false
 end
 
 --- Messages about keys that look misspelt. Other keys are allowed, because the site's own modules may read them.
@@ -85,12 +99,19 @@ function file.misspelt_keys(site)
       messages[#messages + 1] = ("%s: opshost does not read the key %q%s"):format(file.path, key, hint)
     end
   end
-  -- A script in the folder of that library finds its settings file under the name "site".
-  local is_of_hotdb = site.programs and native.absolute_path(file.path):find("/hotdb/site%.lua$")
-  for _, key in ipairs(names.sorted(not is_of_hotdb and site.settings or nil)) do
-    if not native.settings_modules[key] then
-      messages[#messages + 1] = ("%s: no library reads settings.%s; put it below ark, hotdb or tianqing")
-        :format(file.path, tostring(key))
+  for _, key in ipairs(names.sorted(site.settings and not is_settings_file() and site.settings or nil)) do
+    if not registry.section(tostring(key)) then
+      messages[#messages + 1] = ("%s: no library reads settings.%s; the script directories have the libraries %s")
+        :format(file.path, tostring(key), table.concat(registry.names(), ", "))
+    end
+  end
+  for _, key in ipairs(names.sorted(type(site.hooks) == "table" and site.hooks or nil)) do
+    local library = type(key) == "string" and registry.find(key:match("^[^.]*"))
+    local declared = library and library.definition.hooks or {}
+    -- Other names are allowed, because a site's copy of a procedure may have hooks of its own.
+    local hint = library and not declared[key] and native.nearest(key, names.sorted(declared)) or ""
+    if hint ~= "" and not site.hooks[hint:match('"(.*)"')] then
+      messages[#messages + 1] = ("%s: the library %s has no hook %q%s"):format(file.path, library.name, key, hint)
     end
   end
   return messages
@@ -129,18 +150,17 @@ local function unload_libraries(before)
   for name in pairs(loaded) do
     if before[name] == nil and native.find_script(name) then
       added[#added + 1] = name
-      has_library = has_library or native.find_script(name, true) ~= nil
+      has_library = has_library or registry.original(name) ~= nil
     end
   end
   for _, name in ipairs(has_library and added or {}) do loaded[name] = nil end
   return has_library
 end
 
---- The module "site", for `require`.
 ---@param path string
 ---@param run fun(): any runs the file
 ---@return any
-function file.load(path, run)
+local function load(path, run)
   file.path, file.settings = path, nil
   local before = {}
   for name, module in pairs(native.globals.package.loaded) do before[name] = module end
@@ -157,6 +177,18 @@ function file.load(path, run)
     grant_uses(site.hooks)
     for _, checks in pairs(site.checks or {}) do grant_uses(checks) end
   end
+  return site
+end
+
+--- The module "site", for `require`.
+---@param path string
+---@param run fun(): any runs the file
+---@return any
+function file.load(path, run)
+  file.is_loading = true
+  local ok, site = native.pcall(load, path, run)
+  file.is_loading = false
+  if not ok then error(site, 0) end
   return site
 end
 
@@ -180,6 +212,7 @@ end
 --- Like `read`, but does not run a plain script that happens to be called site.lua.
 ---@return table
 function file.read_if_module()
+  if file.is_loading then return {} end
   local found = native.find_script("site")
   local is_module = found and not found.is_main
     and (names.kind_of(found.text) == "library" or found.text:find("return") and found.text:find("settings%s*="))

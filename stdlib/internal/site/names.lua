@@ -32,7 +32,10 @@ end
 ---@return "procedure"|"library"|"script"
 function names.kind_of(text)
   local line = ("\n" .. text:gsub("^\239\187\191", "")):match("^.*\n(return[^\n]*)")
-  return not line and "script" or line:find(".define", 1, true) and "procedure" or "library"
+  if not line then return "script" end
+  local defines_other = line:find("ensure%.define") or line:find("library%.define") or line:find("ops%.ensure")
+    or line:find("ops%.library")
+  return line:find(".define", 1, true) and not defines_other and "procedure" or "library"
 end
 
 return names

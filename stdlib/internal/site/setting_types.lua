@@ -1,4 +1,4 @@
--- The declaration of a library's settings is its built-in settings file. A value is the default, the comment above it
+-- The declaration of a library's settings can be its settings file. A value is the default, the comment above it
 -- is the description, and the type is that of the default, unless a line `-- @type PATH TYPE` gives another.
 --   PATH  "times.grace"; * is a key that the site chooses, and # an element of a list
 --   TYPE  alternatives with |: string, number, boolean, duration, size, table, "text", TYPE[]; a final ? makes the
@@ -10,6 +10,7 @@ local names = native.internal("site/names")
 ---@class site.Type
 ---@field text string? a TYPE; nil for a table that the other fields describe
 ---@field fields table<string, site.Type>? with the keys "*" for a map, and "#" for a list
+---@field param table? instead of both: a `procedure.param`
 ---@field is_optional boolean?
 
 local types = {}
@@ -48,7 +49,7 @@ local function inferred(samples, path, declared)
   return next(fields) and { fields = fields } or { text = "table" }
 end
 
----@param source string of the built-in file
+---@param source string of the original file
 ---@param defaults table what it returns
 ---@return site.Type
 function types.declared(source, defaults)
@@ -67,7 +68,8 @@ end
 ---@param wanted site.Type
 ---@return string
 function types.text(wanted)
-  local fields = wanted.fields
+  local fields, param = wanted.fields, wanted.param
+  if param then return param.choices and '"' .. table.concat(param.choices, '"|"') .. '"' or param.kind end
   if not fields then return wanted.text --[[@as string]] end
   if fields["#"] then return "list of " .. types.text(fields["#"]) end
   return fields["*"] and "map of " .. types.text(fields["*"]) or "table"
@@ -110,7 +112,7 @@ end
 local function referable(kind, target, validation)
   local known = {}
   if kind == "procedure in" then
-    for _, script in ipairs(native.script_listings({})) do
+    for _, script in ipairs(native.script_listings(native.searched_folders(true))) do
       if script.name:sub(1, #target + 1) == target .. "." then known[script.name:sub(#target + 2)] = true end
     end
     return known
@@ -158,6 +160,10 @@ local EXAMPLES = { duration = ' such as "90s" or "20m"', size = ' such as "2GiB"
 ---@param validation site.Validation
 ---@return nil
 function types.check(wanted, value, path, validation)
+  if wanted.param then
+    local problem = native.internal("procedure/params").problem(wanted.param, value, "is wrong")
+    return problem and validation.report(path, problem)
+  end
   local text, fields = wanted.text, wanted.fields or {}
   if text and text:find("^%l+ ") then return check_reference(text, value, path, validation) end
   local matches = text and has_type(text, value)
@@ -173,7 +179,7 @@ function types.check(wanted, value, path, validation)
     if any or fields[key] then
       types.check(any or fields[key], value[key], place, validation)
     else
-      validation.report(place, "is unknown, so the built-in scripts do not read it"
+      validation.report(place, "is unknown, so the library does not read it"
         .. native.nearest(tostring(key), names.sorted(fields)), true)
     end
   end

@@ -3,19 +3,19 @@ local native = ...
 
 local file = native.internal("site/file")
 local names = native.internal("site/names")
+local registry = native.internal("library/registry")
 local types = native.internal("site/setting_types")
 
 ---@class site.LoadedSettings
 ---@field values table
 ---@field defaults table
 ---@field type site.Type
----@field copy string? the file that replaces the built-in one
+---@field copy string? the file that replaces the original
 ---@field problems string[] wrong values in the copy
 ---@field unknown string[] messages about its unknown keys
 
 local settings = {
-  MODULES = native.settings_modules,
-  ---@type table<string, site.LoadedSettings?> by library; only those that a site has changed
+  ---@type table<string, site.LoadedSettings?> by section; only those that a site has changed
   loaded = {},
 }
 
@@ -38,15 +38,21 @@ function settings.by_library(given)
     found[library] = {}
     for key, value in pairs(values) do
       local part = library .. "." .. tostring(key)
-      if settings.MODULES[part] then add(part, value) else found[library][key] = value end
+      if registry.section(part) then add(part, value) else found[library][key] = value end
     end
   end
   for _, library in ipairs(names.sorted(given)) do
-    local hint = native.nearest(tostring(library), names.sorted(settings.MODULES))
-    if settings.MODULES[library] then
-      add(library, given[library])
-    elseif hint ~= "" then
-      file.fail("settings has the unknown library %q%s", tostring(library), hint)
+    local name = tostring(library)
+    local known = registry.find(name:match("^[^.]*"))
+    if known and (known.sections[name] or name == known.name) then
+      add(name, given[library])
+      if not known.sections[name] then
+        if next(found[name]) then file.fail("settings has %s, but that library declares none", name) end
+        found[name] = nil
+      end
+    else
+      local hint = native.nearest(name, known and names.sorted(known.sections) or registry.names())
+      if hint ~= "" then file.fail("settings has the unknown library %q%s", name, hint) end
     end
   end
   return found
@@ -102,7 +108,7 @@ local function validate(loaded)
   types.check(loaded.type, loaded.values, "", {
     find = function(name)
       local library, key = name:match("^(.+)%.(.-)$")
-      return library and native.globals.require(settings.MODULES[library])[key] or loaded.values[name]
+      return library and settings.values(assert(registry.section(library)))[key] or loaded.values[name]
     end,
     report = function(path, problem, is_unknown)
       found[("the setting %q %s"):format(path, problem)] = is_unknown or false
@@ -111,30 +117,36 @@ local function validate(loaded)
   return found
 end
 
---- The built-in settings of a library, with their types.
----@param library string
+--- The defaults of a section, with their types.
+---@param section library.Section
 ---@return site.LoadedSettings
-function settings.declared(library)
-  local module = settings.MODULES[library]
-  local defaults = native.run_built_in(module)
-  return { defaults = defaults, values = native.run_built_in(module), problems = {}, unknown = {},
-    type = types.declared(native.find_script(module, true).text, defaults) }
+function settings.declared(section)
+  local loaded, module = { problems = {}, unknown = {} }, section.module
+  if module then
+    loaded.defaults, loaded.values = registry.run_original(module), registry.run_original(module)
+    loaded.type = types.declared(registry.original(module).text, loaded.defaults)
+  else
+    local typed, group = native.internal("library/typed_settings"), section.library.definition.settings
+    loaded.defaults, loaded.values, loaded.type = typed.defaults(group), typed.defaults(group), typed.type(group)
+  end
+  return loaded
 end
 
 --- The module with the settings of a library. Raises for a wrong value in site.lua. Wrong values in a copy only stop
 --- a new run (site/validation.lua), so that a run that began with them can be rolled back.
----@param library string
+---@param section library.Section
 ---@param own any what the settings file returned; true for nothing, as from `require`
----@param copy string? that file, unless it is the built-in one
+---@param copy string? that file, unless it is the original
 ---@return any
-function settings.complete(library, own, copy)
+function settings.complete(section, own, copy)
+  local library = section.name
   local given = (file.settings or {})[library]
   if own == true then
     error(native.new_error("script.error", ("%s replaces the settings %s, but returns no table; end it with"
-      .. " `return { ... }`"):format(copy, settings.MODULES[library])), 0)
+      .. " `return { ... }`"):format(copy, section.module)), 0)
   end
   if type(own) ~= "table" or not (given or copy) then return own end
-  local loaded = settings.declared(library)
+  local loaded = settings.declared(section)
   if copy then add_defaults(own, loaded.values, loaded.type, is_full_copy(own, loaded.defaults)) end
   loaded.values, loaded.copy = own, copy
   local of_copy, of_site = copy and validate(loaded) or {}, {}
@@ -150,6 +162,31 @@ function settings.complete(library, own, copy)
   for _, message in ipairs(loaded.unknown) do native.warn(message) end
   settings.loaded[library] = loaded
   return own
+end
+
+--- The values in use, as they are written.
+---@param section library.Section
+---@return table
+function settings.values(section)
+  if section.module then return native.globals.require(section.module) end
+  file.read_if_module()
+  return settings.complete(section, settings.declared(section).values)
+end
+
+--- section -> its settings for scripts, and the `settings` of site.lua that they have
+local converted = {}
+
+--- The field `settings` of a library.
+---@param section library.Section
+---@return table
+function settings.for_scripts(section)
+  if section.module then return settings.values(section) end
+  if not converted[section] or converted[section].source ~= file.settings then
+    local values = settings.values(section)
+    converted[section] = { source = file.settings, values = native.internal("library/typed_settings")
+      .for_scripts(section.library, values, (file.settings or {})[section.name] or {}, file.path) }
+  end
+  return converted[section].values
 end
 
 return settings

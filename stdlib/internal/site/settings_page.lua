@@ -3,6 +3,7 @@ local native = ...
 
 local file = native.internal("site/file")
 local names = native.internal("site/names")
+local registry = native.internal("library/registry")
 local settings = native.internal("site/settings")
 local types = native.internal("site/setting_types")
 
@@ -24,11 +25,11 @@ function page.literal(value)
 end
 
 --- Each value with its origin: "default", or a file.
----@param library string
+---@param section library.Section
 ---@return { name: string, value: any, from: string }[]
-function page.values(library)
-  local values = native.globals.require(settings.MODULES[library])
-  local loaded, list = settings.loaded[library] or settings.declared(library), {}
+function page.values(section)
+  local values, library = settings.values(section), section.name
+  local loaded, list = settings.loaded[library] or settings.declared(section), {}
   local function field(map, key)
     if type(map) == "table" then return map[key] end
   end
@@ -65,12 +66,24 @@ local function descriptions(source)
   return found, order
 end
 
---- The name, type, default and description of each setting, as Lua source.
----@param library string
----@return string
-function page.help(library)
-  local declared, lines = settings.declared(library), {}
-  local comments, order = descriptions(native.find_script(settings.MODULES[library], true).text)
+---@param section library.Section
+---@return string[]
+local function lines_of_typed(section)
+  local lines = {}
+  for _, entry in ipairs(native.internal("library/typed_settings").list(section.library.definition.settings)) do
+    local param = entry.param
+    lines[#lines + 1] = param.doc and "\n-- " .. native.printable(param.doc)
+    lines[#lines + 1] = native.printable(("%s = %s  -- %s%s"):format(entry.name, page.literal(param.default),
+      types.text { param = param }, param.default == nil and not param.optional and ", required" or ""))
+  end
+  return lines
+end
+
+---@param section library.Section
+---@return string[]
+local function lines_of_file(section)
+  local declared, lines = settings.declared(section), {}
+  local comments, order = descriptions(registry.original(section.module).text)
   local function add(name, default, wanted)
     for _, line in ipairs(comments[name] or {}) do lines[#lines + 1] = "-- " .. line end
     local fields, text = wanted.fields or {}, page.literal(default)
@@ -89,6 +102,18 @@ function page.help(library)
     if comments[name][1] then lines[#lines + 1] = "" end
     add(name, declared.defaults[name], declared.type.fields[name])
   end
+  -- A file that returns one table constructor has no such lines.
+  for _, name in ipairs(names.sorted(declared.defaults)) do
+    if not comments[name] then add(name, declared.defaults[name], declared.type.fields[name]) end
+  end
+  return lines
+end
+
+--- The name, type, default and description of each setting, as Lua source.
+---@param section library.Section
+---@return string
+function page.help(section)
+  local library, lines = section.name, section.module and lines_of_file(section) or lines_of_typed(section)
   return ("-- The settings of %s, with their defaults and types. Change them under settings.%s in site.lua.\n"
     .. "-- `opshost scripts settings %s` shows the values in use.\n%s\n"):format(library, library, library,
       table.concat(lines, "\n"))

@@ -3,6 +3,7 @@
 local native = ...
 
 local names = native.internal("site/names")
+local registry = native.internal("library/registry")
 
 ---@alias site.Token { kind: string, text: string, at: integer }
 
@@ -89,16 +90,16 @@ local function read_module(script)
   return module
 end
 
---- The module, and the built-in one too if it is a copy: a copy may wrap it.
+--- The module, and the original too if it is a copy: a copy may wrap it.
 ---@param name string
 ---@return site.Module[]
 function Search:versions(name)
   if self.modules[name] then return self.modules[name] end
   local script = native.find_script(name)
-  local built_in = script and not script.is_built_in and native.find_script(name, true)
+  local original = script and registry.is_copy(name, script.file) and registry.original(name)
   local forwarded = script and script.is_built_in and script.text:match('\nreturn require "([^"]+)"')
   local versions = forwarded and self:versions(forwarded)
-    or { script and read_module(script), built_in and read_module(built_in) or nil }
+    or { script and read_module(script), original and read_module(original) or nil }
   if name == "ops.ensure" then table.insert(self.unreadable, "ready steps") end
   self.modules[name] = versions
   return versions
@@ -149,7 +150,8 @@ end
 function Search:visit_called(expression)
   for _, pattern in ipairs(patterns_of(expression)) do
     self:visit_module(pattern)
-    for _, script in ipairs(pattern:find("*", 1, true) and native.script_listings({}) or {}) do
+    local scripts = pattern:find("*", 1, true) and native.script_listings(native.searched_folders(true)) or {}
+    for _, script in ipairs(scripts) do
       if names.matches(pattern, script.name) then self:visit_module(script.name) end
     end
   end
@@ -182,7 +184,8 @@ function Search:visit(unit)
   local tokens = unit.tokens
   for index, token in ipairs(tokens) do
     local before = code(tokens[index - 1])
-    if before == ":" and MAKES_STEP[token.text] then
+    local is_wait = token.text == "wait" and code(tokens[index - 2]) == "ctx"
+    if before == ":" and (MAKES_STEP[token.text] or is_wait) then
       self:add(unit, split(tokens, index + 2, ",")[1])
     elseif before == ":" and token.text == "call" then
       self:visit_called(split(tokens, index + 2, ",")[1])

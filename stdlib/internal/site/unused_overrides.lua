@@ -1,5 +1,7 @@
--- Warns of files in the script folders that seem to replace a built-in module, but have a wrong name or path.
+-- Warns of files in the script folders that seem to replace a library's module, but are not used.
 local native = ...
+
+local registry = native.internal("library/registry")
 
 ---@class site.FolderFile
 ---@field path string
@@ -70,9 +72,17 @@ local function is_own_module(file, files)
   return false
 end
 
+---@param file site.FolderFile
+---@return boolean
+local function is_behind_original(file)
+  local library = registry.locate(file.module:match("^[^.]*"))
+  if not library or library.folder == "" or not registry.is_copy(file.module, file.path) then return false end
+  return not registry.is_copy(file.module, native.find_script(file.module).file)
+end
+
 ---@param files site.FolderFile[]
 return function(files)
-  local paths, libraries, is_fixed, messages = native.built_in_paths(), {}, {}, {}
+  local paths, libraries, is_fixed, messages = registry.original_paths(), {}, {}, {}
   for module in pairs(paths) do libraries[module:match("^[^.]*")] = true end
   libraries = native.internal("site/names").sorted(libraries)
   for _, module in ipairs(native.own_modules()) do is_fixed[module] = true end
@@ -86,9 +96,13 @@ return function(files)
     elseif not (file.is_loadable and paths[native.current_module_name(file.module)]) then
       local intended = intended_module(file.module, paths, libraries)
       if intended and (file.module:lower() == intended or not is_own_module(file, files)) then
-        messages[#messages + 1] = ("%s is not used as a replacement of a built-in module. To replace %s, name it %s "
-          .. "in its script folder"):format(file.shown, intended, paths[intended])
+        messages[#messages + 1] = ("%s is not used as a replacement of a %s module. To replace %s, name it %s "
+          .. "in its script folder"):format(file.shown,
+            native.find_script(intended, true) and "built-in" or "library's", intended, paths[intended])
       end
+    elseif is_behind_original(file) then
+      messages[#messages + 1] = ("%s is not used, because the library's own directory is searched first; list its"
+        .. " script folder before that one"):format(file.shown)
     end
   end
   table.sort(messages)

@@ -3,6 +3,7 @@ local native = ...
 
 local file = native.internal("site/file")
 local names = native.internal("site/names")
+local registry = native.internal("library/registry")
 
 local validation = {}
 
@@ -73,7 +74,7 @@ function validation.step_keys(site)
       for _, pattern in ipairs(patterns) do
         if names.matches(key, pattern) or names.matches(pattern, key) then steps[#steps + 1] = pattern end
       end
-      if not steps[1] and not unreadable[1] and native.find_script(procedure, true) then
+      if not steps[1] and not unreadable[1] and registry.original(procedure) then
         file.fail("%q matches no step of %s (`opshost scripts steps %s` lists them)%s", key, procedure, procedure,
           native.nearest(key, patterns))
       end
@@ -86,10 +87,18 @@ end
 --- Raises for a wrong value in the settings of site.lua, or in a copy of a settings file that is loaded.
 function validation.settings()
   local settings = native.internal("site/settings")
-  for _, library in ipairs(names.sorted(file.settings)) do native.globals.require(settings.MODULES[library]) end
+  for _, library in ipairs(names.sorted(file.settings)) do settings.values(assert(registry.section(library))) end
   for _, library in ipairs(names.sorted(settings.loaded)) do
     local problems = settings.loaded[library].problems
     if problems[1] then error(native.new_error("script.site", table.concat(problems, "\n  ")), 0) end
+  end
+end
+
+--- Raises for a required setting of a library in use that site.lua lacks.
+local function check_required_settings()
+  for _, library in ipairs(registry.used()) do
+    local group = library.definition.settings
+    if group then native.internal("library/typed_settings").check_complete(group, library.handle.settings) end
   end
 end
 
@@ -100,6 +109,7 @@ function validation.before_run(site, mode, procedure)
   for _, message in ipairs(file.misspelt_keys(site)) do native.warn(message) end
   if mode == "run" or mode == "plan" then
     validation.settings()
+    check_required_settings()
     validation.warn_of_missing_files(site, procedure)
   end
   if mode == "run" or mode == "plan" or mode == "resume" then validation.step_keys(site) end

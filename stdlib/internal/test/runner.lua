@@ -10,6 +10,7 @@ local values = native.internal("test/values")
 ---@field kind "crash"|"failure"|nil nil: it runs only once
 ---@field faults test.FaultKind[]? nil: all
 ---@field file string
+---@field library_root string? the script folder of the library that has the file
 ---@field folder string absolute
 ---@field options table of the command
 ---@field expected table<string, test.Stub> by the place in the test
@@ -124,13 +125,14 @@ function runner.load(file, options)
   for name in pairs(loaded) do loaded[name] = is_own[name] and loaded[name] or nil end
   local tests = {}
   runner.folder, runner.registered = native.absolute_path(file):match("^(.*)/"), tests
-  native.set_script_folder(runner.folder)
+  local root = native.set_script_folder(runner.folder)
   local failure = protected(options.timeout, function() dofile(file) end)
     or #tests == 0 and "it has no test; add one with t.test(NAME, function(site) ... end)"
   runner.registered = nil
   if failure then tests = { { name = "loading the file", failure = failure, seconds = 0 } } end
   for _, test in ipairs(tests) do
     test.file, test.folder, test.options = disk.relative(file), runner.folder, options
+    test.library_root = root ~= runner.folder and root or nil
     test.expected, test.used, test.inferred, test.hidden, test.notes, test.details = {}, {}, {}, {}, {}, {}
   end
   return tests

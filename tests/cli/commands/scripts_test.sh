@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 run scripts export out
 exits 0 "export"
 prints "$(find out -name '*.lua' | wc -l) files written to out"
-holds "it is what was built in" diff -r -x '.*.base' out "$OPSHOST_SOURCE/scripts"
+holds "it is what was built in, without library.lua" diff -r -x '.*.base' -x library.lua out "$OPSHOST_SOURCE/scripts"
 run scripts export out
 exits 0 "once more"
 prints "0 files written to out"
@@ -34,7 +34,7 @@ run scripts export one "$name"
 exits 0 "one alone"
 prints "1 file written to one"
 run scripts diff
-says <<<'no script folder has a copy of a built-in file; name yours with --scripts FOLDER'
+says <<<"no script folder has a copy of a library's file; name yours with --scripts FOLDER"
 mkdir -p partial/hotdb
 echo 'return {}' >partial/hotdb/site.lua
 run scripts --scripts partial diff

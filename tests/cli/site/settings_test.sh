@@ -28,7 +28,7 @@ while IFS='|' read -r settings message; do
   exits 1 "$settings"
   said "$message"
 done <<'END'
-hotdb = { times = { swich = "3m" } }|in settings.hotdb, the setting "times.swich" is unknown, so the built-in scripts do not read it; did you mean "switch"?
+hotdb = { times = { swich = "3m" } }|in settings.hotdb, the setting "times.swich" is unknown, so the library does not read it; did you mean "switch"?
 hotdb = { times = { node_start = "20 minutes" } }|"times.node_start" must be a duration such as "90s" or "20m", got "20 minutes"
 ark = { database_stop_order = { "ark_metadb" } }|has "ark_metadb", which is not in databases; did you mean "ark-metadb"?
 ark = { database_stop_order = { "ark-metadb" } }|"database_stop_order" lacks "hitsdb-mysql_dbpaas" of databases

@@ -15,6 +15,9 @@ constexpr std::array<std::string_view, 10> kOfMaintenance{
     "broker_steps", "container_steps", "database_steps", "docker_steps", "drds_ports",
     "drds_steps",   "guards",          "network_steps",  "site_access",  "snapshot"};
 
+/// The libraries whose helpers have moved. A site's own modules may have the name of any later library.
+constexpr std::array<std::string_view, 3> kWithOldNames{"ark", "hotdb", "tianqing"};
+
 bool is_of_maintenance(std::string_view name, std::string_view prefix) {
   return name.starts_with(prefix) && std::ranges::count(kOfMaintenance, name.substr(prefix.size())) > 0;
 }
@@ -30,7 +33,8 @@ bool is_built_in_module(std::string name) {
 std::string current_module_name(const std::string& name) {
   if (is_of_maintenance(name, "ark.maintenance.")) return "ark.lib" + name.substr(name.rfind('.'));
   const auto dot = name.find('.');
-  if (dot == std::string::npos || is_built_in_module(name)) return name;
+  const bool has_old_names = std::ranges::count(kWithOldNames, std::string_view(name).substr(0, dot)) > 0;
+  if (dot == std::string::npos || !has_old_names || is_built_in_module(name)) return name;
   const auto helper = name.substr(0, dot) + ".lib" + name.substr(dot);
   return is_built_in_module(helper) ? helper : name;
 }

@@ -155,12 +155,17 @@ bool is_exported_forwarder(const std::string& path, const std::string& module) {
   return file && is_forwarder_to(module, read_text(file, path));
 }
 
-void add_files_of(const std::string& folder, std::size_t order, std::map<std::string, std::vector<Found>>& found) {
+void add_files_of(const std::vector<std::string>& folders, std::size_t order,
+                  std::map<std::string, std::vector<Found>>& found) {
+  const auto& folder = folders[order];
   constexpr auto kHow = fs::directory_options::follow_directory_symlink | fs::directory_options::skip_permission_denied;
   std::error_code ignored;
   for (auto entry = fs::recursive_directory_iterator(folder, kHow, ignored);
        entry != fs::recursive_directory_iterator(); entry.increment(ignored)) {
-    if (leads_back(*entry)) entry.disable_recursion_pending();
+    // A script folder inside another one, such as vendor/etcd, is listed under its own names.
+    const bool is_searched =
+        !entry->is_symlink(ignored) && entry->is_directory(ignored) && is_among(entry->path().string(), folders);
+    if (is_searched || leads_back(*entry)) entry.disable_recursion_pending();
     const auto relative = entry->path().lexically_relative(folder).string();
     if (!relative.ends_with(kExtension) || !entry->is_regular_file(ignored)) continue;
     const auto name = as_module(relative);
@@ -171,6 +176,11 @@ void add_files_of(const std::string& folder, std::size_t order, std::map<std::st
     if (current != name && is_exported_forwarder(entry->path().string(), current)) continue;
     found[current].push_back({.order = {order, is_whole_folder(relative)}, .path = entry->path().string()});
   }
+}
+
+std::vector<ScriptFolder>& project_folders() {
+  static std::vector<ScriptFolder> folders;
+  return folders;
 }
 
 }  // namespace
@@ -240,7 +250,7 @@ std::optional<ScriptSource> find_script(const std::string& module, const std::ve
 std::vector<BuiltInScript> built_in_scripts() {
   std::vector<BuiltInScript> scripts;
   for (const auto& file : embedded_files()) {
-    if (!file.path.starts_with(kBuiltInFolder)) continue;
+    if (!file.path.starts_with(kBuiltInFolder) || !file.path.ends_with(kExtension)) continue;
     const auto path = file.path.substr(kBuiltInFolder.size());
     scripts.push_back({.name = as_module(std::string(path)), .path = path, .text = file.text});
   }
@@ -250,7 +260,7 @@ std::vector<BuiltInScript> built_in_scripts() {
 std::vector<ScriptListing> list_scripts(const std::vector<std::string>& folders) {
   std::map<std::string, std::vector<Found>> found;
   for (std::size_t i = 0; i < folders.size(); ++i) {
-    if (!is_among(folders[i], std::span(folders).first(i))) add_files_of(folders[i], i, found);
+    if (!is_among(folders[i], std::span(folders).first(i))) add_files_of(folders, i, found);
   }
   for (const auto& script : built_in_scripts()) {
     found[script.name].push_back({.order = {folders.size(), is_whole_folder(script.path)}, .path = "built in"});
@@ -271,6 +281,8 @@ std::vector<ScriptListing> list_scripts(const std::vector<std::string>& folders)
   return list;
 }
 
+void use_project_folders(std::vector<ScriptFolder> folders) { project_folders() = std::move(folders); }
+
 std::vector<ScriptFolder> known_script_folders() {
   std::vector<ScriptFolder> folders;
   if (const char* listed = std::getenv("OPSHOST_SCRIPTS")) {
@@ -279,6 +291,7 @@ std::vector<ScriptFolder> known_script_folders() {
       if (!part.empty()) folders.push_back({.path = part, .named_by = "OPSHOST_SCRIPTS"});
     }
   }
+  folders.insert(folders.end(), project_folders().begin(), project_folders().end());
   if (const char* config = std::getenv("XDG_CONFIG_HOME"); config != nullptr && *config == '/') {
     folders.push_back({.path = std::string(config) + "/opshost/scripts"});
   } else if (const char* home = std::getenv("HOME"); home != nullptr && *home == '/') {

@@ -54,8 +54,12 @@ struct ScriptFolder {
   std::string named_by{};  ///< "OPSHOST_SCRIPTS"; empty: it is always searched
 };
 
-/// The folders in OPSHOST_SCRIPTS (colon separated), then the user's XDG folder and /etc/opshost/scripts. They may be
-/// missing. Not /usr/share/opshost/scripts: packages put copies of the built-in scripts there, to be read, and those of
+/// Sets the folders of the project file for this process.
+void use_project_folders(std::vector<ScriptFolder> folders);
+
+/// The folders in OPSHOST_SCRIPTS (colon separated), those of the project, the user's XDG folder and
+/// /etc/opshost/scripts. They may be missing.
+/// Not /usr/share/opshost/scripts: packages put copies of the built-in scripts there, to be read, and those of
 /// an older package would hide the scripts of a newer opshost.
 std::vector<ScriptFolder> known_script_folders();
 

@@ -96,7 +96,10 @@ function Site:command_line(command, procedure, options)
     local recorded = self.replay and self.replay.header or {}
     self.answers, self.env = { yes = recorded.yes, by_path = recorded.answers }, {}
     add("scripts", options.scripts and disk.resolve(self.test.folder, options.scripts))
+    add("scripts", self.test.library_root)
     for _, folder in ipairs(native.surroundings(true).script_folders) do add("scripts", folder) end
+    -- A test must not depend on the team's inventory.
+    add("project", "none")
   end
   for name, value in pairs(options.env or {}) do self.env[name] = value end
   if options.yes ~= nil then self.answers.yes = options.yes end

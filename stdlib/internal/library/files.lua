@@ -1,0 +1,108 @@
+-- The files of a library that are not Lua, and the commit of its checkout.
+local native = ...
+
+local registry = native.internal("library/registry")
+local with_local_reads = native.internal("with_local_reads")
+
+local files = {}
+
+--- Bundles and fleets take these directories of a library along.
+files.DIRECTORIES = { "templates", "files" }
+
+--- The directories with the library's name, in the order of the search, up to its own.
+---@param library library.Library
+---@return string[]
+local function directories_of(library)
+  local directories = {}
+  for _, folder in ipairs(native.searched_folders(true)) do
+    directories[#directories + 1] = native.absolute_path(folder .. "/" .. library.name)
+    if folder == library.folder then break end
+  end
+  return directories
+end
+
+--- As for modules, a site's file with the same path replaces that of the library.
+---@param library library.Library
+---@param relative string
+---@return string  absolute
+function files.path(library, relative)
+  if relative == "" or relative:find("^/") or relative:find("%c") or ("/" .. relative .. "/"):find("/%.%./") then
+    error(native.new_error("usage.argument", ('Library:path takes a path inside the library, such as'
+      .. ' "templates/NAME"; got %s'):format(native.describe(relative))), 0)
+  end
+  for _, directory in ipairs(directories_of(library)) do
+    if native.path_exists(directory .. "/" .. relative) then return directory .. "/" .. relative end
+  end
+  return library.folder == "" and native.unpack_built_in(library.name .. "/" .. relative)
+    or registry.fail(library, "the library %s has no file %s", library.name, relative)
+end
+
+--- All files that a copy of the library on another machine needs besides its modules.
+---@param library library.Library
+---@return string[]
+function files.for_transfer(library)
+  local machine, found = native.globals.require("local"), {}
+  local function add_below(path)
+    if not native.path_exists(path) then return end
+    for _, entry in ipairs(with_local_reads(machine.list, path .. "/", { recursive = true })) do
+      local file = path .. "/" .. entry.name
+      local info = not ("/" .. entry.name):find("/%.") and with_local_reads(machine.exists, file)
+      if info and info.type == "file" then found[#found + 1] = file end
+    end
+  end
+  for _, directory in ipairs(directories_of(library)) do
+    for _, name in ipairs(files.DIRECTORIES) do add_below(directory .. "/" .. name) end
+  end
+  return found
+end
+
+---@param path string
+---@return string?  nil: it is missing, a directory or unreadable
+local function text_of(path)
+  local ok, text = native.pcall(native.text_if_exists, path)
+  if not ok and native.is_stop(text) then error(text, 0) end
+  return ok and text or nil
+end
+
+---@param base string
+---@param path string
+---@return string
+local function relative_to(base, path) return path:find("^/") and path or base .. "/" .. path end
+
+--- In a submodule and in a linked work tree, .git is a file that names the repository.
+---@param git string  the path of .git
+---@return string?
+local function head_of(git)
+  local linked = (text_of(git) or ""):match("^gitdir: ([^\r\n]+)")
+  if linked then git = relative_to(git:match("^(.*)/"), linked) end
+  local head = text_of(git .. "/HEAD") or ""
+  local ref = head:match("^ref: (%S+)")
+  if not ref then return head:match("^%x+") end
+  local common = relative_to(git, (text_of(git .. "/commondir") or "."):match("[^\r\n]*"))
+  for commit, name in (text_of(common .. "/packed-refs") or ""):gmatch("(%x+) (%S+)") do
+    if name == ref then head = commit end
+  end
+  return (text_of(common .. "/" .. ref) or head):match("^%x+%f[%W]")
+end
+
+--- The commit that is checked out around the library. The files are read directly, because git may not be installed,
+--- and would run the hooks and helpers of that repository's configuration.
+---@param library library.Library
+---@return string?
+function files.commit(library)
+  local directory = library.folder ~= "" and native.absolute_path(library.file):match("^(.+)/")
+  while directory do
+    if native.path_exists(directory .. "/.git") then return head_of(directory .. "/.git") end
+    directory = directory:match("^(.+)/")
+  end
+end
+
+--- What a journal records of a library.
+---@param library library.Library
+---@return { name: string, version: string, commit: string?, directory: string? }
+function files.identity(library)
+  return { name = library.name, version = library.definition.version, commit = files.commit(library),
+    directory = library.folder ~= "" and native.absolute_path(library.file):match("^(.+)/") or nil }
+end
+
+return files

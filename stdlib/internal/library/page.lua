@@ -1,0 +1,69 @@
+-- The help pages of a library: LIBRARY, LIBRARY.settings and LIBRARY.assumptions.
+local native = ...
+
+local files = native.internal("library/files")
+local registry = native.internal("library/registry")
+local text = native.internal("front/text")
+
+local page = {}
+
+---@param title string
+---@param rows string[][]  names and descriptions
+---@return string
+local function section(title, rows)
+  if not rows[1] then return "" end
+  local screen, widest = native.screen(), 0
+  for _, row in ipairs(rows) do widest = math.max(widest, text.width(row[1])) end
+  local width = math.max((screen and screen.width or 120) - widest - 4, 30)
+  return "\n" .. title .. "\n" .. table.concat(text.map(rows, function(row)
+    return ("  %s%s%s\n"):format(native.printable(row[1]), (" "):rep(widest + 2 - text.width(row[1])),
+      table.concat(text.wrap(native.printable(row[2]), width), "\n" .. (" "):rep(widest + 4)))
+  end))
+end
+
+---@param library library.Library
+---@return string
+local function overview(library)
+  local definition, identity = assert(library.definition), files.identity(library)
+  local procedures = text.map(text.keys(registry.original_paths()), function(module)
+    if not text.starts(module, library.name .. ".") or module:find("_test$") then return nil end
+    local source = assert(registry.original(module)).text
+    local kind = native.internal("site/names").kind_of(source)
+    local summary = kind == "procedure" and source:match('summary = "([^"]*)') or source:match("^%-%- ([^\r\n]*)")
+    return kind ~= "library" and { module, summary or "" }
+  end)
+  local hooks = text.map(text.keys(definition.hooks), function(name) return { name, definition.hooks[name] } end)
+  local more = text.map(text.keys(library.sections), function(name)
+    return { ("opshost help %s.settings"):format(name), "settings with their types and defaults" }
+  end)
+  more[#more + 1] = definition.assumptions
+    and { ("opshost help %s.assumptions"):format(library.name), "what it assumes about a site" }
+  return native.printable(("%s %s: %s"):format(library.name, definition.version, definition.summary)) .. "\n"
+    .. native.printable(text.join(", commit ", identity.directory or "built in", identity.commit)) .. "\n"
+    .. section("Procedures and scripts", procedures) .. section("Hooks, for `hooks` of site.lua", hooks)
+    .. section("Checks, for `checks` of site.lua", { definition.checks and { library.name, definition.checks } })
+    .. section("More", more)
+end
+
+--- nil: the word names no page of a library.
+---@param word string
+---@return string?
+function page.help(word)
+  local library = registry.find(word:match("^[^.]*"))
+  if not library then return nil end
+  if word == library.name or word == library.name .. ".library" then return overview(library) end
+  local settings = registry.section(word:match("^(.*)%.settings$") or "") or registry.section_of(word)
+  if settings then return native.internal("site/settings_page").help(settings) end
+  local assumptions = word == library.name .. ".assumptions" and library.definition.assumptions
+  return assumptions and native.globals.require(assumptions):markdown() .. "\n" or nil
+end
+
+--- The words for Tab after `help`. It loads no library, because that would run its code.
+---@return string[]
+function page.names()
+  local words = {}
+  for _, name in ipairs(registry.names()) do text.append(words, { name, name .. ".settings" }) end
+  return words
+end
+
+return page
