@@ -10,7 +10,7 @@ python3 "$here/guide_commands.py" >commands
 same "the commands of the guides, and those that the tests run" \
   "$(grep -vE -e '^opshost help ' -f <(grep '^[^#]' "$here/commands_not_run.txt") commands | sort)" \
   "$(sed -nE 's/^[0-9]+ //p' "$here"/{,lab/}commands_test.sh | sort -u)"
-guide < <(sed -n 's/^opshost help /0 &/p' commands)
+OPSHOST_SCRIPTS=$OPSHOST_SOURCE/examples guide < <(sed -n 's/^opshost help /0 &/p' commands)
 
 mkdir -p site/north
 cd site
@@ -128,5 +128,13 @@ guide DIRECTORY ../scripts /etc/opshost/scripts ../scripts NAME ark.maintenance.
 0 opshost scripts merged NAME
 0 opshost check /etc/opshost/scripts
 0 opshost bundle --inventory site.yml . north.tar.gz
+END
+
+mkdir ../library
+cd ../library
+OPSHOST_SCRIPTS=$OPSHOST_SOURCE/examples guide <<'END'
+0 opshost new --library shop
+0 opshost test shop
+0 opshost scripts settings etcd
 END
 finish

@@ -37,7 +37,7 @@ for page in "$docs"/*.md; do
     /^```/ { file = ""; if ($0 == "```lua") { file = base "_" NR ".lua"; print prelude >file }; next }
     file { print >file }' "$page"
 done
-holds "every block passes the check" "$OPSHOST" check blocks
+holds "every block passes the check" "$OPSHOST" check --scripts "$OPSHOST_SOURCE/examples" blocks
 
 cp "$OPSHOST_SOURCE/examples/procedures/raise_limit.lua" .
 grep -lF '"raise_limit.lua"' blocks/testing_* | xargs cat >testing_test.lua
@@ -76,7 +76,14 @@ mv ark/stop.rec ark/north.rec
 sed 's/site:plan/site:run/; s/target = "ark1"/&, writable_side = "outage"/' "$(grep -l north.rec blocks/testing_*)" >ark/replay_test.lua
 holds "the replay of testing.md" "$OPSHOST" test ark/replay_test.lua
 
+for file in library.lua lib/key.lua; do
+  same "writing-a-library.md has the example's $file" 1 "$(for block in blocks/writing-a-library_*; do
+    tail -n +2 "$block" | cmp -s - "$OPSHOST_SOURCE/examples/etcd/$file" && echo "$block"
+  done | wc -l)"
+done
+
+# lab/machines/etcd_library_test.sh runs the site.lua of writing-a-library.md.
 # tutorial_test.sh runs the tutorial, and cli/site/guide_long_test.sh customising.md. The libraries' hooks need a whole site.
 same "blocks that no test runs" "" "$(grep -LE 'raise_limit|webctl|north\.rec' blocks/* |
-  grep -vE '/(templates|writing-procedures|tutorial|customising|ark|hotdb|tianqing)[_-]')"
+  grep -vE '/(templates|writing-procedures|writing-a-library|tutorial|customising|ark|hotdb|tianqing)[_-]')"
 finish

@@ -60,17 +60,18 @@ def command_lines(page):
 
 
 def command_problems(page):
+    examples = ("--scripts", str(ROOT / "examples"))
     for line in command_lines(page):
         line = re.split(r" (?:#|--|&&|\|) ", re.sub(r"'[^']*'", "", line))[0]
         usage = output(line.split()[0], "--help")
-        shipped = re.match(r"(?:run|plan|preflight)\b.*? ((?:ark|hotdb|tianqing)\.[\w.]+)", line)
+        shipped = re.match(r"(?:run|plan|preflight)\b.*? ((?:ark|etcd|hotdb|tianqing)\.[\w.]+)", line)
         if not usage:
             yield f"unknown command: opshost {line}"
             continue
         if shipped:
-            if shipped[1] not in output("scripts").split():
+            if shipped[1] not in output("scripts", *examples).split():
                 yield f"unknown procedure: opshost {line}"
-            usage += output("describe", shipped[1])
+            usage += output("describe", *examples, shipped[1])
         else:
             line = line.split(".lua")[0]  # later flags may be parameters of the reader's own procedure
         for flag in flags(line) - flags(usage) - {"--help"}:
