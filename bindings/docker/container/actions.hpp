@@ -42,8 +42,8 @@ struct UpdateOptions {
 };
 OPSHOST_RECORD(UpdateOptions, "Settings of a container to change; the others stay as they are",
                (restart, "\"no\", \"always\", \"unless-stopped\", \"on-failure\" or \"on-failure:5\""),
-               (memory, "memory limit"), (memory_swap, "limit for memory and swap together"),
-               (cpus, "CPU limit as a number of processors: 1.5"),
+               (memory, "memory limit; the engine can change a limit, but not remove it"),
+               (memory_swap, "limit for memory and swap together"), (cpus, "CPU limit as a number of processors: 1.5"),
                (cpu_shares, "CPU weight relative to other containers; the default is 1024"),
                (cpuset, "processors that it may use: \"0-3,7\""),
                (pids, "limit for the number of processes and threads"))

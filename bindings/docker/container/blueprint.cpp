@@ -1,6 +1,10 @@
 #include "bindings/docker/container/blueprint.hpp"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
+#include <array>
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <vector>
@@ -67,15 +71,23 @@ std::string volume_name(const Value& mounted) {
   return name.empty() && source.filename() == "_data" ? source.parent_path().filename().string() : name;
 }
 
+/// Docker 1.11 and 1.12 report no type. There, only a volume has a name.
+std::string type_of_mount(const Value& mounted) {
+  std::string type = text_at(mounted, {"Type"});
+  if (!type.empty()) return type;
+  return text_at(mounted, {"Name"}).empty() ? "bind" : "volume";
+}
+
 /// HostConfig has no names for unnamed volumes, so the names that the engine generated are filled in.
 void name_volumes(ValueMap& host, const Value& inspected) {
   ValueList binds = list_at(Value(host), {"Binds"});
   ValueList mounts = list_at(Value(host), {"Mounts"});
   for (const Value& mounted : list_at(inspected, {"Mounts"})) {
-    if (text_at(mounted, {"Type"}) != "volume") continue;
+    if (type_of_mount(mounted) != "volume") continue;
     const std::string destination = text_at(mounted, {"Destination"});
     const std::string name = volume_name(mounted);
-    if (has_source(binds, destination)) continue;
+    const bool is_hidden = at(inspected, {"HostConfig", "Tmpfs", destination.c_str()}) != nullptr;
+    if (is_hidden || has_source(binds, destination)) continue;
     if (Value* mount = mount_at(mounts, destination)) {
       auto* fields = mount->get_if<ValueMap>();
       if (fields != nullptr && text_at(*mount, {"Source"}).empty()) set_field(*fields, "Source", name);
@@ -106,6 +118,23 @@ ValueMap endpoint_of(const Value& joined, const std::string& own_name) {
   return endpoint;
 }
 
+/// Engines before Docker 28 generate this MAC address for an IPv4 address.
+std::string mac_address_for(const std::string& ip) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::array<std::uint8_t, 4> bytes{};
+  if (inet_pton(AF_INET, ip.c_str(), bytes.data()) != 1) return {};
+  std::string mac = "02:42";
+  for (const unsigned byte : bytes) mac += {':', kDigits[byte >> 4U], kDigits[byte & 15U]};
+  return mac;
+}
+
+/// The engine does not report whether a MAC address is fixed. Keeping a random one does no harm. One that was derived
+/// from the IP address is not kept: the next container with that IP address would get it too.
+void keep_mac_address(ValueMap& endpoint, const Value& joined) {
+  const std::string mac = text_at(joined, {"MacAddress"});
+  if (!mac.empty() && mac != mac_address_for(text_at(joined, {"IPAddress"}))) endpoint.emplace_back("MacAddress", mac);
+}
+
 /// The network that NetworkMode refers to, by name or by id.
 std::optional<std::string> first_network(const ValueMap& networks, const std::string& mode) {
   const std::string named = mode == "default" ? "bridge" : mode;
@@ -118,11 +147,27 @@ std::optional<std::string> first_network(const ValueMap& networks, const std::st
   return std::nullopt;
 }
 
-void add_networks(Blueprint& blueprint, const Value& inspected, const std::string& mode, const std::string& own_name) {
+/// NetworkMode is the network at the time of creation. The container may have left it, or it may have been deleted and
+/// created again with another id. So the mode is set to the name of a network that the container is in now.
+void add_networks(Blueprint& blueprint, ValueMap& host, const Value& inspected, const std::string& own_name) {
+  const std::string mode = text_at(inspected, {"HostConfig", "NetworkMode"});
   const ValueMap networks = map_at(inspected, {"NetworkSettings", "Networks"});
-  const auto first = first_network(networks, mode);
+  auto first = first_network(networks, mode);
+  if (mode == "host" || mode.starts_with("container:") || (mode == "none" && (first || networks.empty()))) return;
+  if (networks.empty()) {
+    blueprint.has_left_all = at(inspected, {"NetworkSettings", "Networks"}) != nullptr;
+    return;
+  }
+  const bool has_left = !first;
+  if (has_left) {
+    first = first_network(networks, "default").value_or(networks.front().first);
+    drop(blueprint.config, "MacAddress");
+  }
+  if (has_left || mode != "default") set_field(host, "NetworkMode", *first);
   for (const auto& [network, joined] : networks) {
     auto endpoint = endpoint_of(joined, own_name);
+    // For the network of its creation, Config.MacAddress has a fixed address.
+    if (network != first || has_left) keep_mac_address(endpoint, joined);
     if (network == first) {
       ValueMap endpoints = {{network, std::move(endpoint)}};
       set_field(blueprint.config, "NetworkingConfig", ValueMap{{"EndpointsConfig", std::move(endpoints)}});
@@ -130,6 +175,20 @@ void add_networks(Blueprint& blueprint, const Value& inspected, const std::strin
       blueprint.more_networks.emplace(network, std::move(endpoint));
     }
   }
+}
+
+/// A port is published only if it is exposed too, which the next image may not do.
+void expose_published(ValueMap& config) {
+  ValueMap exposed = map_at(Value(config), {"ExposedPorts"});
+  for (const auto& [port, bindings] : map_at(Value(config), {"HostConfig", "PortBindings"}))
+    set_field(exposed, port.c_str(), ValueMap{});
+  if (!exposed.empty()) set_field(config, "ExposedPorts", std::move(exposed));
+}
+
+std::vector<std::string> volumes_of(const ValueMap& image) {
+  std::vector<std::string> paths;
+  for (const auto& [path, nothing] : map_at(Value(image), {"Volumes"})) paths.push_back(clean_path(path));
+  return paths;
 }
 
 /// Removes settings that belong to the container whose network it shares, or to the host. The engine refuses them in a
@@ -195,6 +254,37 @@ void set_variables(ValueMap& config, const std::map<std::string, net::SecretText
   if (!env.empty()) set_field(config, "Env", std::move(env));
 }
 
+void name_inherited_binds(ValueMap& host, const Value& inspected) {
+  ValueList binds = list_at(Value(host), {"Binds"});
+  ValueList mounts = list_at(Value(host), {"Mounts"});
+  for (const Value& mounted : list_at(inspected, {"Mounts"})) {
+    const std::string destination = text_at(mounted, {"Destination"});
+    if (type_of_mount(mounted) != "bind" || has_source(binds, destination) || mount_at(mounts, destination) != nullptr)
+      continue;
+    std::string bind = text_at(mounted, {"Source"}) + ":" + destination + (true_at(mounted, {"RW"}) ? ":rw" : ":ro");
+    if (const auto propagation = text_at(mounted, {"Propagation"}); !propagation.empty()) bind += "," + propagation;
+    binds.emplace_back(std::move(bind));
+  }
+  if (!binds.empty()) set_field(host, "Binds", std::move(binds));
+}
+
+std::optional<MovedVolume> moved_volume(const Value& inspected, const ValueMap& old_image, const ValueMap& new_image) {
+  const auto before = volumes_of(old_image);
+  const auto after = volumes_of(new_image);
+  std::vector<std::string> mounted;
+  for (const Value& mount : list_at(inspected, {"Mounts"}))
+    mounted.push_back(clean_path(text_at(mount, {"Destination"})));
+  for (const auto& path : after) {
+    const bool is_tmpfs = at(inspected, {"HostConfig", "Tmpfs", path.c_str()}) != nullptr;
+    if (is_tmpfs || std::ranges::count(mounted, path) > 0) continue;
+    for (const auto& old_path : mounted) {
+      const bool is_given_up = std::ranges::count(before, old_path) > 0 && std::ranges::count(after, old_path) == 0;
+      if (is_given_up || path.starts_with(old_path + "/")) return MovedVolume{.path = path, .old_path = old_path};
+    }
+  }
+  return std::nullopt;
+}
+
 void drop_what_is_the_images(ValueMap& config, const ValueMap& image) {
   for (const auto& [name, value] : image) {
     if (name == "Entrypoint" || name == "Cmd") continue;
@@ -216,6 +306,7 @@ void drop_what_is_the_images(ValueMap& config, const ValueMap& image) {
           *map, [&](const auto& entry) { return std::find(labels->begin(), labels->end(), entry) != labels->end(); });
     }
   }
+  expose_published(config);
 }
 
 void set_command(ValueMap& config, const ValueMap& image, bool of_another) {
@@ -250,9 +341,8 @@ Blueprint blueprint_of(const Value& inspected, const std::string& id) {
   drop_what_is_shared(blueprint.config, network_mode, text_at(inspected, {"HostConfig", "UTSMode"}));
   ValueMap host = map_at(inspected, {"HostConfig"});
   name_volumes(host, inspected);
+  add_networks(blueprint, host, inspected, host_name);
   set_field(blueprint.config, "HostConfig", std::move(host));
-  const bool joins = network_mode != "host" && network_mode != "none" && !network_mode.starts_with("container:");
-  if (joins) add_networks(blueprint, inspected, network_mode, host_name);
   return blueprint;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 // Builds the request to create a container again, from the engine's description of it.
 #include <map>
+#include <optional>
 #include <string>
 
 #include "bindings/net/secret_text.hpp"
@@ -11,11 +12,24 @@ namespace opshost::docker {
 struct Blueprint {
   ValueMap config{};                                ///< the body of POST /containers/create
   std::map<std::string, ValueMap> more_networks{};  ///< further networks to connect it to, with the settings for each
+  bool has_left_all = false;  ///< it was disconnected from all networks, but the engine gives a new container one
 };
 
 /// `inspected`: the engine's description of the container `id`. Leaves out what the engine computes itself. Unnamed
 /// volumes are listed by name, so that the new container uses the same ones.
 Blueprint blueprint_of(const Value& inspected, const std::string& id);
+
+/// Adds the mounts that the container has through VolumesFrom to `host`, its HostConfig, so that they no longer depend
+/// on the other container.
+void name_inherited_binds(ValueMap& host, const Value& inspected);
+
+/// A VOLUME of the new image that would be empty, although the container has that data in another mount.
+struct MovedVolume {
+  std::string path;
+  std::string old_path;
+};
+/// `old_image`, `new_image`: their Config.
+std::optional<MovedVolume> moved_volume(const Value& inspected, const ValueMap& old_image, const ValueMap& new_image);
 
 /// Removes settings that the container has from its old image, so that the new image's apply. `image` is the Config of
 /// the old one: the engine merged both when it created the container. Does not change the command.

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "bindings/docker/container/cpu_limit.hpp"
+#include "bindings/docker/container/ignored_options.hpp"
 #include "bindings/docker/errors.hpp"
 #include "bindings/docker/parsed.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -145,10 +146,16 @@ Awaitable<void> Container::update(Call& call, UpdateOptions options) {
   if (options.cpuset) body.emplace_back("CpusetCpus", *options.cpuset);
   if (options.pids) co_await engine_->needs_version(call, kPidsUpdateSince, "pids");
   if (options.pids) body.emplace_back("PidsLimit", *options.pids);
-  co_await act(call, "/update", json_text(Value(std::move(body))));
+  const auto answer = co_await act(call, "/update", json_text(Value(std::move(body))));
+  log_engine_warnings(answer, name_);
+  warn_of_ignored(options, name_);
 }
 
 Awaitable<void> Container::delete_container(Call& call, DeleteOptions options) {
+  if (options.volumes) {
+    const auto text = co_await inspect_text(call);
+    warn_of_kept_volumes(parsed(engine_->name(), [&] { return json::read<Value>(text); }), name_);
+  }
   net::HttpRequest request{.method = "DELETE", .observes = false};
   request.target = path() + "?force=" + (options.force ? "1" : "0") + "&v=" + (options.volumes ? "1" : "0");
   std::optional<Error> failed;

@@ -1,6 +1,7 @@
 #include "bindings/docker/container/create.hpp"
 
 #include "bindings/docker/container/cpu_limit.hpp"
+#include "bindings/docker/container/ignored_options.hpp"
 #include "bindings/docker/container/ports.hpp"
 #include "bindings/docker/created.hpp"
 #include "bindings/docker/engine/images.hpp"
@@ -16,6 +17,7 @@ namespace opshost::docker {
 namespace {
 
 constexpr int kInitSince = 1025;
+constexpr int kMountsSince = 1025;
 
 Value map_of(const std::map<std::string, std::string>& texts) {
   ValueMap map;
@@ -83,6 +85,7 @@ Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engin
   std::optional<Error> failed;
   try {
     const auto answer = co_await engine->post(call, target, json_text(revealed(body)));
+    log_engine_warnings(answer, name.value_or("without a name"));
     co_return parsed(engine->name(), [&] { return json::read<Created>(answer).id; });
   } catch (const Error& error) {
     failed = error;
@@ -110,14 +113,22 @@ void check_utf8(const Value& value, const std::string& field) {
   }
 }
 
-void check_create(const CreateOptions& options) { (void)config_of(options, kCpusSince); }
+void check_create(const CreateOptions& options) {
+  (void)config_of(options, kCpusSince);
+  refuse_ignored(options);
+}
 
 Awaitable<std::shared_ptr<Container>> create_container(Call& call, std::shared_ptr<Connection> engine,
                                                        CreateOptions options) {
+  check_create(options);
+  if (options.host_config.field("Mounts") != nullptr)
+    co_await engine->needs_version(call, kMountsSince, "host_config.Mounts");
   if (options.init) co_await engine->needs_version(call, kInitSince, "init");
   const int version = co_await engine->version(call);
   const auto id = co_await create_from(call, engine, Value(config_of(options, version)), options.name);
   call.note("container_id", id);
+  warn_of_ignored(options);
+  co_await warn_of_unknown_fields(call, *engine, id, options);
   if (options.name) co_return std::make_shared<Container>(engine, id, *options.name);
   // The engine has generated a name. The container exists even if reading that name fails.
   std::shared_ptr<Container> made;

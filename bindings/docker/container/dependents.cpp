@@ -124,6 +124,18 @@ void follow_recreated(const Neighbours& all, const std::string& id, ValueMap& ho
   }
 }
 
+/// The engine refuses VolumesFrom with a container that is gone, such as one that was recreated. The mounts stay.
+void drop_missing_volume_sources(const Neighbours& all, const Value& inspected, ValueMap& host) {
+  auto sources = list_at(Value(host), {"VolumesFrom"});
+  const auto missing = std::erase_if(sources, [&](const Value& source) {
+    const auto* text = source.get_if<std::string>();
+    return text != nullptr && find_neighbour(all, text->substr(0, text->find(':'))) == nullptr;
+  });
+  if (missing == 0) return;
+  set_field(host, "VolumesFrom", std::move(sources));
+  name_inherited_binds(host, inspected);
+}
+
 void check_shared_namespaces(const Neighbours& all, const Container& container, const ValueMap& host) {
   for (const char* mode : {"NetworkMode", "IpcMode", "PidMode"}) {
     const auto target = text_at(Value(host), {mode});
@@ -138,12 +150,13 @@ void check_shared_namespaces(const Neighbours& all, const Container& container, 
 
 }  // namespace
 
-Awaitable<void> keep_dependencies(Call& call, Container& container, ValueMap& config) {
+Awaitable<void> keep_dependencies(Call& call, Container& container, const Value& inspected, ValueMap& config) {
   const auto listed = co_await container.engine()->get(call, "/containers/json?all=1");
   const auto all = parsed(container.engine()->name(), [&] { return json::read<Neighbours>(listed); });
   auto host = map_at(Value(config), {"HostConfig"});
   follow_recreated(all, container.id(), host);
   check_shared_namespaces(all, container, host);
+  drop_missing_volume_sources(all, inspected, host);
   set_field(config, "HostConfig", std::move(host));
   if (const auto* itself = find_neighbour(all, container.id())) record_dependents(all, *itself, config);
 }

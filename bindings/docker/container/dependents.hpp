@@ -8,6 +8,6 @@ namespace opshost::docker {
 
 /// Adjusts `config`, the request that creates `container` again, and logs a warning that names its dependents. Throws
 /// Error("docker.conflict") if it shares a namespace with a container that is gone: then it could not be started again.
-Awaitable<void> keep_dependencies(Call& call, Container& container, ValueMap& config);
+Awaitable<void> keep_dependencies(Call& call, Container& container, const Value& inspected, ValueMap& config);
 
 }  // namespace opshost::docker

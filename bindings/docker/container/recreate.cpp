@@ -10,6 +10,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/fiber/event.hpp"
 #include "host/runtime/json/record.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::docker {
 
@@ -25,11 +26,19 @@ constexpr Duration kStopOverrun = 1s;
 constexpr Duration kPause = 100ms;
 /// Length of "sha256:" and twelve digits, the usual short form.
 constexpr std::size_t kShownImageId = 19;
+/// From this API version on, a container can have a fixed MAC address in each network.
+constexpr int kMacPerNetworkSince = 1044;
 
 struct Old {
   std::string name;
   bool running = false;
+  bool paused = false;
 };
+
+/// Podman does not report a paused container as running.
+bool is_running(const Value& inspected) {
+  return true_at(inspected, {"State", "Running"}) || true_at(inspected, {"State", "Paused"});
+}
 
 class Recreation {
  public:
@@ -60,13 +69,16 @@ class Recreation {
 
   /// False if the very first request was refused.
   [[nodiscard]] bool may_have_changed(const Error& failure) const {
-    return stop_answered_ || create_sent_ || (was_running_ && rename_sent_) || failure.is_maybe_applied();
+    return unpaused_ || stop_answered_ || create_sent_ || (was_running_ && rename_sent_) || failure.is_maybe_applied();
   }
 
   Awaitable<void> look() {
     const auto text = co_await old_->inspect_text(call_);
     const auto inspected = parsed(engine().name(), [&] { return json::read<Value>(text); });
-    was_running_ = true_at(inspected, {"State", "Running"});
+    was_running_ = is_running(inspected);
+    was_paused_ = true_at(inspected, {"State", "Paused"});
+    // A dead container never starts again, and the engine refuses to update it.
+    if (!true_at(inspected, {"State", "Dead"})) policy_ = map_at(inspected, {"HostConfig", "RestartPolicy"});
     if (true_at(inspected, {"HostConfig", "AutoRemove"})) {
       throw Error(
           "docker.conflict",
@@ -76,9 +88,14 @@ class Recreation {
     blueprint_ = blueprint_of(inspected, old_->id());
     const std::string image_id = text_at(inspected, {"Image"});
     const std::string image_name = text_at(inspected, {"Config", "Image"});
-    if (options_.image) co_await find_image(call_, old_->engine(), *options_.image);
+    std::shared_ptr<Image> next;
+    if (options_.image) next = co_await find_image(call_, old_->engine(), *options_.image);
     const auto image = co_await image_config(image_id, image_name);
-    if (options_.image) drop_what_is_the_images(blueprint_.config, image);
+    if (next && !options_.empty_volumes) {
+      const auto next_image = co_await image_config(next->id(), next->name());
+      check_volumes(inspected, image, next_image);
+    }
+    if (next) drop_what_is_the_images(blueprint_.config, image);
     set_command(blueprint_.config, image, options_.image.has_value());
     if (options_.image) {
       set_field(blueprint_.config, "Image", *options_.image);
@@ -87,7 +104,34 @@ class Recreation {
     }
     set_variables(blueprint_.config, options_.env);
     check_utf8(Value(blueprint_.config), "");
-    co_await keep_dependencies(call_, *old_, blueprint_.config);
+    co_await keep_dependencies(call_, *old_, inspected, blueprint_.config);
+    const int version = co_await engine().version(call_);
+    warn_of_state(inspected, version);
+  }
+
+  [[nodiscard]] bool starts() const { return options_.start.value_or(was_running_); }
+
+  void check_volumes(const Value& inspected, const ValueMap& image, const ValueMap& next_image) {
+    const auto moved = moved_volume(inspected, image, next_image);
+    if (!moved) return;
+    throw Error("docker.conflict", "container " + name_ + " was not recreated: its data is in " +
+                                       describe(Value(moved->old_path), 300) + ", but the new image has a VOLUME " +
+                                       describe(Value(moved->path), 300) +
+                                       ", which would be empty. Nothing was changed; migrate the data and create a "
+                                       "container with that mount, or set empty_volumes = true")
+        .on(engine().name());
+  }
+
+  void warn_of_state(const Value& inspected, int version) const {
+    const std::string status = text_at(inspected, {"State", "Status"});
+    if (!options_.start && !was_running_ && status != "created") {
+      log(Level::warn, "container " + name_ + " is not running, so the new one is not started; set `start` to choose");
+    }
+    if (version < kMacPerNetworkSince || (status != "exited" && status != "restarting")) return;
+    for (const auto& [network, endpoint] : blueprint_.more_networks) {
+      log(Level::warn, "container " + name_ + " is not running, so the engine does not report its MAC address in " +
+                           network + "; if it had a fixed one there, connect the new container with it");
+    }
   }
 
   /// The Config of the container's image. If the image is missing, this is detected before anything is changed.
@@ -127,6 +171,11 @@ class Recreation {
   }
 
   Awaitable<std::shared_ptr<Container>> make() {
+    if (was_paused_) {
+      // Old engines and Podman refuse to stop a paused container.
+      co_await old_->unpause(call_);
+      unpaused_ = true;
+    }
     if (was_running_) {
       stop_sent_ = Clock::now();
       co_await old_->stop(call_, {.grace = options_.grace});
@@ -144,8 +193,38 @@ class Recreation {
                              json_text(Value(std::move(body))));
     }
     auto made = std::make_shared<Container>(old_->engine(), new_id_, name_);
-    if (options_.start && was_running_) co_await made->start(call_);
+    if (blueprint_.has_left_all) co_await leave_networks(*made);
+    co_await clear_policy();
+    if (starts()) co_await made->start(call_);
     co_return made;
+  }
+
+  Awaitable<void> leave_networks(Container& made) {
+    const auto text = co_await made.inspect_text(call_);
+    const auto inspected = parsed(engine().name(), [&] { return json::read<Value>(text); });
+    const auto networks = map_at(inspected, {"NetworkSettings", "Networks"});
+    const std::string body = json_text(Value(ValueMap{{"Container", new_id_}, {"Force", true}}));
+    for (const auto& [network, joined] : networks)
+      co_await engine().post(call_, "/networks/" + net::percent_encoded(network) + "/disconnect", body);
+  }
+
+  Awaitable<void> set_policy(Call& call, Value policy) {
+    const std::string body = json_text(Value(ValueMap{{"RestartPolicy", std::move(policy)}}));
+    co_await old_->act(call, "/update", body);
+  }
+
+  Awaitable<void> clear_policy() {
+    const std::string policy = text_at(Value(policy_), {"Name"});
+    if (policy.empty() || policy == "no") co_return;
+    policy_sent_ = true;
+    try {
+      co_await set_policy(call_, restart_policy("no"));
+    } catch (const Error& error) {
+      const bool is_refusal = error.detail().field("status") != nullptr;
+      if (is_refusal) policy_sent_ = false;
+      // Older Podman has no such request. A container that is deleted next can do without.
+      if (options_.keep_old || !is_refusal) throw;
+    }
   }
 
   /// Restores the old container as far as the engine reports its state. Throws the original error with the state of the
@@ -163,9 +242,11 @@ class Recreation {
     std::string outcome;
     if (trouble.empty()) {
       outcome = was_running_ ? "the old one runs again" : "the old one is unchanged";
+      if (was_paused_) outcome = "the old one is paused again";
     } else {
       const auto found = co_await how_it_is(*side);
       outcome = "the old one could not be restored (" + trouble + "): " + found;
+      if (policy_sent_) outcome += "; set its restart policy to " + text_at(Value(policy_), {"Name"}) + " again";
     }
     call_.saw(outcome);
     std::string what = "container " + name_ + " was not recreated: " + cause.message();
@@ -185,8 +266,11 @@ class Recreation {
       co_await pause_for(side, kPause);
       old = co_await look_at_old(side);
     }
+    if (policy_sent_) co_await set_policy(side, Value(policy_));
+    policy_sent_ = false;
     if (rename_sent_ && old.name != name_) co_await old_->rename(side, name_);
     if (was_running_ && !old.running) co_await old_->start(side);
+    if (was_paused_ && !old.paused) co_await old_->pause(side);
   }
 
   /// The answer with its id may be lost. Then the new container is the one with the right name that never ran.
@@ -216,7 +300,8 @@ class Recreation {
     const auto inspected = parsed(engine().name(), [&] { return json::read<Value>(text); });
     std::string name = text_at(inspected, {"Name"});
     if (name.starts_with('/')) name.erase(0, 1);
-    co_return Old{.name = std::move(name), .running = true_at(inspected, {"State", "Running"})};
+    co_return Old{
+        .name = std::move(name), .running = is_running(inspected), .paused = true_at(inspected, {"State", "Paused"})};
   }
 
   Awaitable<std::string> how_it_is(Call& side) {
@@ -239,9 +324,8 @@ class Recreation {
       failed = error;
     }
     if (failed->code() == "docker.not_found") co_return;
-    const std::string outcome =
-        std::string(options_.start && was_running_ ? "the new one runs" : "the new one is there") +
-        "; the old one is still there as " + aside_;
+    const std::string outcome = std::string(starts() ? "the new one runs" : "the new one is there") +
+                                "; the old one is still there as " + aside_;
     call_.saw(outcome);
     const bool late = call_.stop().reason() == StopReason::timeout;
     throw Error(
@@ -259,12 +343,16 @@ class Recreation {
   const std::string aside_;
   Blueprint blueprint_;
   std::string new_id_;
+  ValueMap policy_;
   bool was_running_ = false;
+  bool was_paused_ = false;
+  bool unpaused_ = false;
   // set before sending, because the engine may execute a request whatever it answers.
   std::optional<TimePoint> stop_sent_;
   bool stop_answered_ = false;
   bool rename_sent_ = false;
   bool create_sent_ = false;
+  bool policy_sent_ = false;
 };
 
 }  // namespace

@@ -13,8 +13,9 @@ namespace opshost::docker {
 struct RecreateOptions {
   std::optional<std::string> image{};
   std::map<std::string, net::SecretText> env{};
-  bool start = true;
+  std::optional<bool> start{};
   bool keep_old = false;
+  bool empty_volumes = false;
   Duration grace = std::chrono::seconds(10);
   std::optional<Duration> timeout{};
 };
@@ -22,15 +23,20 @@ OPSHOST_RECORD(RecreateOptions, "Options for recreating a container",
                (image,
                 "another image; settings that came from the old image are then taken from this one. Default is the "
                 "same image, even if its name now refers to another one"),
-               (env, "environment variables to add or replace"), (start, "false: do not start it"),
-               (keep_old, "keep the old container, stopped, with the name NAME.old-<id>"),
+               (env, "environment variables to add or replace"),
+               (start, "whether to start it; default is true if the old one is running, paused or restarting"),
+               (keep_old, "keep the old container, stopped, with the name NAME.old-<id> and the restart policy \"no\""),
+               (empty_volumes,
+                "true: continue if the new image has moved its VOLUME, so that the container gets an empty one"),
                (grace, "time between the old container's stop signal and SIGKILL; default is its own setting"),
                (timeout, "timeout of the whole call; default is the connection's, or 60s, plus the grace"))
 
 // Container::recreate creates a container again from the engine's description: image, labels, environment, mounts
 // (including unnamed volumes), networks with fixed addresses and aliases, limits, restart policy. Data outside of
-// mounts is lost with the old container. A fixed MAC address is kept for the network it was created with; engines do
-// not report those of further networks (Docker 25 and newer).
+// mounts is lost with the old container. The networks are those that it is in now.
+//
+// The old container loses its restart policy before the new one starts. Otherwise the next start of the engine would
+// run both on the same volumes, if the old one is kept or the call is interrupted.
 //
 // Before any change, a warning names the containers that link to the old one or use its network.
 //

@@ -6,8 +6,10 @@
 #include "bindings/net/http/file_body.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/output_text.hpp"
+#include "host/runtime/base/text/text.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/json/record.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::docker {
 
@@ -74,11 +76,19 @@ std::vector<std::string> loaded_of(const std::string& report, const std::string&
     if (line.find_first_not_of("\r \t") == std::string_view::npos) continue;
     auto progress = parsed(engine, [&] { return json::read<Progress>(line); });
     if (progress.error_detail && progress.error.empty()) progress.error = progress.error_detail->message;
+    // With the containerd image store, this is ordinary text after "Loaded image", and the name is already taken over.
+    if (progress.stream.starts_with("Error unpacking image"))
+      progress.error = std::string(trimmed(progress.stream)) + "; that name now refers to an image that cannot run";
     if (!progress.error.empty()) {
       throw Error("docker.load_failed", "the engine could not load the images: " + one_line(progress.error, 500))
           .on(engine)
           .maybe_applied()
           .with(value_of(EngineRefusal{.status = 200, .message = progress.error, .request = "POST /images/load"}));
+    }
+    const auto said = trimmed(progress.stream);
+    if (!said.empty() && !said.starts_with("Loaded image")) {
+      // "The image NAME already exists, renaming the old one" is the usual course of an upgrade.
+      log(said.starts_with("The image ") ? Level::info : Level::warn, engine + ": " + one_line(said, 500));
     }
     for (const std::string_view start : {"Loaded image: ", "Loaded image ID: "}) {
       if (!progress.stream.starts_with(start)) continue;
@@ -105,6 +115,14 @@ Awaitable<void> Image::tag(Call& call, std::string name) {
 }
 
 Awaitable<void> Image::delete_image(Call& call, ImageDeleteOptions options) {
+  const auto current = co_await find_image(call, engine_, name_);
+  if (current->id() != id_) {
+    throw Error("docker.conflict", "the name " + describe(Value(name_), 300) +
+                                       " refers to another image now, so nothing was deleted; to delete the old "
+                                       "image, get it by its id: " +
+                                       id_)
+        .on(engine_->name());
+  }
   net::HttpRequest request{.method = "DELETE", .observes = false};
   request.target = "/images/" + net::percent_encoded(name_) + "?force=" + (options.force ? "1" : "0") +
                    "&noprune=" + (options.keep_parents ? "1" : "0");

@@ -429,7 +429,14 @@ Awaitable<void> Container::mkdir(Call& call, std::string path, MkdirOptions opti
     throw wrong_type(*this, path, "an existing file, not a directory");
   }
   // Released so: mode and owner are those of a new directory.
-  if (found.stat) co_return;
+  if (found.stat) {
+    const bool other_mode = options.mode && permissions_of(found.stat->mode) != entry.mode;
+    if (other_mode || options.owner || options.group || options.uid || options.gid) {
+      log(Level::warn, shown_path(path) + " exists in container " + name_ +
+                           ", so mkdir does not set its mode, owner or group; use chmod, or run chown");
+    }
+    co_return;
+  }
   const auto wanted = co_await wanted_owner(call, shared_from_this(), options);
   const auto owner = co_await owner_to_write(call, *this, found.path, std::nullopt, wanted.uid, wanted.gid);
   entry.uid = owner.uid;

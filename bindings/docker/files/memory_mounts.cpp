@@ -19,9 +19,10 @@ constexpr int kMostLinks = 40;
 
 struct MountedAt {
   std::string type{};
+  std::string name{};
   std::string destination{};
 };
-OPSHOST_RECORD(MountedAt, "A mount of an inspected container", (type, ""), (destination, ""))
+OPSHOST_RECORD(MountedAt, "A mount of an inspected container", (type, ""), (name, ""), (destination, ""))
 struct MountConfig {
   std::map<std::string, std::string> tmpfs{};
 };
@@ -168,7 +169,9 @@ Awaitable<LiveBinds> refuse_in_memory(Call& call, Container& container, std::str
   LiveBinds binds{.is_paused = inspected.state.paused};
   if (!inspected.state.running || inspected.state.restarting) co_return binds;
   for (const auto& mount : inspected.mounts) {
-    if (mount.type == "bind") binds.destinations.push_back(normal(mount.destination));
+    // Docker 1.11 and 1.12 report no type. There, only a volume has a name.
+    if (mount.type == "bind" || (mount.type.empty() && mount.name.empty()))
+      binds.destinations.push_back(normal(mount.destination));
   }
   co_return binds;
 }

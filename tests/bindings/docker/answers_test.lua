@@ -164,6 +164,19 @@ test("Docker 1.12: images are loaded with progress, because its quiet report is 
   end
 end)
 
+test("the containerd image store reports a damaged layer as ordinary text", function()
+  local file = machine.temp() .. "/images.tar"
+  machine.write_file(file, "an archive")
+  local report = '{"stream":"Loaded image: shop:2\\n"}\r\n'
+    .. '{"stream":"Error unpacking image shop:2: wrong diff id\\n"}\r\n'
+  with_engine(speaking("1.51", { ["POST /v1.51/images/load"] = { text = report } }), function(engine)
+    local failure = t.raises("docker.load_failed", "the engine could not load the images: Error unpacking image "
+      .. "shop:2: wrong diff id; that name now refers to an image that cannot run",
+      function() engine:load_image(file) end)
+    t.equal(failure.maybe_applied, true)
+  end)
+end)
+
 test("Docker 1.13 to 17.04: an update of cpus is sent as a quota, or refused where a quota is ignored", function()
   local function with_web(version, nano_cpus, fn)
     local path = "/v" .. version .. "/containers/"

@@ -63,7 +63,7 @@ TEST_CASE("the network it was made with keeps its address, by name or by id") {
     CHECK(blueprint.more_networks.size() == 1);
     CHECK(blueprint.more_networks.count("other") == 1);
   }
-  for (const std::string mode : {"host", "none", "container:77aa55"}) {
+  for (const std::string mode : {"host", "container:77aa55"}) {
     CAPTURE(mode);
     const auto blueprint = made_of("{" + joined + R"(,"HostConfig":{"NetworkMode":")" + mode + "\"}}");
     CHECK(at(Value(blueprint.config), {"NetworkingConfig"}) == nullptr);

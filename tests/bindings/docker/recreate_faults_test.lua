@@ -176,6 +176,26 @@ test("the new one runs, the old one cannot be deleted", function()
       .. ASIDE, { STOP, RENAME, CREATE, START_NEW, DELETE_OLD })
 end)
 
+test("the old one loses its restart policy before the new one starts; only a kept one has to", function()
+  local UPDATE = "POST /containers/" .. ID .. "/update"
+  local web = old("web", true)
+  web.json.HostConfig.RestartPolicy = { Name = "always" }
+  local refusing = answers({ ["GET " .. OLD .. "/json"] = { web, old(ASIDE, false) },
+    ["POST " .. OLD .. "/update"] = { status = 400, json = { message = "unknown request" } } })
+  fake.with_engine(refusing, function(engine, asked)
+    engine:container("web"):recreate({ grace = "1s" })
+    t.equal(fake.changes(asked), { STOP, RENAME, CREATE, UPDATE, START_NEW, DELETE_OLD })
+  end)
+  fake.with_engine(refusing, function(engine, asked)
+    t.raises("docker.recreate", nil, function() engine:container("web"):recreate({ grace = "1s", keep_old = true }) end)
+    t.equal(fake.changes(asked), { STOP, RENAME, CREATE, UPDATE, DELETE_NEW, RENAME_BACK, START_OLD })
+  end)
+  failing({ ["GET " .. OLD .. "/json"] = { web, old(ASIDE, false) }, ["POST " .. OLD .. "/update"] = { drop = true } },
+    "docker.recreate", "container web was not recreated: " .. LOST .. "; the old one could not be restored (" .. LOST
+      .. "): it is named " .. ASIDE .. " and does not run; set its restart policy to always again",
+    { STOP, RENAME, CREATE, UPDATE, DELETE_NEW, UPDATE })
+end)
+
 test("the old one is gone by itself: that is what was wanted", function()
   fake.with_engine(answers({ ["DELETE " .. OLD] = { status = 404, json = { message = "No such container" } } }),
     function(engine) t.equal(engine:container("web"):recreate():id(), NEW) end)

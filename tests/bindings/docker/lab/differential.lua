@@ -8,7 +8,8 @@ local t = require "testing"
 local differential = {}
 
 function differential.docker(words, options)
-  local command = { "docker", "-H", lab.endpoint }
+  -- Debian's, of the lab's packages: a newer one earlier in PATH refuses --mac-address for an older engine.
+  local command = { "/usr/bin/docker", "-H", lab.endpoint }
   for _, word in ipairs(words) do command[#command + 1] = word end
   return machine.run(command, options or { timeout = "4m" }).stdout
 end

@@ -98,6 +98,9 @@ function lab.with_watched_engine(fn)
   if not ok then error(failure, 0) end
 end
 
+--- The path of the opshost that runs this test.
+function lab.opshost() return (machine.read(ops.shell "readlink /proc/$PPID/exe").stdout:gsub("\n", "")) end
+
 --- The lab's own command: lab.command("freeze", "dockerd").
 function lab.command(...)
   return machine.run({ os.getenv("LAB_COMMAND"), ... }, { timeout = "60s" })
