@@ -8,13 +8,16 @@
 #include "bindings/docker/engine/events.hpp"
 #include "bindings/docker/engine/images.hpp"
 #include "bindings/docker/engine/networks.hpp"
+#include "bindings/docker/engine/pull.hpp"
 #include "bindings/docker/errors.hpp"
 #include "bindings/docker/exec/exec.hpp"
 #include "bindings/docker/exec/tracked.hpp"
 #include "bindings/docker/files/file_commands.hpp"
 #include "bindings/docker/files/files.hpp"
+#include "bindings/net/base64.hpp"
 #include "bindings/net/named_error.hpp"
 #include "host/cli/binding.hpp"
+#include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/to_lua.hpp"
 
 namespace opshost::docker {
@@ -31,6 +34,7 @@ const Raises kPrograms{"docker.exit", "docker.timeout", "docker.not_running", "d
 const Raises kFiles{"docker.wrong_type", "docker.in_memory"};
 const Raises kOwned{"docker.owner", "docker.user_unknown", "docker.not_running"};
 const Raises kNamed{"docker.not_found", "docker.ambiguous"};
+const Raises kRegistry{"docker.login", "docker.credentials", "docker.not_found", "docker.registry"};
 
 /// A lookup that returns nullopt instead of throwing docker.not_found.
 template <class T, Awaitable<std::shared_ptr<T>> (*Lookup)(Call&, std::shared_ptr<Connection>, std::string)>
@@ -51,6 +55,8 @@ Awaitable<void> write_text(Call& call, std::shared_ptr<Container> container, std
       container->write_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options));
   co_await std::move(writing);
 }
+
+std::optional<std::string> from_base64(const std::string& text) { return net::base64_decoded(text); }
 
 void declare_engine(Module& module) {
   module.type<Connection>("Engine", "A Docker engine", &Connection::subject)
@@ -83,6 +89,18 @@ void declare_engine(Module& module) {
       .change("load_image", load_images, {{"path", "local file written by `docker save`"}, {"options", "the timeout"}},
               "Load images from a file", Says{"load images from {path}"}, SendsFile{1}, Repeatable{},
               Raises{"docker.file", "docker.load_failed"}, kReaches, Returns{"names or ids of the loaded images"})
+      .change("pull", pull_image,
+              {{"name", "\"registry.example.com/shop:2.1\", or with a digest: \"shop@sha256:...\""},
+               {"options", "login, platform, progress"}},
+              "Download an image from its registry. Without a login in the options it uses that of the docker command "
+              "on this machine: from DOCKER_AUTH_CONFIG, a credential helper, or config.json. If it fails, the name "
+              "still refers to the same image as before",
+              Says{"pull the image {name}[ for {platform}][ as the user {user}][anonymous? without a login]"},
+              Repeatable{}, kRegistry, kReaches, Checks{&check_pull})
+      .observe("registry_digest", registry_digest, {{"name", "the image, as for `pull`"}, {"options", "the login"}},
+               "Query the registry for the digest of an image, without pulling it. It logs in like `pull`, so a plan "
+               "or a precondition can check the login and the name. Needs Docker 17.06",
+               kRegistry, kReaches, Returns{"\"sha256:...\""}, Reach::nothing)
       .observe("networks", list_networks, {{"options", "filters"}}, "List networks", kReaches)
       .observe("network", find_network, {{"name", "its name or id"}}, "Get a network", kNamed, kReaches, TouchesPath{1})
       .observe("find_network", if_found<Network, find_network>, {{"name", "its name or id"}},
@@ -203,7 +221,8 @@ void declare_image(Module& module) {
               "Add a tag to the image", Says{"give the image {self} also the name {name}"}, Repeatable{}, kNamed,
               Raises{"docker.conflict"}, kReaches)
       .destroy("delete", &Image::delete_image, {{"options", "whether to force it"}},
-               "Remove the tag that the handle was created with; removing the last tag deletes the image",
+               "Remove the tag that the handle was created with; removing the last tag deletes the image. It refuses "
+               "if that tag has moved to another image since",
                Says{"delete the image {self}[force?, also if containers use it]"}, kNamed, Raises{"docker.conflict"},
                kReaches);
 }
@@ -294,6 +313,14 @@ void declare_errors(Module& module) {
   module.error("docker.file", "a local file cannot be read", "check the path for typos, and the type of file at it");
   module.error<EngineRefusal>("docker.load_failed", "the engine could not load the images",
                               "check that the file was written by `docker save` and is complete");
+  module.error<EngineRefusal>("docker.login", "the registry refused the login, or needs one",
+                              "check the user and the password, or run `docker login REGISTRY` on this machine; some "
+                              "registries also answer this for a repository that does not exist");
+  module.error("docker.credentials", "the docker command's login cannot be read",
+               "repair the file or the credential helper in the message, or give `user` and `password`");
+  module.error<EngineRefusal>("docker.registry", "the engine could not get the image from the registry",
+                              "check that the engine's machine reaches the registry and trusts its certificate, and "
+                              "that its disk is not full");
   module.error("docker.recreate", "a container could not be recreated",
                "fix the cause in the message, and check the old container: the message describes its state");
 }
@@ -339,6 +366,10 @@ void declare(Module& module) {
   declare_cluster(module);
   module.observe("ask_tracked", ask_tracked, {{"note", "the journal's"}, {"options", "timeout and interval"}},
                  "Read the result of a program whose end was missed", Hidden{});
+  const Touches nothing{gate::kTouchesNothing};
+  module.observe("registry_of", registry_of, {{"name"}}, "The registry of an image", Hidden{}, nothing)
+      .observe("use_login", use_login, {{"registry"}, {"login"}}, "Set the default login", Hidden{}, nothing)
+      .observe("from_base64", from_base64, {{"text"}}, "The bytes, or nil if it is not base64", Hidden{}, nothing);
   declare_errors(module);
 }
 

@@ -23,7 +23,7 @@ foreach(file IN LISTS benches)
     # A process's memory counts from what its parent held when it began: this one has to be small.
     target_link_libraries(${name} PRIVATE bench_report)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc)
-  elseif(name MATCHES "^(ark|docker|k8s)_bench$")
+  elseif(name MATCHES "^(ark|docker|image|k8s)_bench$")
     target_link_libraries(${name} PRIVATE bench_report)
   elseif(name MATCHES "^(scale|slow_disk)_bench$")
     target_link_libraries(${name} PRIVATE bench_many_hosts)

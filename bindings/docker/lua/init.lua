@@ -52,6 +52,25 @@ local function leaves_grace(method)
 end
 for _, name in ipairs { "stop", "restart", "recreate" } do containers[name] = leaves_grace(containers[name]) end
 
+-- The docker command's login is no argument of the call, so saved plans and recordings do not depend on it.
+local function with_stored_login(method, is_change)
+  return function(self, ...)
+    local name, options = ...
+    local given = type(options) == "table" and options or {}
+    local is_sent = not (is_change and native.is_plan())
+    if is_sent and type(name) == "string" and not (given.user or given.password or given.anonymous) then
+      -- The method reports an invalid name.
+      local ok, registry = native.pcall(hidden.registry_of, name)
+      if not ok and native.is_stop(registry) then error(registry, 0) end
+      if ok then hidden.use_login(registry, native.internal("docker/logins").find(registry)) end
+    end
+    return method(self, ...)
+  end
+end
+local engines = native.methods("docker", "Engine")
+engines.pull = with_stored_login(engines.pull, true)
+engines.registry_digest = with_stored_login(engines.registry_digest, false)
+
 module.method("Container", edit.declaration(module, { raises = { "docker.not_found", "docker.wrong_type" } }))
 
 if native.is_plan() then native.internal("write_preview").add_to_methods(containers) end

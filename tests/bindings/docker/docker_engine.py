@@ -16,6 +16,7 @@ ANSWERS is JSON: for "METHOD /path" (without the query) an object with
     drop     true: the connection is closed without an answer
 A list of such objects is used up one a request, the last one stays. Everything else is answered as engines do: 404. What was asked is written to ASKED, a line of JSON each.
 """
+import base64
 import http.server
 import json
 import os
@@ -63,7 +64,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def handle_any(self):
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
         url = urlparse(self.path)
-        asked.write(json.dumps({"method": self.command, "path": url.path, "query": url.query, "body": body}) + "\n")
+        request = {"method": self.command, "path": url.path, "query": url.query, "body": body}
+        if "X-Registry-Auth" in self.headers:
+            request["login"] = json.loads(base64.urlsafe_b64decode(self.headers["X-Registry-Auth"]))
+        asked.write(json.dumps(request) + "\n")
         answer = next_answer(f"{self.command} {url.path}")
         time.sleep(answer.get("wait", 0))
         if answer.get("drop"):

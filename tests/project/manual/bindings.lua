@@ -30,11 +30,12 @@ guide("http", "2.1\n404\norders 7\n", function(site)
   http:on("get", t.like "/metrics$", { status = 200, body = "orders 7" })
 end)
 
-guide("docker", "web\tshop:2.0\n137\ttrue\nbye\n", function(site)
+guide("docker", "web\tshop:2.0\n137\ttrue\nbye\nshop@sha256:0a\ttrue\n", function(site)
   local engine, web = site:at "engine unix:///var/run/docker.sock", site:at "container web"
   engine:on("container", "web", web)
   engine:on("containers", { { name = "web", image = "shop:2.0" } })
   engine:on("load_image", { "shop:2.1" })
+  engine:on("pull", { pinned = "shop@sha256:0a", changed = true })
   web:on("status", { exit_code = 137, oom_killed = true })
   web:on("logs", { { text = "bye" } })
   web:on("restart", nil)

@@ -36,6 +36,8 @@ for _, class in ipairs { "Object", "Cluster", "Workload", "Pod", "Node" } do
   end
 end
 
+context.on_load("docker/logins", function(logins) logins.find = function() end end)
+
 -- Every context exists, without credentials.
 context.on_load("k8s/connection/kubeconfig", function(kubeconfig)
   kubeconfig.load = function() return { files = {}, contexts = {}, clusters = {}, users = {} } end

@@ -38,6 +38,8 @@ local CALLS = {
   ["http.patch"] = { http, unpack(REQUEST) }, ["http.delete"] = { http, unpack(REQUEST) },
   ["Engine:create"] = { engine, { image = "missing", restart = "no", config = { User = "a" } } },
   ["Engine:load_image"] = { engine, "/missing" },
+  -- No variant reaches a registry: the engine refuses a name with capitals, and opshost a user without a password.
+  ["Engine:pull"] = { engine, "Missing", { user = "a" } },
   ["Container:update"] = { box, { restart = "no" } }, ["Container:kill"] = { box, { signal = "CONT" } },
   ["Container:recreate"] = { box, { image = "missing" } }, ["Container:rename"] = { box, "a/b" },
   ["Image:tag"] = { image, "A:A:A" },
