@@ -26,6 +26,9 @@ new_seed() {
   echo "$1" >"$seed/etc/hostname"
   echo "$SSHD_KEY_EXCHANGES" >"$seed/etc/ssh/sshd_config.d/key-exchanges.conf"
   printf '[Manager]\nDefaultEnvironment=%s\n' "${GO_SETTINGS[*]}" >"$seed/etc/systemd/system.conf.d/go.conf"
+  # /proc/sys is writable, and most of its parameters are those of the host's kernel.
+  mkdir -p "$seed/etc/systemd/system"
+  ln -sfn /dev/null "$seed/etc/systemd/system/systemd-sysctl.service"
   echo "$seed"
 }
 
