@@ -7,6 +7,7 @@
 #include "bindings/data/interruptible.hpp"
 #include "bindings/data/inventory/module.hpp"
 #include "bindings/data/properties/editor.hpp"
+#include "bindings/data/regex/matches.hpp"
 #include "bindings/data/toml/reader.hpp"
 #include "bindings/data/xml/editor.hpp"
 #include "bindings/data/yaml/editor.hpp"
@@ -90,6 +91,8 @@ void declare_for_lua(Module& module) {
   module.observe("check_text", check_text, {{"text"}, {"file"}}, "Refuse a text that cannot be edited", Hidden{});
   module.observe("decoded", decoded, {{"text"}, {"file"}}, "A text as UTF-8, without a byte order mark", Hidden{});
   module.observe("poll_interrupt", poll_interrupt, {{"any"}}, "Raise the stop if the script must end", Hidden{});
+  module.observe("regex_matches", interruptible<regex::find_matches>, {{"pattern"}, {"text"}, {"options"}},
+                 "Search with a regular expression", Hidden{});
 }
 
 std::string to_yaml(const Document& document) { return yaml::write(document.value); }
@@ -339,6 +342,7 @@ cli::Binding binding() {
            {"ops.inventory", "Hosts and groups of a site, from YAML and INI files", inventory::declare}},
       .libraries = {{"libfyaml", [] { return std::string(fy_library_version()); }},
                     {"toml++", toml_library_version},
+                    {"PCRE2", regex::library_version},
                     {"Expat", [] {
                        const auto version = XML_ExpatVersionInfo();
                        return std::to_string(version.major) + "." + std::to_string(version.minor) + "." +

@@ -28,6 +28,8 @@ module.record("RenderOptions", "How to render a template", {
     .. "inventory_hostname, group_names, groups and hostvars" },
   { "expand", "boolean", "true: templates inside all variables are rendered, not only those from an inventory",
     default = false },
+  { "dict_order", '"sorted"|"written"', 'the order of the dicts of `host`; "written" is Ansible\'s',
+    default = "sorted" },
 })
 
 module.fn { "render",

@@ -36,6 +36,9 @@ struct InventoryHost {
   std::optional<RefusedVariables> refused{};
   std::optional<std::vector<std::string>> encrypted{};
   std::optional<std::vector<std::string>> whole_floats{};
+  std::optional<std::vector<std::string>> nulls{};
+  std::optional<std::map<std::string, std::string>> spellings{};
+  std::optional<std::vector<std::vector<std::string>>> key_orders{};
 };
 OPSHOST_RECORD(
     InventoryHost, "One host of an inventory; every `connect` accepts it", (name, "its name in the inventory"),
@@ -50,17 +53,24 @@ OPSHOST_RECORD(
     (refused,
      "variables without a value here (a plain-text password, a value that only Ansible can read), and the reason"),
     (encrypted, "variable files for this host that only Ansible can read"),
-    (whole_floats, "paths in `vars` of numbers such as 8.0, which a template prints with their decimal point"))
+    (whole_floats, "paths in `vars` of numbers such as 8.0, which a template prints with their decimal point"),
+    (nulls, "names of the variables that are null; `vars` lacks them"),
+    (spellings, "booleans that Ansible reads as texts, such as flag=false in an INI file: name -> text"),
+    (key_orders, "for each dict in `vars` with several keys: its path, then its keys as they are written"))
 
 struct InventoryGroup {
   std::string name{};
   std::vector<std::string> hosts{};
+  std::vector<std::string> ordered_hosts{};
   std::vector<std::string> children{};
   std::map<std::string, Any> vars{};
   std::optional<RefusedVariables> refused{};
 };
 OPSHOST_RECORD(InventoryGroup, "One group of an inventory", (name, "its name"),
-               (hosts, "names of its hosts, including those of its children"), (children, "its direct subgroups"),
-               (vars, "its own variables"), (refused, "its variables without a value here, and the reason"))
+               (hosts, "names of its hosts, including those of its children, in the inventory's order"),
+               (ordered_hosts,
+                "the same names in the order of Ansible's `groups`: as the group and its children list them"),
+               (children, "its direct subgroups"), (vars, "its own variables"),
+               (refused, "its variables without a value here, and the reason"))
 
 }  // namespace opshost::data::inventory

@@ -100,6 +100,7 @@ class IniReader {
     const std::size_t colon = inside.find(':');
     const auto name = inside.substr(0, colon);
     section_ = Section::hosts;
+    is_above_sections_ = false;
     if (colon != std::string_view::npos) {
       const auto kind = inside.substr(colon + 1);
       if (kind == "children") {
@@ -125,7 +126,11 @@ class IniReader {
 
   void host(std::string_view content, std::size_t offset) {
     const auto words = words_of(content, offset);
+    const std::size_t known = model_.hosts().size();
     const auto added = model_.add_hosts(group_, words.front().text, words.front().offset);
+    for (const std::size_t one : added) {
+      if (group_ == 0 && (!is_above_sections_ || one >= known)) model_.set_above_sections(one, is_above_sections_);
+    }
     for (std::size_t i = 1; i < words.size(); ++i) {
       const Variable variable = assignment(words[i]);
       for (const std::size_t one : added) model_.set_host_variable(one, variable);
@@ -138,10 +143,16 @@ class IniReader {
       fail(word.offset, "expected NAME=VALUE variables after the host; " + in_quotes(word.text) + " is not one");
     }
     auto name = checked_name(word.text.substr(0, equals), word.offset);
-    auto text = word.text.substr(equals + 1);
-    return {.name = std::move(name),
-            .value = word.was_quoted ? quoted_value(std::move(text)) : value_of(std::move(text)),
-            .offset = word.offset};
+    const auto text = word.text.substr(equals + 1);
+    return spelled({.name = std::move(name),
+                    .value = word.was_quoted ? quoted_value(text) : value_of(text),
+                    .offset = word.offset},
+                   text);
+  }
+
+  static Variable spelled(Variable variable, std::string_view text) {
+    if (variable.value.get_if<bool>() != nullptr && !python_literal(std::string(text))) variable.spelling = text;
+    return variable;
   }
 
   [[nodiscard]] std::string checked_name(std::string_view name, std::size_t offset) const {
@@ -177,15 +188,17 @@ class IniReader {
     const std::size_t equals = content.find('=');
     if (equals == std::string_view::npos || equals == 0) fail(offset, "a line of [GROUP:vars] must be NAME=VALUE");
     const auto text = trimmed(content.substr(equals + 1));
-    model_.set_variable(group_, {.name = checked_name(trimmed(content.substr(0, equals)), offset),
-                                 .value = value_of(std::string(text)),
-                                 .offset = offset});
+    model_.set_variable(group_, spelled({.name = checked_name(trimmed(content.substr(0, equals)), offset),
+                                         .value = value_of(std::string(text)),
+                                         .offset = offset},
+                                        text));
   }
 
   Model& model_;
   std::string_view text_;
   bool is_utf8_;
   Section section_ = Section::hosts;
+  bool is_above_sections_ = true;
   std::size_t group_ = 0;
 };
 

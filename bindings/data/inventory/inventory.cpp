@@ -180,10 +180,18 @@ InventoryGroup Inventory::group(const std::string& name) const {
         .on(subject());
   }
   const Group& group = model_.groups()[number];
-  InventoryGroup described{.name = group.name, .hosts = names("@" + group.name)};
+  InventoryGroup described{.name = group.name, .hosts = names("@" + group.name), .ordered_hosts = members(name)};
   for (const std::size_t child : group.children) described.children.push_back(model_.groups()[child].name);
   resolver_->describe_variables(group, described);
   return described;
+}
+
+std::vector<std::string> Inventory::members(const std::string& name) const {
+  const std::size_t number = model_.find_group(name);
+  if (number == Model::npos) return {};
+  std::vector<std::string> list;
+  for (const std::size_t host : ordered_hosts(model_, number)) list.push_back(model_.hosts()[host].name);
+  return list;
 }
 
 std::vector<std::string> Inventory::groups() const { return model_.group_names(); }

@@ -55,7 +55,7 @@ class Inventory {
   /// In Ansible's order: of two files for the same group or host, the later one wins.
   void add_files(const std::vector<VariableFile>& files);
 
-  /// {vars, groups, plain_secrets} of a host as written; null: there is no such host.
+  /// The variables of a host as written (inventory.Written in Lua); null: there is no such host.
   [[nodiscard]] Value written(const std::string& host) const;
   /// Gives variables of a host their computed values. Call it before the host is read.
   void fill(const std::string& host, const std::map<std::string, Any>& values);
@@ -74,6 +74,8 @@ class Inventory {
                                                    const std::string& variable) const;
   /// Throws Error inventory.unknown_group.
   [[nodiscard]] InventoryGroup group(const std::string& name) const;
+  /// Like group(name).ordered_hosts, but empty for an unknown group, and its variables are not read.
+  [[nodiscard]] std::vector<std::string> members(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> groups() const;
   /// False if no text has a template or a vault value.
   [[nodiscard]] bool needs_filling() const { return needs_filling_; }
@@ -92,5 +94,8 @@ class Inventory {
 /// Numbers of the hosts selected by `limit`, ascending. Terms are separated by commas: a host, a pattern ("db*",
 /// "db[1-3]") or a group ("@web"). "!" excludes hosts, "&" keeps only those that match too. Throws Error.
 std::vector<std::size_t> select_hosts(const Model& model, std::string_view limit);
+
+/// Numbers of a group's hosts in the order of Ansible's `groups`: its own, then those of its children, level by level.
+std::vector<std::size_t> ordered_hosts(const Model& model, std::size_t group);
 
 }  // namespace opshost::data::inventory

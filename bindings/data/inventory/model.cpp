@@ -119,14 +119,17 @@ std::size_t Model::group(std::string_view name, std::size_t offset) {
 }
 
 void Model::define_group(std::size_t group, std::size_t offset) {
-  if (!groups_[group].is_defined) groups_[group].offset = base_ + offset;
+  if (groups_[group].is_defined) return;
+  groups_[group].offset = base_ + offset;
   groups_[group].is_defined = true;
+  for (const std::size_t parent : groups_[group].parents) groups_[parent].linked.push_back(group);
 }
 
 void Model::add_child(std::size_t parent, std::size_t child) {
   auto& children = groups_[parent].children;
   if (std::find(children.begin(), children.end(), child) != children.end()) return;
   children.push_back(child);
+  if (groups_[child].is_defined) groups_[parent].linked.push_back(child);
   groups_[child].parents.push_back(parent);
 }
 
@@ -258,9 +261,13 @@ void Model::finish() {
     fail("inventory.unknown_group", group.offset,
          "undefined group " + in_quotes(group.name) + did_you_mean(group.name, defined));
   }
+  auto& linked = groups_[0].linked;
+  const auto listed = std::ssize(linked);
   for (std::size_t i = 1; i < groups_.size(); ++i) {
     if (groups_[i].parents.empty()) add_child(0, i);
   }
+  std::stable_sort(linked.begin() + listed, linked.end(),
+                   [&](std::size_t one, std::size_t other) { return groups_[one].offset < groups_[other].offset; });
   settle_ungrouped();
   std::vector<Visit> visits(groups_.size(), Visit::none);
   std::vector<std::size_t> way;

@@ -20,6 +20,7 @@ struct Variable {
   std::string name;
   Value value;
   std::size_t offset = 0;  ///< offset of the name, see Sources
+  std::string spelling{};  ///< of a boolean that Ansible reads as a text: "false" in an INI file
 };
 
 /// Variables from the files in group_vars/ or host_vars/ for one group or host.
@@ -35,6 +36,7 @@ struct Host {
   std::size_t offset = 0;
   std::vector<Variable> variables{};
   std::vector<std::size_t> groups{};  ///< groups that list the host, in their order
+  bool is_above_sections = false;     ///< an INI file has it above its first section, and not in [all]
 };
 
 struct Group {
@@ -44,6 +46,7 @@ struct Group {
   std::vector<Variable> variables{};
   std::vector<std::size_t> hosts{};
   std::vector<std::size_t> children{};
+  std::vector<std::size_t> linked{};  ///< the children in Ansible's order: one that is defined later is added then
   std::vector<std::size_t> parents{};
   std::size_t depth = 0;      ///< length of the longest path from a group without parents
   std::int64_t priority = 1;  ///< among groups of equal depth, a higher priority wins
@@ -72,6 +75,7 @@ class Model {
   std::vector<std::size_t> add_hosts(std::size_t group, std::string_view pattern, std::size_t offset);
   /// The last value of a variable wins, as in Ansible.
   void set_host_variable(std::size_t host, const Variable& variable);
+  void set_above_sections(std::size_t host, bool is_above) { hosts_[host].is_above_sections = is_above; }
   /// Checks that all groups are defined and free of cycles, and computes their depths.
   void finish();
 

@@ -81,7 +81,7 @@ void declare(Module& module) {
       "that contains it is refused, unless it is marked with `!unsafe` or `ops.inventory.raw`. Vault values are "
       "secrets, and need `--vault-password-file` or `ANSIBLE_VAULT_PASSWORD_FILE`.\n\n"
       "Booleans are read as in Ansible (`no` in YAML, `False` in INI files). Numbers in quotes or with a leading zero "
-      "stay strings.\n\n"
+      "stay strings. A null variable is nil in `vars`, and `none` in templates.\n\n"
       "Every `connect` takes a host of an inventory, alone or as its `host` (`hosts` of zk): `ssh.connect(host)`, "
       "`mysql.connect({ host = host, user = \"app\" })`. Options in the script override the inventory. Variables for "
       "one binding have its name as a prefix: `mysql_port`, `mysql_password` (by reference), `zk_port`, "
@@ -123,6 +123,7 @@ void declare(Module& module) {
       .observe("plain_secret", &Inventory::plain_secret,
                {{"name", "of a host"}, {"address", "of that host"}, {"variable", "its name"}},
                "The plain-text password in a variable", of_hosts, Returns{"nil if there is none"}, Hidden{})
+      .observe("members", &Inventory::members, {{"group", "its name"}}, "Its hosts in Ansible's order", Hidden{})
       .observe("needs_filling", &Inventory::needs_filling, {}, "True with templates or vault values", Hidden{})
       .observe("written", &Inventory::written, {{"host", "its name"}}, "The variables as written", Hidden{})
       .observe("fill", &Inventory::fill, {{"host", "its name"}, {"values", "by name"}}, "Set computed values", Hidden{})

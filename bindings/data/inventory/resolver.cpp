@@ -31,6 +31,40 @@ void find_whole_floats(const Value& value, const std::string& path, InventoryHos
   }
 }
 
+/// A Lua table has no order.
+void find_key_orders(const Value& value, const std::string& path, InventoryHost& host) {
+  if (const auto* list = value.get_if<ValueList>()) {
+    for (std::size_t i = 0; i < list->size(); ++i) find_key_orders((*list)[i], path + "." + std::to_string(i), host);
+  } else if (const auto* map = value.get_if<ValueMap>()) {
+    const auto prefix = path + ".";
+    std::vector<std::string> order{path};
+    for (const auto& [name, member] : *map) {
+      order.push_back(name);
+      find_key_orders(member, prefix + name, host);
+    }
+    if (map->size() < 2) return;
+    if (!host.key_orders) host.key_orders.emplace();
+    host.key_orders->push_back(std::move(order));
+  }
+}
+
+/// Notes what templates need to know about a variable as it is written, and its Lua value does not show.
+void note_written_form(const Variable& variable, InventoryHost& host) {
+  find_key_orders(variable.value, variable.name, host);
+  if (variable.spelling.empty()) return;
+  if (!host.spellings) host.spellings.emplace();
+  (*host.spellings)[variable.name] = variable.spelling;
+}
+
+/// A null in `vars` becomes nil in Lua, like a variable that does not exist.
+void note_nulls(InventoryHost& host) {
+  for (const auto& [name, value] : host.vars) {
+    if (!value.is_null()) continue;
+    if (!host.nulls) host.nulls.emplace();
+    host.nulls->push_back(name);
+  }
+}
+
 }  // namespace
 
 void Resolver::add_with_parents(std::size_t group, std::vector<std::size_t>& around) const {
@@ -93,11 +127,14 @@ Value Resolver::written(const Host& host) {
   const Inherited& common = inherited(host);
   ValueMap values;
   ValueMap plain_secrets;
-  InventoryHost floats{.whole_floats = std::vector<std::string>()};
+  ValueMap origins;
+  InventoryHost forms;
   for (const auto& [name, ranked] : variables_of(host, common)) {
     const Value& value = ranked.variable->value;
     values.emplace_back(name, value);
-    find_whole_floats(value, std::string(name), floats);
+    origins.emplace_back(name, static_cast<std::int64_t>(ranked.variable->offset));
+    find_whole_floats(value, std::string(name), forms);
+    note_written_form(*ranked.variable, forms);
     if (!has_encrypted(value) && has_plain_secret(name, value)) plain_secrets.emplace_back(name, true);
   }
   const auto* own = model_.files_of_host(host.name);
@@ -105,7 +142,8 @@ Value Resolver::written(const Host& host) {
   return ValueMap{{"vars", std::move(values)},
                   {"groups", ValueList(common.groups.begin(), common.groups.end())},
                   {"plain_secrets", std::move(plain_secrets)},
-                  {"whole_floats", ValueList(floats.whole_floats->begin(), floats.whole_floats->end())},
+                  {"origins", std::move(origins)},
+                  {"forms", value_of(forms)},
                   {"is_partial", is_locked(own) || std::ranges::any_of(common.files, is_locked)}};
 }
 
@@ -157,7 +195,8 @@ InventoryHost Resolver::resolve(std::size_t number, Way& way, std::size_t& hops)
       resolved.encrypted->push_back(file);
     }
   }
-  Variables variables = variables_of(host, common);
+  const Variables unfilled = variables_of(host, common);
+  Variables variables = unfilled;
   if (const auto filled = filled_.find(host.name); filled != filled_.end()) {
     for (const auto& variable : filled->second) variables.at(variable.name).variable = &variable;
   }
@@ -180,7 +219,12 @@ InventoryHost Resolver::resolve(std::size_t number, Way& way, std::size_t& hops)
   for (const auto& [name, ranked] : variables) take_variable(resolved, *ranked.variable);
   check_connection(resolved, variables);
   take_ssh_arguments(resolved, variables);
-  for (const auto& [name, value] : resolved.vars) find_whole_floats(value, name, resolved);
+  for (const auto& [name, value] : resolved.vars) {
+    find_whole_floats(value, name, resolved);
+    if (const auto given = unfilled.find(name); given != unfilled.end())
+      note_written_form(*given->second.variable, resolved);
+  }
+  note_nulls(resolved);
   return resolved;
 }
 
@@ -224,6 +268,9 @@ const Resolver::Hop& Resolver::hop(std::size_t number, Way& way) {
   std::erase_if(resolved.vars, [](const auto& variable) { return !variable.first.starts_with("ssh_"); });
   resolved.groups.clear();
   resolved.whole_floats.reset();
+  resolved.nulls.reset();
+  resolved.spellings.reset();
+  resolved.key_orders.reset();
   return hops_.emplace(number, Hop{.host = value_of(resolved), .hops = hops}).first->second;
 }
 

@@ -142,4 +142,30 @@ std::vector<std::size_t> select_hosts(const Model& model, std::string_view limit
   return Selection(model, limit).run();
 }
 
+std::vector<std::size_t> ordered_hosts(const Model& model, std::size_t group) {
+  std::vector<std::size_t> numbers;
+  Set is_taken(model.hosts().size());
+  const auto take = [&](std::size_t host) {
+    if (!is_taken[host]) numbers.push_back(host);
+    is_taken[host] = true;
+  };
+  std::vector<std::size_t> queue{group};
+  Set is_queued(model.groups().size());
+  for (std::size_t next = 0; next < queue.size(); ++next) {
+    const Group& current = model.groups()[queue[next]];
+    for (const std::size_t host : current.hosts) {
+      if (queue[next] != 0 || !model.hosts()[host].is_above_sections) take(host);
+    }
+    // "ungrouped" is the first child of "all".
+    for (std::size_t host = 0; queue[next] == 0 && host < model.hosts().size(); ++host) {
+      if (is_ungrouped(model, model.hosts()[host])) take(host);
+    }
+    for (const std::size_t child : current.linked) {
+      if (!is_queued[child]) queue.push_back(child);
+      is_queued[child] = true;
+    }
+  }
+  return numbers;
+}
+
 }  // namespace opshost::data::inventory

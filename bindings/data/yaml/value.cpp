@@ -7,7 +7,7 @@
 #include <limits>
 #include <optional>
 #include <ranges>
-#include <unordered_set>
+#include <unordered_map>
 
 #include "bindings/data/limits.hpp"
 #include "host/runtime/base/error.hpp"
@@ -173,25 +173,36 @@ class Expansion {
       map.emplace_back(name->text, value(*entry));
     }
     if (merged.empty()) return map;
-    std::unordered_set<std::string> known;
-    for (const auto& [name, field] : map) known.insert(name);
-    // With several "<<" the last one wins, as in PyYAML.
-    for (const Node* source : std::views::reverse(merged)) merge(map, known, *source);
-    return map;
+    // As in PyYAML: merged names come first, a name keeps its first position, and its last value wins.
+    Merged all;
+    for (const Node* source : merged) merge(all, *source);
+    all.add(map);
+    return std::move(all.map);
   }
 
-  /// The map's own names win; within one "<<" the first source does.
-  void merge(ValueMap& map, std::unordered_set<std::string>& known, const Node& source) {
+  struct Merged {
+    ValueMap map{};
+    std::unordered_map<std::string, std::size_t> positions{};
+
+    void add(ValueMap& fields) {
+      for (auto& field : fields) {
+        const auto [entry, is_new] = positions.try_emplace(field.first, map.size());
+        if (is_new) map.emplace_back();
+        map[entry->second] = std::move(field);
+      }
+    }
+  };
+
+  /// Within one "<<" the first source wins.
+  void merge(Merged& all, const Node& source) {
     if (source.kind == NodeKind::list) {
       count(source, 1, 0);
-      for (const Node* element : source.elements) merge(map, known, *element);
+      for (const Node* element : std::views::reverse(source.elements)) merge(all, *element);
       return;
     }
     if (source.kind != NodeKind::map) tree_.fail("data.syntax", source, "<< takes a map or a list of maps");
     Value expanded = value(source);
-    for (auto& field : *expanded.get_if<ValueMap>()) {
-      if (known.insert(field.first).second) map.push_back(std::move(field));
-    }
+    all.add(*expanded.get_if<ValueMap>());
   }
 
   const Tree& tree_;

@@ -3,15 +3,31 @@ local native = ...
 
 local Variables = native.internal("template/variables")
 local ansible_templates = native.internal("ansible_templates")
+local names = native.internal("site/names")
 local values = native.internal("template/values")
 local vault = native.internal("inventory/vault")
+
+local hidden = native.hidden("ops.inventory")
 
 ---@class inventory.Written
 ---@field vars table<string, any>
 ---@field groups string[]
 ---@field plain_secrets table<string, true?>
----@field whole_floats string[] the paths of numbers such as 8.0
+---@field origins table<string, integer> equal for hosts that have a variable from the same definition
+---@field forms table see Variables:take_forms
+---@field by_path table[]? the tables that Variables:take_forms has made of them
 ---@field is_partial boolean a vault file of the host was not decrypted
+
+---@class inventory.Source
+---@field inventory table
+---@field written fun(host: string): inventory.Written
+---@field results table<string, table<string, inventory.Result[]>> by mode and variable
+
+--- What an evaluation has read of its own host.
+---@class inventory.Reads
+---@field variables table<string, true> also those that it does not have
+---@field has_host_name boolean?
+---@field has_group_names boolean?
 
 --- What becomes of a secret: "detect" ends the evaluation; "reveal" uses a vault value as it is.
 ---@alias inventory.Mode "detect"|"secret"|"reveal"
@@ -79,45 +95,72 @@ function Evaluation:read(host, name)
   return native.globals.require("ops.secret").from(value)
 end
 
----@param keys string[]
----@param read fun(key: string): any
----@return template.Dict
-local function lazy_dict(keys, read)
-  local dict = values.dict()
-  for _, key in ipairs(keys) do values.put(dict, key, function() return read(key) end) end
-  return dict
-end
-
 ---@param host string
+---@param reads inventory.Reads
 ---@return template.Variables
-function Evaluation:variables(host)
-  local variables, written, inventory = Variables.new(self.rendering), self.written(host), self.inventory
+function Evaluation:variables(host, reads)
+  local variables, written, inventory = Variables.new(self.rendering, true), self.written(host), self.inventory
   local dict = variables.dict
-  for _, path in ipairs(written.whole_floats) do variables.floats[path:gsub("%.__vault_value", "")] = true end
-  variables.source = setmetatable({}, { __index = function(_, name) return self:read(host, name) end })
-  values.put(dict, "inventory_hostname", host)
-  values.put(dict, "inventory_hostname_short", host:match("^[%d.]+$") or host:match("^[^.]*"))
+  if not written.by_path then
+    variables:take_forms(written.forms)
+    written.by_path = { variables.floats, variables.orders, variables.spellings }
+  end
+  variables.floats, variables.orders, variables.spellings = unpack(written.by_path)
+  variables.source = setmetatable({}, { __index = function(known, name)
+    reads.variables[name] = true
+    known[name] = self:read(host, name)
+    return rawget(known, name)
+  end })
+  local function host_name()
+    reads.has_host_name = true
+    return host
+  end
+  values.put(dict, "inventory_hostname", host_name)
+  values.put(dict, "inventory_hostname_short", function()
+    return host_name():match("^[%d.]+$") or host:match("^[^.]*")
+  end)
   if not written.vars.ansible_host then
     variables:put(dict, "ansible_host", "ansible_host", function()
-      return self:opened(written.vars.address or written.vars.ansible_ssh_host, "the address") or host
+      local name = host_name()
+      return self:opened(written.vars.address or written.vars.ansible_ssh_host, "the address") or name
     end)
   end
   values.put(dict, "group_names", function()
+    reads.has_group_names = true
     return values.sorted(values.map(written.groups, function(name) return name ~= "all" and name or nil end))
   end)
   values.put(dict, "groups", function()
-    return lazy_dict(inventory:groups(), function(name) return values.list(inventory:names("@" .. name)) end)
+    local groups = values.dict()
+    for _, name in ipairs(inventory:groups()) do
+      values.put(groups, name, function() return values.list(hidden["Inventory:members"](inventory, name)) end)
+    end
+    return groups
   end)
   dict.entries.hostvars = function()
-    return lazy_dict(inventory:names(), function(other)
-      local others = self:variables(other)
-      for _, name in ipairs(native.internal("site/names").sorted(self.written(other).vars)) do
-        others:put(others.dict, name, name, function() return self:read(other, name) end)
-      end
-      return others.dict
+    return values.lazy_dict(function() return inventory:names() end, function(other)
+      return self.written(other) and self:host_dict(other)
     end)
   end
   return variables
+end
+
+--- The entry of `hostvars` for a host.
+---@param host string
+---@return template.Dict
+function Evaluation:host_dict(host)
+  local variables, written = self:variables(host, { variables = {} }), self.written(host).vars
+  local own = variables.dict
+  local magic = table.move(own.keys, 1, #own.keys, 1, {})
+  return values.lazy_dict(function()
+    local keys = names.sorted(written)
+    for i = #magic, 1, -1 do
+      if written[magic[i]] == nil then table.insert(keys, 1, magic[i]) end
+    end
+    return keys
+  end, function(name)
+    if own.entries[name] == nil and written[name] == nil then return nil end
+    return function() return variables:scope()[name] end
+  end)
 end
 
 --- The Lua value of a template's value.
@@ -138,24 +181,27 @@ local function to_lua(value, origin)
   return kind == "string" and value or values.number(value) or values.expected("data", value)
 end
 
---- Returns the value; or nil and "secret", or why it cannot be computed. Raises for a wrong vault password.
----@param source { inventory: table, written: fun(host: string): inventory.Written }
+---@param source inventory.Source
 ---@param host string
 ---@param name string
 ---@param mode inventory.Mode
+---@param reads inventory.Reads
+---@param spells boolean?  see template.Rendering
 ---@return any, string?
-return function(source, host, name, mode)
-  local rendering = { line = 1, expands_all = false, secrets = {} }
+local function compute(source, host, name, mode, reads, spells)
+  local rendering = { line = 1, expands_all = false, secrets = {}, spells = spells }
   local self = setmetatable({ inventory = source.inventory, written = source.written, mode = mode,
     rendering = rendering },
     Evaluation)
   local ok, result = pcall(function()
-    return to_lua(self:variables(host):scope()[name], mode == "secret" and ("%s of %s"):format(name, host) or nil)
+    return to_lua(self:variables(host, reads):scope()[name],
+      mode == "secret" and ("%s of %s"):format(name, host) or nil)
   end)
   if result == FOUND_SECRET or ok and mode ~= "secret" and rendering.is_secret then return nil, "secret" end
   if ok then
     ansible_templates.allow(result)
-    return result
+    local other = rendering.has_spellings and not spells and compute(source, host, name, mode, reads, true)
+    return Variables.differ_in_spelling(result, other) and other or result
   end
   if type(result) == "string" and result:find("stack overflow", 1, true) then return nil, "it refers to itself" end
   local is_locked = native.is_error(result) and result.code == "inventory.encrypted"
@@ -163,4 +209,16 @@ return function(source, host, name, mode)
     return nil, (result.message:gsub("has no item .*", "lacks an item"))
   end
   error(result, 0)
+end
+
+--- Returns the value; or nil and "secret", or why it cannot be computed. Raises for a wrong vault password.
+---@param source inventory.Source
+---@param host string
+---@param name string
+---@param mode inventory.Mode
+---@return any, string?, inventory.Reads
+return function(source, host, name, mode)
+  local reads = { variables = {} }
+  local value, problem = compute(source, host, name, mode, reads)
+  return value, problem, reads
 end

@@ -5,6 +5,7 @@ local native = ...
 local ansible_templates = native.internal("ansible_templates")
 local evaluate = native.internal("inventory/evaluation")
 local names = native.internal("site/names")
+local shared_result = native.internal("inventory/shared_results")
 
 local hidden = native.hidden("ops.inventory")
 
@@ -21,7 +22,12 @@ local PASSWORDS = { "password", "ansible_password", "ansible_ssh_pass", "ansible
 
 ---@alias inventory.Filled { secret: table<string, true?>, templates: table[] }
 
----@type table<table, { written: table<string, inventory.Written>, filled: table<string, inventory.Filled?> }>
+---@class inventory.State
+---@field written table<string, inventory.Written>
+---@field filled table<string, inventory.Filled?>
+---@field results table  see inventory.Source
+
+---@type table<table, inventory.State>
 local states = setmetatable({}, { __mode = "k" })
 --- `refused` of a host, which a copy shares -> the inventory that it is from; hosts from a journal are not here
 local inventories = setmetatable({}, { __mode = "k" })
@@ -43,15 +49,15 @@ local function inspect(value)
 end
 
 ---@param inventory table
----@return { inventory: table, written: fun(host: string): inventory.Written }
+---@return inventory.Source
 local function source_of(inventory)
-  states[inventory] = states[inventory] or { written = {}, filled = {} }
+  states[inventory] = states[inventory] or { written = {}, filled = {}, results = { detect = {}, reveal = {} } }
   local known = states[inventory].written
-  return { inventory = inventory, written = function(host)
+  return { inventory = inventory, results = states[inventory].results, written = function(host)
     if not known[host] then
       local written = hidden["Inventory:written"](inventory, host)
       known[host] = type(written) == "table" and written or nil
-      inspect(known[host])
+      inspect(known[host] and written.vars)
     end
     return known[host]
   end }
@@ -82,7 +88,7 @@ function variables.fill(inventory, host)
   for _, name in ipairs(names.sorted(written.vars)) do
     local has_template, has_mark = inspect(written.vars[name])
     if has_template or has_mark then
-      local value, problem = evaluate(source, host, name, IS_PUBLIC[name] and "reveal" or "detect")
+      local value, problem = shared_result(source, host, name, IS_PUBLIC[name] and "reveal" or "detect")
       if IS_PUBLIC[name] and has_credential(name, value) then
         -- With a vault value in it, a template stays text, so a connection that needs it is refused.
         value = evaluate(source, host, name, "detect")

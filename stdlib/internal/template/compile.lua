@@ -46,10 +46,9 @@ function compile.file(text, position)
   return whole_text(rest or text, syntax, position)
 end
 
---- Compiles the template in a variable. One {{ }} alone keeps the type of its value.
 ---@param text string
 ---@return template.Expression
-function compile.variable(text)
+local function variable(text)
   local syntax, position = { trim_blocks = true, literal_backslashes = true }, { line = 1 }
   local tokens = Tokens.new(lex(text, syntax, position), position)
   local alone = tokens:accept("{{") and expressions.tuple(tokens)
@@ -69,6 +68,21 @@ function compile.variable(text)
     end
     return output
   end
+end
+
+--- The hosts of an inventory share most of their templates.
+local MOST_COMPILED = 20000
+local compiled, count = {}, 0
+
+--- Compiles the template in a variable. One {{ }} alone keeps the type of its value.
+---@param text string
+---@return template.Expression
+function compile.variable(text)
+  if not compiled[text] then
+    if count == MOST_COMPILED then compiled, count = {}, 0 end
+    compiled[text], count = variable(text), count + 1
+  end
+  return compiled[text]
 end
 
 return compile

@@ -34,7 +34,8 @@ local function add_host(variables, host, selected)
     inventory_hostname = host.name,
     inventory_hostname_short = host.name:match("^[%d.]+$") or host.name:match("^[^.]*") }, "")
   variables:put_all(dict, host.vars, "")
-  for _, path in ipairs(host.whole_floats or {}) do variables.floats[path] = true end
+  variables:take_forms(host)
+  for _, name in ipairs(host.nulls or {}) do values.put(dict, name, values.NONE) end
   for _, name in pairs(host.places or {}) do
     local reference = rawget(host.vars, name)
     if reference then
@@ -55,13 +56,20 @@ local function add_host(variables, host, selected)
   values.put(dict, "group_names",
     values.sorted(values.map(host.groups, function(name) return name ~= "all" and name or nil end)))
   values.put(dict, "groups", function()
-    return lazy_dict(inventory():groups(), function(name) return values.list(inventory():group(name).hosts) end)
+    return lazy_dict(inventory():groups(), function(name)
+      return values.list(native.hidden("ops.inventory")["Inventory:members"](inventory(), name))
+    end)
   end)
   values.put(dict, "hostvars", function()
     return lazy_dict(inventory():names(), function(name)
-      local others = Variables.new(variables.rendering)
-      add_host(others, selected[name] or inventory():host(name), selected)
-      return others.dict
+      local other = selected[name] or inventory():host(name)
+      local function variables_of(keeps_order)
+        local others = Variables.new(variables.rendering, keeps_order)
+        add_host(others, other, selected)
+        others.ordered = not keeps_order and function() return variables_of(true) end or nil
+        return others
+      end
+      return variables_of(variables.keeps_order).dict
     end)
   end)
   -- Not listed, or printing the variables of a host would never end.

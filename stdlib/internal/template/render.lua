@@ -9,6 +9,7 @@ local values = native.internal("template/values")
 ---@field file string?
 ---@field host string?
 ---@field expand boolean
+---@field dict_order "sorted"|"written"|nil
 ---@field on_masked fun(text: string)?  if the result is a secret, gets the text with placeholders for the secrets
 
 --- A resume has copies of the inventory's tables.
@@ -26,6 +27,28 @@ local function is_same(one, other)
   return true
 end
 
+---@param vars table
+---@param options template.Options
+---@param rendering template.Rendering
+---@param keeps_order boolean
+---@return template.Variables
+local function variables_of(vars, options, rendering, keeps_order)
+  local variables, own = Variables.new(rendering, keeps_order), {}
+  values.put(variables.dict, "ansible_managed", "Ansible managed")
+  local host = options.host and native.internal("template/hosts").add(variables, options.host)
+  for name, value in native.globals.pairs(vars) do
+    -- A script may pass the host's own variables. Their references to secrets must stay resolved.
+    if not (host and is_same(rawget(host.vars, name), value)) then own[name] = value end
+  end
+  variables:drop_forms(own)
+  variables:put_all(variables.dict, own, "")
+  variables.source = vars
+  if host and not keeps_order then
+    variables.ordered = function() return variables_of(vars, options, rendering, true) end
+  end
+  return variables
+end
+
 ---@param text string
 ---@param vars table
 ---@param options template.Options
@@ -34,19 +57,22 @@ end
 local function render(text, vars, options, rendering)
   local run = compile.file(native.hidden("data").decoded(text, options.file or ""), rendering)
   rendering.line = 1
-  local variables, own = Variables.new(rendering), {}
-  values.put(variables.dict, "ansible_managed", "Ansible managed")
-  local host = options.host and native.internal("template/hosts").add(variables, options.host)
-  for name, value in native.globals.pairs(vars) do
-    -- A script may pass the host's own variables. Their references to secrets must stay resolved.
-    if not (host and is_same(rawget(host.vars, name), value)) then own[name] = value end
-  end
-  for path in pairs(variables.floats) do
-    if type(own[path:match("^[^.]*")]) ~= "nil" then variables.floats[path] = nil end
-  end
-  variables:put_all(variables.dict, own, "")
-  variables.source = vars
-  return run(variables:scope())
+  return run(variables_of(vars, options, rendering, options.dict_order == "written"):scope())
+end
+
+--- Renders the template again, with one setting changed.
+---@param text string
+---@param vars table
+---@param options template.Options
+---@param first template.Rendering
+---@param setting table
+---@return string?  nil: it fails with that setting
+local function variant(text, vars, options, first, setting)
+  setting.line, setting.expands_all, setting.secrets = 1, first.expands_all, first.secrets
+  setting.spells = setting.spells or first.spells
+  local ok, result = native.pcall(render, text, vars, options, setting)
+  if not ok and native.is_stop(result) then error(result, 0) end
+  return ok and result or nil
 end
 
 --- the checksums of templates
@@ -59,28 +85,33 @@ local warned = {}
 ---@param vars table
 ---@param options template.Options
 ---@param result string
----@param secrets table<string, any>
-local function check_order(text, vars, options, result, secrets)
+---@param rendering template.Rendering
+local function check_order(text, vars, options, result, rendering)
   local key = native.sha256(text)
-  if warned[key] then return end
-  local ok, other = native.pcall(render, text, vars, options,
-    { line = 1, expands_all = options.expand, secrets = secrets, reverses_dicts = true })
-  if not ok and native.is_stop(other) then error(other, 0) end
-  if other == result then return end
+  if warned[key] or variant(text, vars, options, rendering, { reverses_dicts = true }) == result then return end
   warned[key] = true
   native.warn((options.file or "a template") .. ": the text depends on the order of a dict. opshost sorts by key, while"
     .. " Ansible keeps the written order. Use dictsort or sort_keys=true, or a list if the order matters")
 end
 
---- A template may fail with a placeholder, for example where it parses the secret. Then there is no such text.
+--- Ansible reads `flag=false` in an INI inventory as a text, which prints as it is written but counts as true. Here it
+--- prints the same and stays false, with a warning if that makes a difference.
 ---@param text string
 ---@param vars table
 ---@param options template.Options
----@param secrets table<string, any>
-local function render_masked(text, vars, options, secrets)
-  local ok, masked = native.pcall(render, text, vars, options,
-    { line = 1, expands_all = options.expand, secrets = secrets, mask = "***" })
-  if ok then options.on_masked(masked) elseif native.is_stop(masked) then error(masked, 0) end
+---@param result string
+---@param rendering template.Rendering
+---@return string
+local function spelled(text, vars, options, result, rendering)
+  local other, key = variant(text, vars, options, rendering, { spells = true }), "spelling " .. native.sha256(text)
+  rendering.spells = Variables.differ_in_spelling(result, other)
+  if rendering.spells then return other --[[@as string]] end
+  if not warned[key] then
+    native.warn((options.file or "a template") .. ": Ansible renders another text, because it reads true and false in"
+      .. " an INI inventory as strings. Write True and False there, or use the filter bool")
+  end
+  warned[key] = true
+  return result
 end
 
 ---@param text string
@@ -93,10 +124,12 @@ return function(text, vars, options)
   end
   local rendering = { line = 1, expands_all = options.expand, secrets = {} }
   local ok, result = pcall(render, text, vars or {}, options, rendering)
-  if ok and rendering.has_dicts then check_order(text, vars or {}, options, result, rendering.secrets) end
-  if ok and rendering.is_secret and options.on_masked then
-    render_masked(text, vars or {}, options, rendering.secrets)
-  end
+  if ok and rendering.has_spellings then result = spelled(text, vars or {}, options, result, rendering) end
+  if ok and rendering.has_dicts then check_order(text, vars or {}, options, result, rendering) end
+  -- A template may fail with a placeholder, for example where it parses the secret. Then there is no such text.
+  local masked = ok and rendering.is_secret and options.on_masked
+    and variant(text, vars or {}, options, rendering, { mask = "***" })
+  if masked then options.on_masked(masked) end
   if ok then return rendering.is_secret and native.hidden_text(result, "a rendered template") or result end
   local problem = result --[[@as any]]
   if type(problem) == "string" and problem:find("stack overflow", 1, true) then

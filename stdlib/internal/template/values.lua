@@ -130,6 +130,21 @@ end
 ---@return template.Dict
 function values.dict() return { kind = "dict", keys = {}, entries = {} } end
 
+--- A dict whose keys are listed only if a template needs all of them.
+---@param list fun(): string[]
+---@param read fun(key: string): any  nil: there is no such key
+---@return template.Dict
+function values.lazy_dict(list, read)
+  local entries = setmetatable({}, { __index = function(known, key)
+    if type(key) == "string" then known[key] = read(key) end
+    return rawget(known, key)
+  end })
+  return setmetatable({ kind = "dict", entries = entries }, { __index = function(dict, field)
+    if field == "keys" then dict.keys = list() end
+    return rawget(dict, field)
+  end })
+end
+
 ---@param dict template.Dict
 ---@param key any
 ---@param value any

@@ -14,19 +14,57 @@ local values = native.internal("template/values")
 ---@field has_dicts boolean?  it has used a dict of the script with several entries
 ---@field secrets table<string, any>  of the inventory; reading one may run a command
 ---@field reverses_dicts boolean?
+---@field has_spellings boolean?  it has used a boolean that Ansible reads as a text
+---@field spells boolean?  such booleans are texts
 
 ---@class template.Variables
 ---@field rendering template.Rendering
 ---@field dict template.Dict
 ---@field source table?  the script's table
 ---@field floats table<string, true>  the paths of whole numbers that the inventory has as floats
+---@field orders table<string, string[]>  the path of a dict -> that path, then its keys as the inventory has them
+---@field spellings table<string, string>  the path of a boolean -> the text that Ansible reads
+---@field keeps_order boolean?  `orders` applies
+---@field ordered (template.Variables|fun(): template.Variables)?  the same with `keeps_order`, for their own templates
 local Variables = {}
 Variables.__index = Variables
 
 ---@param rendering template.Rendering
+---@param keeps_order boolean?
 ---@return template.Variables
-function Variables.new(rendering)
-  return setmetatable({ rendering = rendering, dict = values.dict(), floats = {} }, Variables)
+function Variables.new(rendering, keeps_order)
+  return setmetatable({ rendering = rendering, dict = values.dict(), floats = {}, orders = {}, spellings = {},
+    keeps_order = keeps_order }, Variables)
+end
+
+--- Takes what an inventory knows about its values, and their Lua form does not show.
+---@param host table  an InventoryHost
+function Variables:take_forms(host)
+  for _, path in ipairs(host.whole_floats or {}) do self.floats[path:gsub("%.__vault_value", "")] = true end
+  for _, order in ipairs(host.key_orders or {}) do self.orders[order[1]:gsub("%.__vault_value", "")] = order end
+  for name, text in pairs(host.spellings or {}) do self.spellings[name] = text end
+end
+
+--- Forgets the forms of the variables that a script overrides.
+---@param overrides table
+function Variables:drop_forms(overrides)
+  for _, forms in ipairs { self.floats, self.orders, self.spellings } do
+    for path in pairs(forms) do
+      if type(overrides[path:match("^[^.]*")]) ~= "nil" then forms[path] = nil end
+    end
+  end
+end
+
+--- True if two results differ at most in the case of True and False.
+---@param one any
+---@param other any
+---@return boolean
+function Variables.differ_in_spelling(one, other)
+  if type(one) ~= "string" or type(other) ~= "string" then return false end
+  local function lowered(text)
+    return (text:gsub("T[rR][uU][eE]", "true"):gsub("F[aA][lL][sS][eE]", "false"))
+  end
+  return lowered(one) == lowered(other)
 end
 
 --- Ansible's function `lookup`. It is not in library/, because it can make the result a secret.
@@ -60,7 +98,8 @@ end
 ---@param path string
 ---@return any
 function Variables:expanded(text, path)
-  local ok, result = pcall(function() return compile.variable(text)(self:scope()) end)
+  if type(self.ordered) == "function" then self.ordered = self.ordered() end
+  local ok, result = pcall(function() return compile.variable(text)((self.ordered or self):scope()) end)
   if ok then return result end
   local code = type(result) == "table" and rawget(result, "template_code")
   if not code then error(result, 0) end
@@ -90,7 +129,7 @@ local function keys_of(source)
   return keys
 end
 
---- Adds the entries of a table, sorted by key: a Lua table has no order.
+--- Adds the entries of a table, sorted by key unless their written order applies: a Lua table has no order.
 ---@param dict template.Dict
 ---@param source table
 ---@param prefix string  of the entries' names in messages
@@ -101,7 +140,11 @@ function Variables:put_all(dict, source, prefix)
       values.fail("value", "the key of %s%s is neither a string nor an integer", prefix, tostring(key))
     end
   end
+  local order, positions = self.keeps_order and self.orders[prefix:sub(1, -2)] or {}, {}
+  for position = 2, #order do positions[order[position]] = position end
   table.sort(keys, function(one, other)
+    local first, second = positions[one] or math.huge, positions[other] or math.huge
+    if first ~= second then return first < second end
     if self.rendering.reverses_dicts then one, other = other, one end
     if type(one) == type(other) then return one < other end
     return type(one) == "number"
@@ -123,7 +166,7 @@ function Variables:collection(source, path)
       return self:converted(item, path .. "." .. index)
     end)
   end
-  if count > 1 then self.rendering.has_dicts = true end
+  if count > 1 and not (self.keeps_order and self.orders[path]) then self.rendering.has_dicts = true end
   local dict = values.dict()
   self:put_all(dict, source, path .. ".")
   return dict
@@ -134,7 +177,10 @@ end
 ---@return any
 function Variables:converted(value, path)
   local kind = type(value)
-  if kind == "boolean" then return value end
+  if kind == "boolean" then
+    if self.spellings[path] then self.rendering.has_spellings = true end
+    return self.rendering.spells and self.spellings[path] or value
+  end
   if kind == "table" then return self:collection(value, path) end
   if kind == "number" then
     local is_integer = value % 1 == 0 and math.abs(value) < 2 ^ 53 and not self.floats[path]

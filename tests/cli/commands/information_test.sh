@@ -171,7 +171,7 @@ for library in libluajit-5.1-dev libboost-dev libssl-dev libssh2-1-dev libmysqlc
   holds "names $library" grep -qE "^  $library [0-9]" "$TMPDIR/stdout"
 done
 for library in "C library" LuaJIT OpenSSL Boost CLI11 fmt libedit RapidJSON spdlog c-ares libssh2 "MySQL Connector/C++" \
-  "MariaDB Connector/C" libsodium "ZooKeeper C client" libfyaml Expat toml++ utf8proc; do
+  "MariaDB Connector/C" libsodium "ZooKeeper C client" libfyaml Expat PCRE2 toml++ utf8proc; do
   holds "asks $library" grep -qE "^  ${library//+/[+]} (glibc )?[0-9]+\.[0-9]" "$TMPDIR/stdout"
 done
 same "libssh2 says what its package has" "$(sed -nE 's/^  libssh2-1-dev ([0-9.]+).*/\1/p' "$TMPDIR/stdout")" \
