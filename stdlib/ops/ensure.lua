@@ -121,7 +121,9 @@ declare_step("file", "Ensure a file's content and attributes", { PATH, { "conten
 declare_step("copy", "Ensure that a file equals a local one; at most 64MiB for a container or pod", { SOURCE, PATH },
   "10m", FILE)
 declare_step("template", "Ensure that a file equals a rendered Jinja template (ops.template)", { SOURCE, PATH }, "60s",
-  { { "vars", "any", "variables; a host of the inventory also has its own" } }, FILE)
+  { { "vars", "any", "variables; a host of the inventory also has its own" },
+    { "dict_order", '"sorted"|"written"', 'the order of the inventory\'s dicts; "written" is Ansible\'s',
+      default = "sorted" } }, FILE)
 declare_step("directory", "Ensure a directory and its parents. An undo removes new ones only if they are empty",
   { PATH }, "60s",
   MODE, OWNER)
@@ -132,7 +134,9 @@ declare_step("absent", "Ensure that a path does not exist; it is kept in the bac
   { { "recursive", "boolean", "true: also a directory that is not empty", default = false } })
 declare_step("line", "Ensure one line of a text of at most 16MiB",
   { PATH, { "line", "string|secret", "without a line break" } }, "60s",
-  { { "match", "string", "a Lua pattern: the last matching line is replaced; with `absent`, all are removed" } },
+  { { "match", "string", "a Lua pattern: the last matching line is replaced; with `absent`, all are removed. If `line`"
+    .. " itself does not match, all matching lines but comments are replaced" },
+    { "regex", "string", "like `match`, but a regular expression (PCRE2)" } },
     POSITION, EDIT)
 declare_step("block", "Ensure the lines between two markers", { PATH, { "text", "string|secret", "the lines" } }, "60s",
   { { "marker", "string", "identifies the block; {mark} becomes BEGIN and END", default = "# {mark} opshost" } },

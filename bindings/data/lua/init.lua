@@ -49,6 +49,8 @@ module.record("IniOptions", "Options for reading an INI text", {
   { "dialect", '"plain"|"mysql"|"systemd"|"python"', "by default mysql for .cnf, systemd for units, and python "
     .. "(configparser) for .repo. Otherwise plain, which reads values literally and rejects those that the other "
     .. "dialects would read differently" },
+  { "keep_quotes", "boolean", "true: in the plain dialect, `set` puts a value into the quotes of the old one, or into "
+    .. "those that PHP needs", default = false },
 })
 
 module.record("IniSetting", "A setting of an INI text", {
@@ -91,7 +93,8 @@ ini.method { "get", params = { PATH },
 ini.method { "set",
   params = { PATH, { "value", "any", "a string or a number; true writes the name alone" } },
   raises = REFUSES,
-  doc = "Set a value, or add it at the end of its section; a missing section is added at the end of the text",
+  doc = "Set a value, or add it at the end of its section; a missing section is added at the end of the text. The"
+    .. " plain dialect adds it before a final `include`",
   run = function(editor, path, value)
     if type(value) == "number" or type(value) == "cdata" then value = data.to_json(value) end
     if type(value) ~= "string" and value ~= true then

@@ -12,6 +12,7 @@ local DIALECT_OF_EXTENSION = { cnf = "mysql", repo = "python", service = "system
 ---@class data.IniEditor
 ---@field source data.Source
 ---@field dialect data.IniDialect
+---@field keeps_quotes boolean?
 ---@field entries data.IniEntry[]
 ---@field sections data.IniSection[]
 local Editor = {}
@@ -29,7 +30,7 @@ end
 local function loosely(name) return (name:lower():gsub("[%s_-]", "")) end
 
 ---@param text string
----@param options { file: string?, dialect: string? }
+---@param options { file: string?, dialect: string?, keep_quotes: boolean? }
 ---@return data.IniEditor
 function Editor.new(text, options)
   local source = Source.new(text, options.file)
@@ -37,7 +38,8 @@ function Editor.new(text, options)
   local extension = source.file:match("%.(%a+)%.d/[^/]*%.conf$") or source.file:match("%.(%a+)$") or ""
   local dialect = dialects[options.dialect or DIALECT_OF_EXTENSION[extension:lower()] or "plain"]
   local read = reader.read(source, dialect)
-  return setmetatable({ source = source, dialect = dialect, entries = read.entries, sections = read.sections }, Editor)
+  return setmetatable({ source = source, dialect = dialect, entries = read.entries, sections = read.sections,
+    keeps_quotes = options.keep_quotes and dialect.name == "plain" }, Editor)
 end
 
 --- The last section with this name.
@@ -170,6 +172,35 @@ function Editor:separator(near)
   return "="
 end
 
+--- True if PHP would not read the value as it is without quotes. Constants with operators must have none.
+---@param value string
+---@return boolean
+local function needs_quotes_in_php(value)
+  return value:find("[=;]") ~= nil or value:find("[|&~!()^]") ~= nil and value:find("[^%u%d_%s|&~!()^]") ~= nil
+end
+
+--- The plain dialect takes quotes as a part of the value, but the program that reads the file may need them. So a value
+--- without quotes gets those of the old one.
+---@param name string
+---@param value string|true
+---@param old string  the value that it replaces, as written
+---@return string|true
+function Editor:quoted(name, value, old)
+  if not self.keeps_quotes or value == true or value:find("^['\"].*['\"]$") then return value end
+  local bare = old:gsub("\\.", "")
+  local quote = bare:match('^(")[^"]*"$') or bare:match("^(')[^']*'$") or old:match('^(")[^"]*"$')
+  local file = self.source.file
+  local is_php = file:find("%f[%a]php[^/]*$") or file:find("/php[%d.]*/") or file:find("/php[^/]*%.d/")
+    or file:find("%.user%.ini$") or self:section("PHP")
+  quote = quote or is_php and not value:find("['\"]") and needs_quotes_in_php(value) and '"'
+  if not quote then return value end
+  if value:find(quote, 1, true) then
+    error(native.new_error("data.unwritable", ("the old value of %s is in quotes, and the new one contains a quote;"
+      .. " give it with its own quotes and escapes"):format(native.describe(name))), 0)
+  end
+  return quote .. value .. quote
+end
+
 --- The value as it is written after the separator. Raises data.unwritable unless the dialect reads the setting back.
 ---@param section string
 ---@param name string
@@ -230,10 +261,12 @@ end
 function Editor:add(section_name, name, value)
   local text, line_break, section = self.source.text, self:line_break(), self:section(section_name)
   local last = section and section.last
-  local indent, at = last and last.indent or "", section and section.after or #text + 1
+  -- An included file may begin another section, as the pools of php-fpm do.
+  local indent, at = last and last.indent or "", section and (section.before_includes or section.after) or #text + 1
+  value = self:quoted(name, value, "")
   local written = self:written(section_name, name, value, "", indent)
   local lines = indent .. name .. (value == true and "" or self:separator(last) .. written)
-  local is_top = at == self.sections[1].after and not self.sections[1].last
+  local is_top = at == (text:match("^\u{feff}()") or 1)
   if not section then
     local has_gap = is_top or text:sub(-4):find("\n\r?\n$")
     lines = (has_gap and "" or line_break) .. "[" .. section_name .. "]" .. line_break .. lines
@@ -249,8 +282,10 @@ function Editor:set(path, value)
   local found, section, name = self:find(path)
   local entry = self:only(found)
   if not entry then self:add(section, name, value) end
-  if not entry or entry.value == value then return end
+  if not entry then return end
   local old = self.source.text:sub(entry.value_first, entry.value_after - 1)
+  value = entry.value == value and value or self:quoted(name, value, old)
+  if entry.value == value then return end
   local written = self:written(entry.section, entry.name, value, old, entry.indent)
   local first = value == true and entry.name_after or entry.value_first
   self:replace(first, entry.value_after, (entry.value == true and self:separator() or "") .. written, entry,

@@ -26,6 +26,7 @@ local FALSE_BLANKS = { "\u{a0}", "\u{200b}", "\u{202f}", "\u{3000}", "\u{feff}" 
 ---@field name string
 ---@field after integer  after its last setting, or its header
 ---@field last data.IniEntry?
+---@field before_includes integer?  in the plain dialect, if it ends with `include` settings: where they begin
 
 ---@class data.IniReader
 ---@field source data.Source
@@ -145,7 +146,10 @@ function Reader:take_setting(line, first, after, number)
       self.open, self.parts = entry, { dialect.continues == "indent" and written or content:sub(start) }
     end
   end
-  if dialect.name == "plain" then self:note_unclear(entry, section.last) end
+  if dialect.name == "plain" then
+    self:note_unclear(entry, section.last)
+    section.before_includes = name == "include" and (section.before_includes or section.after) or nil
+  end
   self.entries[#self.entries + 1], section.last, section.after = entry, entry, after
 end
 

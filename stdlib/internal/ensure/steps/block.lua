@@ -4,6 +4,40 @@ local native = ...
 local content = native.internal("ensure/content")
 local step = native.internal("ensure/step")
 
+---@param line string
+---@return string
+local function trimmed(line) return line:match("^.*%S", line:find("%S") or #line + 1) or "" end
+
+--- The numbers of the marker lines. Markers that somebody has indented count, unless the exact pair is there too.
+---@param lines string[]
+---@param opening string
+---@param closing string
+---@return integer[]
+local function marks_of(lines, opening, closing)
+  local exact, loose, is_marker = {}, {}, { [trimmed(opening)] = true, [trimmed(closing)] = true }
+  for i, line in ipairs(lines) do
+    if line == opening or line == closing then exact[#exact + 1] = i end
+    if is_marker[trimmed(line)] then loose[#loose + 1] = i end
+  end
+  return #exact == 2 and exact or loose
+end
+
+--- The new lines between two markers. They are indented like the markers, if the old ones were and the text is not.
+---@param lines string[]
+---@param marks integer[]
+---@param block string[]  with its markers
+---@return string[]
+local function body_of(lines, marks, block)
+  local indent = lines[marks[1]]:match("^%s*"):sub(#block[1]:match("^%s*") + 1)
+  for i = marks[1] + 1, marks[2] - 1 do
+    if lines[i]:find("%S") and lines[i]:sub(1, #indent) ~= indent then indent = "" end
+  end
+  if block[2]:sub(1, #indent) == indent then indent = "" end
+  local body = {}
+  for i = 2, #block - 1 do body[i - 1] = block[i] == "" and "" or indent .. block[i] end
+  return body
+end
+
 ---@param target ensure.Target
 ---@param path string
 ---@param given any
@@ -24,12 +58,15 @@ return function(target, path, given, options)
   block[#block + 1] = closing
   local name = ("block %s %s%s"):format(path, options.absent and "without " or "", opening)
   return step(target, name, options, content.edit_goal(target, path, options, is_secret, function(old, refuse)
-    local file, marks = content.lines(old), {}
-    for i, line in ipairs(file.lines) do
-      if line == opening or line == closing then marks[#marks + 1] = i end
-    end
-    if #marks == 2 and file.lines[marks[1]] == opening and file.lines[marks[2]] == closing then
-      file.splice(marks[1], marks[2], options.absent and {} or block)
+    local file = content.lines(old)
+    local marks = marks_of(file.lines, opening, closing)
+    local is_pair = #marks == 2 and trimmed(file.lines[marks[1]]) == trimmed(opening)
+      and trimmed(file.lines[marks[2]]) == trimmed(closing)
+    if is_pair then
+      local new = body_of(file.lines, marks, block)
+      table.insert(new, 1, file.lines[marks[1]])
+      new[#new + 1] = file.lines[marks[2]]
+      file.splice(marks[1], marks[2], options.absent and {} or new)
     elseif #marks > 0 then
       refuse(("the markers in line %s are not one pair of BEGIN and END; repair the file"):format(table.concat(marks,
         ", ")))

@@ -2,7 +2,24 @@
 local native = ...
 
 local content = native.internal("ensure/content")
+local line_match = native.internal("ensure/line_match")
 local step = native.internal("ensure/step")
+
+--- The numbers of the matching lines that the new line replaces.
+---@param lines string[]
+---@param matching integer[]
+---@param matches_itself boolean
+---@param is_there boolean
+---@return integer[]
+local function to_replace(lines, matching, matches_itself, is_there)
+  if matches_itself then return { matching[#matching] } end
+  -- Replacing only the last one would leave the others in effect, or change one more in each run.
+  local active = {}
+  for _, number in ipairs(matching) do
+    if not lines[number]:find("^%s*[#;]") then active[#active + 1] = number end
+  end
+  return (active[1] or is_there) and active or { matching[#matching] }
+end
 
 ---@param target ensure.Target
 ---@param path string
@@ -13,27 +30,39 @@ return function(target, path, given, options)
   local line, is_secret = content.reveal(given)
   local function reject(reason) target:fail("usage.argument", "write " .. path, reason) end
   if line:find("[\r\n]") then reject("the line contains a line break; use `block` for several lines") end
-  if (is_secret or options.sensitive) and not options.match and not options.name then
+  local matches, pattern = line_match.test(options, reject), options.match or options.regex
+  if (is_secret or options.sensitive) and not pattern and not options.name then
     reject("a secret line cannot be part of the step's name; give `match` or `name`")
   end
-  -- This catches most regular expressions, which would match nothing, so that the old line would stay.
+  -- These mistakes show without the file. The edit finds the others.
   local match = options.match
   if match and (match:find("\\[sdw.]") or line:find(match:match("^%^?(.*)"), 1, true) == 1
     and not line:find(match)) then
     reject("`match` is a Lua pattern, in which % escapes: write %s, %d, %. and %-; got " .. native.describe(match))
   end
-  local name = ("line %s %s%s"):format(path, options.absent and "without " or "", match or line)
+  local name = ("line %s %s%s"):format(path, options.absent and "without " or "", pattern or line)
+  local has_warned = false
   return step(target, name, options, content.edit_goal(target, path, options, is_secret, function(text, refuse)
-    local file, matching, equal = content.lines(text), nil, nil
+    local file, matching, is_there = content.lines(text), {}, false
     for i, old in ipairs(file.lines) do
-      if match and old:find(match) then matching = i end
-      if old == line then equal = i end
-      if options.absent and (matching == i or not match and equal == i) then file.splice(i, i, {}) end
+      if matches and matches(old) or not matches and old == line then matching[#matching + 1] = i end
+      is_there = is_there or old == line
     end
-    -- A line that does not match its own pattern must not replace one more line in each run.
-    if options.absent or equal and not (match and line:find(match)) then return file.text() end
-    local at = matching or content.insertion_point(file.lines, options, refuse)
-    file.splice(at, matching or at - 1, { line })
+    local mistake = match and not matching[1]
+      and line_match.mistake(match, file.lines, not options.absent and line or nil)
+    if mistake then reject(mistake) end
+    local numbers = options.absent and matching
+      or to_replace(file.lines, matching, not matches or matches(line), is_there)
+    for _, number in ipairs(numbers) do file.splice(number, number, options.absent and {} or { line }) end
+    if options.absent or numbers[1] then return file.text() end
+    if not is_there then
+      local at = content.insertion_point(file.lines, options, refuse)
+      file.splice(at, at - 1, { line })
+    elseif matching[1] and not has_warned then
+      has_warned = true
+      native.warn(("%s: the comment in line %d matches and is kept, because the file already has the new line"):format(
+        path, matching[#matching]))
+    end
     return file.text()
   end))
 end

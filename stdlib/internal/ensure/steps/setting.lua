@@ -47,7 +47,10 @@ return function(target, path, key, given, options)
     type(key) == "table" and table.concat(key, ".") or key)
   return step(target, name, options, content.edit_goal(target, path, options, secret ~= nil, function(text)
     local editor = native.globals.require("data")["edit_" .. (format == "shell" and "assignments" or format)]
-    local document = editor(text, { file = path, dialect = options.dialect })
+    local document = editor(text, { file = path, dialect = options.dialect, keep_quotes = format == "ini" or nil })
+    if format == "ini" and value == true and not options.absent and type(document:get(key)) == "string" then
+      reject('true writes the name alone, but this setting has a value; give the text that the program reads: "true"')
+    end
     if options.absent then document:delete(key) else document:set(key, value) end
     return document:text()
   end))

@@ -17,7 +17,7 @@ return function(target, from, path, options)
     -- Declares the errors of templates.
     native.globals.require("ops.template")
     local text = native.internal("template/render")(source.content(file), options.vars, { file = from, expand = false,
-      host = target.kind == "Host" and target.name or nil,
+      host = target.kind == "Host" and target.name or nil, dict_order = options.dict_order,
       on_masked = native.is_plan() and function(rendered) masked = rendered end or nil })
     local secret = native.reveal(text)
     local wanted = content.of(secret or text, secret ~= nil)

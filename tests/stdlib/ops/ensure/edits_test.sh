@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# `line`, `block` and `setting` leave no old definition in effect, and keep what the file's program needs.
+# shellcheck disable=SC2016  # backquotes in a message
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/ready_steps.sh"
+mkdir "$dir"
+
+# edits FILE TEXT STEP EXPECTED: a plan after the run is empty.
+edits() {
+  printf '%b' "$2" >"$dir/$1"
+  steps "local path = dir .. '/$1' $3"
+  run run p.lua
+  exits 0 "$3"
+  same "the text" "$(printf '%b.' "$4")" "$(cat "$dir/$1" && echo .)"
+  run plan p.lua
+  exits 0 "the next plan"
+}
+# refuses FILE TEXT STEP MESSAGE
+refuses() {
+  printf '%b' "$2" >"$dir/$1"
+  steps "local path = dir .. '/$1' $3"
+  run run p.lua
+  mentions "$4"
+  same "the text after $3" "$(printf '%b' "$2")" "$(cat "$dir/$1")"
+}
+
+edits f 'Debug on\n<Admin>\nDebug off\n' "on:line(path, 'Debug off', { match = '^Debug on' })" 'Debug off\n<Admin>\nDebug off\n'
+edits f 'Debug on\n#Debug on\nDebug on\n' "on:line(path, 'Debug off', { match = 'Debug on' })" 'Debug off\n#Debug on\nDebug off\n'
+edits f '#Debug on\nDebug off\n' "on:line(path, 'Debug off', { match = '^#Debug' })" '#Debug on\nDebug off\n'
+mentions "the comment in line 1 matches and is kept"
+edits f '# Port 22\nx\n' "on:line(path, 'Port 2', { regex = [[^(#\s*)?Port\b]] })" 'Port 2\nx\n'
+edits f 'a-b\n\xff a-c\nd\n' "on:line(path, '', { regex = 'a-(b|c)$', absent = true })" 'd\n'
+# Nothing else is there that the pattern could have missed.
+edits f 'x\n' "on:line(path, 'max-age = 1', { match = '^max-age%s*=' })" 'x\nmax-age = 1\n'
+refuses f 'x\nmax-age = 0\n' "on:line(path, 'max-age = 1', { match = '^max-age%s*=' })" \
+  '`match` is a Lua pattern, and "^max-age%s*=" matches no line, but would match line 2 with a literal "-"; write "^max%-age%s*="'
+refuses f 'read-only\n' "on:line(path, '', { match = '^read-only', absent = true })" 'with a literal "-"'
+for pattern in '^(#)?Listen' '^(Port|Listen) ' '^Listen [0-9]{2}' '^(#)?Listen%s+%d' '^[[:alpha:]]+ 80'; do
+  refuses f 'Listen 80\n' "on:line(path, 'Listen 81', { match = '$pattern' })" "line 1 as a regular expression; use the option \`regex\`"
+done
+refuses f 'x\n' "on:line(path, 'y', { regex = '(' })" "is invalid at offset 1: missing closing parenthesis"
+refuses f 'x\n' "on:line(path, 'y', { regex = 'x', match = 'x' })" "give only one of"
+
+edits f 'a {\n  # BEGIN opshost\n  x\n  # END opshost \n}\n' "on:block(path, 'y\n\nz\n')" \
+  'a {\n  # BEGIN opshost\n  y\n\n  z\n  # END opshost \n}\n'
+edits f '\t# BEGIN opshost\nx\n\t# END opshost\n' "on:block(path, 'y')" '\t# BEGIN opshost\ny\n\t# END opshost\n'
+edits f ' # BEGIN opshost\n x\n # END opshost\nb\n' "on:block(path, '', { absent = true })" 'b\n'
+
+edits a.ini '[s]\nk = "old"\n' "on:setting(path, 's.k', 'a?b=c')" '[s]\nk = "a?b=c"\n'
+edits a.ini "[s]\nk = 'old'\n" "on:setting(path, 's.k', '\"own\"')" '[s]\nk = "own"\n'
+refuses a.ini '[s]\nk = "old"\n' "on:setting(path, 's.k', 'a\"b')" "the new one contains a quote"
+edits php.ini '[s]\nk = 1\n' "on:setting(path, 's.k', 'a=b') on:setting(path, 's.e', 'E_ALL & ~E_NOTICE')" \
+  '[s]\nk = "a=b"\ne = E_ALL & ~E_NOTICE\n'
+edits a.ini '[global]\npid = 1\n\n; pools\ninclude=pool.d/*\n' "on:setting(path, 'global.k', 2)" \
+  '[global]\npid = 1\nk=2\n\n; pools\ninclude=pool.d/*\n'
+edits a.ini 'include=more\n' "on:setting(path, 'k', 2)" 'k=2\ninclude=more\n'
+refuses a.ini '[s]\nenabled = false\n' "on:setting(path, 's.enabled', true)" "true writes the name alone"
+finish
