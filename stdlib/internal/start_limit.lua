@@ -24,6 +24,7 @@ local function try(unit, verb, command)
   if ok then return result end
   if not native.is_error(result) or not result.code:find("%.as_user$") then error(result, 0) end
 end
+start_limit.try = try
 
 --- A unit in a crash loop is "running" for part of the time, so its state is not enough.
 ---@param unit start_limit.Unit
@@ -41,24 +42,13 @@ local function machine_of(unit)
   return type(unit.place) == "table" and "this machine" or tostring(unit.place):sub(2, -2)
 end
 
----@type table[]|false|nil
-local saved_changes
-
---- The changes of the saved plan that this run is held to; false: there is no such plan.
----@return table[]|false
-local function read_saved_changes()
-  local folder, plan = native.run_folder(), nil
-  for _, record in ipairs(native.parse_json(native.run_json(folder)).records) do plan = record.plan or plan end
-  return plan ~= nil and native.stored_value(folder.path, plan.document).changes
-end
-
 --- False if a saved plan lacks the reset, which would end the run. A plan allows every change of an undo.
 ---@param unit start_limit.Unit
 ---@return boolean
 local function is_allowed(unit)
   local path = native.step_path()
   if native.is_plan() or not path or path:find("^undo: ") then return true end
-  if saved_changes == nil then saved_changes = read_saved_changes() end
+  local saved_changes = native.internal("saved_changes").list()
   for _, change in ipairs(saved_changes or {}) do
     local attempt = change.step == path and native.step_state(path).attempts
     local argv = attempt and change.sent_in ~= attempt and change.arguments[1]

@@ -9,7 +9,8 @@ local waiting = native.internal("waiting")
 local module = declare.module("ops.service", "Services of a machine: start, stop, restart, reload, status, wait", {
   doc = [[
 `place` is a connection from `ssh.connect`, or the module `local`. Services are managed with `systemctl` on machines
-with systemd, on others with `service`. `start` and `restart` reset systemd's start limit of a unit that has crashed.]],
+with systemd, on others with `service`. `start` and `restart` reset systemd's start limit of a unit that has crashed.
+The unit of an init script is "failed" if it is active but its script reports a dead daemon; this check needs root.]],
 })
 
 module.error("service.not_found", "the machine has no such service", "correct the name: systemctl list-units")
@@ -63,14 +64,6 @@ end
 local kStates = { active = "running", reloading = "running", refreshing = "running", inactive = "stopped",
   failed = "failed", activating = "changing", deactivating = "changing", maintenance = "changing" }
 
-local function systemd_status(place, name, options)
-  local command = { "systemctl", "show", "-p", "LoadState,ActiveState,SubState", "--", name }
-  local shown = call(place, "read", command, options).stdout
-  local active, sub = shown:match("ActiveState=(%S+)"), shown:match("SubState=(%S+)")
-  if shown:match("LoadState=(%S+)") == "not-found" then not_found(name) end
-  return { state = kStates[active] or "unknown", manager = "systemd", seen = active .. " (" .. (sub or "") .. ")" }
-end
-
 -- Exit codes of "status" by LSB, "Init Script Actions". 1 and 2: dead, but a pid or lock file exists. Others, such as
 -- 4, mean "unknown".
 local SCRIPT_STATES = { [0] = "running", [1] = "failed", [2] = "failed", [3] = "stopped" }
@@ -88,6 +81,31 @@ local function script_state(exit_code, said)
   -- A script without "status" prints its usage, with any exit code.
   if said:find("^%s*[Uu]sage:") or said:find("\n%s*[Uu]sage:") then return "unknown" end
   return SCRIPT_STATES[exit_code] or "unknown"
+end
+
+-- Without these variables the script would call systemctl. Without root it may not see its daemon.
+local SCRIPT_STATUS = '[ "$(id -u)" = 0 ] || exit 0; LC_ALL=C SYSTEMCTL_SKIP_REDIRECT=1 _SYSTEMCTL_SKIP_REDIRECT=1'
+  .. ' exec "$0" status 2>&1'
+local DEAD = "active (exited), but the status of its init script says that it does not run"
+
+-- The unit of an init script stays "active (exited)" after its daemon has died.
+local function has_dead_daemon(unit)
+  local shown = start_limit.try(unit, "read", { "systemctl", "--property=SourcePath", "show", "--", unit.name })
+  local script = shown and shown.stdout:match("SourcePath=(/etc/%S*init%.d/%S+)")
+  local result = script and start_limit.try(unit, "read", { "sh", "-c", SCRIPT_STATUS, script })
+  local state = result and script_state(result.exit_code, (result.stdout:gsub("%s+$", "")))
+  return state == "failed" or state == "stopped"
+end
+
+local function systemd_status(place, name, options)
+  local command = { "systemctl", "show", "-p", "LoadState,ActiveState,SubState", "--", name }
+  local shown = call(place, "read", command, options).stdout
+  local active, sub = shown:match("ActiveState=(%S+)"), shown:match("SubState=(%S+)")
+  if shown:match("LoadState=(%S+)") == "not-found" then not_found(name) end
+  if active == "active" and sub == "exited" and has_dead_daemon { place = place, name = name, options = options } then
+    return { state = "failed", manager = "systemd", seen = DEAD }
+  end
+  return { state = kStates[active] or "unknown", manager = "systemd", seen = active .. " (" .. (sub or "") .. ")" }
 end
 
 local function script_status(place, program, name, options)
@@ -130,12 +148,12 @@ end
 local function act(requested)
   return function(place, name, options)
     local manager = manager_of(place)
-    local systemd, state = manager == "systemd", nil
+    local systemd, state, is_dead = manager == "systemd", nil, false
     -- Check the status first: otherwise the error for an unknown service depends on systemctl's version or on the
     -- script.
     local function current()
       local found = systemd and systemd_status(place, name, options) or script_status(place, manager, name, options)
-      state = found.state
+      state, is_dead = found.state, found.seen == DEAD
       return found
     end
     local handled = native.internal("procedure/handled_services")
@@ -144,7 +162,9 @@ local function act(requested)
     local is_down = state ~= "running" and state ~= "unknown"
     -- A service that the new configuration has killed cannot reload the old one.
     local verb = requested == "reload" and is_down and handled.must_run_again(place, name) and "restart" or requested
-    local command = systemd and { "systemctl", verb, "--", name } or { manager, name, verb }
+    -- systemd ignores the start of an active unit.
+    local command = systemd and { "systemctl", is_dead and verb == "start" and "restart" or verb, "--", name }
+      or { manager, name, verb }
     local restarted = verb == "restart" and handled.has_restarted(place, command) and current()
     if restarted and restarted.state ~= "stopped" and restarted.state ~= "failed" then return restarted end
     local function send() call(place, "run", command, options, { repeatable = verb ~= "restart" }) end

@@ -11,7 +11,8 @@ local model = native.internal("ensure/model")
 ---@field read fun(touches: string?): ensure.Attributes
 ---@field wanted ensure.Attributes
 ---@field apply fun(current: ensure.Attributes, step: ensure.Step)
----@field restore fun(before: ensure.Attributes, current: ensure.Attributes)
+---@field restore fun(before: ensure.Attributes, current: ensure.Attributes, step: ensure.Step)
+---@field has_rest (fun(step: ensure.Step): boolean)?  `restore` has more to do, although the attributes are restored
 ---@field is_volatile boolean?  its state changes by itself, so an undo accepts every state
 
 local resource = {}
@@ -39,6 +40,14 @@ function resource.differences(from, to, names)
   end
   table.sort(parts)
   return table.concat(parts, ", ")
+end
+
+--- "a, b, c and 7 more"
+---@param names string[]
+---@return string
+function resource.short_list(names)
+  local shown = math.min(#names, 8)
+  return table.concat(names, ", ", 1, shown) .. (#names > shown and (" and %d more"):format(#names - shown) or "")
 end
 
 --- Refuses a name that a program would take for an option, or for several names.
@@ -86,7 +95,8 @@ function resource.goal(target, spec)
   local function is_undone(step)
     local before = step:recall("state before")
     if not before then return true end
-    return reaches(before)
+    local reached, missing = reaches(before)
+    return reached and not (spec.has_rest and spec.has_rest(step)), missing
   end
   local function undo(step)
     if is_undone(step) then return end
@@ -97,7 +107,7 @@ function resource.goal(target, spec)
           .. resource.differences(wanted, current, wanted))
       end
     end
-    spec.restore(before, current)
+    spec.restore(before, current, step)
     plan(before)
   end
   return { subject = spec.touches or spec.subject, check = function() return reaches(wanted) end, apply = apply,

@@ -70,6 +70,9 @@ function Target:fail(code, what, reason)
     { target = self.name }), 0)
 end
 
+---@param text string
+function Target:warn(text) native.warn((self.name and self.name .. ": " or "") .. text) end
+
 ---@param verb "read"|"run"
 ---@param command ensure.Command
 ---@param scope table
@@ -131,7 +134,7 @@ function Target:change(command)
     local diff = (command.what:find(" -> ", 1, true) and words .. "\n" or "") .. (command.diff or "")
     if diff ~= "" then native.plan_diff(diff) end
   elseif result.stdout:find("%S") then
-    native.warn((self.name and self.name .. ": " or "") .. result.stdout:match("%S.*%S"))
+    self:warn(result.stdout:match("%S.*%S"))
   end
 end
 

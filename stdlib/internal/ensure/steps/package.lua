@@ -4,117 +4,147 @@ local native = ...
 local backups = native.internal("ensure/backups")
 local handled = native.internal("procedure/handled_services")
 local model = native.internal("ensure/model")
+local resource = native.internal("ensure/resource")
+local scripts = native.internal("ensure/package_scripts")
 local step = native.internal("ensure/step")
 
--- `list` prints "NAME:ARCH SPEC STATE"; SPEC installs that version again. dpkg and rpm remove only what they are given,
--- and refuse if another package needs it.
-local MANAGER = [[
-set -f
-if has apt-get; then
-  export DEBIAN_FRONTEND=noninteractive
-  list() {
-    all=$(dpkg-query -W -f '${Package}:${Architecture} ${binary:Package}=${Version} ${db:Status-Status}\n')
-    printf '%s\n' "$all" | awk '$3 != "config-files" && $3 != "not-installed"'
-  }
-  files() { dpkg -L "$@"; }
-  refresh() { apt-get -qq update; }
-  add() {
-    apt-get -qq -y --no-remove --no-install-recommends -o APT::Cmd::Pattern-Only=true -o DPkg::Lock::Timeout=120 \
-      -o Dpkg::Options::=--force-confold install "$@"
-  }
-  drop() { dpkg --no-act --remove "$@" >/dev/null && dpkg --remove "$@"; }
-elif has dnf || has yum; then
-  tool=$(command -v dnf || command -v yum)
-  list() { rpm -qa --qf '%{NAME}:%{ARCH} %{NAME}-%{VERSION}-%{RELEASE}.%{ARCH} installed\n' | grep -v '^gpg-pubkey:'; }
-  files() { rpm -ql $(echo "$@" | tr : .); }
-  refresh() { "$tool" -q clean expire-cache; }
-  add() { "$tool" -q -y install $(echo "$@" | tr : .); }
-  drop() { rpm -e $(echo "$@" | tr : .); }
-else fail 74 "the machine has none of apt-get, dnf and yum"; fi
-named() { awk -v names=" $* " '{ split($1, part, ":") } index(names, " " part[1] " ") || index(names, " " $1 " ")'; }
-only_in() { awk 'NR == FNR { known[$1]; next } !($1 in known)' "$2" "$1"; }
-]]
+---@param list string[]
+---@return string
+local function packages(list) return ("the package%s %s"):format(#list > 1 and "s" or "", table.concat(list, ", ")) end
 
-local READ = MANAGER .. 'id -u; all=$(list); echo "$all" | named "$@"'
+--- The lines "KIND NAME" of a script, by kind. A sign is a kind without the space.
+---@param output string
+---@return table<string, string[]>
+local function by_kind(output)
+  local lists = setmetatable({}, { __index = function(known, kind)
+    known[kind] = {}
+    return known[kind]
+  end })
+  for line in output:gmatch("[^\n]+") do
+    local kind, name = line:gsub("^[-+!=^]", "%0 "):match("^(%S+) (%S+)$")
+    if kind then table.insert(lists[kind], name) end
+  end
+  return lists
+end
 
--- The backup gets the lists `added` and `removed`, with dependencies. `open` is the list before an unfinished attempt.
-local ACCOUNT = MANAGER .. backups.OPEN .. [[
-umask 022; cd "$backup"; exec >&2
-account() {
-  [ -s open ] || return 0
-  list >now; only_in now open >>added; only_in open now >>removed; rm open
+--- False if the run may find other packages or repositories than the plan does.
+---@param target ensure.Target
+---@param options table
+---@return boolean
+local function is_foreseeable(target, options)
+  for path in pairs(model.of(target).paths) do
+    if path:find("^/etc/apt/") or path:find("^/etc/yum") or path:find("^/etc/dnf/") or path:find("^/etc/pki/") then
+      return false
+    end
+  end
+  return model.is_complete() and (options.absent or not options.update)
+end
+
+--- Asks the package manager what the change would do, for a plan. Raises if it is certain to fail.
+---@param target ensure.Target
+---@param own ensure.Step
+---@param what string
+---@param names string[]
+---@param options table
+---@return string remark  for the description of the change
+---@return boolean is_doubtful  it would fail now
+local function simulate(target, own, what, names, options)
+  local is_certain = is_foreseeable(target, options)
+  local output = target:read { script = scripts.SIMULATE, what = what, timeout = options.timeout,
+    args = { "transaction", options.absent and "remove" or "install", unpack(names) },
+    touches = model.read_path("/var/lib") }
+  local reason = output:match("^refused\n(.*%S)")
+  if reason and is_certain then target:fail("ensure.refused", what, reason) end
+  if reason then return (" (not possible at present: %s)"):format(reason:match("[^\n]*$"):match("%S.*")), true end
+  local lists, parts, others, is_named = by_kind(output), {}, {}, {}
+  for _, name in ipairs(names) do is_named[name:match("^[^:]*")] = true end
+  for _, name in ipairs(lists.new) do others[#others + 1] = not is_named[name] and name or nil end
+  for _, part in ipairs { { "also installs", others }, { "upgrades", lists.upgrade }, { "replaces", lists.gone } } do
+    if part[2][1] then parts[#parts + 1] = part[1] .. " " .. resource.short_list(part[2]) end
+  end
+  local loss = lists.lost[1] and ("a rollback cannot install %s again, because no repository has it"):format(
+      resource.short_list(lists.lost))
+    or lists.upgrade[1] and "a rollback does not revert the upgrade of " .. resource.short_list(lists.upgrade)
+  if loss then
+    target:warn(loss)
+    native.internal("plan/notes").steps[own.path].irreversible = loss
+  end
+  return parts[1] and " (" .. table.concat(parts, "; ") .. ")" or "", false
+end
+
+local UNDO_ACTIONS = {
+  { "remove", "remove %s" }, { "install", "install %s" }, { "auto", "mark %s as automatically installed" },
+  { "hold", "hold %s" },
 }
-account
-]]
 
-local CHANGE = ACCOUNT .. [[
-action=$1; shift
-list >now; mv now open; trap account EXIT
-if [ "$action" = update ]; then refresh; fi
-if [ "$action" = remove ]; then
-  set -- $(named "$@" <open | cut -d' ' -f1); [ $# = 0 ] || (cd /; drop "$@" 9>&-)
-else
-  # Installed packages are not upgraded.
-  for name; do shift; named "$name" <open | grep -q ' installed$' || set -- "$@" "$name"; done
-  [ $# = 0 ] || (cd /; add "$@" 9>&-)
-fi
-]]
-
--- Prints "-NAME" for each package that an undo has to remove, and "+SPEC" for each one to install.
-local PENDING = MANAGER .. backups.INSPECT .. [[
-[ -r "$1/added" ] && [ -r "$1/removed" ] || [ -r "$1/open" ] || { echo "none $access"; exit; }
-cd "$1"
-all=$(list)
-echo "$all" | awk 'FILENAME == "open" { old[$1] = $2; cut = 1; next }
-  FILENAME == "added" { added[$1] = $2; next } FILENAME == "removed" { old[$1] = $2; next }
-  { now[$1]; if ($1 in added) print (added[$1] == $2 ? "-" $1 : "!" $2); else if (cut && !($1 in old)) print "-" $1 }
-  END { for (name in old) if (!(name in now)) print "+" old[name] }' $(ls | grep -xE 'open|added|removed') - | sort
-]]
-
-local LIST_SERVICES = [[
-files "$@" | sed -n 's|^/etc/.*init\.d/||p; s|.*/systemd/system/\([^/]*\.service\)$|\1|p'
-]]
-local SERVICES = MANAGER .. LIST_SERVICES
-
--- The services of the packages in the list `added` of the backup $1. The step's own undo reports a lost backup.
-local NEW_SERVICES = MANAGER .. [[
-[ -r "$1/added" ] && [ -s "$1/added" ] || exit 0
-set -- $(cut -d' ' -f1 "$1/added")
-]] .. LIST_SERVICES
-
-local RESTORE = MANAGER
-  .. 'exec >&2; umask 022; action=$1; shift; if [ "$action" = remove ]; then drop "$@"; else add "$@"; fi'
+---@param target ensure.Target
+---@param lists table<string, string[]>
+---@param timeout number
+local function restore(target, lists, timeout)
+  local units = lists.remove[1] and target:read { script = scripts.SERVICES,
+    args = { "services", unpack(lists.remove) }, what = "list the services of the packages",
+    touches = model.read_path("/var/lib") }
+  for unit in (units or ""):gmatch("%S+") do handled.uninstall(target.place, unit) end
+  for _, entry in ipairs(UNDO_ACTIONS) do
+    local action = entry[1]
+    if lists[action][1] then
+      target:change { script = scripts.RESTORE, args = { "packages", action, unpack(lists[action]) }, tracked = true,
+        what = entry[2]:format(packages(lists[action])) .. (action == "remove" and lists.condition or ""),
+        timeout = timeout }
+    end
+  end
+  if lists.upgraded[1] then target:warn("the rollback does not revert the upgrade of " .. packages(lists.upgraded)) end
+  if lists.needed[1] then
+    target:warn(("the rollback keeps %s, which other packages need"):format(packages(lists.needed)))
+  end
+end
 
 ---@param target ensure.Target
 ---@param names string[]
 ---@param options table
 ---@return ensure.Goal
 local function goal_of(target, names, options)
-  local verb, uid, open = options.absent and "remove" or "install", "", {}
-  local listed = ""
-  local function describe(action, list)
-    return ("%s the package%s %s"):format(action, #list > 1 and "s" or "", table.concat(list, ", "))
-  end
-  local function check()
-    local output = target:read { script = READ, args = { "packages", unpack(names) }, what = "list the packages",
+  local verb, uid, listed = options.absent and "remove" or "install", "", ""
+  -- `automatic`: installed only as a dependency, so that autoremove may take it.
+  local open, automatic = {}, {}
+  local function read()
+    return target:read { script = scripts.READ, args = { "packages", unpack(names) }, what = "list the packages",
       touches = model.read_path("/var/lib") }
-    local states = {}
-    for name, arch, state in output:gmatch("\n([^:]+)(%S+) %S+ (%S+)") do states[name], states[name .. arch] = state,
-      state end
-    uid, open, listed = output:match("^%d+"), {}, ""
-    for _, name in ipairs(names) do
-      local state = (model.of(target).resources["package " .. name] or { state = states[name] }).state
-      if state ~= (not options.absent and "installed" or nil) then open[#open + 1] = name end
-      listed = listed .. (state or "absent") .. " "
+  end
+  local function check(own)
+    local output, states, marks = read(), {}, {}
+    for name, arch, state in output:gmatch("\n([^:%s]+)(:%S+) %S+ (%S+)") do
+      states[name], states[name .. arch] = state, state
     end
-    return #open == 0
+    for _, name in ipairs(by_kind(output).provided) do marks[name] = "provided" end
+    for _, id in ipairs(by_kind(output).auto) do marks[id], marks[id:match("^[^:]*")] = "auto", "auto" end
+    uid, open, automatic, listed = output:match("^%d+"), {}, {}, ""
+    for _, name in ipairs(names) do
+      local now = model.of(target).resources["package " .. name] or { state = states[name], mark = marks[name] }
+      if options.absent and now.state or not options.absent and now.state ~= "installed" and now.mark ~= "provided" then
+        open[#open + 1] = name
+      elseif not options.absent and now.mark == "auto" then
+        automatic[#automatic + 1] = name
+      end
+      listed = listed .. (now.state or "absent") .. " "
+    end
+    if open[1] or not automatic[1] or not own then return #open == 0 end
+    if native.internal("saved_changes").allow_step(own.path) then return false end
+    target:warn(("%s came as a dependency, so autoremove may take it; the saved plan has no change for that"):format(
+      table.concat(automatic, ", ")))
+    return true
   end
   local function apply(own)
-    local what = describe(verb, #open > 0 and open or names)
+    local what = automatic[1] and not open[1] and ("mark %s as manually installed"):format(packages(automatic))
+      or verb .. " " .. packages(open[1] and open or names)
+    local remark, is_doubtful = "", false
+    if native.is_plan() and open[1] then remark, is_doubtful = simulate(target, own, what, open, options) end
     own:remember("states before", listed)
-    target:change { script = CHANGE, what = what, stdin = backups.choose(target, own, uid) .. "\n", tracked = true,
+    target:change { script = scripts.CHANGE, what = what .. remark, stdin = backups.choose(target, own, uid) .. "\n",
       args = { "packages", not options.absent and options.update and "update" or verb, unpack(names) },
-        timeout = options.timeout }
+      tracked = true, timeout = options.timeout }
+    -- This read marks the plan as not exact.
+    if is_doubtful then read() end
     for _, name in ipairs(names) do
       model.of(target).resources["package " .. name] = { state = not options.absent and "installed" or nil }
     end
@@ -130,36 +160,31 @@ local function goal_of(target, names, options)
     return is_reached
   end
   local function pending(own)
-    local backup, found = backups.recorded(own), { ["-"] = {}, ["+"] = {}, ["!"] = {} }
-    local output = target:read { script = PENDING, args = { "backup", backup }, what = "read the backup " .. backup,
-      touches = model.read_path("/var/lib"), timeout = options.timeout }
-    local access = output:match("^none ?(%l*)\n")
+    local backup = backups.recorded(own)
+    local output = backup and target:read { script = scripts.PENDING, args = { "backup", backup },
+      what = "read the backup " .. backup, touches = model.read_path("/var/lib"), timeout = options.timeout } or ""
+    local access, found = output:match("^none ?(%l*)\n"), by_kind(output)
     if access and needs_backup(own, access) then
       target:fail("ensure.no_backup", "restore the packages", backups.problem(backup, access))
     end
-    for sign, name in ("\n" .. output):gmatch("\n([-+!])(%S+)") do table.insert(found[sign], name) end
     if found["!"][1] then
       target:fail("ensure.changed", "restore the packages",
         "somebody else has installed " .. table.concat(found["!"], ", ") .. " since the step")
     end
-    return { remove = found["-"], install = found["+"] }
+    local lists = { remove = found["-"], install = found["+"], auto = found["*auto"], hold = found["*hold"],
+      needed = found["="], upgraded = found["^"] }
+    -- An earlier undo of the plan may remove the packages that need them.
+    if lists.needed[1] and not model.is_complete() then
+      for _, id in ipairs(lists.needed) do table.insert(lists.remove, id) end
+      lists.needed, lists.condition = {}, ", except those that other packages still need"
+    end
+    return lists
   end
   return { subject = "packages", check = check, apply = apply,
-    undo = function(own)
-      local lists = pending(own)
-      local units = lists.remove[1] and target:read { script = SERVICES, args = { "services", unpack(lists.remove) },
-        what = "list the services of the packages", touches = model.read_path("/var/lib") }
-      for unit in (units or ""):gmatch("%S+") do handled.uninstall(target.place, unit) end
-      for _, action in ipairs { "remove", "install" } do
-        if lists[action][1] then
-          target:change { script = RESTORE, args = { "packages", action, unpack(lists[action]) }, tracked = true,
-            what = describe(action, lists[action]), timeout = options.timeout }
-        end
-      end
-    end,
+    undo = function(own) restore(target, pending(own), options.timeout) end,
     is_undone = function(own)
       local lists = pending(own)
-      return #lists.remove + #lists.install == 0, lists
+      return #lists.remove + #lists.install + #lists.auto + #lists.hold == 0, lists
     end }
 end
 
@@ -169,7 +194,7 @@ end
 ---@return boolean
 local function has_installed(target, path, service)
   local backup = backups.recorded { path = path }
-  local units = backup and target:read { script = NEW_SERVICES, args = { "new services", backup },
+  local units = backup and target:read { script = scripts.NEW_SERVICES, args = { "new services", backup },
     what = "list the services of the packages", touches = model.read_path("/var/lib") }
   for unit in (units or ""):gmatch("%S+") do
     if unit:gsub("%.service$", "") == service:gsub("@.*", "@") then return true end

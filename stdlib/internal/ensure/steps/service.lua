@@ -1,7 +1,9 @@
 -- Ensure:service: a service is running or stopped, and enabled or disabled.
 local native = ...
 
+local other_units = native.internal("ensure/other_units")
 local resource = native.internal("ensure/resource")
+local scripts = native.internal("ensure/service_scripts")
 local step = native.internal("ensure/step")
 
 local frames = native.internal("procedure/frame")
@@ -9,22 +11,36 @@ local handled = native.internal("procedure/handled_services")
 local waiting = native.internal("waiting")
 local service = native.globals.require("ops.service")
 
-local IS_ENABLED = [[
-if [ -d /run/systemd/system ]; then systemctl is-enabled -- "$1" || :; exit; fi
-for link in /etc/rc[2-5].d/S[0-9][0-9]"$1" /etc/runlevels/*/"$1"; do
-  if [ -L "$link" ]; then echo enabled; exit; fi
-done
-echo disabled
-]]
+--- The answers of `systemctl is-enabled`. "fixed": other units decide whether it starts at boot.
+local BOOT = { enabled = "enabled", disabled = "disabled", ["enabled-runtime"] = "disabled", linked = "disabled",
+  ["linked-runtime"] = "disabled", masked = "disabled", ["masked-runtime"] = "disabled", static = "fixed",
+  indirect = "fixed", generated = "fixed", transient = "fixed" }
 
--- Arguments: the service, "enable" or "disable".
-local ENABLE = [[
-exec >&2
-if [ -d /run/systemd/system ]; then systemctl "$2" -- "$1"
-elif has update-rc.d; then update-rc.d "$1" defaults; update-rc.d "$1" "$2"
-elif has chkconfig; then if [ "$2" = enable ]; then chkconfig "$1" on; else chkconfig "$1" off; fi
-else fail 74 "the machine has none of systemctl, update-rc.d and chkconfig"; fi
-]]
+--- Adds `boot`, `links`, and `obstacle`: why `boot` cannot be changed.
+---@param target ensure.Target
+---@param name string
+---@param attributes ensure.Attributes
+local function read_boot(target, name, attributes)
+  local what = "manage the service " .. name
+  local output = target:read { script = scripts.IS_ENABLED, args = { "service", name }, what = what }
+  local answer, links = output:match("%S*"), {}
+  local boot, unit = BOOT[answer], output:match("\nalias (%S+)")
+  if not boot then
+    target:fail("ensure.refused", what, ("it is %s, neither enabled nor disabled; leave out `enabled`"):format(answer))
+  elseif boot == "fixed" and output:find("\nwanted\n") then
+    boot, attributes.obstacle = "enabled", ("it is %s and a target starts it, so it cannot be disabled; mask it,"
+      .. " or leave out `enabled`"):format(answer)
+  elseif boot == "fixed" then
+    boot, attributes.obstacle = "disabled", ("it is %s, so it cannot be enabled; enable the unit that starts it,"
+      .. " or leave out `enabled`"):format(answer)
+  elseif answer:find("^masked") then
+    attributes.obstacle = ("it is masked; run `systemctl unmask %s` first"):format(name)
+  elseif unit then
+    attributes.obstacle = ("this name is an alias that exists only while the unit is enabled; use %s"):format(unit)
+  end
+  for link in output:gmatch("\nlink ([^\n]+)") do links[#links + 1] = link end
+  attributes.boot, attributes.links = boot, links[1] and table.concat(links, "\n")
+end
 
 ---@param target ensure.Target
 ---@param name string
@@ -36,14 +52,99 @@ local function read(target, name, options)
   local may_come = native.is_plan() and native.planned_changes() > 0
   local found = may_come and waiting.try(status, { "service.not_found" }) or not may_come and status()
   if not found then return { state = "stopped", boot = "disabled" } end
-  local what = "manage the service " .. name
-  if found.state == "unknown" then target:fail("ensure.refused", what, "its state is unknown: " .. found.seen) end
-  local boot = options.enabled ~= nil and target:read({ script = IS_ENABLED, args = { "service", name }, what = what })
-    :match("%S*") or nil
-  if boot and boot ~= "enabled" and boot ~= "disabled" then
-    target:fail("ensure.refused", what, ("it is %s, neither enabled nor disabled; leave out `enabled`"):format(boot))
+  if found.state == "unknown" then
+    target:fail("ensure.refused", "manage the service " .. name, "its state is unknown: " .. found.seen)
   end
-  return { state = found.state == "failed" and "stopped" or found.state, boot = boot }
+  -- A service that is starting or crashing has no state that an undo could restore.
+  local attributes = { state = ({ running = "running", stopped = "stopped", failed = "stopped" })[found.state] }
+  if options.enabled ~= nil then read_boot(target, name, attributes) end
+  if may_come then attributes.obstacle = nil end
+  return attributes
+end
+
+--- Waits for the result of a start or stop.
+---@param target ensure.Target
+---@param name string
+---@param state string
+---@param how table  ServiceOptions
+---@return boolean  true: it is a oneshot unit, and has run to its end
+local function await(target, name, state, how)
+  local has_finished = false
+  waiting.wait_until(function()
+    local status = service.status(target.place, name, how)
+    has_finished = state == "running" and status.state == "stopped" and target:read({ script = scripts.ONESHOT,
+      args = { "oneshot", name }, what = "manage the service " .. name }) == "finished\n"
+    -- The daemon of an init script may write its pid file after its unit has become active.
+    local has_failed = status.state == "failed" and not (state == "running" and status.seen:find("^active"))
+    return has_finished or has_failed or status.state == state, status.seen
+  end, { timeout = how.timeout, every = 0.5, what = ("service %s %s"):format(name, state) })
+  return has_finished
+end
+
+---@param target ensure.Target
+---@param name string
+---@param wanted ensure.Attributes
+---@param options table
+---@return ensure.Goal
+local function goal_of(target, name, wanted, options)
+  local how = { as_user = target.options.as_user, timeout = options.timeout }
+  local has_finished, current = false, {}
+  local function set(to, from, side_effects)
+    -- After other planned changes the current state is uncertain, so the plan lists both.
+    local lists_all = native.is_plan() and native.planned_changes() > 0
+    if wanted.boot and (to.boot ~= from.boot or lists_all) then
+      local args = { "service", name, to.boot:sub(1, -2) }
+      for link in (to.boot == "enabled" and to.links or ""):gmatch("[^\n]+") do args[#args + 1] = link end
+      target:change { script = scripts.ENABLE, args = args, what = args[3] .. " the service " .. name,
+        touches = "/etc", is_unmodelled = true, tracked = true, timeout = options.timeout }
+    end
+    if not wanted.state or not to.state or to.state == from.state and not lists_all then return end
+    local verb = to.state == "stopped" and "stop" or "start"
+    handled.may_be_missing(native.step_path())
+    service[verb](target.place, name, how)
+    if side_effects then
+      native.internal("plan/notes").describe_change { label = verb .. " the service " .. name, detail = side_effects }
+    end
+    return not native.is_plan() and await(target, name, to.state, how)
+  end
+  local goal = resource.goal(target, {
+    subject = "service " .. name, wanted = wanted, is_volatile = true,
+    read = function()
+      current = read(target, name, options)
+      if has_finished and current.state == "stopped" then current.state = "running" end
+      return current
+    end,
+    apply = function(from, own)
+      if wanted.state then
+        handled.record(frames.current().handler, target.place, name, how.as_user, from.state or "changing")
+      end
+      has_finished = set(wanted, from, wanted.state and wanted.state ~= from.state
+        and other_units.record(target, own, name, wanted.state == "stopped" and "stop" or "start"))
+      if has_finished then own:remember("finished", true) end
+    end,
+    restore = function(before, from) set(before, from) end,
+  })
+  local check, undo, is_undone = goal.check, goal.undo, goal.is_undone
+  ---@cast undo function
+  ---@cast is_undone function
+  function goal.check(own)
+    has_finished = has_finished or own and own:recall("finished")
+    local reached, seen = check(own)
+    if current.obstacle and current.boot ~= wanted.boot then
+      target:fail("ensure.refused", wanted.boot:sub(1, -2) .. " the service " .. name, current.obstacle)
+    end
+    return reached, seen
+  end
+  function goal.undo(own)
+    has_finished = false
+    undo(own)
+    other_units.restore(target, own, name, how)
+  end
+  function goal.is_undone(own)
+    has_finished = false
+    return is_undone(own)
+  end
+  return goal
 end
 
 ---@param target ensure.Target
@@ -54,41 +155,8 @@ return function(target, name, options)
   resource.check_name(target, "service", name)
   local wanted = { state = options.state or options.enabled == nil and "running" or nil }
   if options.enabled ~= nil then wanted.boot = options.enabled and "enabled" or "disabled" end
-  local how = { as_user = target.options.as_user, timeout = options.timeout }
-  local function set(to, current)
-    -- After other planned changes the current state is uncertain, so the plan lists both.
-    local lists_all = native.is_plan() and native.planned_changes() > 0
-    if wanted.boot and (to.boot ~= current.boot or lists_all) then
-      local verb = to.boot:sub(1, -2)
-      target:change { script = ENABLE, args = { "service", name, verb }, what = verb .. " the service " .. name,
-        touches = "/etc", is_unmodelled = true, tracked = true, timeout = options.timeout }
-    end
-    if not wanted.state or not to.state or to.state == current.state and not lists_all then return end
-    handled.may_be_missing(native.step_path())
-    service[to.state == "stopped" and "stop" or "start"](target.place, name, how)
-    if native.is_plan() then return end
-    waiting.wait_until(function()
-      local status = service.status(target.place, name, how)
-      return status.state ~= "changing" and (status.state == to.state or status.state == "failed"), status.seen
-    end, { timeout = options.timeout, every = 0.5, what = ("service %s %s"):format(name, to.state) })
-  end
   local label = table.concat({ "service", name, wanted.state or wanted.boot, wanted.state and wanted.boot }, " ")
-  local result = step(target, label, options, resource.goal(target, {
-    subject = "service " .. name, wanted = wanted, is_volatile = true,
-    read = function()
-      local attributes = read(target, name, options)
-      -- A service that is starting or crashing has no state that an undo could restore.
-      if attributes.state == "changing" then attributes.state = nil end
-      return attributes
-    end,
-    apply = function(current)
-      if wanted.state then
-        handled.record(frames.current().handler, target.place, name, how.as_user, current.state or "changing")
-      end
-      set(wanted, current)
-    end,
-    restore = set,
-  }))
+  local result = step(target, label, options, goal_of(target, name, wanted, options))
   handled.add_starter(target.place, result, function(other)
     local before = wanted.state and other == name:gsub("%.service$", "") and resource.state_before(result.path)
     return before and before.state == "stopped" or false

@@ -30,13 +30,21 @@ for word; do
     shell) set -- "$@" -s "$value";; group|gid) set -- "$@" -g "$value"; primary=1;; create) create=$value;;
     "member of "*) group=${key#member of }
       if [ "$value" = yes ]; then join=${join:+$join,}$group
-      else case ,$(getent group "$group" | cut -d: -f4), in *",$name,"*) gpasswd -d "$name" "$group" >&2;; esac; fi;;
+      else
+        # gpasswd takes no numbers.
+        entry=$(getent group "$group") || :
+        case ,${entry##*:}, in *",$name,"*) gpasswd -d "$name" "${entry%%:*}" >&2;; esac
+      fi;;
   esac
 done
 if ! getent passwd "$name" >/dev/null; then
   if [ -n "$primary" ]; then :
   elif getent group "$name" >/dev/null; then set -- "$@" -g "$name"; else set -- "$@" -U; fi
-  useradd $create ${join:+-G "$join"} "$@" "$name" >&2
+  # The user's own group may not exist yet.
+  others=$(printf '%s\n' "$join" | tr , '\n' | grep -vxF -- "$name" | tr '\n' ,); others=${others%,}
+  [ -z "$primary" ] || others=$join
+  useradd $create ${others:+-G "$others"} "$@" "$name" >&2
+  [ "$others" = "$join" ] || usermod -a -G "$name" "$name" >&2
 elif [ $# -gt 0 ] || [ -n "$join" ]; then usermod ${join:+-a -G "$join"} "$@" "$name" >&2; fi
 ]]
 

@@ -34,7 +34,10 @@ local IN_CONTAINER = { ["list wrong_type"] = "docker.exit", ["delete_path not_em
 local UNITS = { running = "active\nSubState=running", stopped = "inactive\nSubState=dead",
   failed = "failed\nSubState=failed", changing = "activating\nSubState=start" }
 local VERBS = { start = "running", stop = "stopped", restart = "running", reload = "running" }
-local CRASHES = "--property=Result,NRestarts"
+local CRASHES, SOURCE = "--property=Result,NRestarts", "--property=SourcePath"
+--- The probes that older recordings and stubs lack.
+local OPTIONAL = { [CRASHES] = true, [SOURCE] = true, ["new services"] = true, transaction = true, oneshot = true,
+  ["other units"] = true, ["coupled parameters"] = true, members = true }
 
 ---@param site test.Site
 ---@param state table
@@ -106,6 +109,7 @@ local function systemctl(script, verb, ...)
   if verb == "show" then
     return ("LoadState=%s\nActiveState=%s\n"):format(current and "loaded" or "not-found", UNITS[current or "stopped"])
   end
+  if verb == SOURCE then return "SourcePath=\n" end
   if verb == CRASHES then
     return ("Result=%s\nNRestarts=0\n"):format(current == "failed" and "exit-code" or "success")
   end
@@ -139,7 +143,7 @@ local function script_for(verb, argv)
     return path_scripts[verb][action] or system_scripts[verb][action], 3
   end
   if argv[1] == "systemctl" and argv[#argv - 1] == "--"
-    and (VERBS[argv[2]] or argv[2] == CRASHES or argv[2] == "reset-failed"
+    and (VERBS[argv[2]] or argv[2] == CRASHES or argv[2] == SOURCE or argv[2] == "reset-failed"
       or argv[4] == "LoadState,ActiveState,SubState") then
     return systemctl, 2
   end
@@ -161,8 +165,7 @@ end
 ---@param call test.Call
 ---@return boolean
 function model.is_optional(call)
-  return model.knows(call) and type(call.args[1]) == "table"
-    and (call.args[1][2] == CRASHES or call.args[1][2] == "new services")
+  return model.knows(call) and type(call.args[1]) == "table" and OPTIONAL[call.args[1][2]] == true
 end
 
 --- The status of a file has fewer fields in a container.

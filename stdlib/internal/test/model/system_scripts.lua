@@ -35,7 +35,8 @@ scripts.read.user = function(script, name, ...)
   text = text .. ("exists=yes\nuid=%s\ngid=%s\ngroup=%s\ncomment=%s\nhome=%s\nshell=%s\n"):format(uid, gid, ids.group,
     user.comment or "", user.home or ("/home/" .. name), user.shell or "/bin/sh")
   for _, group in ipairs { ... } do
-    text = text .. ("member of %s=%s\n"):format(group, memberships(user)[group] and "yes" or "no")
+    local is_member = memberships(user)[accounts.name(host, "groups", group)]
+    text = text .. ("member of %s=%s\n"):format(group, is_member and "yes" or "no")
   end
   return text
 end
@@ -43,13 +44,15 @@ end
 scripts.run.user = function(script, name, create, ...)
   local host, state = script.host, script.host.state
   local user = values.copy(state.users[name] or {})
-  local groups = memberships(user)
+  local groups, words = memberships(user), "\n" .. table.concat({ ... }, "\n")
+  local gets_own_group = not state.users[name] and not words:find("\ngroup=") and not words:find("\ngid=")
   for _, word in ipairs { ... } do
     local key, value = word:match("^(.-)=(.*)$")
     if key == "gid" then key, value = "group", accounts.name(host, "groups", value) end
     local joined = key:match("^member of (.*)")
+    joined = joined and accounts.name(host, "groups", joined)
     local group = joined or key == "group" and value
-    if group and not state.groups[group] then
+    if group and not state.groups[group] and not (joined == name and gets_own_group) then
       error({ exit_code = 6, stderr = "group '" .. group .. "' does not exist" }, 0)
     end
     if joined then groups[joined] = value == "yes" or nil else user[key] = key == "uid" and tonumber(value) or value end
@@ -88,6 +91,11 @@ scripts.run.packages = function(script, action, ...)
     host.state.packages[package] = action ~= "remove" or nil
     if host.state.on_package then host.state.on_package(package, action ~= "remove") end
   end
+end
+
+-- The model has no dependencies between packages, units or kernel parameters, and no oneshot units.
+for _, probe in ipairs { "transaction", "other units", "oneshot", "coupled parameters" } do
+  scripts.read[probe] = function() return "" end
 end
 
 --- What the undo of packages has to do.

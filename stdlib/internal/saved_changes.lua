@@ -1,0 +1,31 @@
+-- The changes of the saved plan that this run is held to. A change that plans of older versions lack is checked here
+-- first, because sending it would end the run.
+local native = ...
+
+local saved_changes = {}
+
+---@type table[]|false|nil
+local known
+
+---@return table[]|false  false: there is no such plan
+function saved_changes.list()
+  if known == nil then
+    local folder, plan = native.run_folder(), nil
+    for _, record in ipairs(native.parse_json(native.run_json(folder)).records) do plan = record.plan or plan end
+    known = plan ~= nil and native.stored_value(folder.path, plan.document).changes
+  end
+  return known
+end
+
+--- False if the run is held to a plan that has no change in this step.
+---@param path string
+---@return boolean
+function saved_changes.allow_step(path)
+  local changes = not native.is_plan() and saved_changes.list()
+  for _, change in ipairs(changes or {}) do
+    if change.step == path then return true end
+  end
+  return not changes
+end
+
+return saved_changes
