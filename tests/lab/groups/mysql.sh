@@ -24,13 +24,17 @@ install_certificates() {
 }
 
 # "app" has grants only on its tables: a user with all privileges can write to a read-only server.
-create_users() {
+create_primary_users() {
   sql primary "
     CREATE USER $REPLICATION_USER@'%' IDENTIFIED BY '$REPLICATION_PASSWORD';
     GRANT REPLICATION SLAVE ON *.* TO $REPLICATION_USER@'%';
     CREATE DATABASE app;
     CREATE USER $MYSQL_USER@'%' IDENTIFIED BY '$MYSQL_PASSWORD';
     GRANT ALL ON app.* TO $MYSQL_USER@'%';"
+}
+
+create_users() {
+  create_primary_users
   sql tls "
     CREATE DATABASE app;
     CREATE USER $MYSQL_TLS_USER@'%' IDENTIFIED BY '$MYSQL_PASSWORD' REQUIRE SSL;
@@ -58,7 +62,7 @@ start_replication() {
 # Restores roles and replication, and deletes databases that the lab did not create. Changes to "app" and to users stay.
 group_mend() {
   (($# == 0)) || die "the servers of mysql are mended together, not '$1' alone"
-  sql primary "SET GLOBAL read_only = 0; CREATE DATABASE IF NOT EXISTS app"
+  sql primary "STOP $REPLICA; RESET $REPLICA ALL; SET GLOBAL read_only = 0; CREATE DATABASE IF NOT EXISTS app"
   sql replica "SET GLOBAL read_only = 1"
   sql tls "SET GLOBAL read_only = 0; CREATE DATABASE IF NOT EXISTS app"
   mend_replication
@@ -72,6 +76,10 @@ group_mend() {
 
 # A killed server does not start replication by itself, and an error stops it for good.
 mend_replication() {
+  if [[ $(replica_status '(Master|Source)_Port') != "$MYSQL_PRIMARY_PORT" ]]; then
+    make_replica_again
+    return
+  fi
   sql replica "START $REPLICA"
   wait_until "$LAB_WAIT" "replication, or an error of it" replication_is_decided
   replicates replica || make_replica_again
@@ -82,12 +90,20 @@ replication_is_decided() { replicates replica || [[ $(replica_status 'Last_(SQL|
 # replica_status NAMES: prints the replica's values for these names, an extended regular expression.
 replica_status() { mariadb --no-defaults -uroot -S "$LAB_DIR/mysql/replica/mysqld.sock" -e "SHOW $REPLICA STATUS\\G" | sed -nE "s/^ *($1): //p"; }
 
-# Starts from an empty replica: the primary's binary logs contain everything.
+make_empty() {
+  kill_server "mysql-$1"
+  rm -rf "$LAB_DISK/mysql/$1/data"
+  cp -a "$(artefact "$MYSQL_DATADIR")/data" "$LAB_DISK/mysql/$1/data"
+  start_server "mysql-$1"
+}
+
+# An empty replica needs all binary logs of the primary. If a test has deleted some, the primary starts empty too.
 make_replica_again() {
-  kill_server mysql-replica
-  rm -rf "$LAB_DISK/mysql/replica/data"
-  cp -a "$(artefact "$MYSQL_DATADIR")/data" "$LAB_DISK/mysql/replica/data"
-  start_server mysql-replica
+  make_empty replica
+  if [[ $(sql primary 'SHOW BINLOG EVENTS LIMIT 20') != *"CREATE USER "*"$REPLICATION_USER"* ]]; then
+    make_empty primary
+    create_primary_users
+  fi
   start_replication
 }
 
