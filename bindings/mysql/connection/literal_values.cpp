@@ -11,10 +11,12 @@ namespace opshost::mysql {
 
 namespace {
 
-/// The first words of these statements.
-constexpr std::array<std::string_view, 10> kWithoutBinding{
-    "CHANGE ",      "CREATE USER ",   "CREATE OR REPLACE USER ",  "ALTER USER ",    "GRANT ", "SET PASSWORD ",
-    "START SLAVE ", "START REPLICA ", "START GROUP_REPLICATION ", "CLONE INSTANCE "};
+/// The first words of these statements. SET GLOBAL could bind, but without the privilege MySQL 8 prepares nothing and
+/// reports no error.
+constexpr std::array<std::string_view, 13> kWithoutBinding{
+    "CHANGE ",          "CREATE USER ",   "CREATE OR REPLACE USER ",  "ALTER USER ",     "GRANT ",      "SET PASSWORD ",
+    "START SLAVE ",     "START REPLICA ", "START GROUP_REPLICATION ", "CLONE INSTANCE ", "SET GLOBAL ", "SET PERSIST ",
+    "SET PERSIST_ONLY "};
 
 std::string literal_of(MYSQL& connection, const Value& value) {
   if (value.is_null()) return "NULL";
