@@ -2,6 +2,7 @@
 local native = ...
 
 local declare = native.internal("declare")
+local gtid = native.internal("mysql/gtid")
 local replication = native.internal("mysql/replication")
 local waiting = native.internal("waiting")
 
@@ -135,6 +136,27 @@ local function history_of(db)
   return sequences_of(db:one("SELECT CONCAT(@@GLOBAL.gtid_binlog_state, ',', @@GLOBAL.gtid_slave_pos) AS gtids").gtids)
 end
 
+-- A sequence number says nothing about the transactions of another server. So in each domain where the replica's last
+-- transaction is from another server than the goal, it must have the goal, or something that the source wrote later.
+---@param replica table
+---@param applied string its position
+---@param goal string the source's position
+---@param before table<string, number> the source's history at the time of the goal
+---@param written table<string, number> its history now
+---@return boolean
+local function is_on_same_history(replica, applied, goal, before, written)
+  local last, has = gtid.by_domain(applied), nil
+  for domain, wanted in pairs(gtid.by_domain(goal)) do
+    local own = last[domain]
+    local is_later = own and own.number > (before[own.origin] or 0) and own.number <= (written[own.origin] or 0)
+    if not is_later and not (own and own.origin == wanted.origin) then
+      has = has or history_of(replica)
+      if (has[wanted.origin] or 0) < wanted.number then return false end
+    end
+  end
+  return true
+end
+
 -- MASTER_GTID_WAIT compares sequence numbers and ignores who wrote them. That is only right for the replica's own
 -- primary. For any other server, such as the start of a chain, the replica must have the very transactions: the
 -- server's latest ones, and those that it wrote itself.
@@ -144,7 +166,8 @@ end
 local function by_mariadb_gtid(source)
   local wanted = sequences_of(source.db:one("SELECT @@GLOBAL.gtid_current_pos AS gtids").gtids .. "," .. source.gtids)
   local own = "%-" .. source.id .. "$"
-  for origin, number in pairs(history_of(source.db)) do
+  local before = history_of(source.db)
+  for origin, number in pairs(before) do
     if origin:find(own) then wanted[origin] = number end
   end
   return source.gtids, function(replica, status)
@@ -165,7 +188,7 @@ local function by_mariadb_gtid(source)
         return false
       end
     end
-    return true
+    return is_on_same_history(replica, status.applied_gtid or "", source.gtids, before, written)
   end
 end
 
@@ -245,10 +268,11 @@ replication.add_method { "wait_caught_up",
   raises = { "wait.timeout", "mysql.not_a_replica", "mysql.not_a_primary", "mysql.other_primary",
     "mysql.replication_broken" },
   doc = "Wait until the replica has applied everything that the primary has now; raises at once if a thread is "
-    .. "stopped. Without GTIDs, `primary` has to be the server that the replica replicates from",
+    .. "stopped. Without GTIDs, `primary` has to be the server that the replica replicates from. Transactions that "
+    .. "a replication filter drops count as applied",
   run = function(db, primary, options)
     -- In a plan the wait could not end, because planned changes are not made.
-    if native.is_plan() and native.planned_changes() > 0 then return native.unknown("the status of the replica") end
+    if replication.is_state_unknown() then return native.unknown("the status of the replica") end
     local wait = new_wait(db, options)
     -- Longer than the wait, so that the wait ends a slow query and raises wait.timeout, not mysql.timeout.
     local queries = { timeout = options.timeout + 2 * LAST_POLL }
@@ -276,3 +300,6 @@ replication.add_method { "wait_caught_up",
     return status
   end,
 }
+
+return { fail_if_broken = fail_if_broken, is_at_least = is_at_least, new_wait = new_wait, seen_of = seen_of,
+  LAST_POLL = LAST_POLL }

@@ -6,9 +6,13 @@ local declare = native.internal("declare")
 local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, replication")
 local fetch_more, close_cursor = native.hidden("mysql").fetch_more, native.hidden("mysql").close_cursor
 
-local dumps = native.internal("mysql/dump")
-module.exports.connect = native.internal("mysql/inventory")(dumps.remembering_way(module.exports.connect))
-module.exports.dump, module.exports.restore = dumps.dump, dumps.restore
+local route = native.internal("mysql/route")
+module.exports.connect = native.internal("mysql/inventory")(route.remembering(module.exports.connect))
+module.exports.dump = native.internal("mysql/dump/dump")
+module.exports.restore = native.internal("mysql/dump/restore")
+for _, name in ipairs { "gtid_compare", "gtid_subtract", "gtid_union" } do
+  module.exports[name] = native.internal("mysql/gtid").exports[name]
+end
 
 local function new_error(code, message)
   error(native.new_error(code, message), 0)
@@ -150,6 +154,16 @@ local open_session, begin = hidden["Database:open_session"], hidden["Database:be
 local commit, rollback = hidden["Transaction:commit"], hidden["Transaction:rollback"]
 local statements_of = hidden["Transaction:statements"]
 
+local in_transaction = native.methods("mysql", "Transaction")
+local execute = in_transaction.execute
+in_transaction.execute = function(self, sql, values, options, ...)
+  if type(options) == "table" and options.repeatable == true then
+    native.warn(("%s: `repeatable` has no effect in a transaction; a resume asks whether it was committed")
+      :format(tostring(self)))
+  end
+  return execute(self, sql, values, options, ...)
+end
+
 -- Returns the results of fn. `finish(handle, ok)` runs in any case.
 local function use(handle, fn, finish)
   local function ended(ok, ...)
@@ -211,6 +225,8 @@ module.method("Database", { "transaction",
 
 native.internal("mysql/variables")
 native.internal("mysql/catch_up")
+native.internal("mysql/relay_log")
+native.internal("mysql/replica_threads")
 native.internal("mysql/replica_source")
 module.exports.topology = native.internal("mysql/topology")
 

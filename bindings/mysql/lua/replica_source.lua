@@ -1,7 +1,10 @@
 -- Sets and removes the primary of a replica, in each server's dialect.
 local native = ...
 
+local gtid = native.internal("mysql/gtid")
+local relay_log = native.internal("mysql/relay_log")
 local replication = native.internal("mysql/replication")
+local route = native.internal("mysql/route")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
@@ -12,8 +15,21 @@ module.record("Primary", "The address and account that a replica uses for its pr
   { "password", "secret", "its password", required = true },
   { "tls", "boolean", "whether to encrypt the connection; default: the replica's setting" },
 })
+local DISCARD = { "discard_relay_log", "boolean", "true: delete transactions that were received and not applied",
+  default = false }
+local TIMEOUT = { "timeout", "duration",
+  "timeout of each statement, and of the wait for the applier; default: the connection's, or 60s" }
+module.record("ResetReplicaOptions", "How to forget a primary", { DISCARD, TIMEOUT })
+module.record("ReplicateOptions", "How to change the primary", {
+  DISCARD,
+  { "position", "string", "MariaDB: the GTIDs after which to continue (gtid_slave_pos); \"\" is the start of the "
+    .. "primary's first binary log. A wrong position skips or repeats transactions" },
+  TIMEOUT,
+})
 module.error("mysql.no_gtid", "the server does not use GTIDs, so its position on another primary is unknown",
   "set gtid_mode to ON, or name the binary log position with Database:execute")
+module.error("mysql.diverged", "the server has written transactions that its new primary lacks; nothing was changed",
+  "save those transactions and seed the server from a dump, or pass the `position` after which it continues")
 
 --- Returns the server, and a function that sends a repeatable statement. Refuses named channels, which MySQL would
 --- reset too.
@@ -34,13 +50,144 @@ local function prepare(db, options)
   end
 end
 
+--- Stops replication, so that deleting the relay log loses nothing. An applier that somebody has stopped stays stopped:
+--- the next transaction may be the DROP TABLE that the replica was saved from.
+---@param db table
+---@param server table
+---@param options table
+---@param is_elsewhere fun(gtids: string): boolean true if the new primary has these transactions
+local function stop_without_loss(db, server, options, is_elsewhere)
+  local wait = { timeout = options.timeout or 60, every = 0.05 }
+  ---@return string? description
+  ---@return table status
+  local function at_risk()
+    local status = (replication.check_channels(db, server, options) or {})[1]
+    if not status then return nil, {} end
+    local unapplied, gtids = relay_log.unapplied(db, server, status, options)
+    return unapplied and not (gtids ~= "" and is_elsewhere(gtids)) and unapplied or nil, status
+  end
+  local unapplied, status = nil, {}
+  if not options.discard_relay_log and not replication.is_state_unknown() then unapplied, status = at_risk() end
+  if unapplied and status.applier == "stopped" then
+    local failure = status.applier_error
+    relay_log.refuse(db, status, unapplied, failure and ("the applier failed: %s [%s]"):format(failure.message,
+      tostring(failure.errno)) or "the applier is stopped")
+  elseif unapplied and not native.is_plan() then
+    local _, failure = native.globals.require("ops").try(function() return relay_log.wait(db, server, wait) end,
+      { "wait.timeout", "mysql.replication_broken" })
+    if failure then relay_log.refuse(db, status, unapplied, "the applier did not finish: " .. failure.message) end
+  end
+  db:stop_replica(replication.limit(options))
+  if options.discard_relay_log or native.is_plan() or not status.channel then return end
+  -- The primary may have sent more until the stop.
+  local was_applying = status.applier ~= "stopped"
+  unapplied, status = at_risk()
+  if not unapplied then return end
+  if not was_applying then relay_log.refuse(db, status, unapplied, "replication is stopped now") end
+  relay_log.apply(db, server, wait)
+  db:stop_replica(replication.limit(options))
+end
+
+--- Returns a function that queries the transactions of the new primary, with the replication account. It returns nil
+--- and the reason if that fails.
+---@param db table
+---@param server table
+---@param primary table
+---@return fun(): string?, string?
+local function history_reader(db, server, primary)
+  local sql = server.mariadb and "SELECT CONCAT(@@GLOBAL.gtid_binlog_state, ',', @@GLOBAL.gtid_slave_pos) AS gtids"
+    or "SELECT @@GLOBAL.gtid_executed AS gtids"
+  local reason
+  return function()
+    if reason then return nil, reason end
+    local rows, failure = route.ask_primary(db, primary, function(other) return replication.check(other, sql, {}) end)
+    if rows then return rows[1].gtids end
+    reason = failure and failure.message or "it does not support the query"
+    return nil, reason
+  end
+end
+
+--- MariaDB has two positions: gtid_slave_pos ends with what it has applied, gtid_current_pos with its own later
+--- transactions. A former primary continues after its own. A replica's own statements are on no other server, and
+--- continuing after them would skip transactions. Only the new primary can tell the two cases apart.
+---@param db table
+---@param primary table
+---@param options table
+---@param history_of_primary fun(): string?, string?
+---@return boolean true: it continues after its own transactions
+local function continues_after_own(db, primary, options, history_of_primary)
+  local rows = replication.check(db, "SELECT @@GLOBAL.gtid_slave_pos AS applied, @@GLOBAL.gtid_current_pos AS own",
+    options)
+  if not rows or replication.is_state_unknown() then return true end
+  local applied, later = gtid.by_domain(rows[1].applied), {}
+  for domain, own in pairs(gtid.by_domain(rows[1].own)) do
+    if not applied[domain] or applied[domain].gtid ~= own.gtid then later[domain] = own end
+  end
+  if not next(later) then return false end
+  local history, reason = history_of_primary()
+  local address, lacking = ("%s:%d"):format(primary.host, primary.port), {}
+  for domain, own in pairs(later) do
+    local known = gtid.parse(history or "")[own.origin]
+    local shared = known and known[1].last or 0
+    -- A domain that the primary does not know has nothing to skip.
+    local is_safe = history and (shared >= own.number or not gtid.by_domain(history)[domain])
+      or not history and not applied[domain]
+    if not is_safe and history and shared >= (applied[domain] and applied[domain].number + 1 or 0) then
+      error(native.new_error("mysql.diverged", ("the server has written transactions up to %s, and %s has %s; nothing "
+        .. "was changed. Save them and seed the server from a dump, or pass the `position` after which it continues")
+        :format(own.gtid, address, known and ("them only up to %s-%d"):format(own.origin, shared) or "none of them"),
+        { target = tostring(db) }), 0)
+    end
+    if not is_safe then lacking[#lacking + 1] = own.gtid end
+  end
+  if #lacking == 0 then return true end
+  native.warn(("%s: continues after %s, the last transaction that it has applied. It has also written %s itself, %s")
+    :format(tostring(db), rows[1].applied, gtid.union(table.concat(lacking, ",")), history
+      and "which " .. address .. " lacks"
+      or ("and %s could not be queried for that (%s). For a former primary, pass it as `position`")
+      :format(address, reason)))
+  return false
+end
+
+--- A replica that was set up by file and position has no GTID position before its first transaction. It would fetch
+--- all binary logs again.
+---@param db table
+---@param server table
+---@param options table
+local function refuse_without_position(db, server, options)
+  local status = not replication.is_state_unknown() and (replication.check_channels(db, server, options) or {})[1]
+  if not status or status.uses_gtid or status.applied_gtid or status.applied.file == "" then return end
+  error(native.new_error("mysql.no_gtid", ("the replica is at %s:%s and has no GTID position; nothing was changed. %s")
+    :format(status.applied.file, tostring(status.applied.position), server.mariadb
+      and "Pass the `position` that BINLOG_GTID_POS() gives for it on the primary" or "Set gtid_purged first"),
+    { target = tostring(db) }), 0)
+end
+
+---@param server table
+---@param primary table
+---@return string
+local function change_statement(server, primary)
+  local sql = "CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?, "
+    .. (server.mariadb and "MASTER_USE_GTID = slave_pos" or "MASTER_AUTO_POSITION = 1")
+  if primary.tls ~= nil then sql = sql .. ", MASTER_SSL = " .. (primary.tls and 1 or 0) end
+  -- caching_sha2_password needs the key on a connection without TLS.
+  if not server.mariadb and server.number >= 80004 then sql = sql .. ", GET_MASTER_PUBLIC_KEY = 1" end
+  if not server.mariadb and server.number >= 80023 then
+    sql = sql:gsub("MASTER TO", "REPLICATION SOURCE TO"):gsub("MASTER_", "SOURCE_")
+  end
+  return sql
+end
+
 replication.add_method { "replicate_from",
-  params = { { "primary", "Primary", "address and account" }, { "options", "CallOptions?", "how long to wait" } },
+  params = { { "primary", "Primary", "address and account" },
+    { "options", "ReplicateOptions?", "position and timeout" } },
   effect = "change", repeatable = true, waits = true,
-  raises = { "mysql.no_gtid", "mysql.access", "mysql.statement", "mysql.unreachable" },
+  raises = { "mysql.unapplied", "mysql.diverged", "mysql.no_gtid", "mysql.access", "mysql.statement",
+    "mysql.unreachable" },
   doc = "Point the server at a primary (CHANGE MASTER) and start replication. It continues by GTID after the last "
-    .. "transaction that it has applied or written. Unapplied relay logs are discarded. Check the result with "
-    .. "replica_status",
+    .. "transaction that it has applied; a former primary, after the last one that it has written. It waits for "
+    .. "unapplied transactions that the new primary lacks, and refuses if the applier is stopped. To find these cases, "
+    .. "opshost may log in to the primary with the replication account. Check the result with replica_status",
   run = function(db, primary, options)
     local server, send = prepare(db, options)
     local mode = not server.mariadb
@@ -49,31 +196,37 @@ replication.add_method { "replicate_from",
       error(native.new_error("mysql.no_gtid", "gtid_mode is " .. mode .. "; nothing was changed",
         { target = tostring(db) }), 0)
     end
-    local sql = "CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?, "
-      .. (server.mariadb and "MASTER_USE_GTID = slave_pos" or "MASTER_AUTO_POSITION = 1")
-    if primary.tls ~= nil then sql = sql .. ", MASTER_SSL = " .. (primary.tls and 1 or 0) end
-    -- caching_sha2_password needs the key on a connection without TLS.
-    if not server.mariadb and server.number >= 80004 then sql = sql .. ", GET_MASTER_PUBLIC_KEY = 1" end
-    if not server.mariadb and server.number >= 80023 then
-      sql = sql:gsub("MASTER TO", "REPLICATION SOURCE TO"):gsub("MASTER_", "SOURCE_")
+    if options.position and not server.mariadb then
+      error(native.new_error("usage.argument", "`position` is for MariaDB; MySQL continues with what its gtid_executed "
+        .. "lacks", { target = tostring(db) }), 0)
     end
-    db:stop_replica(replication.limit(options))
-    -- A former primary has its own transactions only in its binary log.
-    if server.mariadb then send("SET GLOBAL gtid_slave_pos = @@gtid_current_pos") end
-    send(sql, { primary.host, primary.port, primary.user, primary.password })
-    db:start_replica(replication.limit(options))
+    local history_of_primary, after_own = history_reader(db, server, primary), false
+    if options.position then
+      if not native.is_unknown(options.position) then gtid.subtract("0-0-0", options.position) end
+    else
+      refuse_without_position(db, server, options)
+      after_own = server.mariadb and continues_after_own(db, primary, options, history_of_primary)
+    end
+    stop_without_loss(db, server, options, function(gtids)
+      local history = history_of_primary()
+      return history ~= nil and gtid.subtract(gtids, history) == ""
+    end)
+    if options.position then send("SET GLOBAL gtid_slave_pos = ?", { options.position }) end
+    if after_own then send("SET GLOBAL gtid_slave_pos = @@gtid_current_pos") end
+    send(change_statement(server, primary), { primary.host, primary.port, primary.user, primary.password })
+    db:start_replica { timeout = options.timeout, discard_relay_log = true }
   end,
 }
 
 replication.add_method { "reset_replica",
-  params = { { "options", "CallOptions?", "how long to wait" } },
+  params = { { "options", "ResetReplicaOptions?", "relay log and timeout" } },
   effect = "change", repeatable = true, waits = true,
-  raises = { "mysql.access", "mysql.statement", "mysql.unreachable" },
-  doc = "Stop replication and forget the primary (RESET REPLICA ALL). Unapplied relay logs are discarded, so call"
-    .. " wait_caught_up first",
+  raises = { "mysql.unapplied", "mysql.access", "mysql.statement", "mysql.unreachable" },
+  doc = "Stop replication and forget the primary (RESET REPLICA ALL). It first waits until the replica has applied "
+    .. "what it has received, and refuses if the applier is stopped before that",
   run = function(db, options)
     local server, send = prepare(db, options)
-    db:stop_replica(replication.limit(options))
+    stop_without_loss(db, server, options, function() return false end)
     send(replication.says_replica(server) and "RESET REPLICA ALL" or "RESET SLAVE ALL")
   end,
 }

@@ -1,4 +1,4 @@
--- Replication of one server: its state, starting and stopping.
+-- Replication of one server: its state.
 local native = ...
 
 local declare = native.internal("declare")
@@ -16,11 +16,6 @@ module.record("CallOptions", "How long to wait", {
 module.record("ChannelOptions", "Options for a replication channel", {
   { "channel", "string", "MySQL's channel or MariaDB's connection; required if there are several" },
   { "timeout", "duration", "timeout of each query; default: the connection's, or 60s" },
-})
-module.record("ReplicaThreadOptions", "What to start or stop", {
-  { "channel", "string", "MySQL's channel or MariaDB's connection; default: the only or the default one" },
-  { "thread", '"both"|"io"|"applier"', "which thread", default = "both" },
-  { "timeout", "duration", "timeout of each statement; default: the connection's, or 60s" },
 })
 
 local refuse_plain = native.hidden("mysql")["Database:refuse_plain"]
@@ -135,51 +130,67 @@ add_method { "replica_channels",
   run = channels,
 }
 
--- Changes -----------------------------------------------------------------------------------------------------------
+-- Statements --------------------------------------------------------------------------------------------------------
+
+---@param name string of a channel or a log
+---@return string
+local function quoted(name)
+  if name:find("[\\%z]") then
+    error(native.new_error("usage.argument",
+      ("the channel %q has a backslash or NUL byte in its name, which servers interpret differently"):format(name)), 0)
+  end
+  return "'" .. name:gsub("'", "''") .. "'"
+end
 
 local THREADS = { both = "", io = " IO_THREAD", applier = " SQL_THREAD" }
 
-local function quoted_channel(channel)
-  if channel:find("[\\%z]") then
-    error(native.new_error("usage.argument",
-      ("the channel %q has a backslash or NUL byte in its name, which servers interpret differently")
-        :format(channel)), 0)
-  end
-  return "'" .. channel:gsub("'", "''") .. "'"
+--- Without a channel, MySQL acts on all of them, and MariaDB on the one without a name.
+---@param server table
+---@param verb "START"|"STOP"
+---@param thread "both"|"io"|"applier"
+---@param channel string?
+---@return string
+local function thread_statement(server, verb, thread, channel)
+  local words = verb .. (says_replica(server) and " REPLICA" or " SLAVE")
+  if server.mariadb then return words .. (channel and " " .. quoted(channel) or "") .. THREADS[thread] end
+  return words .. THREADS[thread] .. (channel and " FOR CHANNEL " .. quoted(channel) or "")
 end
 
--- The default channel. Without a channel, MySQL would act on all of them. nil: there is only one.
-local function default_channel(db, options)
-  local statuses = channels(db, options)
-  if #statuses < 2 then return nil end
-  for _, status in ipairs(statuses) do
-    if status.channel == "" then return "" end
-  end
-  pick(statuses, options)  -- raises, because none of them is the default channel
+-- Checks ------------------------------------------------------------------------------------------------------------
+
+-- Marks the queries that older recordings lack. A test answers them with mysql.unsupported, unless they are recorded
+-- (stdlib/internal/test/site/replies.lua).
+local CHECK = " /* opshost check */"
+
+--- Sends a query that guards a change or adds to a result. nil: the server does not support it, so the caller continues
+--- without.
+---@param db table
+---@param sql string
+---@param options table
+---@param method "query"|"rows"|nil
+---@return any rows
+local function check(db, sql, options, method)
+  return (native.globals.require("ops").try(function()
+    return db[method or "query"](db, sql .. CHECK, nil, limit(options))
+  end, { "mysql.unsupported" }))
 end
 
-local function thread_statement(db, verb, options)
-  local server = server_of(db, options)
-  local noun = says_replica(server) and " REPLICA" or " SLAVE"
-  if server.mariadb then
-    return verb .. noun .. (options.channel and " " .. quoted_channel(options.channel) or "")
-      .. THREADS[options.thread]
-  end
-  local channel = options.channel or default_channel(db, options)
-  return verb .. noun .. THREADS[options.thread] .. (channel and " FOR CHANNEL " .. quoted_channel(channel) or "")
+--- The channels, as a check.
+---@param db table
+---@param server table
+---@param options table
+---@return table[]? statuses
+---@return table[]? rows the server's answer
+local function check_channels(db, server, options)
+  local rows = check(db, status_statement(server), options)
+  if not rows then return nil end
+  return normalize(plain(rows)), rows
 end
 
-for _, verb in ipairs { "start", "stop" } do
-  add_method { verb .. "_replica",
-    params = { { "options", "ReplicaThreadOptions?", "thread and channel" } },
-    effect = "change", repeatable = true, waits = true,
-    raises = { "mysql.several_channels", "mysql.access", "mysql.statement", "mysql.unreachable" },
-    doc = verb == "start" and "Start the threads of a replica" or "Stop the threads of a replica",
-    run = function(db, options)
-      db:execute(thread_statement(db, verb:upper(), options), nil, { repeatable = true, timeout = options.timeout })
-    end,
-  }
-end
+--- True in a plan whose earlier changes may alter what a check would see.
+---@return boolean
+local function is_state_unknown() return native.is_plan() and native.planned_changes() > 0 end
 
-return { add_method = add_method, channels = channels, limit = limit, pick = pick, server_of = server_of,
-  says_replica = says_replica }
+return { add_method = add_method, channels = channels, check = check, check_channels = check_channels,
+  is_state_unknown = is_state_unknown, limit = limit, pick = pick, quoted = quoted, server_of = server_of,
+  says_replica = says_replica, thread_statement = thread_statement }

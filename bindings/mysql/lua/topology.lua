@@ -2,12 +2,17 @@
 local native = ...
 
 local declare = native.internal("declare")
+local gtid = native.internal("mysql/gtid")
+local relay_log = native.internal("mysql/relay_log")
 local replication = native.internal("mysql/replication")
+local route = native.internal("mysql/route")
+local semi_sync_of = native.internal("mysql/semi_sync")
 
 local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
 module.record("TopologyOptions", "Options for checking a topology", {
   { "max_lag", "integer", "maximum replication lag in seconds", default = 30 },
+  { "allow_filters", "boolean", "true: replication filters are intended, and no problem", default = false },
   { "timeout", "duration", "timeout of each query", default = "10s" },
 })
 module.record("TopologyMember", "One server of a topology", {
@@ -16,6 +21,7 @@ module.record("TopologyMember", "One server of a topology", {
   { "error", "any", "why it did not answer, or did not report its replication" },
   { "version", "string", "its version" },
   { "server_id", "string", "its server_id" },
+  { "server_uuid", "string", "its server_uuid; MySQL only" },
   { "writable", "boolean", "true: read_only is off" },
   { "replicates_from", "string",
     "its primary: name of the member, or HOST:PORT of another server; the first if there are several" },
@@ -23,6 +29,12 @@ module.record("TopologyMember", "One server of a topology", {
   { "replicas", "ReplicaStatus[]", "its replication, one record for each channel" },
   { "gtid", "string", "GTIDs in its binary log, or executed GTIDs" },
   { "history", "string", "MariaDB: for each originating server the last GTID in the binary log" },
+  { "executed", "string", "what it has written or applied, as in Database:gtids" },
+  { "received", "string", "`executed`, and what waits in its relay logs" },
+  { "errant", "string", "GTIDs that it has and its primaries lack; empty: none. If they do not answer: those that it "
+    .. "wrote itself and no other member has. nil: it is no replica, or there is nothing to compare with" },
+  { "filters", "string[]", "filters of its channels and of its binary log: \"Binlog_Ignore_DB = logs\"" },
+  { "semi_sync", "SemiSync", "nil: the server has no plugin for it" },
 })
 module.record("Topology", "The topology of several servers", {
   { "members", "TopologyMember[]", "all servers, sorted by name", required = true },
@@ -30,12 +42,47 @@ module.record("Topology", "The topology of several servers", {
   { "problems", "string[]", "problems as texts; empty: none", required = true },
 })
 
--- MariaDB has two variables: one with the last transaction of each domain, one with that of each server.
+-- Reading -----------------------------------------------------------------------------------------------------------
+
+-- The result of fn; nil if a query fails.
+local function attempt(fn, codes)
+  return (native.globals.require("ops").try(fn, codes or { "mysql.*" }))
+end
+
+local REFUSED = { "mysql.access", "mysql.statement", "mysql.syntax" }
+
+-- The rows of a query that needs a further privilege, or that a distributed server may lack; else nil.
+local function if_allowed(db, sql, limit)
+  return attempt(function() return replication.check(db, sql, limit) end, REFUSED)
+end
+
+-- MariaDB has one variable with the last transaction of each domain, one with that of each server, and one with what it
+-- has applied.
 local function read_gtids(db, mariadb, limit)
   local gtids = mariadb and "@@GLOBAL.gtid_binlog_pos AS gtid, @@GLOBAL.gtid_binlog_state AS history"
     or "@@GLOBAL.gtid_executed AS gtid, NULL AS history"
-  return native.globals.require("ops").try(function() return db:one("SELECT " .. gtids, nil, limit) end,
-    { "mysql.*" }) or {}
+  return attempt(function()
+    local row = db:one("SELECT " .. gtids, nil, limit)
+    if not row then return nil end
+    local applied = mariadb and replication.check(db, "SELECT @@GLOBAL.gtid_slave_pos AS gtids", limit)
+    local executed = row.gtid
+    if mariadb then executed = row.history end
+    return { gtid = row.gtid, history = row.history,
+      executed = executed and gtid.union(executed, applied and applied[1].gtids or "") }
+  end) or {}
+end
+
+local function filters_of(db, server, replicas, limit)
+  local filters = {}
+  for _, status in ipairs(replicas or {}) do
+    for _, filter in ipairs(status.filters) do filters[#filters + 1] = filter end
+  end
+  local log = (if_allowed(db, not server.mariadb and server.number >= 80200 and "SHOW BINARY LOG STATUS"
+    or "SHOW MASTER STATUS", limit) or {})[1]
+  for _, name in ipairs(log and { "Binlog_Do_DB", "Binlog_Ignore_DB" } or {}) do
+    if (log[name] or "") ~= "" then filters[#filters + 1] = name .. " = " .. log[name] end
+  end
+  return filters
 end
 
 local function describe_server(db, options)
@@ -46,28 +93,106 @@ local function describe_server(db, options)
   local replicas, denied = native.globals.require("ops").try(function() return replication.channels(db, options) end,
     { "mysql.access" })
   local position = read_gtids(db, server.mariadb, limit)
+  local uuid = not server.mariadb and if_allowed(db, "SELECT @@server_uuid AS uuid", limit)
   return {
     reachable = true, version = server.version, mariadb = server.mariadb,
-    server_id = tostring(row.id), port = row.port, hostname = row.hostname,
+    server_id = tostring(row.id), server_uuid = uuid and uuid[1].uuid or nil, port = row.port, hostname = row.hostname,
     writable = row.read_only == 0 or row.read_only == "OFF" or row.read_only == "0",
-    gtid = position.gtid, history = position.history, replicas = replicas, error = denied,
+    gtid = position.gtid, history = position.history, executed = position.executed, replicas = replicas, error = denied,
+    received = replicas and position.executed and attempt(function()
+      return relay_log.received(db, server, position.executed, replicas, limit)
+    end, { "mysql.access" }),
+    filters = filters_of(db, server, replicas, limit),
+    semi_sync = attempt(function() return semi_sync_of(db, limit) end, REFUSED),
   }
 end
 
--- The member that is the replica's primary: by its server_id, else by its address.
-local function member_of(members, status)
+-- The true primary --------------------------------------------------------------------------------------------------
+
+-- Servers of different pairs often have the same server_id. MySQL also has a UUID; MariaDB lists its replicas.
+local function is_identified(primary, primary_db, replica, status, limit)
+  -- After CHANGE MASTER, MariaDB reports the former primary's id until it has connected.
+  if not primary.reachable or primary.server_id ~= status.primary_server_id or status.received.file == "" then
+    return false
+  end
+  if primary.server_uuid and status.primary_uuid then return primary.server_uuid == status.primary_uuid end
+  local is_connected = status.io == "running" and (status.io_state or ""):find("^Waiting for master to send")
+  local connected = primary.mariadb and is_connected
+    and attempt(function() return replication.check(primary_db, "SHOW SLAVE HOSTS", limit) end)
+  for _, row in ipairs(connected or {}) do
+    if tostring(row.Server_id) == replica.server_id then return true end
+  end
+  return not connected
+end
+
+-- A server that does not answer is known only by the address of its handle.
+local function has_address(primary, primary_db, replica_db, status)
+  if primary.hostname == status.primary_host and primary.port == status.primary_port then return true end
+  local function address_of(db)
+    local host, port = tostring(db):gsub(" via .*", ""):match("@%[?([^@]-)%]?:(%d+)>?$")
+    return host, tonumber(port)
+  end
+  local host, port = address_of(primary_db)
+  if host ~= status.primary_host or port ~= status.primary_port then return false end
+  return not route.is_loopback(host)
+    or route.via(primary_db) == route.via(replica_db) and route.is_loopback(address_of(replica_db) or host)
+end
+
+-- The member that is the replica's primary: by its identity, else by its address.
+local function member_of(members, databases, replica, status, limit)
   for _, member in ipairs(members) do
-    if member.reachable and status.primary_server_id and member.server_id == status.primary_server_id then
+    if member ~= replica and is_identified(member, databases[member.name], replica, status, limit) then
       return member.name
     end
   end
   for _, member in ipairs(members) do
-    if member.reachable and member.hostname == status.primary_host and member.port == status.primary_port then
+    -- A connected replica knows whom it talks to.
+    local is_other = member.reachable and status.io == "running" and status.received.file ~= ""
+    if not is_other and has_address(member, databases[member.name], databases[replica.name], status) then
       return member.name
     end
   end
   return status.primary_host .. ":" .. tostring(status.primary_port)
 end
+
+-- Errant transactions -----------------------------------------------------------------------------------------------
+
+local function is_own(member, origin)
+  if member.mariadb then return origin:match("%d+$") == member.server_id end
+  return origin:sub(1, 36) == member.server_uuid
+end
+
+-- The others are queried again, after the member: then they have everything that came from them, even if new
+-- transactions arrive meanwhile. Returns also whether they were its primaries.
+local function errant_of(member, members, by_name, databases, limit)
+  local others, sending, are_primaries = {}, {}, true
+  for i, name in ipairs(member.primaries) do
+    others[i], sending[name] = by_name[name], member.replicas[i].io == "running"
+    are_primaries = are_primaries and by_name[name] ~= nil and by_name[name].reachable
+  end
+  local had
+  for _, other in ipairs(are_primaries and others or members) do
+    if other ~= member and other.reachable and other.mariadb == member.mariadb then
+      local executed = are_primaries and read_gtids(databases[other.name], other.mariadb, limit).executed
+        or other.executed
+      if not executed then return nil end
+      had = gtid.union(had or "", executed)
+    end
+  end
+  if not had or not member.executed then return nil end
+  local known = gtid.parse(had)
+  return gtid.filter(gtid.subtract(member.executed, had), function(origin)
+    if is_own(member, origin) or not are_primaries then return is_own(member, origin) end
+    for _, other in ipairs(others) do
+      -- MySQL sends a transaction before it counts as executed.
+      if sending[other.name] and not other.mariadb and is_own(other, origin) then return false end
+    end
+    -- A MariaDB that was seeded from a dump may not know the servers that wrote before it.
+    return not member.mariadb or known[origin] ~= nil
+  end), are_primaries
+end
+
+-- Problems ----------------------------------------------------------------------------------------------------------
 
 local function problems_of_channel(member, primary, status, options, add)
   local function failure(thread, err)
@@ -87,48 +212,6 @@ local function problems_of_channel(member, primary, status, options, add)
   end
 end
 
--- The last transaction of each domain and server: "0-1-105,0-2-7" becomes {["0-1-"] = 105, ["0-2-"] = 7}.
-local function last_of_each(state)
-  local last = {}
-  for origin, number in state:gmatch("(%d+%-%d+%-)(%d+)") do last[origin] = tonumber(number) end
-  return last
-end
-
--- Transactions that began on a MariaDB replica and that its primaries do not have.
-local function own_transactions(replica, had)
-  local own = {}
-  for origin, number in pairs(last_of_each(replica.history)) do
-    local is_own = origin:match("%-(%d+)%-") == replica.server_id
-    if is_own and number > (had[origin] or 0) then own[#own + 1] = origin .. ("%d"):format(number) end
-  end
-  table.sort(own)
-  return #own > 0 and table.concat(own, ",") or nil
-end
-
--- `now` has the transactions of its primaries. Query them after the replica: then everything that came from a primary
--- is included, even if new transactions arrive meanwhile.
-local function errant_of(replica, now, replica_db, limit)
-  if replica.mariadb then
-    local had = {}
-    for _, position in ipairs(now) do
-      if not position.history then return nil end
-      for origin, number in pairs(last_of_each(position.history)) do
-        had[origin] = math.max(had[origin] or 0, number)
-      end
-    end
-    return replica.history and own_transactions(replica, had)
-  end
-  local sets = {}
-  for i, position in ipairs(now) do
-    if not position.gtid then return nil end
-    sets[i] = position.gtid
-  end
-  if not replica.gtid or replica.gtid == "" then return nil end
-  local gtids = { replica.gtid, table.concat(sets, ",") }
-  local only = replica_db:one("SELECT GTID_SUBTRACT(?, ?) AS only_here", gtids, limit).only_here
-  return only ~= "" and only or nil
-end
-
 -- True for replication in both directions, where each side may have transactions that the other has not fetched yet.
 local function is_pair(member, primary)
   for _, name in ipairs(primary.primaries or {}) do
@@ -137,16 +220,48 @@ local function is_pair(member, primary)
   return false
 end
 
-local function problem_of_transactions(member, by_name, databases, limit, add)
-  local now = {}
-  for i, name in ipairs(member.primaries) do
-    local primary = by_name[name]
-    if not (primary and primary.reachable) or is_pair(member, primary) then return end
-    now[i] = read_gtids(databases[name], primary.mariadb, limit)
+local function problem_of_transactions(member, members, by_name, databases, limit, add)
+  local errant, are_primaries = errant_of(member, members, by_name, databases, limit)
+  member.errant = errant
+  for _, name in ipairs(are_primaries and member.primaries or {}) do
+    if is_pair(member, by_name[name]) then
+      if member.writable then member.errant = "" end
+      return
+    end
   end
-  local errant = #now > 0 and errant_of(member, now, databases[member.name], limit)
-  if errant then
-    add("%s: has transactions that %s lacks: %s", member.name, table.concat(member.primaries, ", "), errant)
+  if errant and errant ~= "" then
+    add("%s: has transactions that %s lacks: %s", member.name,
+      are_primaries and table.concat(member.primaries, ", ") or "every other server", errant)
+  end
+end
+
+-- True if the member gets the changes of a writable server, or if another problem says why not.
+local function is_fed(member, by_name, visited)
+  if not member or visited[member] then return false end
+  visited[member] = true
+  if member.writable or not member.primaries or #member.primaries == 0 then return true end
+  for _, name in ipairs(member.primaries) do
+    if is_fed(by_name[name], by_name, visited) then return true end
+  end
+  return false
+end
+
+local function problems_of_settings(member, members, options, add)
+  if member.filters[1] and not options.allow_filters then
+    add("%s: filters what is replicated: %s", member.name, table.concat(member.filters, "; "))
+  end
+  local semi_sync = member.writable and member.semi_sync
+  if semi_sync and semi_sync.primary_enabled and not semi_sync.primary_active then
+    add("%s: semi-synchronous replication has fallen back to asynchronous", member.name)
+  elseif semi_sync and semi_sync.primary_enabled and semi_sync.replicas < semi_sync.required then
+    add("%s: commits wait for %d semi-synchronous replicas, and %d are connected", member.name, semi_sync.required,
+      semi_sync.replicas)
+  end
+  for _, other in ipairs(members) do
+    if other == member then break end
+    if other.server_id == member.server_id then
+      add("%s: has the server_id %s, as %s has", member.name, member.server_id, other.name)
+    end
   end
 end
 
@@ -172,12 +287,16 @@ local function find_problems(members, databases, options)
     for i, status in ipairs(member.replicas or {}) do
       problems_of_channel(member, member.primaries[i], status, options, add)
     end
-    if member.replicas then
-      problem_of_transactions(member, by_name, databases, limit, add)
-      if #member.replicas == 0 and not member.writable then
-        add("%s: is read-only and not a replica", member.name)
+    if member.replicas and #member.replicas > 0 then
+      problem_of_transactions(member, members, by_name, databases, limit, add)
+      if #writable > 0 and not is_fed(member, by_name, {}) then
+        add("%s: replicates from %s, not from the writable %s", member.name, table.concat(member.primaries, ", "),
+          table.concat(writable, " or "))
       end
+    elseif member.replicas and not member.writable then
+      add("%s: is read-only and not a replica", member.name)
     end
+    if member.reachable then problems_of_settings(member, members, options, add) end
   end
   return problems, writable
 end
@@ -189,7 +308,8 @@ module.fn { "topology",
   },
   returns = "Topology",
   waits = true,
-  doc = "Query all servers in parallel: which are writable, which replicate from which, and problems",
+  doc = "Query all servers in parallel: which are writable, which replicate from which, and problems: stopped "
+    .. "threads, lag, errant transactions, a wrong primary, filters, equal server_ids, and broken semi-sync",
   run = function(servers, options)
     local names = {}
     for name in pairs(servers) do names[#names + 1] = name end
@@ -206,7 +326,9 @@ module.fn { "topology",
     for _, member in ipairs(members) do
       if member.replicas then
         member.primaries = {}
-        for i, status in ipairs(member.replicas) do member.primaries[i] = member_of(members, status) end
+        for i, status in ipairs(member.replicas) do
+          member.primaries[i] = member_of(members, servers, member, status, replication.limit(options))
+        end
         member.replicates_from = member.primaries[1]
       end
     end

@@ -125,6 +125,11 @@ local function evaluate(site, call, answer, origin, position)
 end
 
 find = function(site, call, before)
+  -- The checks of bindings/mysql/lua/replication.lua, which older recordings and stubs do not know.
+  if call.call == "Database:query" and tostring(call.args[1]):find(" /%* opshost check %*/$") then
+    return site.replay and site.replay:answer(call, site.now)
+      or { error = { code = "mysql.unsupported", message = "the test has no answer for this check" } }
+  end
   local stub, position = stubs.find(site.stubs, call, before)
   if stub then
     stub.is_spent, site.test.used[stub.at] = stub.once, true

@@ -147,7 +147,7 @@ test("what stops a dump leaves no file, what stops a restore is told with its li
 
   machine.write_file(path, "CREATE TABLE t (id INT);\nSELECT 1;\nCREATE TABLE t (id INT);\n-- Dump completed\n")
   failure = t.raises("mysql.restore", ("mysql ended with exit code 1 in the dump %q: ERROR 1050 (42S01) at line 3: "
-    .. "Table 't' already exists"):format(path), function() mysql.restore(to, path) end)
+    .. "Table 't' already exists; it stopped in line 3 of 4"):format(path), function() mysql.restore(to, path) end)
   t.equal({ failure.maybe_applied, failure.detail.line, failure.detail.errno, failure.detail.sqlstate },
     { true, 3, 1050, "42S01" })
   failure = t.raises("mysql.restore", nil, function() mysql.restore(wrong, path) end)
@@ -213,9 +213,9 @@ test("a dump and a restore that take too long are ended, name the server and lea
     t.equal({ failure.target, failure.cause.code, failure.maybe_applied }, { tostring(db), "local.timeout", true })
     t.equal(files_of(folder), "")
     machine.write_file(path, "INSERT INTO slow VALUES (1);\n-- Dump completed\n")
-    failure = t.raises("mysql.timeout", "mysql did not end within 2s and was stopped", function()
-      mysql.restore(db, path, { timeout = "2s" })
-    end)
+    failure = t.raises("mysql.timeout", nil, function() mysql.restore(db, path, { timeout = "2s" }) end)
+    t.equal((failure.message:gsub("; it had read %d+ of 47 bytes, so the restore may be partly done$", "")),
+      "mysql did not end within 2s and was stopped")
     t.equal({ failure.target, failure.maybe_applied }, { tostring(db), true })
     session:execute("UNLOCK TABLES")
   end)

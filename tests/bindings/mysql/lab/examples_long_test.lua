@@ -19,7 +19,8 @@ t.test("the examples run", function()
         support.env("LAB_MYSQL_REPLICATION_USER")),
       REPL_PASSWORD = "LAB_MYSQL_REPLICATION_PASSWORD",
     },
-    after = { ["Database:query"] = "7", ["Database:execute"] = "1", ["Database:variables"] = "500" },
+    after = { ["Database:query"] = "7", ["Database:execute"] = "1", ["Database:variables"] = "500",
+      ["mysql.gtid_subtract"] = "0-2-7", ["mysql.gtid_union"] = "0-1-200,0-2-7" },
   })
   primary:set_global("max_connections", limit)
   primary:execute("DROP DATABASE shop")

@@ -168,8 +168,8 @@ test("a restore there ends with its client, however soon that is", function()
   local folder = host:temp()
   local profile = host:read(ops.shell "printf %s $HOME").stdout .. "/.bashrc"
   host:write_file(folder .. "/dump.sql", "-- Dump completed\n")
-  host:write_file(folder .. "/sh", '#!/bin/sh\nscript=$2\nshift 2\nexec /bin/sh -c "mysql() { :; }\n$script" "$@"\n',
-    { mode = "0755" })
+  host:write_file(folder .. "/sh", '#!/bin/sh\n[ "$1" = -s ] || exec /bin/sh "$@"\n'
+    .. '{ echo "mysql() { :; }"; cat; } | /bin/sh "$@"\n', { mode = "0755" })
   host:write_file(profile, "PATH=" .. folder .. ":$PATH\n")
   local db = connect({ via = host })
   local ok, failure = pcall(function()

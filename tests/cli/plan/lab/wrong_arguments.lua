@@ -48,6 +48,7 @@ local CALLS = {
   ["Database:script"] = { db, "DO 1" }, ["Database:set_global"] = { db, "missing", 1 },
   ["Database:start_replica"] = { db, { channel = "missing" } },
   ["Database:stop_replica"] = { db, { channel = "missing" } },
+  ["Database:apply_relay_log"] = { db, { channel = "missing" } },
   ["Session:execute"] = { SESSION, "DO ?", { 1 } },
   ["mysql.dump"] = { mysql, db, PATH, { databases = { "missing" } } },
   ["mysql.restore"] = { mysql, db, PATH, { database = "missing", sha256 = ("0"):rep(64) } },

@@ -1,0 +1,199 @@
+-- Runs mysqldump and mysql in a shell script, on this machine or on the jump host (`via`) of the connection.
+local native = ...
+
+local route = native.internal("mysql/route")
+
+local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
+local hidden = native.hidden("mysql")
+local client_arguments, client_options = hidden["Database:client_arguments"], hidden["Database:client_options"]
+
+module.record("ClientFailure", "The error of mysql or mysqldump", {
+  { "exit_code", "integer", "its exit code" },
+  { "errno", "integer", "the server's error number, if given" },
+  { "sqlstate", "string", "the server's SQLSTATE" },
+  { "line", "integer", "line of the failed statement in the dump" },
+  { "lines", "integer", "number of lines in the dump" },
+  { "table", "string", "the last table that the restore began; it may be missing or incomplete" },
+  { "tables_done", "integer", "number of tables before it, which are restored" },
+  { "tables", "integer", "number of tables in the dump" },
+  { "message", "string", "the whole error text", required = true },
+})
+module.error("mysql.no_client", "mysql, mysqldump, gzip or zstd is missing on the machine that needs it",
+  "install the client of the server's product and version (mysql-client, mariadb-client), or the named program")
+
+local client = {}
+
+-- The script is passed on stdin, so that plans and reports show a short command, and the password no process list. The
+-- braces make the shell read all of it first. The password is stored in a private file, which is unlinked before the
+-- program starts. Our exit codes begin at 64, those of the programs are lower. %s is what the file gets.
+local BEGIN = [[
+{
+shift  # the name of the program, which is for people
+set -eu
+umask 077
+LC_ALL=C
+export LC_ALL
+# MySQL's clients read ~/.mylogin.cnf last, so its server and user would override ours.
+MYSQL_TEST_LOGIN_FILE=/dev/null
+export MYSQL_TEST_LOGIN_FILE
+unset MYSQL_HOST MYSQL_PWD
+# Clean up after signals, too: not every shell runs the EXIT trap then.
+trap 'exit 143' HUP INT TERM
+options=$(mktemp "${TMPDIR:-/tmp}/opshost-options.XXXXXXXX")
+trap 'rm -f "$options"' EXIT
+cat >"$options" <<'end of the options'
+%s
+end of the options
+exec 9<"$options"
+rm "$options"
+trap - EXIT HUP INT TERM
+report() { while :; do sleep 1 >/dev/null 2>&1 8<&- 9<&-; echo "at $(place)"; done; }
+# Start the reporter before the traps are set: dash loses a signal that reaches a child before it has reset its parent's
+# traps, and a reporter that is not killed keeps the output open forever.
+begin_report() {
+  report &
+  reporter=$!
+  trap 'exit 143' HUP INT TERM
+}
+end_report() { kill "$reporter" 2>/dev/null || :; }
+knows() { "$client" --no-defaults --help 2>/dev/null | grep -e "--$1" >/dev/null; }
+# Clients try TLS unasked, and give up if the handshake fails, as it does with the TLS 1.1 of old servers. Unless the
+# connection has TLS, a second attempt goes without it; $no_tls then has the option. Only for calls that change nothing.
+no_tls=
+read_by_client() {
+  code=0
+  { said=$("$client" --defaults-file=/dev/fd/9 $no_tls "$@" </dev/null 2>&1 >&7) || code=$?; } 7>&1
+  case $code:$no_tls:$said in
+    [1-9]::*'ERROR 2026 '* | [1-9]::*'Got error: 2026:'*)
+      if ! grep -q '^ssl-ca=' /dev/fd/9; then
+        if knows ssl-mode; then no_tls=--ssl-mode=DISABLED; else no_tls=--skip-ssl; fi
+        read_by_client "$@"
+        return
+      fi
+  esac
+  [ -z "$said" ] || printf '%s\n' "$said" >&2
+  return "$code"
+}
+]]
+
+local NO_PROGRAM = 69
+local TIMEOUTS = { ["local.timeout"] = true, ["ssh.timeout"] = true }
+local FAILURES = { ["local.exit"] = true, ["ssh.exit"] = true, ["local.signal"] = true, ["ssh.signal"] = true }
+
+---@param db table
+---@param code string
+---@param message string
+---@param more table? further fields of the error
+function client.fail(db, code, message, more)
+  more = more or {}
+  more.target = tostring(db)
+  error(native.new_error(code, message, more), 0)
+end
+
+---@class mysql.ClientCall
+---@field program string "mysql" or "mysqldump"
+---@field purpose string? added to its name, so that a saved plan holds the run to it
+---@field script string
+---@field before string[] arguments before those of the connection
+---@field after string[]
+---@field variables table<string, string> for the script; new arguments would not match older recordings and plans
+---@field repeatable boolean
+
+---@param db table
+---@param call mysql.ClientCall
+---@param options table
+---@return string
+local function script_of(db, call, options)
+  local file, assignments = client_options(db, options.ca), {}
+  if options.ca and not file:find("\nssl-ca=", 1, true) and file:find("\npassword=", 1, true) then
+    local text = "`ca` has no effect, because the connection has no `tls`"
+    if client_arguments(db)[1] ~= "--protocol=socket" then
+      client.fail(db, "usage.argument", text
+        .. "; the data would be sent unencrypted. Connect with `tls`, or remove `ca`")
+    end
+    native.warn(tostring(db) .. ": " .. text)
+  end
+  for name, value in pairs(call.variables) do
+    if not native.is_unknown(value) then
+      assignments[#assignments + 1] = name .. "='" .. value:gsub("'", [['\'']]) .. "'"
+    end
+  end
+  return BEGIN:gsub("%%s", function() return file end, 1) .. table.concat(assignments, "\n") .. "\n"
+    .. native.internal("mysql/dump/reader") .. call.script .. "exit\n}\n"
+end
+
+--- Returns also the result of a program that failed. To the journal that is a failure: if opshost is killed meanwhile,
+--- a resume must not take it for a success.
+---@param db table
+---@param call mysql.ClientCall
+---@param options table with `ca`, `timeout` and `on_progress`
+---@return table result
+function client.run(db, call, options)
+  local argv = { "sh", "-s", call.program .. (call.purpose and " " .. call.purpose or "") }
+  for _, list in ipairs { call.before, client_arguments(db), call.after } do
+    for _, argument in ipairs(list) do argv[#argv + 1] = argument end
+  end
+  local settings = { stdin = native.hidden_text(script_of(db, call, options), "the script"), timeout = options.timeout,
+    repeatable = call.repeatable, max_output = 65536 }
+  local notify = options.on_progress
+  if notify then
+    settings.on_line = function(line, stream)
+      local at, whole = line:match("^at (%d+) ?(%d*)$")
+      if stream == "stdout" and at then notify(tonumber(at), tonumber(whole)) end
+    end
+  end
+  local via = route.via(db)
+  local ok, result = native.pcall(function()
+    if via then return via:run(argv, settings) end
+    return native.globals.require("local").run(argv, settings)
+  end)
+  if ok then return result end
+  if not native.is_error(result) or not (FAILURES[result.code] or TIMEOUTS[result.code]) then error(result, 0) end
+  if TIMEOUTS[result.code] then
+    client.fail(db, "mysql.timeout", ("%s did not end within %s and was stopped%s"):format(call.program,
+      native.duration_text(options.timeout), client.progress_of(result.detail)),
+      { maybe_applied = result.maybe_applied, cause = result })
+  elseif result.detail.exit_code == NO_PROGRAM then
+    client.fail(db, "mysql.no_client", ("there is no %s on %s"):format(client.said(result.detail, "program")
+      or call.program, via and tostring(via) or "this machine"))
+  end
+  return result.detail
+end
+
+--- What the script has printed after `name`, in the last such line.
+---@param result table
+---@param name string
+---@return string?
+function client.said(result, name) return ("\n" .. result.stdout):match(".*\n" .. name .. " ([^\n]*)") end
+
+--- How far a restore got, for the end of a message.
+---@param result table?
+---@return string
+function client.progress_of(result)
+  local at, whole = (result and result.stdout and client.said(result, "at") or ""):match("^(%d+) (%d+)$")
+  return at and ("; it had read %s of %s bytes, so the restore may be partly done"):format(at, whole) or ""
+end
+
+-- "ERROR 1050 (42S01) at line 25: Table 't' already exists"; "mysqldump: Got error: 1045: ..."
+---@param result table
+---@return table ClientFailure
+function client.failure_of(result)
+  -- Drop the statement that the client prints before the error.
+  local said = result.stderr:gsub("%s+$", ""):gsub("^.*\n(ERROR %d+ )", "%1")
+  -- Drop warnings about options that only the other client (MySQL or MariaDB) knows.
+  said = said:gsub("[^\n]*unknown [^\n]*loose%-[^\n]*\n", "")
+  local errno, sqlstate, line = said:match("ERROR (%d+) %((%w+)%) at line (%d+)")
+  if not errno then errno, sqlstate = said:match("ERROR (%d+) %((%w+)%)") end
+  errno = errno or said:match("[Ee]rror:? (%d+):")
+  return { exit_code = result.exit_code, errno = tonumber(errno), sqlstate = sqlstate, line = tonumber(line),
+    message = said }
+end
+
+---@param result table
+---@return string
+function client.how_it_ended(result)
+  if result.signal then return "was killed by " .. result.signal end
+  return "ended with exit code " .. result.exit_code
+end
+
+return client

@@ -1,0 +1,260 @@
+-- mysql.dump
+local native = ...
+
+local client = native.internal("mysql/dump/client")
+local gtid = native.internal("mysql/gtid")
+local replication = native.internal("mysql/replication")
+
+local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
+local hidden = native.hidden("mysql")
+local database_of, refuse_plain = hidden["Database:database"], hidden["Database:refuse_plain"]
+local fail = client.fail
+
+-- Arguments: FILE, then those of mysqldump. Variables: only_tables, with_position, history.
+local SCRIPT = [[
+client=$(command -v mysqldump || command -v mariadb-dump) || exit 69
+file=$1 part=$1.part
+shift
+[ ! -d "$file" ] || { echo "$file is a directory" >&2; exit 73; }
+case $file in
+  *.gz | *.GZ) format=gzip ;;
+  *.zst | *.ZST | *.zstd) format=zstd ;;
+  *) format=plain
+esac
+[ "$format" = plain ] || need "$format"
+# Routines and events belong to the database. A restore of some tables must not replace them.
+[ -z "$only_tables" ] || for word; do
+  shift
+  case $only_tables:$word in
+    yes:--routines | yes:--events) continue ;;
+    yes:--) only_tables=names
+  esac
+  set -- "$@" "$word"
+done
+if [ -z "$with_position" ]; then
+  # With GTIDs, MySQL's mysqldump writes them into the dump and switches the binary log off for the restore. That fails
+  # on the original server, and on others the replicas would not get the data.
+  if knows set-gtid-purged; then set -- --set-gtid-purged=OFF "$@"; fi
+# MySQL's GTIDs match the snapshot only under the short global lock that --source-data takes.
+elif knows source-data; then set -- --set-gtid-purged=ON --source-data=2 "$@"
+elif knows set-gtid-purged; then set -- --set-gtid-purged=ON --master-data=2 "$@"
+else set -- --gtid --master-data=2 "$@"
+fi
+# MariaDB and MySQL before 8.0 have no column statistics.
+if knows column-statistics; then set -- --skip-column-statistics "$@"; fi
+place() { stat -c %s "$part" 2>/dev/null || echo 0; }
+note_position() {
+  if [ -z "$with_position" ]; then cat; else sed -e "$without_position" -e "/^-- SET GLOBAL gtid_slave_pos=/a\\
+-- SET GLOBAL gtid_binlog_state='$history';"; fi
+}
+pack() { if [ "$format" = plain ]; then cat; else "$format" -cq; fi; }
+begin_report
+trap 'end_report; rm -f "$part"' EXIT
+rm -f "$part"
+if [ "$format$with_position" = plain ]; then
+  read_by_client --result-file="$part" "$@"
+else
+  # Without pipefail, each stage reports its own failure. The last stage counts first, because it ends the others.
+  codes=$({ { read_by_client "$@" || echo "$?" >&4; } | { note_position || echo 73 >&4; } |
+    { pack >"$part" || echo 73 >&4; }; } 4>&1)
+  case $codes in *73*) exit 73 ;; ?*) exit "$codes"; esac
+fi
+read_dump "$part"
+[ "$(fact complete)$(fact damaged)" = yes ] || exit 65
+# MariaDB ignores values for generated columns, MySQL refuses them.
+kinds='missing generated'
+if unpack <"$part" 2>/dev/null | head -n 8 | grep '^-- Server version.*MariaDB' >/dev/null; then kinds=missing; fi
+for kind in $kinds; do
+  [ -z "$(fact "$kind")" ] || { echo "fault $kind $(fact "$kind")"; exit 72; }
+done
+if [ -n "$with_position" ]; then
+  # Some versions of MySQL's mysqldump read the GTIDs after the data.
+  [ -n "$(fact position)" ] && [ -z "$(fact late)" ] || exit 74
+  echo "position $(fact position | head -n 1)"
+fi
+sum=$(sha256sum <"$part")
+size=$(stat -c %s "$part")
+sync "$part"
+mv -f "$part" "$file"
+echo "done $size ${sum%% *}"
+]]
+
+local INCOMPLETE, COLUMN_FAULT, UNWRITABLE, NO_POSITION = 65, 72, 73, 74
+
+module.record("DumpOptions", "What to dump", {
+  { "tables", "string[]", "only these tables of the connection's database, with their triggers", default = {} },
+  { "databases", "string[]", "these databases instead of the connection's; a restore creates them if missing",
+    default = {} },
+  { "all_databases", "boolean", "true: all databases, with the accounts in `mysql`", default = false },
+  { "position", "boolean", "true: record the GTID position in comments, so that the dump can seed a replica. On MySQL, "
+    .. "writes wait at the start until running statements have ended", default = false },
+  { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
+  { "timeout", "duration", "timeout for the whole operation", default = "1h" },
+  { "on_progress", "function", "called with the bytes written, about once a second" },
+})
+module.record("DumpResult", "A complete dump", {
+  { "path", "string", "the file, on this machine or on the `via` host", required = true },
+  { "size", "integer", "bytes of the file", required = true },
+  { "sha256", "string", "its checksum", required = true },
+  { "position", "string", "with `position`: the GTIDs that the dump contains" },
+  { "warnings", "string[]", "what the account cannot see, so that the dump may lack it; tables that may not match the "
+    .. "position. They are also logged" },
+  { "duration", "duration", "how long it took", required = true },
+})
+
+module.error("mysql.dump", "mysqldump failed, and no file was left behind",
+  "fix the cause that mysqldump reports in the message", "ClientFailure")
+
+---@param db table
+---@param options table
+---@return string[] arguments
+---@return string[] databases empty: all
+local function dump_arguments(db, options)
+  local arguments = {
+    "--single-transaction", "--quick", "--routines", "--events", "--triggers", "--hex-blob", "--no-tablespaces",
+    "--default-character-set=utf8mb4", "--max-allowed-packet=1G",
+  }
+  local database, databases = database_of(db), options.databases
+  if options.all_databases then
+    if #databases + #options.tables > 0 then
+      fail(db, "usage.argument", "give `all_databases` without `tables` and `databases`")
+    end
+    arguments[#arguments + 1] = "--all-databases"
+  elseif #databases > 0 then
+    if #options.tables > 0 then fail(db, "usage.argument", "give `tables`, or `databases`: not both") end
+    arguments[#arguments + 1] = "--databases"
+  elseif database == "" then
+    fail(db, "usage.argument", "no database is selected: give `databases`, or connect with a `database`")
+  else
+    databases = { database }
+  end
+  arguments[#arguments + 1] = "--"
+  for _, list in ipairs { databases, options.tables } do
+    for _, name in ipairs(list) do arguments[#arguments + 1] = name end
+  end
+  return arguments, databases
+end
+
+--- Raises unless the server's binary log has a position for its data.
+---@param db table
+---@return string history MariaDB: the last GTID of each server, which its position does not have
+local function check_position(db)
+  local server = replication.server_of(db, {})
+  local row = db:one(server.mariadb
+    and "SELECT @@log_bin AS logs, @@log_slave_updates AS logs_applied, @@GLOBAL.gtid_binlog_state AS history, "
+      .. "@@GLOBAL.gtid_binlog_pos AS written, @@GLOBAL.gtid_slave_pos AS applied"
+    or "SELECT @@log_bin AS logs, @@GLOBAL.gtid_mode AS mode")
+  local unlogged = false
+  if row.logs_applied == 0 then
+    -- A promoted replica has written after what it has applied.
+    local written = gtid.by_domain(row.written)
+    for domain, applied in pairs(gtid.by_domain(row.applied)) do
+      unlogged = unlogged or not written[domain] or written[domain].number < applied.number
+    end
+    unlogged = unlogged or db:replica_channels()[1] ~= nil
+  end
+  local why = row.logs == 0 and "log_bin is OFF" or row.mode and row.mode ~= "ON" and "gtid_mode is " .. row.mode
+    or unlogged and "log_slave_updates is OFF, so its binary log lacks what it has applied"
+  if why and not replication.is_state_unknown() then
+    fail(db, "mysql.no_gtid", "the dump would have no valid position: " .. why .. "; dump another server")
+  end
+  return server.mariadb and gtid.union(row.history) or ""
+end
+
+local SYSTEM = { mysql = true, sys = true, information_schema = true, performance_schema = true }
+
+--- Tables without transactions are read as they are later, not as they were at the position.
+---@param db table
+---@param databases string[]
+---@param tables string[]
+---@return string?
+local function unstable_tables(db, databases, tables)
+  local function has(list, name)
+    for _, other in ipairs(list) do
+      if other == name then return true end
+    end
+    return #list == 0
+  end
+  local names = {}
+  for row in db:rows("SELECT t.table_schema AS db, t.table_name AS name FROM information_schema.tables t JOIN "
+    .. "information_schema.engines e ON e.engine = t.engine WHERE e.transactions = 'NO' ORDER BY 1, 2") do
+    if not SYSTEM[row.db] and has(databases, row.db) and has(tables, row.name) then
+      names[#names + 1] = row.db .. "." .. row.name
+    end
+  end
+  return names[1] and ("%s%s no transactions: rows written there during the dump reach a seeded replica twice")
+    :format(names[1], #names > 1 and (" and %d more tables have"):format(#names - 1) or " has")
+end
+
+---@param db table
+---@param databases string[]
+---@param options table
+---@return string[]
+local function warnings_of(db, databases, options)
+  local omissions, failure = native.globals.require("ops").try(function()
+    return native.internal("mysql/dump/grants")(db, databases, options.tables, {})
+  end, { "mysql.*" })
+  local warnings = { failure and "the account's grants could not be checked: " .. failure.message or nil }
+  if omissions and omissions[1] then
+    warnings[1] = "the dump lacks what the account cannot see, if it exists: " .. table.concat(omissions, ", ")
+  end
+  if options.position then warnings[#warnings + 1] = unstable_tables(db, databases, options.tables) end
+  return warnings
+end
+
+---@param db table
+---@param path string
+---@param result table
+local function check_result(db, path, result)
+  local code = result.exit_code
+  local function refuse(said)
+    fail(db, "mysql.dump", said
+      .. ", so the dump was deleted; install the mysqldump of the server's product and version",
+      { detail = { exit_code = 0, message = said } })
+  end
+  if code == INCOMPLETE then
+    fail(db, "mysql.incomplete_dump", ("the dump is incomplete (%q) and was deleted"):format(path))
+  elseif code == COLUMN_FAULT then
+    local kind, column = result.stdout:match("fault (%a+) ([^\n]*)")
+    refuse((kind == "generated"
+      and "mysqldump wrote values for the generated column %s, which MySQL refuses in a restore"
+      or "mysqldump left out the values of the column %s"):format(column))
+  elseif code == NO_POSITION then
+    refuse("mysqldump wrote no GTID position that matches the data")
+  elseif code ~= 0 then
+    local failure = client.failure_of(result)
+    fail(db, "mysql.dump", (code == UNWRITABLE and ("the dump %q cannot be written"):format(path)
+      or "mysqldump " .. client.how_it_ended(result)) .. ": " .. failure.message, { detail = failure })
+  end
+end
+
+return module.fn { "dump",
+  params = {
+    { "db", "Database", "the server" },
+    { "path", "string", "the file to write, compressed if it ends with .gz or .zst; an existing file is replaced when "
+      .. "the dump is complete" },
+    { "options", "DumpOptions?", "what to dump" },
+  },
+  says = "dump databases or tables to {path}[position? with their GTID position]",
+  returns = "DumpResult", effect = "change", repeatable = true, touches = "the dump", waits = true, timeout = "1h",
+  raises = { "mysql.dump", "mysql.incomplete_dump", "mysql.no_gtid", "mysql.no_client", "mysql.timeout" },
+  doc = "Dump databases or tables with mysqldump. Tables with transactions are consistent. If the "
+    .. "connection has a `via`, the file is on that machine. Unlike mysqldump, it raises if the dump lacks a column's "
+    .. "values or has values that the server would refuse, as happens with the client of another product or version. "
+    .. "It warns if the account cannot see all tables, triggers and routines",
+  run = function(db, path, options)
+    refuse_plain(db, "dump")
+    local arguments, databases = dump_arguments(db, options)
+    local result = client.run(db, { program = "mysqldump", purpose = options.position and "with position" or nil,
+      script = SCRIPT, before = { path }, after = arguments, repeatable = true,
+      variables = { only_tables = options.tables[1] and "yes" or "", with_position = options.position and "yes" or "",
+        history = options.position and check_position(db) or "" } }, options)
+    if native.is_plan() then return native.unknown("the dump") end
+    check_result(db, path, result)
+    local warnings = warnings_of(db, databases, options)
+    for _, warning in ipairs(warnings) do native.warn(("%s: %s: %s"):format(tostring(db), path, warning)) end
+    local size, sum = result.stdout:match("done (%d+) (%x+)\n")
+    return { path = path, size = tonumber(size), sha256 = sum, duration = result.duration, warnings = warnings,
+      position = options.position and gtid.union((client.said(result, "position"):gsub("^%a+", ""))) or nil }
+  end,
+}

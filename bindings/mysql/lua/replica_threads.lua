@@ -1,0 +1,144 @@
+-- Starts and stops the threads of a replica.
+local native = ...
+
+local relay_log = native.internal("mysql/relay_log")
+local replication = native.internal("mysql/replication")
+local route = native.internal("mysql/route")
+
+local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
+
+module.record("ReplicaThreadOptions", "What to start or stop", {
+  { "channel", "string", "MySQL's channel or MariaDB's connection; default: the only or the default one" },
+  { "thread", '"both"|"io"|"applier"', "which thread", default = "both" },
+  { "discard_relay_log", "boolean", "true: a start may delete transactions that were received and not applied",
+    default = false },
+  { "timeout", "duration", "timeout of each statement; default: the connection's, or 60s" },
+})
+module.error("mysql.still_running", "the server accepted STOP, but a thread of the replica still runs",
+  "find what the thread waits for, such as a lock or a long transaction; it stops after that", "ReplicaStatus")
+
+--- The status of the channel that the options mean.
+---@param statuses table[]
+---@param options table
+---@return table?
+local function chosen(statuses, options)
+  for _, status in ipairs(statuses) do
+    if status.channel == (options.channel or "") then return status end
+  end
+  return replication.pick(statuses, options)
+end
+
+--- The channel to name in the statement.
+---@param db table
+---@param server table
+---@param options table
+---@param checked table? MariaDB: the status of the chosen channel
+---@return string?
+local function channel_of(db, server, options, checked)
+  if options.channel then return options.channel end
+  if server.mariadb then return checked and checked.channel ~= "" and checked.channel or nil end
+  local statuses = replication.channels(db, options)
+  return #statuses > 1 and chosen(statuses, options).channel or nil
+end
+
+--- Starting and stopping need another privilege than the status.
+---@param db table
+---@param server table
+---@param options table
+---@return table? status
+---@return table? denied
+local function try_status(db, server, options)
+  local statuses, denied = native.globals.require("ops").try(function()
+    return (replication.check_channels(db, server, options))
+  end, { "mysql.access" })
+  return statuses and chosen(statuses, options), denied
+end
+
+local NO_ANSWER = { ["mysql.unreachable"] = true, ["mysql.lost"] = true, ["mysql.timeout"] = true }
+local CONNECTION_ERRORS = { [2002] = true, [2003] = true, [2013] = true }
+
+--- Why the replica could not fetch its relay log again; nil: the primary answers.
+---@param db table
+---@param status table
+---@return string?
+local function obstacle_to_fetching(db, status)
+  local failure = status.io_error
+  if failure and not CONNECTION_ERRORS[failure.errno] then
+    return ("the I/O thread failed: %s [%s]"):format(failure.message, tostring(failure.errno))
+  end
+  -- The replica does not disclose its password, but a refused login is an answer too.
+  local address = { host = status.primary_host, port = tonumber(status.primary_port), user = "opshost-check" }
+  local _, silence = route.ask_primary(db, address, function(primary)
+    return replication.check(primary, "SELECT 1", {})
+  end)
+  return silence and NO_ANSWER[silence.code]
+    and ("the primary %s:%d does not answer opshost"):format(address.host, address.port) or nil
+end
+
+---@param db table
+---@param server table
+---@param status table
+---@param options table
+local function guard_start(db, server, status, options)
+  if not relay_log.is_deleted_by_start(server, status) or replication.is_state_unknown() then return end
+  local unapplied = relay_log.unapplied(db, server, status, options)
+  if not unapplied then return end
+  local obstacle = options.thread == "applier" and "only the I/O thread would fetch them again"
+    or obstacle_to_fetching(db, status)
+  if not obstacle then return end
+  relay_log.refuse(db, status, unapplied, "MariaDB deletes them when it starts with both threads stopped; " .. obstacle)
+end
+
+local PARAMS = { { "options", "ReplicaThreadOptions?", "thread and channel" } }
+
+replication.add_method { "start_replica",
+  params = PARAMS, effect = "change", repeatable = true, waits = true,
+  raises = { "mysql.unapplied", "mysql.several_channels", "mysql.access", "mysql.statement", "mysql.unreachable" },
+  doc = "Start the threads of a replica; replica_status shows whether they keep running. If both were stopped, MariaDB "
+    .. "with GTIDs deletes its relay log. With unapplied transactions in it, the start is refused unless it includes "
+    .. "the I/O thread and the primary answers",
+  run = function(db, options)
+    local server, status, denied = replication.server_of(db, options), nil, nil
+    if server.mariadb then status, denied = try_status(db, server, options) end
+    if denied and not options.discard_relay_log then
+      error(native.new_error(denied.code, denied.message .. "; a start may delete the relay log, so it is checked "
+        .. "first. Grant the privilege, or pass `discard_relay_log = true`",
+        { target = tostring(db), detail = denied.detail }), 0)
+    end
+    if status and not options.discard_relay_log then guard_start(db, server, status, options) end
+    local channel = channel_of(db, server, options, status)
+    db:execute(replication.thread_statement(server, "START", options.thread, channel), nil,
+      { repeatable = true, timeout = options.timeout })
+  end,
+}
+
+replication.add_method { "stop_replica",
+  params = PARAMS, effect = "change", repeatable = true, waits = true,
+  raises = { "mysql.still_running", "mysql.several_channels", "mysql.access", "mysql.statement", "mysql.unreachable" },
+  doc = "Stop the threads of a replica. The relay log stays",
+  run = function(db, options)
+    if options.discard_relay_log then
+      native.warn(tostring(db) .. ": `discard_relay_log` has no effect, because a stop keeps the relay log")
+    end
+    local server, status, denied = replication.server_of(db, options), nil, nil
+    if server.mariadb then status, denied = try_status(db, server, options) end
+    local result = db:execute(replication.thread_statement(server, "STOP", options.thread,
+      channel_of(db, server, options, status)), nil, { repeatable = true, timeout = options.timeout })
+    if native.is_plan() then return end
+    -- The only sign that a connection with a name was meant.
+    for _, warning in ipairs(denied and not options.channel and result.warnings or {}) do
+      native.warn(("%s: %s; if its connection has a name, pass it as `channel`"):format(tostring(db), warning.message))
+    end
+    -- After rpl_stop_replica_timeout, MySQL only warns.
+    status = not server.mariadb and try_status(db, server, options) or nil
+    for _, thread in ipairs(status and { "io", "applier" } or {}) do
+      if status[thread] ~= "stopped" and (options.thread == "both" or options.thread == thread) then
+        error(native.new_error("mysql.still_running", ("the %s thread has not stopped yet: %s"):format(thread,
+          status[thread .. "_state"] or status[thread]),
+          { target = tostring(db), detail = status, maybe_applied = true }), 0)
+      end
+    end
+  end,
+}
+
+return {}

@@ -1,0 +1,54 @@
+-- The route to a server, and queries of its primary over the same route.
+local native = ...
+
+local client_arguments = native.hidden("mysql")["Database:client_arguments"]
+
+local route = {}
+
+local via_of = setmetatable({}, { __mode = "k" })
+-- Without the inventory: a replica's name for its primary is no host of it.
+local connect_directly
+
+--- Wraps `connect` to remember the jump host of each database.
+---@param connect function
+---@return function
+function route.remembering(connect)
+  connect_directly = connect
+  return function(options, ...)
+    local db = connect(options, ...)
+    if type(options) == "table" then via_of[db] = options.via end
+    return db
+  end
+end
+
+---@param db table
+---@return table? via
+function route.via(db) return via_of[db] end
+
+---@param host string
+---@return boolean
+function route.is_loopback(host) return host == "localhost" or host == "::1" or host:find("^127%.[%d.]+$") ~= nil end
+
+local SECONDS = 5
+
+--- Calls fn(primary) with a connection to an address as the replica knows it. Returns its result, or nil and the error.
+--- Firewalls and accounts may admit only the replica, so an error does not prove that the primary is down.
+---@param replica table
+---@param address {host: string, port: integer, user: string, password: any, tls: boolean?}
+---@param fn fun(primary: table): any
+---@return any
+---@return table? failure
+function route.ask_primary(replica, address, fn)
+  local host = address.host
+  if route.is_loopback(host) then
+    local own = client_arguments(replica)[2]:match("^%-%-host=(.*)")
+    if not route.is_loopback(own) then host = own end
+  end
+  local primary = connect_directly { host = host, port = address.port, user = address.user, password = address.password,
+    tls = address.tls or nil, via = via_of[replica], connect_timeout = SECONDS, timeout = SECONDS }
+  return native.internal("waiting").with(primary, function()
+    return native.globals.require("ops").try(function() return fn(primary) end, { "mysql.*" })
+  end)
+end
+
+return route
