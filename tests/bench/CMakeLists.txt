@@ -23,7 +23,7 @@ foreach(file IN LISTS benches)
     # A process's memory counts from what its parent held when it began: this one has to be small.
     target_link_libraries(${name} PRIVATE bench_report)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc)
-  elseif(name MATCHES "^(ark|docker|image|k8s)_bench$")
+  elseif(name MATCHES "^(ark|docker|dump|image|k8s)_bench$")
     target_link_libraries(${name} PRIVATE bench_report)
   elseif(name MATCHES "^(scale|slow_disk)_bench$")
     target_link_libraries(${name} PRIVATE bench_many_hosts)
@@ -55,3 +55,4 @@ target_compile_definitions(mysql_bench PRIVATE OPSHOST_MYSQL_RAW="$<TARGET_FILE:
   OPSHOST_MYSQL_PYTHON="${CMAKE_CURRENT_SOURCE_DIR}/mysql/mysqlclient.py"
   OPSHOST_IN_LAB="${CMAKE_SOURCE_DIR}/tests/support/in_lab")
 add_dependencies(mysql_bench mysql_raw)
+target_compile_definitions(dump_bench PRIVATE OPSHOST_IN_LAB="${CMAKE_SOURCE_DIR}/tests/support/in_lab")
