@@ -4,6 +4,7 @@
 #   make install    installs it below PREFIX (/usr/local), or in DESTDIR for a package of your own
 #   make test       for any user: every test that needs no real server, and the quick lints
 #   make test-lab   as root: the tests with real servers and whole sites; AddressSanitizer
+#   make test-long  as root: the long tests; SHARD=2/8 runs the second of eight parts
 #   make lint       the quick lints, clang-tidy on changed C++ files, the type check of new Lua files
 #   make ci-full    all that, and clang with ThreadSanitizer, clang-tidy, fuzzing, the static build, the long tests
 #   make format     formats the C++ files with clang-format-19
@@ -19,7 +20,7 @@ export JOBS PACKAGES
 PREFIX ?= /usr/local
 ARCH ?= amd64
 
-.PHONY: release try install package dev test test-lab ci-full lint format generate bench static demo clean \
+.PHONY: release try install package dev test test-lab test-long ci-full lint format generate bench static demo clean \
   packages-build packages-test packages-lint packages-bench packages-full packages-package
 
 release: packages-build
@@ -44,6 +45,9 @@ test: packages-test
 
 test-lab:
 	tools/test-lab
+
+test-long: packages-full
+	tools/test-long $(SHARD)
 
 ci-full: packages-full
 	tools/ci-full
