@@ -125,6 +125,7 @@ int ReplPrompt::run() {
   while (!end_) {
     if (const auto entry = read_entry()) {
       run_entry(*entry);
+      after_entry();
     } else if (!forget_interrupt()) {
       break;
     }

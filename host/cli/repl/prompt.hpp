@@ -36,6 +36,8 @@ class ReplPrompt {
   [[nodiscard]] virtual bool is_typed(const Call& /*call*/) const { return true; }
   /// Called before a line for the shell runs. False: it must not run, and the person was told why.
   virtual bool admit_shell_line(const std::string& /*line*/) { return true; }
+  virtual void after_entry() {}
+  [[nodiscard]] bool is_production() const { return site_.is_production; }
 
  private:
   /// A word that begins with a colon.

@@ -12,6 +12,7 @@
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/repl/lua.hpp"
 #include "host/cli/repl/prompt.hpp"
+#include "host/cli/repl/prompt_journal.hpp"
 #include "host/cli/run/eval.hpp"
 #include "host/cli/run/print_values.hpp"
 #include "host/runtime/base/os/terminal.hpp"
@@ -23,10 +24,9 @@ namespace {
 /// Lines from a file or a pipe: plain Lua, help and the words that end it.
 class PipedRepl {
  public:
-  PipedRepl(const SessionOptions& options, const Modules& modules)
-      : options_(options), runtime_(open_session(options, modules)) {
-    runtime_->vm().use_one_environment();
-    runtime_->gate().confirm_destroy = [](Call& call, const std::string& destroyed) {
+  PipedRepl(const SessionOptions& options, Runtime& runtime) : options_(options), runtime_(runtime) {
+    runtime_.vm().use_one_environment();
+    runtime_.gate().confirm_destroy = [](Call& call, const std::string& destroyed) {
       return confirm_in_loop(call, "About to destroy: " + destroyed + ". Continue?");
     };
   }
@@ -35,10 +35,10 @@ class PipedRepl {
     std::string pending;
     for (std::string line; !end_ && std::getline(std::cin, line);) {
       pending += (pending.empty() ? "" : "\n") + line;
-      if (!is_unfinished(*runtime_, pending)) execute(std::exchange(pending, {}));
+      if (!is_unfinished(runtime_, pending)) execute(std::exchange(pending, {}));
     }
     if (!end_ && !pending.empty()) execute(pending);  // reports the syntax error
-    if (const int signal = runtime_->watchdog().interrupted_by(); signal != 0) return 128 + signal;
+    if (const int signal = runtime_.watchdog().interrupted_by(); signal != 0) return 128 + signal;
     return end_.value_or(first_failure_);
   }
 
@@ -49,9 +49,9 @@ class PipedRepl {
       end_ = 0;
       return;
     }
-    const auto outcome = evaluate(*runtime_, text, kReplChunk, {}, print_values);
+    const auto outcome = evaluate(runtime_, text, kReplChunk, {}, print_values);
     if (outcome.returned) return;
-    report(outcome, options_, *runtime_);
+    report(outcome, options_, runtime_);
     if (text.starts_with("local.")) say("`local` is a keyword of Lua: write `machine = require \"local\"` first.\n");
     if (first_failure_ == 0) first_failure_ = outcome.exit_code;
     if (outcome.error.code() == "exit" || outcome.error.code() == "interrupted") end_ = outcome.exit_code;
@@ -60,17 +60,35 @@ class PipedRepl {
   /// Loading all modules takes a moment, so Ctrl-C must work here, too.
   void try_help(const std::string& rest) {
     try {
-      call_front_end(*runtime_, "help/prompt", {rest, false});
+      call_front_end(runtime_, "help/prompt", {rest, false});
     } catch (const Error& error) {
       if (error.code() != "interrupted") throw;
-      end_ = 128 + runtime_->watchdog().interrupted_by();
+      end_ = 128 + runtime_.watchdog().interrupted_by();
     }
   }
 
   const SessionOptions& options_;
-  std::unique_ptr<Runtime> runtime_;
+  Runtime& runtime_;
   int first_failure_ = 0;
   std::optional<int> end_;  ///< exit code of a line that ended the session
+};
+
+/// The prompt of a terminal. The repair prompt is another one: it writes to the journal of its run.
+class RecordedPrompt final : public ReplPrompt {
+ public:
+  RecordedPrompt(const SessionOptions& options, Runtime& runtime, PromptJournal& journal)
+      : ReplPrompt(options, runtime), journal_(journal) {}
+
+ private:
+  void after_entry() override { journal_.sync(); }
+
+  /// In production the person has just confirmed that the line may change something.
+  bool admit_shell_line(const std::string& line) override {
+    journal_.record_shell_line(line, is_production());
+    return true;
+  }
+
+  PromptJournal& journal_;
 };
 
 }  // namespace
@@ -82,9 +100,12 @@ Command repl_command(const Modules& modules) {
           .arguments = "",
           .options = session_options(options),
           .run = [options, modules](const std::vector<std::string>&) {
-            if (!is_terminal(STDIN_FILENO)) return PipedRepl(*options, modules).run();
             const auto runtime = open_session(*options, modules);
-            return ReplPrompt(*options, *runtime).run();
+            const auto journal = PromptJournal::attach(*runtime, "repl");
+            const int exit_code = is_terminal(STDIN_FILENO) ? RecordedPrompt(*options, *runtime, *journal).run()
+                                                            : PipedRepl(*options, *runtime).run();
+            journal->finish(exit_code);
+            return exit_code;
           }};
 }
 

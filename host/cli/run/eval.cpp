@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "host/cli/commands.hpp"
+#include "host/cli/repl/prompt_journal.hpp"
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/print_values.hpp"
 #include "host/runtime/base/os/terminal.hpp"
@@ -83,10 +84,13 @@ Command eval_command(const Modules& modules) {
     const auto runtime = open_session(*options, modules);
     if (const auto failed = read_inventory(*options, *runtime)) return *failed;
     const std::vector<std::string> its_own(arguments.begin() + 1, arguments.end());
+    const auto journal = PromptJournal::attach(*runtime, "eval");
     auto outcome = options->json || is_terminal(STDOUT_FILENO)
                        ? evaluate_and_print(*runtime, arguments.front(), its_own)
                        : evaluate(*runtime, arguments.front(), "=eval", its_own, print_values);
     if (outcome.returned) outcome = overlooked_failures(*runtime).value_or(outcome);
+    const int exit_code = outcome.returned ? 0 : outcome.exit_code;
+    journal->finish(exit_code, exit_code == 0 ? nullptr : &outcome.error);
     if (outcome.returned) return 0;
     report(outcome, *options, *runtime);
     return outcome.exit_code;

@@ -118,6 +118,7 @@ std::string History::state_before() const { return result_before_ ? result_befor
 bool History::unfinished() const { return !abandoned_ && unfinished_as(state()); }
 
 bool History::unfinished_as(const std::string& state) const {
+  if (start() != nullptr && start()->flag("prompt")) return false;  // it has no goal that it could miss
   if (!owed().empty() || state == "partial") return true;
   return state != "done" && state != "rolled_back" && has_acted();
 }

@@ -104,6 +104,11 @@ std::optional<Error> refusal_of(Action action, const History& history, const std
   const auto nothing_to_do = [&run](const std::string& why) { return Error("procedure.nothing_to_do", run + why); };
   if (history.start() == nullptr)
     return nothing_to_do(" was interrupted before it started; nothing was done. Run the procedure again");
+  if (history.start()->flag("prompt")) {
+    return nothing_to_do(
+        " is the record of a prompt or `eval`, which cannot be resumed or rolled back. `opshost show " + id +
+        "` lists its changes");
+  }
   if (history.start()->flag("script")) {
     return nothing_to_do(
         " belongs to a plain script, which cannot be resumed. Run it again, or make it a procedure (`opshost help "

@@ -12,7 +12,7 @@ return function(arguments)
   local reason = not run.is_running and "its state is " .. run.state_text
     or run.is_copy and "this journal is a copy; pause it on " .. run.machine
     or (start.script == true or start.fleet) and ("it is a %s; interrupt its process instead")
-      :format(start.fleet and "fleet" or "plain script")
+      :format(start.fleet and "fleet" or start.prompt and "prompt" or "plain script")
   if reason then
     native.say(("opshost: cannot pause the run %s: %s\n"):format(run.id, reason))
     return REFUSED

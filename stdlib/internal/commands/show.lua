@@ -4,7 +4,7 @@ local native = ...
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
-local LAST_CHANGES = 10
+local LAST_CHANGES, LAST_OF_PROMPT = 10, 1000
 
 --- In a pipe an error is one line. At a terminal its further lines are indented, so that none looks like a step.
 ---@param lines string[]
@@ -105,9 +105,15 @@ local function lines_of(run)
     for _, line in ipairs(body) do lines[#lines + 1] = "  " .. line end
   end
   section("steps", steps(run))
-  if run.is_script then
-    section("changes    " .. run.change_count .. (run.change_count > LAST_CHANGES and ", of which the last "
-      .. LAST_CHANGES or ""), text.map(run.changes, function(change) return change.text end))
+  local changes = "changes    " .. run.change_count
+    .. (run.change_count > #run.changes and ", of which the last " .. #run.changes or "")
+  if run.is_prompt then
+    section(changes, text.map(run:typed(), function(entry)
+      local line = entry.change and Run.without_checksums(entry.change.text) or "!" .. entry.line
+      return run:clock(entry.t) .. "  " .. line
+    end))
+  elseif run.is_script then
+    section(changes, text.map(run.changes, function(change) return change.text end))
   else
     section("changed at the prompt", text.map(run:records_of("shell", "intent"), function(record)
       return record.k == "shell" and "!" .. record.line or run.change[record.id].text
@@ -136,6 +142,7 @@ return function(arguments, options)
     return
   end
   local run = Run.read(folder, LAST_CHANGES)
+  if run.is_prompt and run.change_count > LAST_CHANGES then run = Run.read(folder, LAST_OF_PROMPT) end
   local lines = run.start and lines_of(run) or { "The run " .. run.id .. " was interrupted before it started." }
   native.write(table.concat(text.map(lines, function(line) return native.printable(line) end), "\n") .. "\n")
 end

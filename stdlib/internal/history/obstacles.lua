@@ -115,8 +115,10 @@ local function obstacle_of(other, own, since)
       text = ("the run %s is rolled back, except for %s"):format(other.id, left) }
   end
   local is_procedure = summary.start.script ~= true
-  local name = summary.start.procedure == "shared.hosts" and "`opshost hosts run`" or summary.start.procedure
+  local name = summary.start.procedure == "shared.hosts" and "`opshost hosts run`"
+    or summary.start.prompt and ("`opshost %s`"):format(summary.start.procedure) or summary.start.procedure
   return { id = other.id, is_procedure = is_procedure, can_roll_back = is_procedure and summary.state ~= "abandoned",
+    only_warns = summary.start.prompt,
     text = ("the run %s of %s (%s), for example: %s"):format(other.id, name, summary.state, change) }
 end
 

@@ -24,6 +24,7 @@ local text = native.internal("front/text")
 ---@field rolled_back boolean
 ---@field is_running boolean
 ---@field is_script boolean  a plain script, which has no steps
+---@field is_prompt boolean  a prompt or `eval`; it is also a script
 ---@field is_copy boolean
 ---@field machine string?
 ---@field journal_copy string?
@@ -89,6 +90,7 @@ function Run.read(folder, last_of_script)
   end
   describe_steps(run, described)
   run.is_script = run.start ~= nil and run.start.script == true
+  run.is_prompt = run.is_script and run.start.prompt == true
   run.is_running = not (run.result or run.abandoned or run.rolled_back or run.state_text:find("^killed"))
   return run
 end
@@ -98,6 +100,19 @@ end
 function Run:records_of(...)
   local kinds = { ... }
   return text.map(self.records, function(record) return text.find(kinds, record.k) and record end)
+end
+
+--- The changes and `!` lines of a prompt, in the order they were sent.
+---@return { t: string, change: table?, line: string? }[]
+function Run:typed()
+  local entries, lines, next_line = {}, self:records_of("shell"), 1
+  for _, change in ipairs(self.changes) do
+    while lines[next_line] and lines[next_line].t < change.time do
+      entries[#entries + 1], next_line = lines[next_line], next_line + 1
+    end
+    entries[#entries + 1] = { t = change.time, change = change }
+  end
+  return table.move(lines, next_line, #lines, #entries + 1, entries)
 end
 
 --- A record's `value`, `params` or `fleet` in Lua syntax. A damaged file gives its error, so that the rest is shown.

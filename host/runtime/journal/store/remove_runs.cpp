@@ -26,7 +26,11 @@ std::string note_path() { return state_folder() + "/latest-removed"; }
 void note_latest_removed(const std::vector<OldRun>& runs) {
   auto latest = latest_removed_run();
   const auto known = latest;
-  for (const auto& run : runs) latest = std::max(latest, run.folder.id);
+  for (const auto& run : runs) {
+    // A prompt never blocks a rollback, so its deletion must not do that either.
+    const auto start = read_first(run.folder);
+    if (!start || !start->flag("prompt")) latest = std::max(latest, run.folder.id);
+  }
   if (latest == known) return;
   if (const int failure = replace_state_file(note_path(), latest + "\n"); failure != 0) {
     throw Error("journal.not_writable", "cannot write " + note_path() + " (" + errno_text(failure) +

@@ -208,6 +208,19 @@ std::vector<RunFolder> list_runs() {
   return runs;
 }
 
+namespace {
+
+bool is_of_prompt(const RunFolder& folder) {
+  try {
+    const auto start = read_first(folder);
+    return start && start->flag("prompt");
+  } catch (const Error&) {  // the command that gets this run reports it
+    return false;
+  }
+}
+
+}  // namespace
+
 RunFolder find_run(const std::string& name) {
   const auto runs = list_runs();
   std::vector<RunFolder> fits;
@@ -217,7 +230,11 @@ RunFolder find_run(const std::string& name) {
     if (run.id == name) return run;
     if (run.id.starts_with(name) || run.id.ends_with("-" + name)) fits.push_back(run);
   }
-  if (name == "last" && !runs.empty()) return runs.front();
+  if (name == "last" && !runs.empty()) {
+    if (const auto last = std::ranges::find_if_not(runs, is_of_prompt); last != runs.end()) return *last;
+    throw Error("usage.run",
+                "there is no run \"last\", because prompts and `eval` do not count; the latest of them is " + ids[0]);
+  }
   if (fits.size() == 1) return fits.front();
   if (fits.size() > 1) {
     throw Error("usage.run", "\"" + name + "\" is the beginning of " + std::to_string(fits.size()) + " runs (" +

@@ -48,7 +48,7 @@ std::vector<std::string> targets_of(const Record& start) { return start.texts("t
 RunFolder find_run_to_continue(const std::string& name) {
   for (const auto& folder : name == "last" ? list_runs() : std::vector<RunFolder>()) {
     const auto start = read_first(folder);
-    if (!start || start->text("procedure") != "shared.hosts") return folder;
+    if (!start || (start->text("procedure") != "shared.hosts" && !start->flag("prompt"))) return folder;
   }
   return find_run(name);
 }

@@ -48,20 +48,24 @@ function changes.add(page, change)
   page:add("</div>\n")
 end
 
---- The changes of a plain script, or those typed at the prompt of a failed step.
+--- The changes of a plain script or a prompt, or those typed at the prompt of a failed step.
 ---@param page report.Html
 function changes.add_outside_steps(page)
   local run = page.run
-  local entries = run.is_script and run.changes or run:records_of("shell", "intent")
+  local entries = run.is_prompt and run:typed() or run.is_script and run.changes or run:records_of("shell", "intent")
   if #entries == 0 then return end
   page:add("<section><h2>%s</h2>\n", run.is_script and "Changes" or "Changed at the prompt")
   for _, entry in ipairs(entries) do
-    if entry.k then page:add('<p class="note">%s UTC, %s</p>\n', run:clock(entry.t), entry.session.first.who_text) end
+    if run.is_prompt then
+      page:add('<p class="note">%s UTC</p>\n', run:clock(entry.t))
+    elseif entry.k then
+      page:add('<p class="note">%s UTC, %s</p>\n', run:clock(entry.t), entry.session.first.who_text)
+    end
     if entry.k == "shell" then
       page:add('<div class="change"><code>!%s</code>', page:shortened(entry.line))
       page:add(' <span class="note">in the shell; what it did is not recorded</span></div>\n')
     else
-      changes.add(page, run.change[entry.id])
+      changes.add(page, entry.change or run.change[entry.id])
     end
   end
   page:add("</section>\n")
