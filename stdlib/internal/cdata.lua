@@ -74,6 +74,45 @@ int64_type = ffi.metatype("opshost_int64", {
   __unm = number_only, __pow = number_only,
 })
 
+local function from_digits(text, is_unsigned)
+  local bits = ffi.new("int64_t[1]")
+  local value = ffi.cast(is_unsigned and "uint64_t" or "int64_t", 0)
+  local negative = text:sub(1, 1) == "-"
+  for digit in text:gmatch("%d") do value = value * 10 + tonumber(digit) end
+  if negative then value = -value end
+  bits[0] = ffi.cast("int64_t", value)
+  return ffi.new(int64_type, bits[0], is_unsigned)
+end
+
+--- LuaJIT's own 64-bit integer for an ops.int64, or for a string of digits that a number would round; else the value.
+local function exact(value)
+  if type(value) ~= "string" or not value:find("^%-?[1-9]%d*$") or math.abs(tonumber(value)) < 2 ^ 53 then
+    return as_cdata(value)
+  end
+  local integer = from_digits(value, not value:find("^%-"))
+  return digits(integer) == value and as_cdata(integer) or value
+end
+
+local function format_arguments(format, ...)
+  if type(format) ~= "string" then return format, ... end
+  local arguments, position = { ... }, 0
+  format = format:gsub("%%([-+ #%d.]*)(.)", function(flags, conversion)
+    if conversion == "%" then return nil end
+    position = position + 1
+    local value = arguments[position]
+    if conversion:find("[aAeEfgG]") and ffi.istype(int64_type, value) then
+      arguments[position] = tonumber(as_cdata(value))
+    elseif conversion:find("[diuxXo]") then
+      value = exact(value)
+      arguments[position] = value
+      -- LuaJIT's %d reads the highest bit as a sign.
+      local is_large = ffi.istype("uint64_t", value) and ffi.cast("int64_t", value) < 0
+      if is_large and conversion:find("[di]") then return "%" .. flags .. "u" end
+    end
+  end)
+  return format, unpack(arguments, 1, select("#", ...))
+end
+
 -- Unknowns ----------------------------------------------------------------------------------------------------------
 
 local labels, types = {}, {}
@@ -116,15 +155,10 @@ return {
     return nil
   end,
   --- An ops.int64 from digits; nil if they are not a 64-bit integer.
-  int64_from_digits = function(text, is_unsigned)
-    local bits = ffi.new("int64_t[1]")
-    local value = ffi.cast(is_unsigned and "uint64_t" or "int64_t", 0)
-    local negative = text:sub(1, 1) == "-"
-    for digit in text:gmatch("%d") do value = value * 10 + tonumber(digit) end
-    if negative then value = -value end
-    bits[0] = ffi.cast("int64_t", value)
-    return ffi.new(int64_type, bits[0], is_unsigned)
-  end,
+  int64_from_digits = from_digits,
+  --- The arguments for LuaJIT's string.format and bit.tohex.
+  format_arguments = format_arguments,
+  tohex_arguments = function(value, ...) return exact(value), ... end,
   unknown = function(type_pointer, label)
     last = last + 1
     labels[last], types[last] = label, type_pointer

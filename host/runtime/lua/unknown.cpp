@@ -1,8 +1,10 @@
 #include "host/runtime/lua/unknown.hpp"
 
 #include <cstdlib>
+#include <cstring>
 
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/integer_formats.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
@@ -66,7 +68,48 @@ void push_label(lua_State* state, const Type& type, const std::string& label) {
   lua_remove(state, -2);
 }
 
+/// True for cdata, and for a string of digits that may be between 2^53 and 2^64.
+bool may_be_int64(lua_State* state, int index) {
+  constexpr std::size_t kFewestDigits = 16;
+  constexpr std::size_t kMostDigits = 20;
+  const int type = lua_type(state, index);
+  if (type != LUA_TSTRING) return type == kLuaCdata;
+  std::size_t length = 0;
+  const char* text = lua_tolstring(state, index, &length);
+  return length >= kFewestDigits && length <= kMostDigits && std::strspn(text, "-0123456789") == length;
+}
+
+/// Upvalues: LuaJIT's function, and the name of the function in cdata.lua that converts its arguments. LuaJIT's
+/// function runs in this frame, so its errors keep their name and position.
+int call_with_exact_integers(lua_State* state) {
+  const int count = lua_gettop(state);
+  for (int i = 1; i <= count; ++i) {
+    if (!may_be_int64(state, i)) continue;
+    push_library(state);
+    lua_getfield(state, -1, lua_tostring(state, lua_upvalueindex(2)));
+    lua_insert(state, 1);
+    lua_pop(state, 1);
+    lua_call(state, count, LUA_MULTRET);
+    break;
+  }
+  return lua_tocfunction(state, lua_upvalueindex(1))(state);
+}
+
+void wrap_for_integers(lua_State* state, const char* library, const char* name, const char* converter) {
+  lua_getglobal(state, library);
+  lua_getfield(state, -1, name);
+  lua_pushstring(state, converter);
+  lua_pushcclosure(state, call_with_exact_integers, 2);
+  lua_setfield(state, -2, name);
+  lua_pop(state, 1);
+}
+
 }  // namespace
+
+void install_integer_formats(lua_State* state) {
+  wrap_for_integers(state, "string", "format", "format_arguments");
+  wrap_for_integers(state, "bit", "tohex", "tohex_arguments");
+}
 
 void push_unknown(lua_State* state, const Type& type, const std::string& label) {
   if (type.kind == Kind::nothing) return lua_pushnil(state);

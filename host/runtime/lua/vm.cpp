@@ -7,6 +7,7 @@
 
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/integer_formats.hpp"
 #include "host/runtime/lua/markers.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
@@ -68,6 +69,7 @@ void Vm::open_libraries() {
   install_errors(state_);
   install_markers(state_);
   install_string_functions(state_);
+  install_integer_formats(state_);
   luaJIT_setmode(state_, 0, LUAJIT_MODE_ENGINE | (options_.jit ? LUAJIT_MODE_ON : LUAJIT_MODE_OFF));
 }
 
