@@ -57,10 +57,10 @@ Value error_document(const Outcome& outcome, const std::string& advice) {
                   {"exit_code", outcome.exit_code}};
 }
 
-std::string causes_text(const Error& error) {
+std::string causes_text(const Error& error, bool may_repeat) {
   std::string text;
   for (const auto* cause = error.cause().get(); cause != nullptr; cause = cause->cause().get()) {
-    if (is_terminal(STDERR_FILENO) && error.message().find(cause->message()) != std::string::npos) continue;
+    if (!may_repeat && error.message().find(cause->message()) != std::string::npos) continue;
     text += "  because: " + lua::one_line(*cause, {}) + "\n";
   }
   return text;
@@ -193,14 +193,16 @@ void report(const Outcome& outcome, const SessionOptions& options, Runtime& runt
   if (error.code() == "exit") return;
   // After an interruption, do not wait long for a slow reader.
   if (error.code() == "interrupted") standard_output().flush_within(kReaderPatience);
-  const auto advice = advice_for(error, runtime);
+  // The advice for error() is about a line of the script, and a built-in command has none.
+  const bool has_no_line = error.code() == "script.error" && outcome.at.empty() && outcome.traceback.empty();
+  const auto advice = has_no_line ? std::string() : advice_for(error, runtime);
   log_in_file(Level::error, lua::one_line(error, outcome.at),
               {{"code", error.code()}, {"at", outcome.at}, {"exit_code", std::to_string(outcome.exit_code)}});
   if (options.json) {
     document.emplace_back("error", error_document(outcome, advice));
     standard_output().write(json_text(document) + "\n");
   }
-  std::string text = "opshost: " + lua::one_line(error, outcome.at) + "\n" + causes_text(error);
+  std::string text = "opshost: " + lua::one_line(error, outcome.at) + "\n" + causes_text(error, options.verbose);
   const bool says_more = outcome.traceback != "  " + outcome.at + "\n";
   if (says_more) text += outcome.traceback;
   if (!advice.empty()) text += "What to do: " + advice + ".\n";

@@ -102,7 +102,7 @@ std::string output_text(const std::string& output, const std::string& shown) {
   return is_shown ? "" : text;
 }
 
-/// `shown`: the message above it on a terminal, whose output is not repeated.
+/// `shown`: the message above it, whose output is not repeated.
 std::string step_text(const History& history, const Step& step, const std::string& shown) {
   std::string text = "Step: " + step.path + (step.at.empty() ? "" : "  (" + step.at + ")") + "\n";
   const Change* last = nullptr;
@@ -176,6 +176,20 @@ bool changes_remain(RunJournal& run) {
   const auto& history = run.history();
   return has_ended_rollback(history) && (!history.pending().empty() || !not_taken_back(history).empty() ||
                                          !history.done_by_hand().empty() || !typed_remains(run).empty());
+}
+
+/// ", except for ...": refers to the lists above it that have changes which are still in place. Empty: there are none.
+std::string remains_text(RunJournal& run) {
+  const auto& history = run.history();
+  std::string text;
+  const auto add = [&text](bool has_any, const char* what) {
+    if (has_any) text += (text.empty() ? ", except for " : " and ") + std::string(what);
+  };
+  add(!not_taken_back(history).empty(), "the steps without an `undo`");
+  add(!history.done_by_hand().empty(), "the manual steps");
+  add(!typed_remains(run).empty(), "what was typed at the repair prompt");
+  add(!history.pending().empty(), "the pending undos");
+  return text;
 }
 
 std::string targets_text(const History& history) {
@@ -263,7 +277,7 @@ std::string run_text(RunJournal& run, const Error& error) {
     return text + named + " continues from its journal on " + run.copy_target() + ".\n";
   const auto next = command(run);
   if (history.rolled_back()) {
-    return text + named + " was rolled back" + (changes_remain(run) ? ", but the changes named above remain." : ".") +
+    return text + named + " was rolled back" + remains_text(run) + "." +
            (next.empty() ? "" : " Run its pending clean-ups: " + next) + "\n";
   }
   const auto commands = commands_text(next_commands(run.folder(), history));
@@ -353,7 +367,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
         ". Undo them by hand\n");
   }
   if (const auto typed = typed_remains(run); !typed.empty())
-    say(typed + "opshost: the run " + run.folder().id + " is rolled back, but the changes named above remain\n");
+    say(typed + "opshost: the run " + run.folder().id + " is rolled back" + remains_text(run) + "\n");
   // After a clean-up the run itself may wait for a resume. Pipes get what they always got.
   if (list.empty() && history.unfinished() && is_terminal(STDERR_FILENO))
     say("The run " + run.folder().id + " is not finished. " + commands_text(next_commands(run.folder(), history)));
@@ -415,9 +429,11 @@ void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, co
 void report_failure(const Outcome& outcome, RunJournal& run, const SessionOptions& session, Runtime& runtime) {
   const auto advice = advice_for(outcome.error, runtime);
   if (session.json) standard_output().write(json_text(document(outcome, run, advice)) + "\n");
-  // A log gets every detail; a person at a terminal gets the error once.
+  // A log also gets the calls of the script that led to the error.
   const bool is_brief = is_terminal(STDERR_FILENO) && !session.verbose;
-  const auto shown = is_brief ? outcome.error.message() : std::string();
+  // A question quotes the command and not its output, also if both have the same words.
+  const bool shows_output = session.verbose || (!is_brief && outcome.error.code() == "answer.needed");
+  const auto shown = shows_output ? std::string() : outcome.error.message();
   auto reported = outcome;
   if (is_brief && !is_bug_in_script(outcome)) reported.traceback.clear();
   report_text(reported, session, runtime);

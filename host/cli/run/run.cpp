@@ -86,7 +86,9 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   hold_to_plan(options, *runtime);
   runtime->gate().begin(about_script(name, arguments));
   ProcedureSlot procedure;
-  const auto outcome = runtime->run_text(script.text, script.chunk_name, arguments, procedure.keeper());
+  // To its user `opshost hosts` is a command, so errors name no lines of its script.
+  const auto chunk_name = name == "shared.hosts" ? "=[opshost] hosts" : script.chunk_name;
+  const auto outcome = runtime->run_text(script.text, chunk_name, arguments, procedure.keeper());
   // Code of a procedure's file outside of `run` may have made changes, too.
   const bool is_over = outcome.returned && !procedure.is_procedure();
   const auto overlooked = is_over ? overlooked_failures(*runtime) : std::nullopt;

@@ -56,7 +56,6 @@ exits 1 "a fiber that fails"
 says <<'END'
 opshost: group_fails.lua:2: 1 item of 1 failed:
   fiber 1: no disk [group.failed]
-  because: no disk
 What to do: correct the line that the message names.
 END
 

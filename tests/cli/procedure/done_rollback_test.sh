@@ -84,7 +84,7 @@ LUA
 run run --json owes.lua
 id=$(basename "$(printf '%s\n' state/runs/* | tail -n 1)")
 holds "the document has the command" grep -qF "\"command\":\"opshost cleanup $id\"" "$TMPDIR/stdout"
-holds "so has the text" grep -qF "was rolled back, but the changes named above remain. Run its pending clean-ups: opshost cleanup $id" "$TMPDIR/stderr"
+holds "so has the text" grep -qF "was rolled back, except for the steps without an \`undo\`. Run its pending clean-ups: opshost cleanup $id" "$TMPDIR/stderr"
 run show "$id"
 holds "and so has show" grep -qF "opshost cleanup $id" "$TMPDIR/stdout"
 

@@ -66,8 +66,6 @@ opshost: three_files.lua:23: local.run: sh -c 'echo oh no >&2; exit 3' ended wit
 What to do: read the program's stderr in the message; add the code to `accept` if it is expected.
 Step: file 2  (three_files.lua:20)
   local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit
-  last output:
-    oh no
 The run RUN on a is not finished. To continue: opshost resume RUN
 Or roll back with: opshost resume RUN --rollback
 SAYS

@@ -115,7 +115,7 @@ fresh
 procedure "$(step a) $WITHOUT_UNDO $FAILS"
 run run --json --on-failure rollback p.lua
 hide_ids
-same "the last line" "The run RUN was rolled back, but the changes named above remain." "$(tail -n 1 "$TMPDIR/stderr")"
+same "the last line" 'The run RUN was rolled back, except for the steps without an `undo`.' "$(tail -n 1 "$TMPDIR/stderr")"
 holds "and the JSON" grep -qF '"changes_remain":true' "$TMPDIR/stdout"
 fresh
 procedure "$(step a) $FAILS"

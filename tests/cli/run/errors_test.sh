@@ -71,7 +71,6 @@ exits 2 "a call that the function of a fan-out returns"
 says <<'END'
 opshost: tail.lua:7: 1 item of 1 failed:
   nonexistent: "nonexistent" does not exist [group.failed]
-  because: local.read_file: "nonexistent" does not exist [local.not_found]
 What to do: check the spelling.
 END
 
@@ -217,7 +216,6 @@ says <<'END'
 opshost: eval:1: 2 items of 2 failed:
   a: a failed
   b: b failed [group.failed]
-  because: a failed
 What to do: correct the line that the message names.
 END
 

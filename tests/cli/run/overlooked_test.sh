@@ -22,7 +22,6 @@ ends 4 "it never looks" ''
 says <<END
 opshost: script.lua:1: 1 item failed, and the script did not check it:
   b: "$PWD/none.sock": no such file or directory; check that the engine is installed and runs [group.overlooked]
-  because: Engine:ping: "$PWD/none.sock": no such file or directory; check that the engine is installed and runs (on unix://$PWD/none.sock) [docker.unreachable]
 What to do: read \`.failed\` of what the call returned, or \`.ok\` of each item; or let the first error end the script: on_error = "stop".
 END
 ends 4 "it prints them" 'print(results) print(tostring(results)) ops.print(results) print(#results, results[1].value)'
@@ -45,7 +44,6 @@ for _ = 1, 1000 do ops.each({ "x" }, { on_error = "collect" }, function() error(
 says <<'END'
 opshost: script.lua:3: 1 item failed, and the script did not check it:
   x: no [group.overlooked]
-  because: no
 What to do: read `.failed` of what the call returned, or `.ok` of each item; or let the first error end the script: on_error = "stop".
 END
 
@@ -56,7 +54,6 @@ says <<'END'
 opshost: eval:1: 2 items failed, and the script did not check them:
   a: no a
   b: no b [group.overlooked]
-  because: no a
 What to do: read `.failed` of what the call returned, or `.ok` of each item; or let the first error end the script: on_error = "stop".
 END
 

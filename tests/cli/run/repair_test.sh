@@ -135,7 +135,7 @@ exits 0 "a rollback after changes at the prompt"
 same "it says that they remain" 'What was typed at the repair prompt is not rolled back; undo it by hand:
   local.mkdir("by-hand")
   !touch by-shell' "$(tail -n 4 "$TMPDIR/stderr" | head -n 3)"
-holds "also in the last line" grep -q 'is rolled back, but the changes named above remain$' <(tail -n 1 "$TMPDIR/stderr")
+holds "also in the last line" grep -q 'is rolled back, except for .*what was typed at the repair prompt$' <(tail -n 1 "$TMPDIR/stderr")
 
 procedure 'ctx:try("probe", function() ctx:step("probe", { run = function() ctx:fail("not there") end }) end,
   { "procedure.failed" })'

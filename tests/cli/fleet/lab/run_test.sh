@@ -29,7 +29,6 @@ hide
 says <<'END'
 opshost: 1 host failed; 1 of 2 shards stopped early:
   h2: it is out of order [group.failed]
-  because: it is out of order [procedure.failed]
 What to do: repair the problem in the message, then resume.
 Step: h2/mark  (mark.lua:31)
   it sent no change
@@ -145,7 +144,6 @@ hide
 says <<'END'
 opshost: the fleet has not finished:
   shard 1: the pod POD does not run `/program/opshost shard wait`: shard: ImagePullBackOff: Back-off pulling image "lab/bad:1" [group.failed]
-  because: the pod POD does not run `/program/opshost shard wait`: shard: ImagePullBackOff: Back-off pulling image "lab/bad:1" [fleet.image]
 What to do: resume with another --image or --pod-template; `opshost help fleets` says what it needs.
 The run RUN on h1, h2 is not finished. To continue: opshost resume RUN
 END

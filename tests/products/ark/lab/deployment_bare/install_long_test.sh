@@ -83,7 +83,6 @@ unequal="the precondition \"middleware/metadata databases/ark-metadb/both sides 
 tells <<END
 1 item of 5 failed:
   ark-metadb: $unequal [group.failed]
-  because: $unequal [procedure.require]
 What to do: make it true, then resume or run again.
 The run RUN on ark1 is not finished. To continue: opshost resume RUN
 END
