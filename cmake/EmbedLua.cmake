@@ -18,7 +18,7 @@ function(opshost_embed_lua target)
   set(inputs "")
   set(names "")
   foreach(pattern IN ITEMS stdlib/*.lua stdlib/*.css stdlib/*.txt scripts/*.lua bindings/*.lua docs/help/*.md
-                           tools/declarations/*.lua scripts/*/templates/* scripts/*/files/*)
+                           docs/from-ansible.md tools/declarations/*.lua scripts/*/templates/* scripts/*/files/*)
     file(GLOB_RECURSE found RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${pattern}")
     foreach(file IN LISTS found)
       opshost_embedded_name(name "${file}")

@@ -2,6 +2,7 @@
 local native = ...
 
 local Page = native.internal("help/layout")
+local ansible = native.internal("help/ansible")
 local pages = native.internal("help/pages")
 local search = native.internal("help/search")
 local text = native.internal("front/text")
@@ -93,7 +94,13 @@ return function(asked, usage)
     return ('opshost help: no error "%s"%s\nopshost help error lists them all\n'):format(words[2],
       native.nearest(words[2], codes)), false
   end
-  if #words == 0 then pages.start(page, catalog) else add_named(page, catalog, name) end
+  if #words == 0 then
+    pages.start(page, catalog)
+  elseif name:lower() == "ansible" then
+    ansible.add_all(page)
+  else
+    add_named(page, catalog, name)
+  end
   if usage and #page == 0 then
     add_mentions(page, search.recipes(words), {}, name)
     return text.join("\n", #page > 0 and page:text():match("^.*%S") .. "\n", usage), true
@@ -101,10 +108,16 @@ return function(asked, usage)
     page:blank()
     page:paragraph(("`opshost %s --help` shows the command of this name."):format(name))
   end
-  if #page > 0 then return page:text(), true end
+  local has_own_page = #page > 0
+  ansible.add(page, catalog, name)
+  if has_own_page then return page:text(), true end
   local recipes, nearest = search.recipes(words), native.nearest(name, text.append(catalog:names(), codes))
   -- Several words that name a task are not a misspelt name.
-  if nearest == "" or #words > 1 and #recipes > 0 then
+  if #page > 0 then
+    page:blank()
+    add_mentions(page, recipes, {}, name)
+    return page:text():match("^.*%S") .. "\n", true
+  elseif nearest == "" or #words > 1 and #recipes > 0 then
     add_mentions(page, recipes, search.pages(catalog, words), name)
   end
   if #page > 0 then return page:text(), true end
