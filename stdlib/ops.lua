@@ -73,6 +73,15 @@ local ops = require "ops"
 ops.print({ { name = "web-1", state = "running" }, { name = "db", state = "exited" } })]],
   run = function(value, options) native.internal("printer").print(value, options) end,
 }
+-- Printing decides nothing, so an unknown value does not end a plan.
+local print_known = module.exports.print
+function module.exports.print(value, ...)
+  if not native.is_plan() then return print_known(value, ...) end
+  local ok, failure = native.pcall(print_known, value, ...)
+  if ok then return end
+  if not native.is_error(failure) or failure.code ~= "plan.unknown" then error(failure, 0) end
+  print_known(native.is_unknown(value) and tostring(value) or "<a value that is not known before the run>")
+end
 
 module.fn { "sleep",
   params = { { "time", "duration", "how long" } },

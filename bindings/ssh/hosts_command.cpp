@@ -31,16 +31,22 @@ constexpr const char* kInterrupted = "interrupted";
 constexpr const char* kScript = R"(
 local ops, ssh = require "ops", require "ssh"
 local function given(text) return text ~= "" and text or nil end
-local inventory, limit, known_hosts, lines = ...
+local inventory, selection, known_hosts, lines = ...
 known_hosts = given(known_hosts)
-local targets = {}
-if given(inventory) then
-  for i, host in ipairs(require("ops.inventory").load(inventory):hosts(given(limit))) do
-    targets[i] = { host = host, known_hosts = known_hosts }
-  end
+local hosts, targets, is_selected = {}, {}, {}
+if given(selection) then
+  hosts = ops.inventory.hosts(selection)
+  if not hosts[1] then error(("%q selects no host"):format(selection), 0) end
+elseif given(inventory) or lines == "" then
+  hosts = ops.try(ops.inventory.hosts, { "inventory.not_chosen" }) or {}
+end
+for i, host in ipairs(hosts) do
+  targets[i], is_selected[host.name] = { host = host, known_hosts = known_hosts }, true
 end
 for host, port, user in lines:gmatch("([^\n]*)\n([^\n]*)\n([^\n]*)\n") do
-  targets[#targets + 1] = { host = host, port = tonumber(port), user = given(user), known_hosts = known_hosts }
+  if not is_selected[host] or given(port) then
+    targets[#targets + 1] = { host = host, port = tonumber(port), user = given(user), known_hosts = known_hosts }
+  end
 end
 local results = ops.each(targets, { parallel = 50, on_error = "collect" }, function(target)
   return ssh.host_keys(target)
@@ -111,23 +117,37 @@ void add_targets_of(const std::string& file, std::string& lines) {
   }
 }
 
+/// True for "@web,!web3" and "db*", which have the syntax of --limit.
+bool is_selection(const std::string& word) {
+  return word.find_first_of("@!&") == 0 || word.find_first_of("*?") != std::string::npos;
+}
+
 std::vector<std::string> script_words(const std::vector<std::string>& targets, const ScanOptions& options) {
   std::string lines;
-  for (const std::string& target : targets) add_target(target, lines);
+  std::string selection;
+  for (const std::string& target : targets) {
+    if (is_selection(target)) {
+      selection += (selection.empty() ? "" : ",") + target;
+    } else {
+      add_target(target, lines);
+    }
+  }
   if (options.file) add_targets_of(*options.file, lines);
-  return {options.inventory.value_or(""), options.limit.value_or(""), options.known_hosts.value_or(""), lines};
+  return {options.inventory.value_or(""), selection, options.known_hosts.value_or(""), lines};
 }
 
 /// `found`: for each host the result of ssh.host_keys, or the error.
 Outcome run_scans(const std::vector<std::string>& targets, const ScanOptions& options, const cli::Modules& modules,
                   Value& found) {
   const auto words = script_words(targets, options);
-  const auto runtime = cli::open_session(cli::SessionOptions(), modules);
+  cli::SessionOptions session;
+  session.inventory = {.file = options.inventory, .limit = options.limit};
+  const auto runtime = cli::open_session(session, modules);
   const auto take = [&found](lua_State* state, int results) {
     if (results > 0) found = lua::value_from_lua(state, lua_gettop(state) - results + 1);
   };
-  Outcome outcome = runtime->run_text(kScript, "=hosts", words, take);
-  if (outcome.error.code() == kInterrupted) cli::report(outcome, cli::SessionOptions(), *runtime);
+  Outcome outcome = runtime->run_text(kScript, "=[opshost] hosts", words, take);
+  if (outcome.error.code() == kInterrupted) cli::report(outcome, session, *runtime);
   return outcome;
 }
 
@@ -277,9 +297,6 @@ cli::Command hosts_command(const cli::Modules& modules) {
     }
     if (!options->of_command.empty())
       throw Error("usage.option", "--as-user, --parallel, --timeout, --diff and --json are not options of hosts scan");
-    if (options->limit && !options->inventory) {
-      throw Error("usage.option", "--limit selects from an inventory; name it with --inventory FILE");
-    }
     return scan({arguments.begin() + 1, arguments.end()}, *options, modules);
   };
   return command;

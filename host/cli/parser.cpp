@@ -4,6 +4,7 @@
 
 #include "host/cli/command.hpp"
 #include "host/cli/session.hpp"
+#include "host/cli/short_options.hpp"
 #include "host/cli/usage.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/exit_codes.hpp"
@@ -72,7 +73,7 @@ std::string unknown_option_text(const Command& command, const std::string& given
 /// If an option lacks its value, it is the last word.
 std::string missing_value_text(const Command& command, const std::string& last_word) {
   const auto option = std::find_if(command.options.begin(), command.options.end(),
-                                   [&](const Option& known) { return known.name == last_word; });
+                                   [&](const Option& known) { return known.name == long_name_of(last_word); });
   if (option == command.options.end()) return "an option of " + command.name + " has the wrong number of values";
   return option->name + " needs a value: " + option->name + " " + option->value_name;
 }
@@ -84,7 +85,9 @@ std::string options_text(const Command& command) {
     if (text.empty() || !option.heading.empty())
       text += "\n" + (option.heading.empty() ? "Options" : option.heading) + ":\n";
     const auto left = "  " + option.name + (option.value_name.empty() ? "" : " " + option.value_name);
-    text += left + std::string(left.size() < 22 ? 22 - left.size() : 2, ' ') + option.doc + "\n";
+    text += left + std::string(left.size() < 22 ? 22 - left.size() : 2, ' ') + option.doc;
+    const auto short_name = short_name_of(option.name);
+    text += (short_name.empty() ? "" : "; also " + short_name) + "\n";
   }
   return text;
 }
@@ -99,7 +102,9 @@ void declare(CLI::App& app, const Command& command, std::vector<std::string>& ar
       const auto set_all = [&option](const std::vector<std::string>& values) {
         for (const auto& value : values) option.set(value);
       };
-      app.add_option_function<std::vector<std::string>>(option.name, set_all, option.doc)
+      const auto short_name = short_name_of(option.name);
+      const auto names = short_name.empty() ? option.name : short_name + "," + option.name;
+      app.add_option_function<std::vector<std::string>>(names, set_all, option.doc)
           ->type_name(option.value_name)
           ->allow_extra_args(false);
     }
@@ -114,7 +119,7 @@ std::size_t first_script_argument(const Command& command, std::span<const char* 
     const std::string word = words[i];
     if (word == "--" || word == "-" || !word.starts_with('-')) return i;
     const auto option = std::find_if(command.options.begin(), command.options.end(),
-                                     [&](const Option& known) { return known.name == word; });
+                                     [&](const Option& known) { return known.name == long_name_of(word); });
     if (option != command.options.end() && !option->value_name.empty()) ++i;
   }
   return words.size();

@@ -14,13 +14,45 @@ local function chosen()
   return known
 end
 
+--- The end of a message about an unknown host, if that is the name of a group; else nil.
 ---@param name string
+---@return string?
+function selection.group_hint(name)
+  if not native.chosen_inventory() then return nil end
+  local hosts = chosen()
+  if not hosts.is_group then
+    hosts.is_group = {}
+    for _, host in ipairs(hosts.list) do
+      for _, group in ipairs(host.groups) do hosts.is_group[group] = true end
+    end
+  end
+  return hosts.is_group[name] and not hosts.by_name[name] and "; it is a group: @" .. name or nil
+end
+
+local has_warned = {}
+
+--- Only a warning, because DNS or ssh_config may know a host of that name.
+---@param name string
+function selection.warn_if_group(name)
+  local hint = not has_warned[name] and selection.group_hint(name)
+  if not hint then return end
+  has_warned[name] = true
+  native.warn(("%s is used as the name of a host, but in the inventory%s"):format(native.describe(name), hint:sub(2)))
+end
+
+---@param name string  also "@GROUP", if that has one host
 ---@return table
 function selection.host(name)
   local hosts = chosen()
+  if name:find("^@") and not hosts.by_name[name] then
+    local found = selection.hosts(name)
+    if #found == 1 then return found[1] end
+    error(native.new_error("inventory.limit", ("%s has %d hosts, but one is needed here; name it, or loop over "
+      .. "ops.inventory.hosts(%s)"):format(name, #found, native.describe(name))), 0)
+  end
   return hosts.by_name[name] or error(native.new_error("inventory.unknown_host", "the inventory has no host "
     .. native.describe(name) .. (native.chosen_limit() and " within --limit" or "")
-    .. native.nearest(name, hosts.names)), 0)
+    .. (selection.group_hint(name) or native.nearest(name, hosts.names))), 0)
 end
 
 ---@param text string  in the syntax of --limit
@@ -35,11 +67,36 @@ function selection.hosts(text)
   end
   local inventory = native.globals.require("ops.inventory").parse(native.globals.require("data").to_yaml(groups),
     { format = "yaml", file = native.chosen_limit() and "the inventory within --limit" or native.chosen_inventory() })
-  for _, name in ipairs(inventory:names(text)) do is_selected[name] = true end
+  local ok, names = native.pcall(inventory.names, inventory, text)
+  if not ok then
+    -- Without the name of the method, which the script has not called.
+    local is_plain = native.is_error(names) and not native.is_stop(names)
+    error(is_plain and native.new_error(names.code, names.message) or names, 0)
+  end
+  for _, name in ipairs(names) do is_selected[name] = true end
   for _, host in ipairs(hosts) do
     if is_selected[host.name] then found[#found + 1] = host end
   end
   return found
+end
+
+--- True if the names need an inventory. "[1-3]" is a range, "[::1]" an address.
+---@param names string[]
+---@return boolean
+function selection.is_selection(names)
+  for _, name in ipairs(names) do
+    if name:find("^[@!&]") or name:find("[*?]") or name:find("%[[^%]:]*%]") then return true end
+  end
+  return false
+end
+
+---@param text string
+---@return string[]
+local function selected_names(text)
+  local names = {}
+  for i, host in ipairs(selection.hosts(text)) do names[i] = host.name end
+  if #names == 0 then error(native.new_error("inventory.limit", native.describe(text) .. " selects no host"), 0) end
+  return names
 end
 
 --- Resolves a list of names with a group among them, such as { "@web", "!web3" }. Other lists stay as they are.
@@ -52,10 +109,30 @@ function selection.expand(list)
     has_group = has_group or entry:sub(1, 1) == "@"
   end
   if not has_group then return list end
-  local text, names = table.concat(list, ","), {}
-  for i, host in ipairs(selection.hosts(text)) do names[i] = host.name end
-  if #names == 0 then error(native.new_error("inventory.limit", native.describe(text) .. " selects no host"), 0) end
-  return names
+  return selected_names(table.concat(list, ","))
+end
+
+--- The hosts in one string: names with commas between them, or a selection.
+---@param text string
+---@return string[]
+function selection.names(text)
+  local names = {}
+  for name in text:gmatch("[^, ]+") do names[#names + 1] = name end
+  if not names[1] then error(native.new_error("usage.argument", native.describe(text) .. " names no host"), 0) end
+  return selection.is_selection(names) and selected_names(text) or names
+end
+
+--- The host of that name in the inventory; nil: there is none, or no inventory. "@GROUP" must have one host.
+---@param name string
+---@return table?
+function selection.find(name)
+  if name:find("^@") then return selection.host(name) end
+  if not native.chosen_inventory() then return nil end
+  for _, host in ipairs(native.internal("chosen_inventory").hosts()) do
+    if host.name == name then return host end
+  end
+  selection.warn_if_group(name)
+  return nil
 end
 
 return selection

@@ -104,11 +104,28 @@ end
 
 --- The host of that name in the selected inventory; else the given value.
 local function chosen_host(given)
-  if type(given) ~= "string" or not native.chosen_inventory() then return given end
-  for _, host in ipairs(native.internal("chosen_inventory").hosts()) do
-    if host.name == given then return host end
-  end
-  return given
+  if type(given) ~= "string" or not (native.chosen_inventory() or given:find("^@")) then return given end
+  return native.internal("host_selection").find(given) or given
+end
+inventory_host.chosen_host = chosen_host
+
+--- The options for `connect "NAME"`. A `host` may be "USER@HOST:PORT". Other texts, such as a URL with a password, stay
+--- as they are, and `connect` refuses them.
+local function options_of_name(name, field)
+  if field ~= "host" or name:find("^@") then return { [field] = name } end
+  local user, rest = name:match("^([%w._-]+)@(.+)$")
+  local address = rest or name
+  if address:find("[/@%s]") then return name end
+  local host, port = address:match("^([^:]+):(%d+)$")
+  if not host then host, port = address:match("^%[(.+)%]:(%d+)$") end
+  return { host = host or address, user = user, port = port and tonumber(port) }
+end
+
+--- The name of the host in `connect "NAME"`; nil: the text is an endpoint or a URL.
+function inventory_host.name_in(text)
+  local options = options_of_name(text, "host")
+  if type(options) ~= "table" then return nil end
+  return text:find("^@") and chosen_host(text).name or options.host
 end
 
 --- The options for the binding, with the details of the inventory host if one is given.
@@ -123,10 +140,11 @@ local function merged(options, field, make)
   return result
 end
 
---- Wraps `connect` so that it accepts an inventory host, alone or in the option `field`. make(host, given) returns the
---- options for that host.
+--- Wraps `connect` so that it accepts an inventory host or a name, alone or in the option `field`. make(host, given)
+--- returns the options for a host.
 function inventory_host.accepts(connect, field, make)
   return function(options, ...)
+    if type(options) == "string" then options = options_of_name(options, field) end
     if type(options) == "table" then options = merged(options, field, make) end
     return connect(options, ...)
   end

@@ -16,6 +16,7 @@ native.internal("procedure/tracked").command_stores.docker = {
 local module = declare.module("docker", "Docker engines, their containers, images and networks")
 
 module.exports.connect = native.internal("docker/inventory")(module.exports.connect)
+module.exports.cluster = native.internal("docker/named_cluster")(module.exports.cluster, module.exports.connect)
 
 -- Without `grace`, a stop uses the container's own setting, like `docker stop`: --stop-timeout, or the engine's 10 s.
 -- We read the setting, so that the call waits long enough. A plan shows the call as the script wrote it.

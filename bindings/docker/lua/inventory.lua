@@ -36,17 +36,26 @@ inventory_host.bindings.docker = {
   end,
 }
 
+--- The host for "db2", "admin@db2" or "@group". Endpoints and all other values stay as they are.
+local function named_host(name)
+  if type(name) ~= "string" or not name:find("^[%w._@-]+$") then return name end
+  local host = inventory_host.chosen_host(name)
+  return host ~= name and host or { name = name, address = name, groups = {}, vars = {}, is_unlisted = true }
+end
+
 --- For a host without `docker_endpoint`, connects to its local socket through ssh.
 return function(connect)
   return function(endpoint, options, ...)
-    if not inventory_host.is_host(endpoint) then return connect(endpoint, options, ...) end
-    local host, with_way = endpoint, {}
+    local host, with_way = named_host(endpoint), {}
+    if not inventory_host.is_host(host) then return connect(endpoint, options, ...) end
     for name, value in pairs(options or {}) do with_way[name] = value end
     local ssh = native.globals.require("ssh")
     local own = inventory_host.value_of(host, "docker_endpoint")
     if with_way.via == nil and own and host.via then with_way.via = ssh.connect(host.via) end
     local is_behind_ssh = not own and not inventory_host.is_this_machine(host)
-    if with_way.via == nil and is_behind_ssh then with_way.via = ssh.connect(host) end
+    if with_way.via == nil and is_behind_ssh then
+      with_way.via = ssh.connect(rawget(host, "is_unlisted") and host.name or host)
+    end
     if own then inventory_host.variables(host, "docker", { endpoint = true }, with_way) end
     return connect(own or "unix:///var/run/docker.sock", with_way, ...)
   end

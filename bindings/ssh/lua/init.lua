@@ -123,5 +123,6 @@ module.fn { "hosts",
     return setmetatable(hosts, hosts_metatable)
   end,
 }
+module.exports.hosts = from_inventory.hosts(module.exports.hosts)
 
 return module.seal()

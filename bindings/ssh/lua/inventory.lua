@@ -75,5 +75,10 @@ end
 
 return {
   connect = function(connect) return inventory_host.accepts(connect, "host", ssh_options) end,
+  hosts = function(hosts)
+    return function(list, ...)
+      return hosts(type(list) == "string" and native.internal("host_selection").names(list) or list, ...)
+    end
+  end,
   host_keys = function(host_keys) return inventory_host.accepts(host_keys, "host", host_keys_options) end,
 }

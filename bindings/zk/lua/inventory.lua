@@ -55,6 +55,17 @@ local function add_common_variables(hosts, options)
   end
 end
 
+-- Replaces the names in "zk1,zk2" or "@zk" by the hosts of the inventory. Without such names it returns the text.
+local function named_hosts(text)
+  if text:find("/") or not (native.chosen_inventory() or text:find("^@")) then return text end
+  local hosts, has_any = {}, false
+  for i, name in ipairs(native.internal("host_selection").names(text)) do
+    hosts[i] = inventory_host.chosen_host(name)
+    has_any = has_any or hosts[i] ~= name
+  end
+  return has_any and hosts or text
+end
+
 --- Wraps `connect` to accept inventory hosts; an ensemble has several.
 return function(connect)
   local one = inventory_host.accepts(connect, "hosts", function(host, given)
@@ -62,7 +73,12 @@ return function(connect)
     return inventory_host.variables(host, "zk", { port = true }, options)
   end)
   return function(options, ...)
+    if type(options) == "string" then options = { hosts = named_hosts(options) } end
     local hosts = type(options) == "table" and rawget(options, "hosts")
+    local first_name = type(hosts) == "table" and rawget(hosts, 1) or hosts
+    if type(first_name) == "string" and first_name:find("^@") then
+      hosts = named_hosts(hosts == first_name and hosts or table.concat(hosts, ","))
+    end
     if type(hosts) ~= "table" or inventory_host.is_host(hosts) then return one(options, ...) end
     local servers, copy = {}, {}
     for i, host in ipairs(hosts) do servers[i] = inventory_host.is_host(host) and zk_server(host) or host end

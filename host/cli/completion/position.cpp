@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <sstream>
 
+#include "host/cli/short_options.hpp"
+
 namespace opshost::cli {
 
 namespace {
@@ -10,9 +12,10 @@ namespace {
 constexpr std::string_view kInventory = "--inventory";
 constexpr std::string_view kRepeats = "...";
 
-const Option* option_named(const Command& command, std::string_view name) {
+const Option* option_named(const Command& command, const std::string& word) {
+  const auto name = long_name_of(word);
   const auto found = std::find_if(command.options.begin(), command.options.end(),
-                                  [name](const Option& option) { return option.name == name; });
+                                  [&name](const Option& option) { return option.name == name; });
   return found == command.options.end() ? nullptr : &*found;
 }
 
@@ -60,7 +63,7 @@ Position position_in(const std::vector<Command>& commands, const std::vector<std
   position.command = &*command;
   for (std::size_t i = 1; i + 1 < words.size(); ++i) {
     const auto& word = words[i];
-    if (word == kInventory && i + 2 < words.size()) position.inventory = words[i + 1];
+    if (long_name_of(word) == kInventory && i + 2 < words.size()) position.inventory = words[i + 1];
     if (word.starts_with(std::string(kInventory) + "=")) position.inventory = word.substr(kInventory.size() + 1);
     const bool is_scripts = command->arguments_are_the_scripts && !position.arguments.empty();
     if (is_scripts || !word.starts_with('-')) {

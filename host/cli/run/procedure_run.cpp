@@ -13,6 +13,7 @@
 #include "host/cli/run/journal_copy.hpp"
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/run_screen.hpp"
+#include "host/cli/short_options.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -231,11 +232,12 @@ void take_options(std::vector<std::string>& words, const std::vector<Option>& kn
   for (std::size_t i = 0; i < words.size(); ++i) {
     const auto equals = words[i].find('=');
     const auto option = std::find_if(known.begin(), known.end(), [&](const Option& candidate) {
-      return candidate.name == words[i].substr(0, equals);
+      return candidate.name == long_name_of(words[i].substr(0, equals));
     });
-    // Younger options do not take away a value either.
-    const bool is_value = option != known.end() && option->behind == Behind::unless_flag && i > 0 &&
-                          std::ranges::find(with_value, words[i - 1]) != with_value.end();
+    // Younger options and short names do not take away a value either.
+    const bool is_younger =
+        option != known.end() && (option->behind == Behind::unless_flag || !words[i].starts_with("--"));
+    const bool is_value = is_younger && i > 0 && std::ranges::find(with_value, words[i - 1]) != with_value.end();
     if (option == known.end() || is_value) {
       left.push_back(words[i]);
     } else if (option->value_name.empty()) {
@@ -278,9 +280,10 @@ void take_options_behind(std::vector<std::string>& words, std::vector<Option> ou
                          Runtime& runtime, const ProcedureSlot& procedure, const std::string& name) {
   std::erase_if(ours, [](const Option& option) { return option.behind == Behind::never; });
   const bool has_younger = std::any_of(ours.begin(), ours.end(), [&words](const Option& option) {
-    return option.behind == Behind::unless_flag &&
-           std::any_of(words.begin(), words.end(),
-                       [&option](const std::string& word) { return word.substr(0, word.find('=')) == option.name; });
+    const auto younger = option.behind == Behind::unless_flag ? option.name : short_name_of(option.name);
+    return !younger.empty() && std::any_of(words.begin(), words.end(), [&younger](const std::string& word) {
+      return word.substr(0, word.find('=')) == younger;
+    });
   });
   const auto with_value = has_younger ? leave_its_flags(ours, runtime, procedure, name) : std::vector<std::string>();
   take_options(words, ours, with_value);

@@ -106,6 +106,8 @@ function pages.callable(page, fn, catalog)
     text.append(rows, field_rows(catalog, types.record_inside(param.type), true))
   end
   page:section("Parameters", rows)
+  local by_name = native.internal("takes_host_name")[fn.qualified]
+  page:section("Short form", by_name and "It also takes " .. by_name .. "." or "")
   if result then
     local name = result.kind == "stream" and result.element and "an iterator of " .. result.element.name or result.name
     page:section("Returns", text.join(": ", name, types.doc(fn.result_doc, result)))

@@ -23,12 +23,26 @@ function filter.time(option, given)
   return time
 end
 
+--- The hosts that the run locked or changed, and as "@web" their groups in the inventory that it recorded.
+---@param run history.Summary
+---@return string[]
+local function hosts_and_groups(run)
+  local names, is_used = native.run_hosts(run.folder), {}
+  for _, name in ipairs(names) do is_used[name] = true end
+  local ok, hosts = native.pcall(native.stored_value, run.folder.path, run.start.hosts or {})
+  if not ok and native.is_stop(hosts) then error(hosts, 0) end
+  for _, host in ipairs(ok and hosts or {}) do
+    for _, group in ipairs(is_used[host.name] and host.groups or {}) do names[#names + 1] = "@" .. group end
+  end
+  return names
+end
+
 --- option -> the names by which it finds a run
 ---@type table<string, fun(run: history.Summary): string[]>
 local NAMES = {
   procedure = function(run) return { run.start.procedure, run.start.procedure:match("(([^/]*)%.lua)$") } end,
   -- Parameters name only some of the hosts, so this option reads the whole journal.
-  host = function(run) return native.run_hosts(run.folder) end,
+  host = hosts_and_groups,
   state = function(run) return { run.state, run.state:match("^%S*"), run.unfinished and "unfinished" or nil } end,
 }
 

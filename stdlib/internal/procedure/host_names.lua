@@ -29,8 +29,9 @@ local function check_listed(failed)
   end
   for _, result in ipairs(failed) do
     if not listed[result.item.name] then
-      error(native.new_error("procedure.refused", "the inventory has no host " .. result.item.name .. "; seen: "
-        .. native.seen_in_error(table.concat(names, ", "))), 0)
+      error(native.new_error("procedure.refused", "the inventory has no host " .. result.item.name
+        .. (native.internal("host_selection").group_hint(result.item.name)
+          or "; seen: " .. native.seen_in_error(table.concat(names, ", ")))), 0)
     end
   end
 end

@@ -68,6 +68,10 @@ local function shown(text, name)
 end
 
 local function checked(param, value, what)
+  -- As on the command line: "@web", "db1,db2".
+  if param.kind == "hosts" and type(value) == "string" and value:find("[^, ]") then
+    value = native.internal("front/text").words(value, "[^, ]+")
+  end
   local normal = native.normalize(TYPES[param.kind], value, what)
   if param.kind == "choice" then
     for _, choice in ipairs(param.choices) do
@@ -93,6 +97,7 @@ function params.problem(param, value, what)
   if not ok and native.is_stop(failure) then raw_error(failure, 0) end
   return not ok and native.to_error(failure).message or nil
 end
+params.checked = checked
 
 local function with_defaults(definition, given, how)
   local p = {}
@@ -227,7 +232,14 @@ function params.from_table(definition, given)
     if type(value) == "table" and value.name and param.kind == "host" then value = value.name end
     values[name] = checked(param, value, name)
   end
-  return with_defaults(definition, values, function(name) return definition.name .. ': parameter "' .. name .. '"' end)
+  local p = with_defaults(definition, values,
+    function(name) return definition.name .. ': parameter "' .. name .. '"' end)
+  for name, value in pairs(native.chosen_inventory() and p or {}) do
+    local kind, selection = definition.params[name].kind, native.internal("host_selection")
+    if kind == "hosts" then p[name] = selection.expand(value) end
+    if kind == "host" and value:find("^@") then p[name] = selection.host(value).name end
+  end
+  return p
 end
 
 return params

@@ -2,15 +2,8 @@
 -- resulting names, so a resume uses the same hosts.
 local native = ...
 
+local host_selection = native.internal("host_selection")
 local params = native.internal("procedure/params")
-
--- "[1-3]" is a range, "[::1]" an address.
-local function is_selection(names)
-  for _, name in ipairs(names) do
-    if name:find("^[@!&]") or name:find("[*?]") or name:find("%[[^%]:]*%]") then return true end
-  end
-  return false
-end
 
 local function fail(text) error(native.new_error("usage.parameter", text), 0) end
 
@@ -35,7 +28,7 @@ end
 return function(definition, p)
   if not native.chosen_inventory() and not definition.uses.ssh then return end
   for _, name in ipairs(params.names(definition)) do
-    if definition.params[name].kind == "hosts" and p[name] and is_selection(p[name]) then
+    if definition.params[name].kind == "hosts" and p[name] and host_selection.is_selection(p[name]) then
       p[name] = selected(params.flag(name), p[name])
     elseif definition.params[name].kind == "host" and p[name] and p[name]:find("^@") then
       local hosts = selected(params.flag(name), { p[name] })
@@ -43,6 +36,9 @@ return function(definition, p)
         fail(("%s takes one host, but %s has %d; name one of them"):format(params.flag(name), p[name], #hosts))
       end
       p[name] = hosts[1]
+    elseif definition.params[name].kind == "hosts" and not definition.uses.ssh then
+      -- With ssh, host_names.lua looks the names up.
+      for _, host in ipairs(p[name] or {}) do host_selection.warn_if_group(host) end
     end
   end
 end

@@ -37,7 +37,8 @@ local function checked_hosts(given, history)
   for _, host in ipairs(hosts) do
     -- Without a host parameter, the names of the items that have not begun are only in the script.
     if not known[host] and (history.start.targets[1] or run.rolls_back and not history.unfinished or host == "") then
-      text.fail("usage.option", '--skip-host: the run has no host "%s"%s', host, native.nearest(host, text.keys(known)))
+      text.fail("usage.option", '--skip-host: the run has no host "%s"%s', host,
+        native.internal("host_selection").group_hint(host) or native.nearest(host, text.keys(known)))
     end
   end
   return text.unique(hosts)

@@ -119,6 +119,7 @@ end)
 local function naming_host(connect, field)
   return function(options, ...)
     local host = type(options) == "table" and (rawget(options, "address") and options or rawget(options, field))
+    if type(options) == "string" then host = native.internal("inventory_host").name_in(options) end
     local name = type(host) == "table" and rawget(host, "name") or type(host) == "string" and host
     return context.with({ host = name }, connect, options, ...)
   end

@@ -1,0 +1,13 @@
+-- The functions whose first argument may also be a string that names hosts, with that form for help. Wrappers in Lua
+-- resolve the string (inventory_host.lua), so the declarations do not have it.
+return {
+  ["docker.cluster"] = 'a selection of the inventory: docker.cluster "@web"',
+  ["docker.connect"] = 'the name of a host: docker.connect "db2". Without `docker_endpoint` in the inventory, opshost '
+    .. "uses the host's socket through ssh",
+  ["k8s.connect"] = 'the name of a host of the inventory, or else of a context: k8s.connect "north"',
+  ["mysql.connect"] = 'the name of a host: mysql.connect "db2", or "USER@HOST:PORT"',
+  ["ssh.connect"] = 'the name of a host: ssh.connect "db2", or "USER@HOST:PORT"',
+  ["ssh.host_keys"] = 'the name of a host: ssh.host_keys "db2", or "HOST:PORT"',
+  ["ssh.hosts"] = 'names or a selection in one string: ssh.hosts "@web,!web3"',
+  ["zk.connect"] = 'the names of the servers: zk.connect "@zk", or "zk1,zk2,zk3"',
+}
