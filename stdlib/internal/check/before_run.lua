@@ -12,7 +12,7 @@ return function(source, file)
   if not findings(source, file, Declarations.load(native.internal("source/tokens").required(source)))[1] then return end
   local mistakes, at = {}, nil
   for _, finding in ipairs(findings(source, file, Declarations.load())) do
-    if finding.is_mistake and not finding.may_be_caught then
+    if finding.is_mistake and not finding.may_be_caught and not finding.never_stops then
       mistakes[#mistakes + 1], at = at and finding.line or finding.text, at or finding.position
     elseif not finding.is_old_name then
       native.warn(finding.line)

@@ -177,7 +177,10 @@ end
 ---@return check.Shape
 ---@return any value
 function Parser:argument(callee, position, is_operand)
-  return self:expression(callee and callee.fn and rules.argument(callee, position), is_operand)
+  local expected, at = callee and callee.fn and rules.argument(callee, position), self.at
+  local meaning, shape, value = self:expression(expected, is_operand)
+  if expected and shape == "<string>" and value then rules.string_argument(self.scope, expected, value, at) end
+  return meaning, shape, value
 end
 
 --- Reads the arguments of a call. Returns the meaning of its result.
@@ -190,6 +193,10 @@ function Parser:call(callee, at, may_catch)
   local scope, outer, has_brackets = self.scope, self.is_for_catcher, self:skip("(")
   local count, first_at, meaning, shape, value = 0, self.at, nil, nil, nil
   self.is_for_catcher = may_catch
+  -- `host.run(host, ...)` is valid, so only a first argument that cannot be the handle counts.
+  if callee and callee.method and self.tag ~= "<name>" and self.tag ~= "(" and self.tag ~= "..." then
+    scope:suspect("dot_call", at, callee, callee.method)
+  end
   if self.tag ~= ")" then
     repeat
       count = count + 1
@@ -240,6 +247,7 @@ function Parser:suffixed(target)
     elseif self:skip(":") then
       local name, at = self:expect("<name>")
       local owner = meaning and meaning.type and meaning
+      if meaning and meaning.module then rules.colon_call(self.scope, meaning, name, at) end
       meaning, shape = self:call(owner and rules.method(self.scope, owner, name, at), at, not owner), "..."
     else
       local global = meaning and meaning.global and meaning.global.name
@@ -285,9 +293,13 @@ function Parser:entries(expected, type, procedure)
     end
     local declares = procedure and (name == "params" or name == "uses")
     if inner and declares then inner.wants_entries = true end
+    local value_at = self.at
     local _, shape, value = self:expression(inner)
     if procedure and name and declares then procedure[name] = shape == "{" and value or nil end
-    if entries then entries[#entries + 1] = { name = name or "", literal = shape == "<string>" and value or nil } end
+    if entries then
+      entries[#entries + 1] = { name = name or "", literal = shape == "<string>" and value or nil, at = value_at,
+        last = self.at - 1 }
+    end
     if not self:skip(",") and not self:skip(";") then break end
   end
   return entries
@@ -305,7 +317,13 @@ function Parser:table(expected)
   local entries = self:entries(expected, type, procedure)
   self:expect("}")
   if expected and type and entries then rules.required_options(self.scope, expected, type, entries, at) end
-  if procedure then native.internal("check/procedure")(self.scope, procedure) end
+  if expected and type and entries and type.name == "ParamOptions" then
+    native.internal("check/defaults")(self.scope, self.source, expected, entries)
+  end
+  if procedure then
+    self.scope.defines_procedure = true
+    native.internal("check/procedure")(self.scope, procedure)
+  end
   self.procedure, self.depth = outer, self.depth - 1
   return entries
 end

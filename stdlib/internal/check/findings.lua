@@ -15,6 +15,7 @@ local tokens = native.internal("source/tokens")
 ---@field position string? "file:3:12"
 ---@field line string? the position and the text, as it is printed
 ---@field is_mistake boolean? false: only a suspicion
+---@field never_stops boolean? before a run it is only a warning, because released versions ran such scripts
 ---@field is_old_name boolean? a name that was replaced, and still works
 ---@field is_missing boolean? no declaration has the name; a newer opshost may have it
 ---@field may_be_caught boolean? it is in a function that is passed to pcall or to a function of the script
@@ -55,7 +56,9 @@ local function folder_of(file) return file:match("^.*/") or "." end
 return function(source, file, declarations, script)
   local scope = Scope.new { declarations = declarations, folders = { folder_of(file), script and folder_of(script) },
     globals = globals, global_names = global_names, removed = facts.removed }
-  local findings, locate = parse(source, scope) and scope:verdict() or {}, tokens.locator(source)
+  if not parse(source, scope) then return {} end
+  if scope.defines_procedure and scope.sources[1] then native.internal("check/sources")(scope, source, file) end
+  local findings, locate = scope:verdict(), tokens.locator(source)
   for _, finding in ipairs(findings) do
     local is_certain = finding.is_mistake or finding.is_old_name
     finding.position = ("%s:%d:%d"):format(file, locate(finding.at))

@@ -73,6 +73,37 @@ function problems.method(handle, name)
   return { is_missing = true, text = ('a %s has no method "%s"%s'):format(handle.type.name, name, hint) }
 end
 
+---@param method table
+---@return check.Finding
+function problems.dot_call(method)
+  return { never_stops = true, text = ('%s is a method; call it with a colon: write ":%s", not ".%s"'):format(
+    method.qualified, method.name, method.name) }
+end
+
+---@param fn table
+---@return check.Finding
+function problems.colon_call(fn)
+  return { never_stops = true, text = ('%s is not a method; call it with a dot: write ".%s", not ":%s"'):format(
+    fn.qualified, fn.name, fn.name) }
+end
+
+---@param call string "Params:integer"
+---@param mismatch string
+---@return check.Finding
+function problems.default(call, mismatch)
+  return { text = ("param.%s has a wrong %s"):format(call:match(":(.*)"), mismatch) }
+end
+
+--- A template is kept with the procedure. Other sources may be built before each run.
+---@param step string
+---@param path string
+---@return check.Finding
+function problems.missing_source(step, path)
+  return { is_mistake = step == "template", never_stops = true,
+    text = ("the %s %s does not exist; a relative path starts at the procedure's file"):format(
+      step == "template" and step or "source", native.describe(path)) }
+end
+
 ---@param record table
 ---@param name string
 ---@return check.Finding

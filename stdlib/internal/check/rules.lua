@@ -3,6 +3,8 @@ local native = ...
 
 local Declarations = native.internal("source/declarations")
 
+local TAKES_HOST_NAME = native.internal("takes_host_name")
+
 local named, required = Declarations.named, Declarations.required
 
 --- The declared type of an argument, or of a value inside one.
@@ -13,10 +15,11 @@ local named, required = Declarations.named, Declarations.required
 ---@field name string the last name in the path
 ---@field via check.Origin?
 ---@field is_guess boolean?
+---@field takes_name boolean? it may also be a string that names hosts
 ---@field wants_entries boolean? the parser returns the entries of a table that is written here
 
---- An entry of a table constructor. A list element has the name "".
----@alias check.Entry { name: string, literal: string? }
+--- An entry of a table constructor. A list element has the name "". `at` and `last` enclose its value.
+---@alias check.Entry { name: string, literal: string?, at: integer, last: integer }
 
 local rules = {}
 
@@ -79,7 +82,8 @@ end
 function rules.argument(callee, position)
   local param = Declarations.parameter(callee.fn, position)
   return param and { type = param.type, call = callee.fn.qualified, path = param.name, name = param.name,
-    via = callee.via, is_guess = callee.is_guess }
+    via = callee.via, is_guess = callee.is_guess,
+    takes_name = position == 1 and TAKES_HOST_NAME[callee.fn.qualified] ~= nil }
 end
 
 --- `{ name = ...` in a table of this type. Returns what is expected of the value.
@@ -117,6 +121,7 @@ end
 ---@param at integer
 function rules.literal(scope, expected, literal, at)
   if literal == "{}" and takes_table(expected.type) then return end
+  if expected.takes_name and literal:find("^[\"'%[]") then return end
   local mismatch = native.literal_problem(expected.type, literal, expected.name)
   if mismatch == "" then return end
   scope:suspect("literal", at, expected, expected, mismatch,
@@ -165,7 +170,17 @@ function rules.field(scope, owner, name, at)
     if field.replaced_by then scope:suspect("old_name", at, owner, field, type.name) end
     return Declarations.value(field.type, owner.via)
   end
+  local handle = type and type.kind == "handle" and scope.known.declarations:handle(type)
+  local method = handle and named(handle.methods, name)
+  if method then
+    -- The kinds of parameters are the only methods that are called with a dot.
+    if method.owner == "Params" then return { fn = method, via = owner.via } end
+    return { method = method, via = owner.via, is_guess = owner.is_guess }
+  end
   if not module then return nil end
+  if module == "ops.procedure" and name == "param" then
+    return { type = scope.known.declarations:handle("Params").type, via = { via = owner.via, never_stops = true } }
+  end
   local fn = scope.known.declarations:fn(module, name)
   if fn and fn.replaced_by then scope:suspect("old_name", at, owner, fn, module) end
   if fn then return { fn = fn, via = owner.via } end
@@ -192,6 +207,30 @@ function rules.method(scope, owner, name, at)
   if fn then return { fn = fn, via = owner.via, is_guess = owner.is_guess } end
   -- All handles have `close`, which is not declared.
   if handle and name ~= "close" then scope:suspect("method", at, owner, handle, name) end
+end
+
+--- `module:name`, which passes the module as the first argument.
+---@param scope check.Scope
+---@param owner source.Meaning
+---@param name string
+---@param at integer
+function rules.colon_call(scope, owner, name, at)
+  local fn = scope.known.declarations:fn(owner.module, name)
+  -- `any` may be meant to get the module: `local` is a target of several functions.
+  if fn and fn.params[1] and fn.params[1].type.kind ~= "any" then scope:suspect("colon_call", at, owner, fn) end
+end
+
+--- An argument of a declared function that is a string without escapes.
+---@param scope check.Scope
+---@param expected check.Expected
+---@param value string
+---@param at integer
+function rules.string_argument(scope, expected, value, at)
+  local step = expected.path == "source" and expected.call:match("^Ensure:(.*)")
+  -- An absolute path or a URL may exist only where the procedure runs.
+  if not step or not value:find("^[^/]") or value:find("://", 1, true) then return end
+  table.insert(scope.sources,
+    { path = value, at = at, step = step, via = expected.via, may_be_caught = scope.may_be_caught })
 end
 
 --- `require "name"`

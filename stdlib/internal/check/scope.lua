@@ -5,6 +5,7 @@ local native = ...
 ---@field via check.Origin? the variable that its value was read from
 ---@field also check.Origin? a second one
 ---@field is_reassigned boolean?
+---@field never_stops boolean? the same for all findings that rely on it: see check.Finding
 
 ---@class check.Variable: check.Origin
 ---@field name string
@@ -33,6 +34,8 @@ local native = ...
 ---@field assigned_fields table<string, true?> reading such a field of a result is not a mistake
 ---@field library_calls check.Use[]
 ---@field tested table<string, true?> "table.pack", if it is assigned or read without a call
+---@field sources check.Source[]
+---@field defines_procedure boolean?
 ---@field changes_environment boolean?
 ---@field may_be_caught boolean? errors of the code that is being read
 local Scope = {}
@@ -45,7 +48,7 @@ local CHANGES_ENVIRONMENT = { _G = true, getfenv = true, module = true, setfenv 
 ---@return check.Scope
 function Scope.new(known)
   return setmetatable({ known = known, depth = 0, visible = {}, suspicions = {}, reads = {}, writes = {},
-    assigned_fields = {}, library_calls = {}, tested = {} }, Scope)
+    assigned_fields = {}, library_calls = {}, tested = {}, sources = {} }, Scope)
 end
 
 function Scope:open() self.depth = self.depth + 1 end
@@ -121,6 +124,9 @@ function Scope:suspect(problem, at, basis, ...)
   local finding = native.internal("check/problems")[problem](...)
   finding.at, finding.via, finding.may_be_caught = at, basis.via, basis.may_be_caught or self.may_be_caught
   finding.is_mistake = finding.is_mistake ~= false and not basis.is_guess
+  local origin = basis.via
+  while origin and not origin.never_stops do origin = origin.via end
+  finding.never_stops = finding.never_stops or origin ~= nil
   table.insert(self.suspicions, finding)
 end
 

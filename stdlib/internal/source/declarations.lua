@@ -6,6 +6,7 @@ local native = ...
 ---@class source.Meaning
 ---@field module string? the table that `require` returned
 ---@field fn table? a declared function or method
+---@field method table? a method that is read with a dot
 ---@field type table? a value of this type
 ---@field global { name: string, fields: string[] }? a global of Lua: string, os, require
 ---@field parameters check.Procedure? the parameters that its `run` gets

@@ -56,6 +56,37 @@ found '' "$(procedure 'ctx:step("x", { run = function() require("keepalived").no
 found 'perhaps a mistake: a Context has no method "setp"; did you mean "step"?' \
   'require "ops.procedure" return function(ctx) ctx:setp("x", {}) end'
 
+# These make `check` fail, but only warn before a run.
+found 'Host:run is a method; call it with a colon: write ":run", not ".run"' \
+  'local host = require("ssh").connect "web1" host.run { "true" }'
+found '' 'local host = require("ssh").connect "web1" host.run(host, { "true" }) pcall(host.run, host, { "true" })'
+found 'local.read is not a method; call it with a dot: write ".read", not ":read"' "$machine"'machine:read { "true" }'
+param='local param = require("ops.procedure").param '
+found 'param.integer has a wrong default: expected integer, got string "3"' "$param"'param.integer { default = "3" }'
+found 'param.strings has a wrong default: expected string, got number 2' "$param"'param.strings { default = { "a", 2 } }'
+found 'param.choice has a wrong default: expected "on" or "off", got "of"' \
+  "$param"'param.choice { default = "of", choices = { "on", "off" } }'
+found 'unknown field "defualt" of ParamOptions; did you mean "default"?' "$param"'param.string { defualt = "x" }'
+found '' "$param"'local n = 1 param.integer { default = n } param.integer { default = -1, doc = "a" .. n }
+param.hosts { default = "@web" } param.boolean { default = false } param.duration { default = 5 } param.host()'
+on='local on = require("ops.ensure").on(ctx, require "local") '
+mkdir templates
+touch templates/motd.j2
+found 'the template "templates/mtod.j2" does not exist; a relative path starts at the procedure'"'s file" \
+  "$(procedure "$on"'on:template("templates/motd.j2", "a") on:template("templates/mtod.j2", "b")')"
+found 'perhaps a mistake: the source "app.bin" does not exist; a relative path starts at the procedure'"'s file" \
+  "$(procedure "$on"'on:copy("app.bin", "a")')"
+found '' "$(procedure "$on"'on:file("made.j2", "") on:template("made.j2", "a") on:template(p.target .. ".j2", "b")')"
+found '' 'return function(ctx) '"$on"'on:template("of-the-caller.j2", "a") end'
+cat >ran_before.lua <<LUA
+$param
+return require("ops.procedure").define { summary = "x", api = 1, uses = {}, params = { n = param.integer { default = "3" } },
+  run = function(ctx, p) if p.n == 0 then $on on:template("missing.j2", "a") ctx.log("x") end end }
+LUA
+OPSHOST_STATE=$PWD/other run run ran_before.lua --n 1
+exits 0 "a procedure with such mistakes in what it does not use"
+same "warnings" 3 "$(grep -c 'warning: ran_before.lua' "$TMPDIR/stderr")"
+
 # run and plan look first: nothing has happened when the mistake in the last line is told.
 cat >late.lua <<'LUA'
 local machine = require "local"
