@@ -56,6 +56,7 @@ lint: packages-lint
 	tools/build release opshost
 	tools/run-tests release:lint
 	tools/type-check
+	tools/check-stubs
 	tools/tidy --changed
 
 format: packages-test

@@ -6,15 +6,33 @@ local types = native.internal("help/types")
 
 ---@class help.Stub  the list of its lines
 ---@field catalog help.Catalog
+---@field module string
+---@field is_result table  the set of types that scripts read
 local Stub = {}
 Stub.__index = Stub
 
 local RENAMED = { nothing = "nil", duration = "ops.duration", size = "ops.size", secret = "ops.Secret" }
 
+--- Fields that a module sets itself, so no declaration has them.
+local UNDECLARED = {
+  ops = "@field args string[] # the arguments of the script\n@field null userdata # null of JSON, YAML and SQL",
+  ["ops.test"] = "@field any any\n@field hang any",
+  ["ops.procedure"] = "@field param ops.procedure.Params",
+  ["ops.procedure.Context"] = "@field planning boolean # true in a plan",
+}
+
 --- An annotation ends at the line break.
 ---@param doc string?
 ---@return string
 local function one_line(doc) return table.concat(text.words(doc or ""), " ") end
+
+--- The class for the name of a type, else the name. Several modules have a Context, so this one has priority.
+---@param name string
+---@return string
+function Stub:class_named(name)
+  local named = self.catalog:types(self.module .. "." .. name)[1] or self.catalog:types(name)[1]
+  return named and self.catalog:class(named) or name
+end
 
 --- "fun(string, Job)" becomes "fun(a1: string, a2: ssh.Job)": LuaCATS needs a name before each type.
 ---@param name string
@@ -26,9 +44,17 @@ function Stub:function_type(name)
   local params = text.words(inside:gsub("%b<>", hide_commas):gsub("%b()", hide_commas), "[^,]+")
   return "fun(" .. table.concat(text.map(params, function(param, i)
     param = one_line(param):gsub(";", ",")
-    local named = self.catalog:types(param)[1]
-    return param:find(": ") and param or ("a%d: %s"):format(i, named and self.catalog:class(named) or param)
+    return param:find(": ") and param or ("a%d: %s"):format(i, self:class_named(param))
   end), ", ") .. ")"
+end
+
+--- "function(Context, any)" of a declaration in Lua. It may return any number of values.
+---@param parameters string[]
+---@return string
+function Stub:callback_type(parameters)
+  return ("(fun(%s): ...)"):format(table.concat(text.map(parameters, function(name, i)
+    return ("%s: %s"):format(name == "Context" and "ctx" or "a" .. i, self:class_named(name))
+  end), ", "))
 end
 
 ---@param type table
@@ -37,6 +63,7 @@ function Stub:type(type)
   local kind = type.kind
   if types.is_named(type) then return self.catalog:class(type) end
   if kind == "enumeration" then return type.name end
+  if kind == "function" and type.parameters[1] then return self:callback_type(type.parameters) end
   if kind == "callback" or kind == "function" then return self:function_type(type.name) end
   if kind == "one_of" then
     -- Some alternatives are only in the name.
@@ -63,8 +90,9 @@ function Stub:prose(doc) self:comment(table.concat(text.wrap(types.sentence(doc)
 ---@param head string  "@field name?"
 ---@param type table
 ---@param doc string?
-function Stub:annotate(head, type, doc)
-  self:comment(text.join(" # ", head .. " " .. self:type(type), one_line(doc)))
+---@param also string?  further types: "|string"
+function Stub:annotate(head, type, doc, also)
+  self:comment(text.join(" # ", head .. " " .. self:type(type) .. (also or ""), one_line(doc)))
 end
 
 ---@param type table  a record or an enumeration
@@ -78,6 +106,11 @@ function Stub:data(type)
     self:annotate("@field " .. field.name .. (is_optional and "?" or ""), types.required(field.type),
       field.replaced_by and "old: use " .. field.replaced_by
       or types.with_rules(field.doc, is_argument and field.default_text and "default " .. field.default_text))
+  end
+  -- The server accepts unknown keys in a table constructor, unless their value cannot have this type. It would then
+  -- also accept reading them, so results do not get it.
+  if type.kind == "record" and is_argument and not self.is_result[type] then
+    self:comment('@field [string] "unknown field"')
   end
   table.insert(self, "")
 end
@@ -98,9 +131,14 @@ function Stub:callable(fn, owner)
   for i, param in ipairs(fn.params) do
     names[i] = fn.variadic and i == #fn.params and "..." or param.name
     self:annotate("@param " .. names[i] .. (names[i] ~= "..." and types.may_be_omitted(param.type) and "?" or ""),
-      types.required(param.type), param.doc or param.type.kind == "record" and param.type.doc or nil)
+      types.required(param.type), param.doc or param.type.kind == "record" and param.type.doc or nil,
+      i == 1 and native.internal("takes_host_name")[fn.qualified] and "|string" or nil)
   end
   if types.result(fn) then self:annotate("@return", fn.result, fn.result_doc) end
+  -- A function that calls one of the script passes on all its results, or returns nil and an error.
+  if fn.result and fn.result.kind == "any" and text.find(fn.params, "fn", "name") then
+    self:comment("@return any ...")
+  end
   table.insert(self, ("function %s%s(%s) end\n"):format(owner, fn.name, table.concat(names, ", ")))
 end
 
@@ -109,15 +147,18 @@ end
 function Stub:handle(type, methods)
   self:prose(type.doc)
   self:comment("@class " .. self.catalog:class(type))
+  self:comment(UNDECLARED[self.catalog:class(type)] or "")
   table.insert(self, "local " .. type.name .. " = {}\n")
-  for _, method in ipairs(methods) do self:callable(method, type.name .. ":") end
+  -- The kinds of parameters are called with a dot.
+  for _, method in ipairs(methods) do self:callable(method, type.name .. (type.name == "Params" and "." or ":")) end
 end
 
 ---@param catalog help.Catalog
 ---@param module table
 ---@return string
 return function(catalog, module)
-  local stub = setmetatable({ catalog = catalog }, Stub)
+  local stub = setmetatable({ catalog = catalog, module = module.name, is_result = {} }, Stub)
+  for _, fn in ipairs(catalog.callables) do types.collect(fn.result, stub.is_result) end
   for _, type in ipairs(module.named_types) do
     if catalog.owner[type] == module.name and not text.find(module.handles, type, "type") then
       if type.kind == "handle" then stub:handle(type, {}) else stub:data(type) end
@@ -127,8 +168,14 @@ return function(catalog, module)
   stub:prose(module.summary)
   if module.doc then stub:comment("\n" .. module.doc) end
   stub:comment("@class " .. module.name)
-  -- The module sets this value itself, so no declaration has it.
-  if module.name == "ops.procedure" then stub:comment("@field param table<string, fun(options: table?): any>") end
+  stub:comment(UNDECLARED[module.name] or "")
+  for _, other in ipairs(module.name == "ops" and catalog.modules or {}) do
+    -- Only some submodules are also fields.
+    local part = other.name:match("^ops%.(%w+)$")
+    if part and pcall(function() return native.globals.require("ops")[part] end) then
+      stub:comment(("@field %s %s"):format(part, other.name))
+    end
+  end
   table.insert(stub, "local M = {}\n")
   for _, fn in ipairs(module.functions) do stub:callable(fn, "M.") end
   return table.concat(stub, "\n") .. "\nreturn M\n"

@@ -36,6 +36,7 @@ test("the stub of a module", function()
 --- Its doc.
 --- @class (exact) m.Options
 --- @field cwd? string # its doc (default "/")
+--- @field [string] "unknown field"
 
 --- A module.
 --- @class m
