@@ -11,7 +11,7 @@ return procedure.define { summary = "x", api = 1, uses = { ["local"] = "change" 
   params = { host = procedure.param.host { doc = "x" }, word = procedure.param.string { doc = "x" } },
   run = function(ctx, p)
     local before = ctx:fact("before", function() return machine.read_file(p.host) end)
-    ctx:cleanup("tidy", function() machine.write_file("tidied", p.word) end)
+    ctx:cleanup("tidy", function() machine.write_file(p.host .. ".tidied", p.word) end)
     ctx:step("write", { done = function() return machine.read_file(p.host) == p.word end,
       run = function() machine.write_file(p.host, p.word) end,
       undo = function() machine.write_file(p.host, before) end })
@@ -21,10 +21,10 @@ printf old >a
 printf old >b
 run run p.lua --host a --word new
 exits 0 "a run"
-rm tidied
+rm a.tidied
 run resume last --rollback
 exits 0 "rolled back after its end"
-holds "the file is as before, and no clean-up runs again" test "$(cat a)" = old -a ! -e tidied
+holds "the file is as before, and no clean-up runs again" test "$(cat a)" = old -a ! -e a.tidied
 run resume last --rollback
 exits 5 "rolled back once"
 
