@@ -31,6 +31,6 @@ return function(scope, source, expected, entries)
   local default, choices = constant_of(source, entry), constant_of(source, named(entries, "choices"))
   if not (kind and entry) or default == nil then return end
   if kind == "choice" and type(choices) ~= "table" then kind = "string" end
-  local ok, failure = pcall(params.checked, { kind = kind, choices = choices }, default, "default")
-  if not ok then scope:suspect("default", entry.at, expected, expected.call, failure.message) end
+  local problem = params.problem({ kind = kind, choices = choices }, default, "default")
+  if problem then scope:suspect("default", entry.at, expected, expected.call, problem) end
 end

@@ -97,7 +97,6 @@ function params.problem(param, value, what)
   if not ok and native.is_stop(failure) then raw_error(failure, 0) end
   return not ok and native.to_error(failure).message or nil
 end
-params.checked = checked
 
 local function with_defaults(definition, given, how)
   local p = {}
