@@ -21,47 +21,32 @@ local function as_private_as(info, options)
     as_user = options.as_user, as_user_password = options.as_user_password }
 end
 
--- Of longer texts a journal has only the number of changed lines. To look for credentials in them would hold up the
--- loop.
-local LONGEST_KEPT = 256 * 1024
-
--- True if everybody on that machine may read the file, so that it should have no passwords.
-local function is_public(at, path, options)
-  local ok, info = native.pcall(place.call, at, "stat", path, access(options))
-  return (ok and tonumber((info.mode or ""):sub(-1)) or 0) >= 4
+--- The mode of the file, or the one that a planned change gives it; nil if it cannot be read.
+function edit.mode_for_diff(at, path, options)
+  local planned = native.is_plan() and native.internal("plan/texts").find(at, path, options)
+  if planned and planned.mode then return planned.mode end
+  -- The script never gets the result, so the plan stays exact.
+  native.push_scope(native.is_plan() and { watched = true, filled = { "preview" } } or {})
+  local ok, result = native.pcall(function() return place.call(at, "stat", path, access(options)).mode end)
+  native.pop_scope()
+  if ok then return result end
+  if not native.is_error(result) or native.is_stop(result) and result.code ~= "plan.unknown" then error(result, 0) end
 end
 
--- Journals are kept, and reports of them handed on. So they get the changed lines alone, and none that may have to do
--- with credentials.
-local function kept_diff(at, path, options, old, new, script)
-  local removed, added, changed = {}, {}, {}
-  for _, entry in ipairs(script) do
-    if entry[1] == "-" then removed[#removed + 1] = entry[3] end
-    if entry[1] == "+" then added[#added + 1] = entry[4] end
-    if entry[1] ~= " " then changed[#changed + 1] = entry end
-  end
-  if #old + #new > LONGEST_KEPT or native.speaks_of_credentials(path) or native.are_near_credentials(old, removed)
-    or native.are_near_credentials(new, added) or not is_public(at, path, options) then
-    return path .. ": " .. #changed .. (#changed == 1 and " line" or " lines") .. " changed\n"
-  end
-  for _, entry in ipairs(changed) do entry[2] = native.recorded_line(entry[2]) end
-  return native.internal("diff").text(script, path, path .. " (new)", 0)
-end
-
--- The diff for people; the one for a journal, if there is one; and in a plan the one for its page.
+-- The diff for people; the one for a journal, if there is one; in a plan the one for its page; and whether the old
+-- text has nothing to hide.
 local function diffs(at, path, options, before, after)
   if options.sensitive then return end
-  local mask = options.mask or function(text) return text end
-  -- Both texts are redacted before they are compared: marks in the diff would split a secret of several lines.
-  local old, new = native.redact(mask(before)), native.redact(mask(after))
-  if old == new then
-    local no_lines = path .. ": only secrets differ\n"
-    return no_lines, no_lines
-  end
-  local script = native.internal("diff").compare(old, new)
-  local diff = native.internal("diff").text(script, path, path .. " (new)", 3)
-  return diff, native.keeps_diff() and kept_diff(at, path, options, old, new, script) or nil,
-    native.is_plan() and native.internal("plan/located_diff")(script, path) or nil
+  local is_private = native.internal("secrets/classifier").is_private(edit.mode_for_diff(at, path, options))
+  local made = native.internal("secrets/file_diff").of(path, before, after, is_private, options.mask)
+  return made.text, native.keeps_diff() and made.kept or nil, made.page, made.is_plain
+end
+
+--- The result of the script's function. Recordings replace this function, and so get the path.
+function edit.new_text(_, before, change)
+  local after = change(before)
+  if type(after) ~= "string" and not native.reveal(after) then not_text(after) end
+  return after
 end
 
 -- A plan gets the diff from the edit, which knows the `mask`.
@@ -88,18 +73,22 @@ function edit.apply(at, path, change, options)
   local planned_texts = native.is_plan() and not native.is_unknown(path) and native.internal("plan/texts")
   local function read() return place.call(at, "read_file", path, access(options)) end
   local before = planned_texts and planned_texts.read(at, path, options, read) or read()
-  local after = change(before)
+  local after = edit.new_text(path, before, change)
   local secret_text = native.reveal(after)
-  if type(after) ~= "string" and not secret_text then not_text(after) end
   if (secret_text or after) == before then return { changed = false } end
-  local diff, kept, for_page = path .. ": the new text is a secret\n", nil, nil
-  if not secret_text then diff, kept, for_page = diffs(at, path, options, before, after) end
+  local diff, kept, for_page, is_plain = path .. ": the new text is a secret\n", nil, nil, nil
+  if not secret_text then diff, kept, for_page, is_plain = diffs(at, path, options, before, after) end
   if options.backup then
     local info = place.call(at, "stat", path, access(options))
     native.push_scope { sensitive = options.sensitive }
     local ok, failure = write_file(at, path .. options.backup, before, as_private_as(info, options))
     native.pop_scope()
     if not ok then error(failure, 0) end
+    -- The list of calls hides a text only for its diff.
+    if native.is_plan() and not is_plain then
+      native.plan_diff("content: the current text of " .. tostring(path) .. "\n")
+      native.internal("plan/notes").describe_change { diff = "" }
+    end
   end
   write(at, path, after, options, kept)
   if planned_texts then
@@ -148,7 +137,5 @@ function edit.declaration(module, more, own_options)
   for name, value in pairs(more) do spec[name] = value end
   return spec
 end
-
-edit.diffs = diffs
 
 return edit

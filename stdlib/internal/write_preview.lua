@@ -1,8 +1,9 @@
 -- The diff that a plan shows for `write_file` and `put`. The script has never seen the old text, so nobody has marked
--- its secrets: the diff follows the strict rules of the journal.
+-- its secrets: a private file gets no diff.
 local native = ...
 
-local diff = native.internal("diff")
+local classifier = native.internal("secrets/classifier")
+local file_diff = native.internal("secrets/file_diff")
 local place = native.internal("place")
 local planned_texts = native.internal("plan/texts")
 local with_local_reads = native.internal("with_local_reads")
@@ -61,29 +62,7 @@ local function is_text(file) return file.text ~= nil and #file.text <= LONGEST a
 
 ---@param file preview.File
 ---@return boolean
-local function is_private(file) return file.mode ~= nil and not file.mode:find("[4-7]$") end
-
---- The unified diff, and the one for the page; nil if it could show credentials.
----@param path string
----@param before string
----@param after string
----@return string?
----@return string?
-local function public_diff(path, before, after)
-  local old, new = native.redact(before), native.redact(after)
-  if old == new or native.speaks_of_credentials(path) then return nil end
-  local script, removed, added = diff.compare(old, new), {}, {}
-  -- Both sides have the position of every change, so that the lines of context are checked too.
-  local old_line, new_line = 1, 1
-  for _, entry in ipairs(script) do
-    if entry[1] ~= " " then removed[#removed + 1], added[#added + 1] = old_line, new_line end
-    if entry[1] ~= "+" then old_line = old_line + 1 end
-    if entry[1] ~= "-" then new_line = new_line + 1 end
-    entry[2] = native.recorded_line(entry[2])
-  end
-  if native.are_near_credentials(old, removed) or native.are_near_credentials(new, added) then return nil end
-  return diff.text(script, path, path .. " (new)", 3), native.internal("plan/located_diff")(script, path)
-end
+local function is_private(file) return file.mode ~= nil and classifier.is_private(file.mode) end
 
 ---@param path string
 ---@param old preview.File
@@ -98,9 +77,10 @@ local function description(path, old, new)
   local current = old.is_planned and "the file as planned above"
     or old.stale and ("the file before change " .. old.stale) or "the current file"
   if old.text == new.text then return is_new and "empty\n" or ("the same as " .. current .. "\n") end
-  local lines, for_page
-  if not is_private(old) and not is_private(new) then lines, for_page = public_diff(path, old.text, new.text) end
-  if not lines then return "no diff, because the file is private or may contain credentials\n" end
+  local made = not is_private(old) and not is_private(new) and file_diff.of(path, old.text, new.text, false)
+  if not made then return "no diff, because the file is private or may contain credentials\n" end
+  if not made.is_shown then return made.text:sub(#path + 3) end
+  local lines, for_page = made.text, made.page
   if old.stale then lines = lines:gsub("[^\n]+", "  %0") end
   local caption = (is_new and not old.stale and "a new file" or ("compared with " .. current)) .. "\n"
   return caption .. lines, caption .. for_page
@@ -139,6 +119,9 @@ local function planned(write, at, path, options, source)
   local is_public = old.text == new.text or for_page and not for_page:find("***", 1, true)
   planned_texts.set(at, path, options,
     { text = is_public and new.text or nil, mode = options.mode and tostring(options.mode):match("^[0-7]+$") })
+  -- The list of calls hides a text only for its diff.
+  is_redundant = is_redundant and not is_private(old) and not is_private(new)
+    and not classifier.is_password_file(path, false) and classifier.mask(new.text, { random = true }) == new.text
   -- plan/model.lua knows a preview by this prefix.
   if not is_redundant then native.plan_diff("content: " .. lines) end
   native.internal("plan/notes").describe_change { is_uncertain = old.stale and (for_page or earlier) and true,
@@ -200,7 +183,7 @@ function preview.add_to_methods(methods)
     local arguments, count = { ... }, select("#", ...)
     local at, source, path, options = ...
     if native.is_unknown(at) or native.is_unknown(source) then return put(...) end
-    if type(at) ~= "userdata" or type(source) ~= "string" or native.speaks_of_credentials(source) then
+    if type(at) ~= "userdata" or type(source) ~= "string" or classifier.is_password_file(source, false) then
       return put(...)
     end
     return planned(function() return put(unpack(arguments, 1, count)) end, at, path, options,

@@ -56,7 +56,7 @@ local OWNER = {
 }
 local MODE = { { "mode", "string", 'octal; default: unchanged, or "0755" for a new directory' } }
 local FILE = {
-  { "mode", "string", 'octal; default: unchanged. A new file gets "0644", or "0600" if it contains a secret' },
+  { "mode", "string", 'octal; default: unchanged. A new file gets "0644", or "0600" with a secret or a private key' },
   { "validate", "string[]",
     'a command that must accept the new file first; "%s" is its path: { "visudo", "-cf", "%s" }' },
   { "sensitive", "boolean", "true: no diff is shown or recorded", default = false },

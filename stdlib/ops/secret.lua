@@ -104,6 +104,26 @@ require("local").write_file("app.conf", text, { mode = "0600" })]],
   end,
 }
 
+module.fn { "classify",
+  params = { { "name", "string", "of a setting, a variable or a column" } },
+  returns = "string?",
+  doc = "\"secret\" if the name says that its value is one, \"possible\" if only the value can tell, otherwise nil",
+  example = [[
+local ops = require "ops"
+print(ops.secret.classify("bindpw"), ops.secret.classify("ssl_key"), ops.secret.classify("port"))]],
+  run = function(name) return native.internal("secrets/classifier").of_name(name) end,
+}
+
+module.fn { "mask",
+  params = { { "text", "string", "a configuration, a script or the output of a program" } },
+  returns = "string",
+  doc = "The text with *** in place of its passwords, tokens and keys, as a diff shows it",
+  example = [[
+local ops = require "ops"
+print(ops.secret.mask("port 6379\nrequirepass example\n"))]],
+  run = function(text) return native.internal("secrets/classifier").mask(text, { random = true }) end,
+}
+
 module.fn { "from",
   params = { { "reference", "string", "\"env:NAME\", \"file:PATH\", \"command:PROGRAM ARGUMENT...\" or \"input\"" } },
   returns = "secret",

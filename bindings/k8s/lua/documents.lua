@@ -235,15 +235,20 @@ local function text_of(document, other, mark, manifest)
     end
   end
   each_password(copy, function(entry) entry.value = known[entry.name .. "=" .. entry.value] and "***" or mark end)
-  return native.redact(data().to_yaml(copy))
+  return data().to_yaml(copy)
 end
 
 --- The difference of two documents with plain values, in the format of `diff -u`; empty if there is none. nil: there is
 --- no object.
 function documents.difference(before, after, name, manifest)
-  local text = native.internal("diff").unified(text_of(before, after, "*** (before)"),
-    text_of(after, before, "*** (new)", not before and manifest or nil), name, name .. " (new)", 3)
-  if text ~= "" or not before or not after or documents.same(visible(before), visible(after)) then return text end
+  local diff = native.internal("diff")
+  local old = text_of(before, after, "*** (before)")
+  local new = text_of(after, before, "*** (new)", not before and manifest or nil)
+  local script = diff.compare(old, new)
+  if old ~= new and native.internal("secrets/file_diff").mask(script, old, new, false) then
+    return diff.text(script, name, name .. " (new)", 3)
+  end
+  if not before or not after or documents.same(visible(before), visible(after)) then return "" end
   return name .. ": only secrets differ\n"
 end
 

@@ -1,7 +1,9 @@
 // Creates and blanks secrets, and knows them by their names, for stdlib.
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
+#include "host/runtime/base/secrets/redacted_ranges.hpp"
 #include "host/runtime/base/secrets/revealed.hpp"
+#include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/gate/unfilled_text.hpp"
@@ -35,11 +37,16 @@ void check_text_filled_in(std::string text) { check_filled_in({Value(std::move(t
 
 bool has_word_for_credentials(const RawString& text) { return speaks_of_credentials(text.text); }
 
-bool stand_near_credentials(const RawString& text, const std::vector<std::int64_t>& lines) {
-  return are_near_credentials(text.text, lines);
+std::vector<std::int64_t> redacted_positions(const RawString& text) {
+  std::vector<std::int64_t> positions;
+  for (const auto& range : redacted_ranges(text.text)) {
+    positions.push_back(static_cast<std::int64_t>(range.begin) + 1);
+    positions.push_back(static_cast<std::int64_t>(range.end) + 1);
+  }
+  return positions;
 }
 
-std::string line_for_journal(const RawString& line) { return recorded_line(line.text); }
+std::int64_t secrecy_level(const RawString& name) { return static_cast<std::int64_t>(secrecy_of_name(name.text)); }
 
 bool names_secret(const RawString& name) { return is_secret_name(name.text); }
 
@@ -66,9 +73,9 @@ void declare_secret_natives(Module& natives) {
                   "Refuse every change that contains this template; `origin` nil allows it again");
   natives.observe("speaks_of_credentials", has_word_for_credentials, {{"text"}},
                   "True for a path or a line with a word for credentials");
-  natives.observe("are_near_credentials", stand_near_credentials, {{"text"}, {"lines"}},
-                  "True if one of the text's lines may belong to credentials");
-  natives.observe("recorded_line", line_for_journal, {{"line"}}, "The line, or *** if it looks like a secret");
+  natives.observe("redacted_positions", redacted_positions, {{"text"}},
+                  "For each part that `redact` replaces, its first position and the one after its last");
+  natives.observe("secrecy_of_name", secrecy_level, {{"name"}}, "0: none, 1: possible, 2: probable, 3: certain");
   natives.observe("is_secret_name", names_secret, {{"name"}}, "True for the name of a field that holds a secret");
   natives.observe("is_secret_field", holds_secret, {{"name"}, {"value"}},
                   "True if the field is a secret, by its name, and not a reference");

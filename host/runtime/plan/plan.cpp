@@ -1,7 +1,10 @@
 #include "host/runtime/plan/plan.hpp"
 
 #include <algorithm>
+#include <unordered_set>
 
+#include "host/runtime/base/secrets/secret_names.hpp"
+#include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/gate/scope.hpp"
 #include "host/runtime/gate/shown_call.hpp"
@@ -27,8 +30,37 @@ std::string indented(std::string_view text, const std::string& indent) {
 
 std::string at_end(const std::string& at) { return at.empty() ? "" : "  (" + at + ")"; }
 
+/// True if the diff has every line of the text, so that it has masked none and left out none.
+bool shows_whole(std::string_view diff, std::string_view text) {
+  std::unordered_set<std::string_view> shown;
+  const auto take_line = [](std::string_view& rest) {
+    const auto line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    return trimmed(line);
+  };
+  while (!diff.empty()) {
+    const auto line = take_line(diff);
+    shown.insert(line);
+    if (line.starts_with('+')) shown.insert(trimmed(line.substr(1)));
+  }
+  while (!text.empty()) {
+    if (const auto line = take_line(text); !line.empty() && !shown.contains(line)) return false;
+  }
+  return true;
+}
+
+/// The text of a file is shown only as far as its diff shows it, because only the diff masks the secrets in it.
 ValueList printed_arguments(const Plan::Change& change) {
-  return change.sensitive ? hidden_arguments(change.arguments, change.path) : change.arguments;
+  constexpr std::size_t kLongestWithoutDiff = 80;
+  if (change.sensitive) return hidden_arguments(change.arguments, change.path);
+  auto arguments = change.arguments;
+  const bool is_write = change.function.ends_with("write_file") && arguments.size() > 1;
+  const auto* text = is_write ? arguments[1].get_if<std::string>() : nullptr;
+  if (text == nullptr) return arguments;
+  const bool is_shown = change.diff.empty() ? text->size() <= kLongestWithoutDiff && !mentions_secret(*text)
+                                            : shows_whole(change.diff, *text);
+  if (!is_shown) arguments[1] = Opaque{"<" + std::to_string(text->size()) + " bytes>"};
+  return arguments;
 }
 
 bool same_read(const Plan::StaleRead& one, const Plan::StaleRead& other) {

@@ -4,6 +4,7 @@
 
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/secrets/without_credentials.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -18,7 +19,8 @@ namespace {
 /// True for a text that a saved plan may have as it is. Scripts, settings and long texts of any kind may have a secret.
 bool may_be_shown(const std::string& safe) {
   constexpr std::size_t kLongest = 1024;
-  return safe.size() <= kLongest && safe.find('\n') == std::string::npos && without_credentials(safe) == safe;
+  return safe.size() <= kLongest && safe.find('\n') == std::string::npos && without_credentials(safe) == safe &&
+         redact(safe) == safe;
 }
 
 Value unknown_mark(const std::vector<std::string>& names) {
@@ -67,7 +69,7 @@ Value PlannedForm::form_of(const Value& value, Shown shown) {
   if (const auto* map = value.get_if<ValueMap>()) {
     ValueMap form;
     for (const auto& [name, element] : *map) {
-      const bool is_doubtful = shown == Shown::careful && speaks_of_credentials(name);
+      const bool is_doubtful = shown == Shown::careful && (speaks_of_credentials(name) || is_masked_name(name));
       form.emplace_back(redact(name, TextKind::stored), is_secret_field(name, element)
                                                             ? Value(std::string(kAnySecret))
                                                             : form_of(element, is_doubtful ? Shown::by_digest : shown));

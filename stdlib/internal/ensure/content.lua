@@ -43,8 +43,9 @@ function content.goal(target, path, options, make, limit)
     want = function(state, refuse)
       if state.type ~= "file" and state.type ~= "absent" then refuse("it is " .. states.text(state)) end
       local wanted = make(state, refuse)
-      local is_exposed = wanted.is_secret and not options.mode and tonumber(state.mode or 0) % 10 >= 4
-      if is_exposed and wanted.detail ~= state.detail and not has_warned then
+      wanted.needs_privacy = not options.mode and wanted.detail ~= state.detail and (wanted.is_secret
+        or wanted.content and native.internal("secrets/classifier").has_private_key(wanted.content))
+      if wanted.needs_privacy and tonumber(state.mode or 0) % 10 >= 4 and not has_warned then
         has_warned = true
         native.warn(path .. ' gets a secret and stays world-readable; set `mode`, such as "0600"')
       end

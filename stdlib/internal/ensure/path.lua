@@ -10,6 +10,7 @@ local undo = native.internal("ensure/path_undo")
 
 ---@class ensure.Wanted: ensure.State
 ---@field source ensure.Source?  the local file to send, instead of `content`
+---@field needs_privacy boolean?  the content is a secret, or has a private key
 ---@field keeps_attributes boolean?  the script cannot change them
 ---@field args string[]?  further arguments of the script
 
@@ -53,7 +54,7 @@ end
 ---@param options table
 local function add_attributes(wanted, found, options)
   local old = found.state.type == wanted.type and found.state or { uid = found.own_uid, gid = found.new_gid }
-  wanted.mode = options.mode and tostring(tonumber(options.mode)) or old.mode or wanted.is_secret and "600"
+  wanted.mode = options.mode and tostring(tonumber(options.mode)) or old.mode or wanted.needs_privacy and "600"
     or DEFAULT_MODES[wanted.type]
   wanted.uid, wanted.owner = found.uid or old.uid, options.owner or old.owner
   wanted.gid, wanted.group = found.gid or old.gid, options.group or old.group

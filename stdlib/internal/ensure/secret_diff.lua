@@ -3,9 +3,10 @@
 local native = ...
 
 local diff = native.internal("diff")
+local file_diff = native.internal("secrets/file_diff")
+local values = native.internal("secrets/values")
 
 local CONTEXT = 3
-local SWITCHES = { yes = true, no = true, on = true, off = true, ["true"] = true, ["false"] = true }
 
 --- "workers = " of "workers = 4".
 ---@param line string
@@ -29,8 +30,7 @@ end
 ---@param value string
 ---@return boolean
 local function is_plain(value)
-  value = value:match("^[\"']?(.-)[\"']?[;,]?%s*$")
-  return SWITCHES[value:lower()] or value:find("^%-?%d%d?%d?%d?%d?[kKmMgGsh%%]?[bBs]?$") ~= nil
+  return values.is_plain(value:match("^[\"']?(.-)[\"']?[;,]?%s*$"))
 end
 
 ---@param path string
@@ -42,13 +42,15 @@ end
 return function(path, old, new, masked)
   local public, public_keys = index(masked)
   local old_keys, new_keys = select(2, index(old)), select(2, index(new))
-  local script = diff.compare(old, new)
-  for _, entry in ipairs(script) do
-    local line, key = entry[2], key_of(entry[2])
+  local script, lines = diff.compare(old, new), {}
+  for i, entry in ipairs(script) do lines[i] = entry[2] end
+  file_diff.mask(script, old, new, false)
+  for i, entry in ipairs(script) do
+    local line, key = lines[i], key_of(lines[i])
     -- The old secrets are unknown, so an old value is shown only if it is plain and its setting is public now.
     local is_public = public[line] or entry[1] == "-" and old_keys[key] and public[new_keys[key]]
       and key:find("%a") and is_plain(line:sub(#key + 1))
-    entry[2] = is_public and native.redact(line) or (public_keys[key] ~= nil and key or "") .. "***\n"
+    entry[2] = is_public and entry[2] or (public_keys[key] ~= nil and key or "") .. "***\n"
   end
   return diff.text(script, path, path .. " (new)", CONTEXT), native.internal("plan/located_diff")(script, path)
 end

@@ -85,38 +85,6 @@ function states.note(path, old, new, diff)
     detail = native.internal("front/text").join(", ", action, attributes), attributes = attributes, diff = diff }
 end
 
--- For settings without "=", such as "requirepass VALUE".
-local PASSWORD_ENDINGS = { "pass", "passwd", "password", "secret", "token", "masterauth" }
-local SWITCHES = { yes = true, no = true, on = true, off = true, ["true"] = true, ["false"] = true, ["{"] = true }
-
---- The script has never seen the old text, so its passwords are not known as secrets.
----@param line string
----@return string?  nil: the line has none
-local function without_password(line)
-  for name, stop in line:gmatch("%f[%w_]([%w_]+)[\"']? *[=:>] *()") do
-    if native.is_secret_name(name) then return line:sub(1, stop - 1) .. "***" end
-  end
-  local start, name, value = line:match("^(\n.%s*([%w_.-]+)[ \t]+)(%S+)%s*$")
-  if not name then start, name, value = line:match('^(\n.%s*([%w_.-]+)[ \t]+)(".*")%s*$') end
-  if not name or SWITCHES[value:lower():match("[^;]*")] or not native.speaks_of_credentials(name) then return nil end
-  for _, ending in ipairs(PASSWORD_ENDINGS) do
-    if name:lower():sub(-#ending) == ending then return start .. "***" end
-  end
-end
-
----@param line string  of a file
----@return boolean
-function states.has_password(line) return without_password("\n " .. line) ~= nil end
-
---- True for names such as .pgpass, .netrc and db.secret, whose passwords have no names beside them.
----@param path string
----@return boolean
-local function is_password_file(path)
-  local name = path:match("[^/]*$")
-  return native.speaks_of_credentials(name) and not (name:find("^authorized_keys") or name:find("%.conf$")
-    or name:find("%.env$"))
-end
-
 --- The diffs for a person, for the journal and for the plan page; nothing if no file's content changes.
 ---@param path string
 ---@param old ensure.State
@@ -128,27 +96,23 @@ function states.diffs(path, old, new)
   if new.type ~= "file" or old.detail == new.detail or native.in_sensitive_step() then return nil end
   if new.is_secret and not new.masked or old.is_secret then return path .. ": the text is a secret\n" end
   if new.content == "" and old.type ~= "file" then return path .. ": an empty file\n" end
-  local mode = "0644"
+  local classifier, is_private = native.internal("secrets/classifier"), false
   for _, state in ipairs(old.type == "file" and { old, new } or { new }) do
     local text = state.content
     if not text or #text > states.SMALL or text:find("\0", 1, true) then
       return path .. ": binary or large content differs\n"
     end
-    if text:find("PRIVATE KEY-----", 1, true) then return path .. ": the text has a private key\n" end
-    if tonumber(state.mode) % 10 < 4 then mode = state.mode end
+    is_private = is_private or classifier.is_private(state.mode)
   end
-  if mode ~= "0644" and is_password_file(path) then
-    local reason = path .. ": no diff, because the file is private and its name suggests credentials\n"
-    return reason, reason
-  end
-  local diff, kept, for_page
+  local file_diff = native.internal("secrets/file_diff")
+  local reason = file_diff.objection(path, old.content or "", new.content, is_private)
+  if reason then return path .. ": " .. reason .. "\n", path .. ": " .. reason .. "\n" end
   if new.masked then
-    diff, for_page = native.internal("ensure/secret_diff")(path, old.content or "", new.content, new.masked)
-  else
-    local known = { stat = function() return { mode = mode } end }
-    diff, kept, for_page = native.internal("edit").diffs(known, path, {}, old.content or "", new.content)
+    local diff, for_page = native.internal("ensure/secret_diff")(path, old.content or "", new.content, new.masked)
+    return diff, nil, for_page
   end
-  return diff:gsub("\n[^\n]*", without_password), kept, for_page and for_page:gsub("\n[^\n]*", without_password)
+  local made = file_diff.of(path, old.content or "", new.content, is_private)
+  return made.text, native.keeps_diff() and made.kept or nil, made.page
 end
 
 return states

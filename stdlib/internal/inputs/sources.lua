@@ -3,7 +3,6 @@ local native = ...
 
 local frames = native.internal("procedure/frame")
 local run = native.internal("procedure/run")
-local states = native.internal("ensure/states")
 
 --- A `source` record of the journal. One with neither `path` nor `group` says that the operator accepted this version.
 ---@class inputs.Use
@@ -38,12 +37,12 @@ local function has_secret(file)
   if not file.content then return false end
   -- "password = {{ name }}" is no secret, and a template is often private only because of the umask.
   local text, expressions = file.content:gsub("{{[^{}]*}}", "***")
-  local is_private = not tostring(file.mode):find("[4-7]$")
-  if expressions == 0 and (is_private or native.speaks_of_credentials(file.path:match("[^/]*$"))) then return true end
-  for line in (text:find("\0", 1, true) and "" or text):gmatch("[^\n]+") do
-    if not line:find("***", 1, true) and states.has_password(line) then return true end
+  local classifier = native.internal("secrets/classifier")
+  if expressions == 0 and (classifier.is_private(file.mode) or classifier.is_password_file(file.path, true)) then
+    return true
   end
-  return text:find("PRIVATE KEY-----", 1, true) ~= nil or native.redact_as_stored(text) ~= text
+  if text:find("\0", 1, true) then return classifier.has_private_key(text) or native.redact_as_stored(text) ~= text end
+  return classifier.find(text, {})[1] ~= nil or native.redact_as_stored(text) ~= text
 end
 
 sources.has_secret = has_secret

@@ -104,7 +104,7 @@ shows "It continued after failed calls"
 shows "[group.overlooked]"
 holds "it is not green" grep -qF 'class="badge bad"' page.html
 
-# Passwords, and what stands beside a change, stay out of journals and reports.
+# Passwords, and the lines of private files, stay out of journals and reports.
 {
   printf 'limit = 100\n#\n#\n#\nkey = verysecret1\n'
   printf '%s\n' '<property name="password" value="verysecret2" />' 'other = 1' 'x: root:verysecret3@tcp(db1)'
@@ -131,11 +131,12 @@ run run edits.lua
 exits 0 "files with secrets are edited"
 page last
 shows "+limit = 500"
-shows "server.cnf: 2 lines changed"
+shows "+other = 2"
+shows "server.cnf: only secrets differ"
 shows "private.cnf: 2 lines changed"
 shows "passwords.txt: 2 lines changed"
 shows "long.cnf: 40000 lines changed"
-holds "no secret is kept" test -z "$(grep -rliE 'verysecret|other = |limit = [6-9]' state page.html)"
+holds "no secret is kept" test -z "$(grep -rliE 'verysecret|limit = [6-9]' state page.html)"
 
 run eval 'require("local").write_file("x", "")'
 run run - <<<'require("local").write_file("x", "")'

@@ -62,12 +62,22 @@ done
 old_text 'requirepass swordfish' >removed.conf
 old_text 'swordfish' >private.conf
 chmod 600 private.conf
-for call in '"removed.conf", TEXT' '"private.conf", TEXT' '"new.conf", TEXT .. "swordfish", { mode = "0640" }' \
-  '"token", TEXT .. "swordfish"' '"removed.conf", machine.read_file("removed.conf") .. "port = 1\n"'; do
+for call in '"private.conf", TEXT' '"new.conf", TEXT .. "swordfish", { mode = "0640" }' '"private.conf", "swordfish!"'; do
   plans "machine.write_file($call)"
   shows 'content: no diff, because the file is private or may contain credentials'
   hides swordfish
 done
+plans 'machine.write_file("token", "swordfish")'
+shows "content: no diff, because the file's name suggests credentials"
+hides swordfish
+plans 'machine.write_file("removed.conf", TEXT)'
+shows '-requirepass ***'
+plans 'machine.write_file("new.conf", "db:5432:*:app:swordfish\n")'
+hides swordfish
+printf '%s\n' swordfish 'port 1' >private.conf
+plans 'machine.edit("private.conf", function(text) return (text:gsub("1", "2")) end, { backup = ".bak" })'
+shows '+port 2'
+hides swordfish
 plans 'machine.write_file("app.conf", ops.secret.hide(TEXT))'
 hides 'port = 8'
 WORD=swordfish plans 'ops.secret.env("WORD") machine.write_file("app.conf", TEXT .. "word swordfish\n")'

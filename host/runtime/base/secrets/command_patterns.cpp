@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/text/text.hpp"
 
@@ -114,7 +115,7 @@ class CommandFinder {
     const auto name = rest.substr(0, rest.find_first_of(" =\"'\\\n"));
     // In a list of words the value ends with the element. A quote before a command only begins the whole line.
     const char quote = at > 0 && is_quote(text_[at - 1]) && !(at > 1 && text_[at - 2] == '\\') ? text_[at - 1] : '\0';
-    if (name.starts_with("--") && is_secret_name(name)) {
+    if (name.starts_with("--") && is_masked_name(name)) {
       rest.substr(name.size()).starts_with('=') ? add(word_at(at + name.size() + 1)) : separate_value(at + name.size());
     } else if (name.starts_with("-p")) {
       constexpr std::array<std::string_view, 6> kOfFind{"-print", "-print0", "-printf", "-path", "-perm", "-prune"};
@@ -156,7 +157,7 @@ class CommandFinder {
     if (!text_.substr(equals + 1).starts_with(' ')) return;
     const auto near = text_.substr(equals - std::min(equals, kLongestLine), std::min(equals, kLongestLine));
     const auto name = trimmed(near.substr(near.rfind('\n') + 1), " \t+-");
-    if (name.find_first_of(" \t") != kNowhere || !is_secret_name(name)) return;
+    if (name.find_first_of(" \t") != kNowhere || !is_masked_name(name)) return;
     const auto value = word_at(equals + 2);
     const bool is_code = text_of(value).find('(') != kNowhere || text_of(value).ends_with(',');
     if (!is_code && (value.end == text_.size() || text_[value.end] == '\n')) add(value);
@@ -177,7 +178,11 @@ Value without_passwords_in_commands(const Value& value) {
   if (const auto* text = value.get_if<std::string>()) return redact(*text);
   if (const auto* map = value.get_if<ValueMap>()) {
     ValueMap safe;
-    for (const auto& [name, element] : *map) safe.emplace_back(name, without_passwords_in_commands(element));
+    for (const auto& [name, element] : *map) {
+      const auto* text = element.get_if<std::string>();
+      const bool is_password = text != nullptr && !text->empty() && is_masked_name(name) && !is_secret_reference(*text);
+      safe.emplace_back(name, is_password ? Value("***") : without_passwords_in_commands(element));
+    }
     return safe;
   }
   const auto* list = value.get_if<ValueList>();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "host/runtime/base/secrets/command_patterns.hpp"
+#include "host/runtime/base/secrets/redacted_ranges.hpp"
 #include "host/runtime/base/secrets/secret_index.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
@@ -32,14 +33,14 @@ class Registry {
     return index_.begun_at_end(text);
   }
 
-  std::string redact(std::string_view text, TextKind kind) {
+  std::vector<TextRange> find(std::string_view text, TextKind kind) {
     auto found = find_secret_values(text, kind);
     if (kind != TextKind::stored) find_passwords_in_commands(text, kind, found);
     if (has_secrets()) {
       const std::shared_lock lock(mutex_);
       index_.find(text, found);
     }
-    return found.empty() ? std::string(text) : blank(text, std::move(found));
+    return found;
   }
 
  private:
@@ -85,6 +86,11 @@ bool has_secrets() { return registry().has_secrets(); }
 
 std::size_t begun_secret_at_end(std::string_view text) { return registry().begun_at_end(text); }
 
-std::string redact(std::string_view text, TextKind kind) { return registry().redact(text, kind); }
+std::vector<TextRange> redacted_ranges(std::string_view text) { return registry().find(text, TextKind::any); }
+
+std::string redact(std::string_view text, TextKind kind) {
+  auto found = registry().find(text, kind);
+  return found.empty() ? std::string(text) : blank(text, std::move(found));
+}
 
 }  // namespace opshost

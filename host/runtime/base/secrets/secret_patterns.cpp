@@ -5,15 +5,13 @@
 #include <optional>
 #include <string>
 
+#include "host/runtime/base/secrets/enclosing_quotes.hpp"
+#include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/text/text.hpp"
 
 namespace opshost {
 
 namespace {
-
-constexpr std::array<std::string_view, 16> kEndings{
-    "password",   "passwd",      "passphrase", "secret",      "token", "apikey", "api_key",       "access_key",
-    "secret_key", "private_key", "credential", "credentials", "_pass", "_pwd",   "authorization", "cookie"};
 
 constexpr std::size_t kLongestName = 128;
 /// Maximum length of blanks and comments between two words of SQL, and of the text before "=" in SET PASSWORD. The
@@ -109,7 +107,7 @@ constexpr std::array<bool, 256> kMarks = [] {
 
 class Finder {
  public:
-  Finder(std::string_view text, TextKind kind) : text_(text), kind_(kind) {}
+  Finder(std::string_view text, TextKind kind) : text_(text), kind_(kind), quotes_(text) {}
 
   std::vector<TextRange> run() {
     for (std::size_t i = 0; i < text_.size(); ++i) {
@@ -152,7 +150,7 @@ class Finder {
     } else if (lower_case(c) == 's' && whole_word_at(text_, i, "set")) {
       set_password(i + 3);
     } else if (c == '(' && word_before(i, "password")) {
-      add(quoted_at(text_, skip_blanks(text_, i + 1)));
+      add(quoted_value(skip_blanks(text_, i + 1)));
     }
   }
 
@@ -165,16 +163,16 @@ class Finder {
     return end >= word.size() && word_at(text_, end - word.size(), word);
   }
 
-  /// True for the quote that closes a pattern such as "^PASSWORD=", which is part of the path of a `line` step. Taken
-  /// for an opening quote, it would hide the rest of a report and break its JSON. Stored texts keep their released
-  /// form.
-  [[nodiscard]] bool closes_pattern(std::size_t quote) const {
-    const auto before = text_.substr(quote - std::min(quote, kLongestName), std::min(quote, kLongestName));
-    const auto mark = before.find_last_of("^\"'\n");
-    if (kind_ == TextKind::stored || mark == std::string_view::npos || before[mark] != '^') return false;
-    const auto rest = text_.substr(quote + (text_.substr(quote).starts_with('\\') ? 1 : 0));
-    if (!rest.starts_with('"') && !rest.starts_with('\'')) return false;
-    return rest.size() == 1 || std::string_view(" \n,}]\"").find(rest[1]) != std::string_view::npos;
+  /// Stored texts keep their released form, here and in quoted_value.
+  [[nodiscard]] bool is_masked(std::string_view name) const {
+    return kind_ == TextKind::stored ? is_secret_name(name) : is_masked_name(name);
+  }
+
+  /// The content of the quotes that begin at `at`; empty if the quote there closes the text around the name.
+  std::optional<TextRange> quoted_value(std::size_t at) {
+    const auto quoted = quoted_at(text_, at);
+    if (!quoted || kind_ == TextKind::stored) return quoted;
+    return TextRange{quoted->begin, quotes_.end_of_value(at, *quoted)};
   }
 
   /// NAME=value, NAME = "value", ["NAME"] = "value", NAME = 123456.
@@ -184,9 +182,9 @@ class Finder {
     const bool has_blanks = end < equals;
     if (end > 0 && text_[end - 1] == ']') --end;
     while (end > 0 && (text_[end - 1] == '"' || text_[end - 1] == '\\')) --end;
-    if (!is_secret_name(name_before(text_, end)) || closes_pattern(equals + 1)) return;
+    if (!is_masked(name_before(text_, end))) return;
     const std::size_t value = skip_blanks(text_, equals + 1);
-    if (const auto quoted = quoted_at(text_, value)) return add(quoted);
+    if (const auto quoted = quoted_value(value)) return add(quoted);
     // Without quotes, "password = x" may be an ordinary sentence, but NAME=x is an assignment. Its value ends at a
     // separator.
     const bool is_expression = kind_ == TextKind::lua && string_end_ == 0;
@@ -201,10 +199,12 @@ class Finder {
     if (end == 0 || text_[end - 1] != '"') return;
     --end;
     while (end > 0 && text_[end - 1] == '\\') --end;
-    if (!is_secret_name(name_before(text_, end))) return;
+    const auto name = name_before(text_, end);
+    if (!is_masked(name)) return;
     const std::size_t value = skip_blanks(text_, colon + 1);
-    const auto quoted = quoted_at(text_, value);
-    add(quoted ? quoted : number_at(value));
+    if (const auto quoted = quoted_value(value)) return add(quoted);
+    // "***" in place of a number is no JSON. Writers of JSON replace the numbers of only these names by a text.
+    if (is_secret_name(name)) add(number_at(value));
   }
 
   /// scheme://name:value@host.
@@ -244,7 +244,7 @@ class Finder {
       if (!whole_word_at(text_, at, word)) continue;
       at = skip_gap(text_, at + word.size());
       if (whole_word_at(text_, at, "password")) at = skip_gap(text_, at + 8);
-      return add(quoted_at(text_, at));
+      return add(quoted_value(at));
     }
   }
 
@@ -255,26 +255,18 @@ class Finder {
     const auto near = text_.substr(0, std::min(text_.size(), at + kLongestGap));
     const std::size_t equals = near.find_first_of("=;", at);
     if (equals == std::string_view::npos || near[equals] == ';') return;
-    add(quoted_at(text_, skip_gap(text_, equals + 1)));
+    add(quoted_value(skip_gap(text_, equals + 1)));
   }
 
   std::string_view text_;
   TextKind kind_;
+  EnclosingQuotes quotes_;
   char string_end_ = 0;  ///< 0: not in a string
   bool escaped_ = false;
   std::vector<TextRange> found_;
 };
 
 }  // namespace
-
-bool is_secret_name(std::string_view name) {
-  while (!name.empty() && (name.back() == '-' || name.back() == '.')) name.remove_suffix(1);
-  std::string folded;
-  folded.reserve(name.size());
-  for (const char c : name) folded += c == '-' || c == '.' ? '_' : lower_case(c);
-  return std::any_of(kEndings.begin(), kEndings.end(),
-                     [&](std::string_view ending) { return std::string_view(folded).ends_with(ending); });
-}
 
 std::vector<TextRange> find_secret_values(std::string_view text, TextKind kind) { return Finder(text, kind).run(); }
 

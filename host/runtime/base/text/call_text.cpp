@@ -1,5 +1,7 @@
 #include "host/runtime/base/text/call_text.hpp"
 
+#include "host/runtime/base/secrets/secret_names.hpp"
+
 namespace opshost {
 
 namespace {
@@ -20,7 +22,12 @@ constexpr std::size_t kShort = 80;
 std::string call_text_of(const std::string& function, const ValueList& arguments, const std::string& subject,
                          std::size_t max_string) {
   std::string text;
-  for (const auto& argument : arguments) text += (text.empty() ? "" : ", ") + describe(argument, max_string);
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    // `redact` does not know the forms that passwords have in files, so such a content is shown by its size.
+    const auto* content = i == 1 && function.ends_with("write_file") ? arguments[i].get_if<std::string>() : nullptr;
+    const bool is_hidden = content != nullptr && content->size() <= max_string && mentions_secret(*content);
+    text += (i == 0 ? "" : ", ") + describe(arguments[i], is_hidden ? 0 : max_string);
+  }
   // A function's arguments name its subject, a method's do not.
   const bool is_method = function.find(':') != std::string::npos;
   return function + "(" + text + ")" + (is_method && !subject.empty() ? " on " + shown_subject(subject) : "");

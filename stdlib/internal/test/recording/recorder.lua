@@ -6,6 +6,7 @@ local codec = native.internal("test/seam/codec")
 local context = native.internal("test/seam/context")
 local describe = native.internal("test/seam/describe")
 local file = native.internal("test/recording/file")
+local FileNotes = native.internal("test/recording/file_notes")
 local functions = native.internal("test/seam/functions")
 local keys = native.internal("test/recording/keys")
 local Scrubber = native.internal("test/recording/scrub")
@@ -23,6 +24,8 @@ local header = { epoch = os.time(), mode = "run", secrets = {}, contexts = {}, a
 local built_in_sources = {}
 ---@type test.Scrubber
 local scrubber
+---@type test.FileNotes
+local file_notes
 
 ---@return number
 local function elapsed() return math.floor((native.now() - began) * 1000) / 1000 end
@@ -38,12 +41,23 @@ local function safely(work, ...)
   return nil
 end
 
----@param form table
+---@param form table|string
 local function count_size(form)
-  size = size + #codec.write(form)
+  size = size + (type(form) == "string" and #form / 4 or #codec.write(form))
   -- Tables take several times the memory of their JSON, and the run must not run out of it.
   local limit = math.min(file.LARGEST, tonumber(native.surroundings(true).memory) / 16)
   if size > limit then error("the calls are larger than the limit of " .. native.size_text(math.floor(limit)), 0) end
+end
+
+local counted = {}
+
+--- Counts a text that stays in memory as it is. False if the recorder has given up.
+---@param text string
+---@return boolean
+local function keep(text)
+  if not counted[text] then safely(count_size, text) end
+  counted[text] = not failure or nil
+  return not failure
 end
 
 --- The form of a result that is no data.
@@ -226,7 +240,10 @@ local function write(path)
     header.answers[question] = answer
   end
   withhold(calls)
-  scrubber:run({ header.answers, header.params or {}, header.contexts, calls }, table.concat(built_in_sources))
+  scrubber:run({ header.answers, header.params or {}, header.contexts, calls, file_notes:forms(calls) },
+    table.concat(built_in_sources))
+  file_notes:replace_checksums(calls, header.secrets)
+  header.texts = file_notes:header()
   local text = file.text(header, calls)
   native.write_private_file(path, text)
   local lines = Scrubber.suspicious_lines(text)
@@ -247,6 +264,7 @@ return function(path, patterns, version)
   end
   native.check_recording_path(path)
   header.opshost, header.began, scrubber = version, os.date("!%Y-%m-%dT%H:%M:%SZ", header.epoch), Scrubber.new(patterns)
+  file_notes = FileNotes.new(scrubber, keep)
   watch_run()
   native.seam = recorded
   -- No fiber runs at the end, so this must neither wait nor call `require`.

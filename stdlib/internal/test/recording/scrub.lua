@@ -2,12 +2,13 @@
 -- reads in one call and sends in another still matches in a replay.
 local native = ...
 
-local codec = native.internal("test/seam/codec")
+local classifier = native.internal("secrets/classifier")
 local values = native.internal("test/values")
 
 ---@class test.Scrubber
 ---@field placeholders table<string, string> by secret
 ---@field registered userdata[] the runtime knows a secret only while it is referred to
+---@field lines table<string, secrets.Range> lines of files, with the position of a secret that has no label
 ---@field count integer
 ---@field patterns string[] of --record-hide
 local Scrubber = {}
@@ -17,52 +18,12 @@ Scrubber.__index = Scrubber
 local SHORTEST = 6
 --- Words of the format itself.
 local FIELDS = "hidden module result change branch message detail stdout stderr $secret $handle $stream docker"
-local NAMES = { "pass", "password", "passwd", "passphrase", "pwd", "secret", "token", "credential", "credentials",
-  "cookie", "community", "psk", "authorization", "masterauth", "authenticationstring", "apikey", "accesskey",
-  "secretkey", "privatekey", "authkey", "keydata", "bindpw", "rootpw", "identifiedby" }
-local HARMLESS = { bypass = true, proxypass = true, fastcgipass = true, uwsgipass = true, grpcpass = true,
-  nopasswd = true }
-local NO_SECRETS = { yes = true, no = true, ["true"] = true, ["false"] = true, null = true, none = true, on = true,
-  off = true, input = true }
---- What may stand between a name and its value. The two captures are the value's place.
-local AFTER_NAME = {
-  "^[\"']?[ \t]*[:=][ \t]*[\"']?[Bb][ae][sa]%a+ ()[^%s\"']+()", -- Basic, Bearer
-  "^\\?[\"']?[ \t]*[:=][ \t]*\\\"()[^\"\\\n]+()", "^[\"']?[ \t]*[:=]>?[ \t]*\"()[^\"\n]+()\"",
-  "^[\"']?[ \t]*[:=]>?[ \t]*'()[^'\n]+()'", "^[\"']?>%s*<!%[CDATA%[().-()%]%]>", "^[\"']?>()[^<\n]+()</",
-  "^[\"']%s+value=[\"']()[^\"'\n]+()", "^</name>%s*<value>()[^<]+()", "^[ \t]*[:=][ \t]*()[^%s%z\"'][^%s%z\"]*()",
-}
---- The same for a name that begins its line: a block of YAML, a value with spaces, a value after a blank.
-local BLOCK = "^:[ \t]*[|>][+-]?\r?\n([ \t]+)()"
-local ON_OWN_LINE = { "^[ \t]*[:=][ \t]*()[^%s%z\"'$][^\r\n%z=;#]-()[ \t\r]*%f[\n%z]",
-  "^[ \t]+\"()[^\"\n]+()\"", "^[ \t]+()[^%s\"=:][^%s;]*();?[ \t\r]*%f[\n%z#!]" }
-local NETRC = "%f[%w]login%s+%S+%s+password%s+()%S+()"
-local ANYWHERE = { "%-%-%-%-%-BEGIN [%u ]*PRIVATE KEY%-%-%-%-%-%s*().-()%s*%-%-%-%-%-END",
-  "()%$[1256y]%l?%$[%w./$=]+()" }
-
----@param name string
----@return boolean
-local function names_secret(name)
-  local letters = name:lower():gsub("%A", "")
-  if HARMLESS[letters] or name == "PWD" or name == "OLDPWD" then return false end
-  for _, ending in ipairs(NAMES) do
-    if letters:sub(-#ending) == ending then return true end
-  end
-  return native.is_secret_name(name)
-end
-
---- Not a switch, a variable of a script or a reference.
----@param value string
----@return boolean
-local function may_be_secret(value)
-  return value:find("%w") ~= nil and not NO_SECRETS[value:lower():match("^(%a*)%p?$") or ""]
-    and not value:find("^%$[{(]") and not value:find("^%$[%u%d_]+;?$") and not value:find("^%$[%l_]+;?$")
-    and not value:find("^%p?hidden%d%d+%p*$")
-    and not value:find("^%%s") and not value:find("^env:") and not value:find("^file:")
-end
 
 ---@param patterns string[]
 ---@return test.Scrubber
-function Scrubber.new(patterns) return setmetatable({ placeholders = {}, count = 0, patterns = patterns }, Scrubber) end
+function Scrubber.new(patterns)
+  return setmetatable({ placeholders = {}, lines = {}, count = 0, patterns = patterns }, Scrubber)
+end
 
 ---@param secret string
 ---@return string placeholder
@@ -92,65 +53,20 @@ function Scrubber:replace(text, places)
   return table.concat(parts) .. text:sub(position)
 end
 
---- Adds the places that a journal would blank: registered secrets in their encodings, SQL, URLs, options of programs.
----@param text string
----@param places integer[][]
----@param redacted string? what a journal has for it
-local function add_redacted(text, places, redacted)
-  redacted = redacted or native.redact(text)
-  local position, hidden_from = 1, nil
-  if redacted == text then return end
-  for kept, stop in (redacted .. "***"):gmatch("(.-)%*%*%*()") do
-    -- The last piece is the end of the text. If another one is not found, all the rest counts as secret.
-    local first = stop > #redacted + 3 and #text - #kept + 1
-      or text:find(kept, position + (hidden_from and 1 or 0), true)
-      or #text + 1
-    local value = hidden_from and text:sub(hidden_from, first - 1)
-    if value and may_be_secret(value) then
-      places[#places + 1] = { hidden_from, first }
-    end
-    position = first + #kept
-    hidden_from = position
-  end
-end
-
---- The place of the value that follows a name.
----@param text string
----@param from any the position of the name
----@param position any the one after it
----@return any first
----@return any stop
-local function value_after(text, from, position)
-  local begins_line = ("\n" .. text:sub(math.max(from - 40, 1), from - 1)):find("\n[ \t]*$")
-  local indent, first = text:match(BLOCK, position)
-  if indent then
-    local stop = text:match("^[^\n]*()", first)
-    while text:find("^\n" .. indent, stop) do stop = text:match("^\n[^\n]*()", stop) end
-    return first, stop
-  end
-  for _, patterns in ipairs { begins_line and ON_OWN_LINE or {}, AFTER_NAME } do
-    for _, pattern in ipairs(patterns) do
-      local begin, stop = text:match(pattern, position)
-      if begin then return begin, stop end
-    end
-  end
-  return nil
-end
+--- Makes a part of a line a secret, wherever that line appears.
+---@param line string
+---@param first integer
+---@param stop integer
+function Scrubber:hide_in_line(line, first, stop) self.lines[line] = { first, stop } end
 
 --- Replaces the secrets that can be recognised in this text alone.
 ---@param text string
 ---@return string
 function Scrubber:find(text)
-  local places = {}
-  for from, name, position in text:gmatch("()(%a[%w_.-]+)()") do
-    if names_secret(name) and text:sub(from - 1, from - 1) ~= "/" then
-      local first, stop = value_after(text, from, position)
-      if first and may_be_secret(text:sub(first, stop - 1)) then places[#places + 1] = { first, stop } end
-    end
-  end
-  for first, stop in text:gmatch(NETRC) do places[#places + 1] = { first, stop } end
-  for _, pattern in ipairs(ANYWHERE) do
-    for first, stop in text:gmatch(pattern) do places[#places + 1] = stop - first > 12 and { first, stop } or nil end
+  local places = classifier.find(text, {})
+  for first, line in (next(self.lines) and text or ""):gmatch("()([^\r\n]+)") do
+    local hidden = self.lines[line]
+    if hidden then places[#places + 1] = { first + hidden[1] - 1, first + hidden[2] - 1 } end
   end
   for _, pattern in ipairs(self.patterns) do
     local first, last, capture = text:find(pattern)
@@ -161,7 +77,6 @@ function Scrubber:find(text)
       first, last, capture = text:find(pattern, math.max(last, first) + 1)
     end
   end
-  add_redacted(text, places)
   return self:replace(text, places)
 end
 
@@ -181,6 +96,8 @@ local function each_text(form, change)
   for old, new in pairs(renamed) do form[new], form[old] = form[old], nil end
 end
 
+Scrubber.each_text = each_text
+
 ---@param change fun(text: string): string
 ---@return fun(text: string): string
 local function cached(change)
@@ -195,12 +112,18 @@ end
 ---@param form table
 function Scrubber:find_in_commands(form)
   if type(form[1]) == "string" and type(form[2]) == "string" then
-    local is_json, redacted = pcall(codec.read, native.redact(codec.write(form)))
-    for i, word in ipairs(is_json and form or {}) do
-      local places = {}
-      if type(word) == "string" and type(redacted[i]) == "string" and native.redact(word) == word then
-        add_redacted(word, places, redacted[i])
-        form[i] = self:replace(word, places)
+    -- The words as a list in Lua. Their own quotes would end a word early.
+    local words, starts, length = {}, {}, 0
+    for i, word in ipairs(form) do
+      words[i] = '"' .. (type(word) == "string" and word:gsub("[\"'\\]", "_") or "") .. '", '
+      starts[i], length = length + 1, length + #words[i]
+    end
+    local i, ranges = #words, classifier.joined(classifier.redacted(table.concat(words)))
+    for number = #ranges, 1, -1 do
+      while starts[i] > ranges[number][1] do i = i - 1 end
+      local word, first, stop = form[i], ranges[number][1] - starts[i], ranges[number][2] - starts[i]
+      if type(word) == "string" and first > 0 and native.redact(word) == word then
+        form[i] = self:replace(word, { { first, math.min(stop, #word + 1) } })
       end
     end
   end
@@ -217,7 +140,7 @@ function Scrubber:run(forms, public)
   self:find_in_commands(forms)
   local find = cached(function(text) return self:find(text) end)
   each_text(forms, function(text, name)
-    return name and names_secret(name) and may_be_secret(text) and self:add(text) or find(text)
+    return name and classifier.is_secret_field(name, text) and self:add(text) or find(text)
   end)
   local long, registered = {}, {}
   -- A value may have been found with the ";" or "," that follows it.
@@ -238,9 +161,8 @@ function Scrubber:run(forms, public)
         first = text:find(secret, first + #secret, true)
       end
     end
-    text, places = self:replace(text, places), {}
-    add_redacted(text, places)
-    return self:replace(text, places)
+    text = self:replace(text, places)
+    return self:replace(text, classifier.redacted(text))
   end))
   self.registered = registered
 end

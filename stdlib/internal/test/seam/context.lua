@@ -12,6 +12,7 @@ local type = type
 ---@field at string? the line that has started the fiber, for one without a script of its own
 ---@field own boolean? opshost reads its own files or credentials
 ---@field sensitive boolean? in an `edit` with that option
+---@field for_diff boolean? `edit` reads the mode of its file, which decides only what the diff shows
 ---@field branch string "/3:1/7:2": for each enclosing fan-out its number, and that of the fiber in it
 ---@field host string? the inventory's name of the host that is being connected
 ---@field change table? the change that the recorder is sending
@@ -52,7 +53,10 @@ local load_internal, patches, patched = native.internal, {}, {}
 --- in an ordinary run, because some look whether this is a plan.
 ---@param name string
 ---@param patch function
-function context.on_load(name, patch) patches[name] = patch end
+function context.on_load(name, patch)
+  local earlier = patches[name]
+  patches[name] = earlier and function(module) return patch(earlier(module) or module) end or patch
+end
 
 ---@param name string
 ---@return any
@@ -98,7 +102,8 @@ context.on_load("procedure/recorded", function(recorded)
   recorded.guard = function(...) return context.with({ guard = native.internal("test/position")() }, guard, ...) end
 end)
 context.on_load("edit", function(edit)
-  local apply = edit.apply
+  local apply, mode_for_diff = edit.apply, edit.mode_for_diff
+  edit.mode_for_diff = function(...) return context.with({ for_diff = true }, mode_for_diff, ...) end
   edit.apply = function(at, path, change, options)
     return context.with({ sensitive = options.sensitive or nil }, apply, at, path, change, options)
   end

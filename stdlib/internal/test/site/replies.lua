@@ -154,6 +154,7 @@ find = function(site, call, before)
   if reply then return reply end
   if defaults[call.call] then return { result = defaults[call.call](call, site) } end
   if model.is_optional(call) then return evaluate(site, call, { stdout = "" }, "the default answer") end
+  if call.for_diff then return { result = { mode = "0644" } } end
   if call.for_grace then return { result = {} } end
   error(missing_stub(site, call)
     .. (before and "\nWith `applied = true`, an earlier stub must give the lost reply." or ""), 0)

@@ -85,6 +85,25 @@ TEST_CASE("SQL across lines and comments, and SET PASSWORD for somebody") {
   CHECK(redact("identified bystander 'shown'") == "identified bystander 'shown'");
 }
 
+TEST_CASE("a quote that closes the text around a name opens no value") {
+  for (const auto* text :
+       {R"({"path":"line f password=","state":"done"})", R"({"path":"line f token = ","state":"done"})",
+        R"({"path":"line f psk='","error":"it's over"})", R"(--skip-step 'line f secret="' or "x")",
+        R"({"message":"the step \"line f password=\" failed","code":"x"})", "line f secret=\"\nnext \"step\"\n"}) {
+    CHECK(redact(text) == text);
+  }
+  CHECK(redact(R"("a" PASSWORD=" b" "c")") == R"("a" PASSWORD="***" "c")");
+  CHECK(redact("it's PASSWORD=' b'") == "it's PASSWORD='***'");
+  CHECK(redact("TOKEN=\"a\nb\" c") == "TOKEN=\"***\" c");
+}
+
+TEST_CASE("stored texts keep their released form") {
+  const auto stored = [](std::string_view text) { return redact(text, opshost::TextKind::stored); };
+  CHECK(redact("psk=abc BINDPW=\"abc\" pass=3") == "psk=*** BINDPW=\"***\" pass=3");
+  CHECK(stored("psk=abc BINDPW=\"abc\" pass=3") == "psk=abc BINDPW=\"abc\" pass=3");
+  CHECK(stored(R"("password=" x "y")") == R"("password="***"y")");
+}
+
 TEST_CASE("numbers behind a secret's name") {
   CHECK(redact(R"({"password": 12345678, "n": 12345678})") == R"({"password": ***, "n": 12345678})");
   CHECK(redact("db_password = 12345678, x") == "db_password = ***, x");
@@ -119,7 +138,7 @@ TEST_CASE("hostile texts are searched in a time that grows as they do") {
     return text;
   };
   for (const auto* part : {"identifiedwith", "identified by ", "identified with x", "password=", "IDENTIFIED/*",
-                           "set password ", "password='", "identified \n", "password=\\'", "\"password\":\""}) {
+                           "set password ", "password='", "identified \n", "password=\\'", "\"psk='", "\\", "\"password\":\""}) {
     CAPTURE(part);
     // CPU seconds, the best of three: others use the machine, too.
     const auto cost = [&](std::size_t bytes) {

@@ -1,0 +1,84 @@
+-- The diffs of a file for people, for the journal and for the plan page. The real texts are compared and the masked
+-- lines are shown, so a changed password is a changed line.
+local native = ...
+
+local classifier = native.internal("secrets/classifier")
+local diff = native.internal("diff")
+
+--- Of longer texts a journal has only the number of changed lines.
+local LONGEST_KEPT = 256 * 1024
+local CONTEXT = 3
+
+local file_diff = {}
+
+---@class secrets.Diffs
+---@field text string  the unified diff, or why there is none
+---@field kept string  for the journal: the changed lines of a public file, otherwise their number
+---@field page string?  for the plan page; nil: there is no diff, or this is no plan
+---@field is_shown boolean?  `text` is a diff
+---@field is_plain boolean?  the file is public, and nothing of its old text is masked
+
+---@param text string
+---@return string[]
+local function lines_of(text)
+  local lines = {}
+  for line in text:gmatch("[^\n]*\n?") do lines[#lines + 1] = line end
+  return lines
+end
+
+--- Why the file gets no diff.
+---@param path string
+---@param old string
+---@param new string
+---@param is_private boolean
+---@return string?
+function file_diff.objection(path, old, new, is_private)
+  if classifier.has_private_key(old) or classifier.has_private_key(new) then return "the text has a private key" end
+  if not classifier.is_password_file(path, is_private) then return nil end
+  return ("no diff, because the %s name suggests credentials")
+    :format(is_private and "file is private and its" or "file's")
+end
+
+--- Puts the masked lines into the result of diff.compare. False if the masked texts are equal.
+---@param script table[]
+---@param old string
+---@param new string
+---@param is_private boolean
+---@return boolean
+function file_diff.mask(script, old, new, is_private)
+  local options = { is_private = is_private, random = true }
+  old, new = classifier.mask(old, options), classifier.mask(new, options)
+  local old_lines, new_lines = lines_of(old), lines_of(new)
+  for _, entry in ipairs(script) do
+    local before, after = old_lines[entry[3]], new_lines[entry[4]]
+    -- An unchanged line may be a secret in only one of the texts, because of the lines above it.
+    entry[2] = entry[1] == "-" and before or entry[1] == "+" and after or before ~= entry[2] and before or after
+  end
+  return old ~= new
+end
+
+---@param path string
+---@param old string
+---@param new string
+---@param is_private boolean  its unchanged lines are not shown, and the journal gets none of its lines
+---@param mask (fun(text: string): string)?  of a binding that has parsed the file, and knows every secret in it; it
+--- must keep the lines
+---@return secrets.Diffs
+function file_diff.of(path, old, new, is_private, mask)
+  local script, changed = diff.compare(old, new), 0
+  for _, entry in ipairs(script) do changed = changed + (entry[1] == " " and 0 or 1) end
+  local count = ("%s: %d line%s changed\n"):format(path, changed, changed == 1 and "" or "s")
+  local reason = file_diff.objection(path, old, new, is_private)
+  if reason then return { text = path .. ": " .. reason .. "\n", kept = count } end
+  if not file_diff.mask(script, mask and mask(old) or old, mask and mask(new) or new, is_private) then
+    return { text = path .. ": only secrets differ\n", kept = path .. ": only secrets differ\n" }
+  end
+  local function unified(context) return diff.text(script, path, path .. " (new)", context) end
+  local is_plain = not is_private
+  for _, entry in ipairs(script) do is_plain = is_plain and (entry[1] == "+" or not entry[2]:find("***", 1, true)) end
+  return { is_shown = true, is_plain = is_plain, text = unified(is_private and not mask and 0 or CONTEXT),
+    kept = (is_private or #old + #new > LONGEST_KEPT) and count or unified(0),
+    page = native.is_plan() and native.internal("plan/located_diff")(script, path) or nil }
+end
+
+return file_diff

@@ -1,0 +1,49 @@
+-- Secrets in the forms that configuration files have. Each @@ stands for one.
+local forms = {}
+
+--- The name or the syntax says that it is a secret, whatever the value.
+forms.named = {
+  "password: @@", "password = @@", "PASSWORD=@@", 'db.passwd: "@@"', "export DB_PASS='@@'", "pwd=@@",
+  "requirepass @@", "  auth_pass @@", "bindpw @@", "rootpw\t@@", "psk=@@", "masterauth @@ # of the primary",
+  "rocommunity @@ 10.0.0.0/8", "com2sec local localhost @@", "snmp-server community @@ RO",
+  "# password = @@", "#requirepass @@", "bind password = @@", "PASSWORD_OF_ADMIN=@@", "bak1Password2: @@",
+  "密码=@@", "ENV API_TOKEN @@", "set $db_password @@;", "  - MYSQL_ROOT_PASSWORD=@@", ":password => '@@',",
+  '{"user":"a","token":"@@","port":1}', '{"body":"{\\"psk\\":\\"@@\\"}"}', "{ user: a, password: @@, port: 1 }",
+  "Server=db;Pwd=@@;Database=shop", "host=db password=@@ dbname=shop", "//npm.example/:_authToken=@@",
+  "<password>@@</password>", "<password><![CDATA[@@]]></password>", '<user name="a" password="@@" roles="b"/>',
+  '<property name="password">@@</property>', '<add key="apiKey" value="@@"/>',
+  "<name>fs.secret</name><value>@@</value>", "<name>db.password</name>\n<value>@@</value>",
+  "define('DB_PASSWORD', '@@');", "$cfg['Servers'][1]['password'] = '@@';", 'secret "@@";', ': PSK "@@"',
+  "- name: DB_PASSWORD\n  value: @@", "secret: |\n  @@\nport: 1", "password:\n  @@\nport: 1",
+  "passwords:\n- @@\nport: 1", "credentials:\n  username: bob\n  bob: @@\nport: 1",
+  '"credentials": {\n  "db": "@@"\n}', "<credentials>\n  <db>@@</db>\n</credentials>",
+  "[passwords]\nbob = @@\n[server]\nport = web", 'PASSWORDS="\n@@"', "token => <<END\n@@\nEND",
+  "user,password,role\nbob,@@,admin\n", "kind: Secret\nstringData:\n  bob: @@\ntype: Opaque",
+  "machine db login app password @@", "  user admin insecure-password @@", "  stats auth admin:@@",
+  "user alice on >@@ ~* +get", "db:5432:*:app:@@", "url = mysql://app:@@@db/shop", "dsn = root:@@@tcp(db1)/app",
+  "connect scott/@@@prod", "CREATE USER a IDENTIFIED BY '@@';", "Authorization: Bearer @@",
+  "0 5 * * * mysqldump -p@@ shop", "curl -u bob:@@ http://web", "redis-cli -h db -a @@ ping", "app --bindpw @@",
+  "rootpwmodpw @@", "# sentinel auth-pass primary @@",
+}
+
+--- Only the value shows that it is a secret.
+forms.by_value = {
+  ["root:@@:19000:0:"] = "$6$salt$Vq0abcdefghijklmnop./", ["bob:@@"] = "$apr1$salt$Vq0abcdef",
+  ["remote = @@"] = "ghp_Vq0abcdefghijklmnop", ["x = @@"] = "Vq0$kL9q", ["define('AUTH_SALT', '@@');"] = "Vq0abcdefg",
+  ["# the passwords of the databases\ndb1 @@\n"] = "Vq0abcdefg", ["neighbor 10.0.0.1 password @@"] = "Vq0abcdefg",
+}
+
+--- They mention secrets, and have none.
+forms.harmless = {
+  "# /etc/shells: valid login shells\n/bin/sh\n/usr/bin/zsh", "PasswordAuthentication no", "PermitEmptyPasswords no",
+  "password_encryption = scram-sha-256", "PASSWORD_FILE=/run/secrets/db", "ssl_certificate_key /etc/ssl/web.key;",
+  "proxy_pass http://app;", "key_buffer_size = 16M", "password required pam_unix.so try_first_pass",
+  "passwd: files systemd", "PASS_MAX_DAYS 99999", "password: ${DB_PASSWORD}", "password: {{ db_password }}",
+  "auth_type PASS", "token: 3000", "# The password is read from the file below", "# Password: the one of the admin",
+  "secrets:\n  - db-password\n", "secret:\n  secretName: web-tls", "%admin ALL=(ALL) NOPASSWD: ALL", "PWD=/root",
+  "grep -e '-----BEGIN PRIVATE KEY-----' \"$file\"", "root:x:0:0:root:/root:/bin/bash", "Subsystem sftp internal-sftp",
+  "sha256 = " .. ("0123456789abcdef"):rep(4), "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIB0bQm9ndXMga2V5IDEyMzQ1 a@b",
+  "id = 0b6c7a52-4d0e-4b5e-9d5c-2f6f0f1e2d3c", "image: library/nginx@sha256:" .. ("0123456789abcdef"):rep(4),
+}
+
+return forms

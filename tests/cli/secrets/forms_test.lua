@@ -1,0 +1,83 @@
+-- What the classifier masks, and what it leaves readable.
+local forms = require "cli.secrets.forms"
+local secret = require "ops.secret"
+local t = require "ops.test"
+
+--- The differences from the expected texts, all at once.
+local function wrong(expected_by_text)
+  local found = {}
+  for text, expected in pairs(expected_by_text) do
+    -- The test's own output would mask what it is about to show.
+    local masked = secret.mask(text)
+    if masked ~= expected then found[#found + 1] = masked:gsub("%a", "%0.") end
+  end
+  return found
+end
+
+t.test("a named value is masked, and nothing else of its text", function()
+  local expected = {}
+  for _, form in ipairs(forms.named) do
+    for _, value in ipairs { "swordfish", "Tr0ub4dor-3", "31415926" } do
+      for _, ending in ipairs { "\n", "\r\n" } do
+        local text = form:gsub("\n", ending) .. ending
+        expected[text:gsub("@@", value) .. ""] = text:gsub("@@", "***") .. ""
+      end
+    end
+  end
+  t.equal(wrong(expected), {})
+end)
+
+t.test("a value with blanks, quotes or symbols is masked whole", function()
+  local expected = {}
+  for text, value in pairs {
+    ["password = @@"] = "correct horse battery", ["password: @@"] = "a#b;c&d,e)f", ['password: "@@" # x'] = 'a\\"b c',
+    ["psk: '@@'"] = "it''s", ["auth_pass @@"] = "1111", ["bindpw @@"] = "two words", ["password=@@"] = "пароль",
+    ["password: @@ # x"] = "!@#$%^&*", ["token=@@"] = "${TOKEN:-abc}", ["pass: @@"] = "$ecr3t",
+    ['{"data":{@@},"kind":"Secret","metadata":{"name":"db"}}'] = '"bob":"YQ=="',
+  } do
+    expected[text:gsub("@@", function() return value end) .. ""] = text:gsub("@@", "***") .. ""
+  end
+  t.equal(wrong(expected), {})
+end)
+
+t.test("a value that looks like a secret is masked", function()
+  local expected = {}
+  for form, value in pairs(forms.by_value) do expected[form:gsub("@@", value) .. ""] = form:gsub("@@", "***") .. "" end
+  t.equal(wrong(expected), {})
+end)
+
+t.test("a key is masked line by line", function()
+  local key = "-----BEGIN EC PRIVATE KEY-----\n%s\n%s\n-----END EC PRIVATE KEY-----\nport 1\n"
+  t.equal(secret.mask(key:format("bm90IGEga2V5", "YQ==")), key:format("***", "***"))
+end)
+
+t.test("a text that only mentions secrets stays", function()
+  local expected = {}
+  for _, text in ipairs(forms.harmless) do expected[text] = text end
+  t.equal(wrong(expected), {})
+end)
+
+t.test("names", function()
+  local found = {}
+  for i, name in ipairs { "bakPassword", "rootpw", "user_pwd", "ssl_key", "password_file", "bypass", "author" } do
+    found[i] = secret.classify(name) or "none"
+  end
+  t.equal(found, { "secret", "secret", "secret", "possible", "possible", "none", "none" })
+end)
+
+t.test("the time grows with the length of a line, not with its square", function()
+  for _, part in ipairs { "password ", "key=", "<password ", "pass: '", "a", " ", "a/", "token={{", "user a ",
+    "psk=[\"", 'name="pwd" ', "mongo -", "key x ", "-----BEGIN PRIVATE KEY-----", "a:", "@", "key:" } do
+    local function cost(bytes)
+      local text, best = part:rep(bytes / #part) .. "@", math.huge
+      for _ = 1, 2 do
+        local began = os.clock()
+        secret.mask(text)
+        best = math.min(best, os.clock() - began)
+      end
+      return best
+    end
+    -- The square would be 256 times as much.
+    t.truthy(cost(16000) < 64 * math.max(cost(1000), 0.0005), part)
+  end
+end)
