@@ -156,8 +156,10 @@ site.settings = {
     { file = "bin/hotdb_listener", format = "shell", tuned_keys = TUNED_VARIABLES, version_keys = VERSION_VARIABLES },
   },
 }
--- Lua patterns for the names of settings whose values are shown as "***". They are compared with names in lower case.
-site.secret_names = { "pass", "pwd", "secret", "token" }
+-- Lua patterns for further names of settings whose values are shown as "***", besides those that opshost knows as
+-- secrets. They are compared with names in lower case.
+-- @type secret_names.# string
+site.secret_names = {}
 
 -- Where packages and dumps of the config databases are kept on the hosts. The login has to be able to write there.
 site.work_folder = "/var/tmp/hotdb-upgrade"

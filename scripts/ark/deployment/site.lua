@@ -41,9 +41,10 @@ site.parameters = {
     secret = true },
 }
 
--- Lua patterns for names of keys that have secrets, compared in the same way. `like` finds them only for a parameter
--- with `secret`.
-site.secret_keys = { "pass", "pwd", "secret", "token", "key", "credential", "auth", "cookie" }
+-- Lua patterns for further names of keys that have secrets, besides those that opshost knows, compared in the same way.
+-- `like` finds such keys only for a parameter with `secret`.
+-- @type secret_keys.# string
+site.secret_keys = {}
 
 -- Groups of the inventory. Without the first one all hosts that are in none of them, and those for ARMS, get the
 -- platform.

@@ -31,10 +31,7 @@ function M.parse(text)
   return specs[1]
 end
 
-local function is_password_name(name)
-  name = name:lower()
-  return name:find("passw") or name:find("pass$") or name:find("pwd$") or name:find("secret$") or name:find("token$")
-end
+local function is_password_name(name) return secret.classify(name) == "secret" end
 
 -- Adds the word behind an option such as --password, and what follows -p behind a client of MySQL.
 local function add_passwords(found, words)

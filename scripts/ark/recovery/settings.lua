@@ -68,8 +68,10 @@ settings.overload = { cpu = 30, disk = 30, traffic = 100e6 }
 settings.replication_repairs = 5
 -- How often a run recovers the same thing that fails or breaks again, until a person has to look.
 settings.attempts = 3
--- Columns whose values are not shown: Lua patterns for their names in lower case.
-settings.secret_columns = { "pass", "pwd", "secret", "token", "key" }
+-- Further columns whose values are not shown, besides those that opshost knows as possible secrets: Lua patterns for
+-- their names in lower case.
+-- @type secret_columns.# string
+settings.secret_columns = {}
 
 -- Commands. Those for business databases run on their host, the others in a container. PORT is replaced.
 settings.commands = {

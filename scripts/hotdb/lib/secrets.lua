@@ -1,4 +1,5 @@
 -- Hides passwords in the settings and lines that people see. The name of a setting tells whether its value is one.
+local secret = require "ops.secret"
 local site = require "hotdb.site"
 
 local M = {}
@@ -10,7 +11,7 @@ local function is_secret(name)
   for _, pattern in ipairs(site.secret_names) do
     if plain:find(pattern) then return true end
   end
-  return false
+  return secret.classify(name) == "secret"
 end
 M.is_secret = is_secret
 

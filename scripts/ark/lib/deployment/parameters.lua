@@ -2,6 +2,7 @@
 local data = require "data"
 local ipv4 = require "ark.lib.deployment.ipv4"
 local ops = require "ops"
+local secret = require "ops.secret"
 local site = require "ark.deployment.site"
 local version = require "ops.version"
 
@@ -95,7 +96,7 @@ local function keys_of(parameter, file, taken)
   for _, property in ipairs(file.properties) do
     local name = property.name
     -- "internet_proxy_password" is no answer to whether there is outside access, and must not be shown as one.
-    local may_be = parameter.secret or not fits(name, site.secret_keys)
+    local may_be = parameter.secret or not (secret.classify(name) or fits(name, site.secret_keys))
     if may_be and not fixed[name] and not taken[name] and file.by_name[name] == property
       and fits(name, parameter.like) then
       found[#found + 1] = property

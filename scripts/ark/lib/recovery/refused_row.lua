@@ -1,5 +1,6 @@
 -- The row that stopped an applier with error 1062: its key exists already. Shows how it differs on both sides, for a
 -- person to decide about.
+local secret = require "ops.secret"
 local settings = require "ark.recovery.settings"
 
 local M = {}
@@ -47,7 +48,7 @@ local function is_secret(column)
   for _, pattern in ipairs(settings.secret_columns) do
     if column:lower():find(pattern) then return true end
   end
-  return false
+  return secret.classify(column) ~= nil
 end
 
 local LONGEST = 80
