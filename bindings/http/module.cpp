@@ -21,6 +21,10 @@ Awaitable<Response> head(Call& call, net::SecretText url, RequestOptions options
 Awaitable<Response> post(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "POST", .url = std::move(url), .observes = false}, std::move(options));
 }
+Awaitable<Response> query(Call& call, net::SecretText url, RequestOptions options) {
+  options.follow = false;  // a redirect would send the body to a server that the script has not named
+  return ask(call, {.method = "POST", .url = std::move(url), .observes = true}, std::move(options));
+}
 Awaitable<Response> put(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "PUT", .url = std::move(url), .observes = false}, std::move(options));
 }
@@ -48,7 +52,8 @@ void declare(Module& module) {
   module.doc(
       "Sends HTTP and HTTPS requests. Certificates and host names are verified; connections are reused; `get` and "
       "`head` follow redirects. Proxies come from the environment (https_proxy, http_proxy, no_proxy); `via` goes "
-      "through an ssh connection. `post`, `put`, `patch` and `delete` are changes and sent only once.");
+      "through an ssh connection. `post`, `put`, `patch` and `delete` are changes and sent only once. `query` "
+      "is a POST that only reads.");
   module.example(
       "local http = require \"http\"\n"
       "local ops = require \"ops\"\n"
@@ -69,6 +74,10 @@ void declare(Module& module) {
       .observe("chunks", chunks,
                {{"url", "the URL; a secret if it contains a token"}, {"options", "headers, certificates, proxy"}},
                "Stream the response to a GET request in chunks, for bodies of any size", kRaises)
+      .observe("query", query,
+               {{"url", "the URL; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
+               "Send a POST request that only reads, as for etcd, Elasticsearch or GraphQL; a plan sends it too",
+               kRaises, Returns{"the response"})
       .change("post", post,
               {{"url", "the URL; a secret if it contains a token"}, {"options", "body, headers, certificates, proxy"}},
               "Send a POST request", Says{"post to {url}[: {json}]"}, SendsFile{2, "body_file"}, kRaises,

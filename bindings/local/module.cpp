@@ -1,10 +1,12 @@
 #include "bindings/common/argument_checks.hpp"
+#include "bindings/local/files/downloaded.hpp"
 #include "bindings/local/files/file_work.hpp"
 #include "bindings/local/files/files.hpp"
 #include "bindings/local/port.hpp"
 #include "bindings/local/process/process.hpp"
 #include "bindings/local/system_error.hpp"
 #include "host/cli/binding.hpp"
+#include "host/runtime/plan/downloads.hpp"
 
 namespace opshost::local {
 
@@ -40,7 +42,8 @@ const Raises kWritesFiles{"local.not_found", "local.permission", "local.wrong_ty
                           "local.read_only", "local.no_space",   "local.system"};
 
 void declare_commands(Module& module) {
-  module.observe("read", run_process, {{"command", "the program and its arguments"}, {"options", "how to run it"}},
+  module.observe("read", read_actual_paths,
+                 {{"command", "the program and its arguments"}, {"options", "how to run it"}},
                  "Run a program that only reads; a plan runs it too", kRunRaises, Returns{"its result"},
                  Example{"local machine = require \"local\"\n"
                          "local result = machine.read({\"uname\", \"-s\"})\n"
@@ -63,24 +66,30 @@ void declare_reading(Module& module) {
   module.observe("ask_port", ask_port,
                  {{"host", "name or address"}, {"port", "its number"}, {"options", "timeout and route"}},
                  "Check whether a TCP port accepts connections", Raises{"local.unreachable"}, Hidden{});
-  module.observe("read_file", read_file, {{"path", "the file"}, {"options", "options"}}, "Read a whole file",
+  module.observe("read_file", read_actual_file, {{"path", "the file"}, {"options", "options"}}, "Read a whole file",
                  kReadsFiles, Raises{"local.too_large"}, Touches{"this machine", 1}, Returns{"its bytes"});
-  module.observe("read_credentials", read_file, {{"path", "the file"}, {"options", "options"}},
+  module.observe("read_credentials", read_actual_file, {{"path", "the file"}, {"options", "options"}},
                  "Read a file with credentials", kReadsFiles, Raises{"local.too_large"}, Hidden{}, Reach::nothing);
-  module.observe("stat", stat_path, {{"path", "the file, directory or link"}, {"options", "options"}},
+  module.observe("stat", stat_actual_path, {{"path", "the file, directory or link"}, {"options", "options"}},
                  "Read type, size, owner and mode of a path", kReadsFiles, Touches{"this machine", 1});
-  module.observe("exists", find_path, {{"path", "the file, directory or link"}},
+  module.observe("exists", find_actual_path, {{"path", "the file, directory or link"}},
                  "Read the status of a path that may not exist", Raises{"local.permission", "local.system"},
                  Touches{"this machine", 1}, Returns{"nil if it does not exist"});
   module.observe("list", list_directory, {{"path", "the directory"}, {"options", "what to list"}},
                  "List a directory, sorted by name", kReadsFiles, Raises{"local.too_large"},
                  Touches{"this machine", 1});
-  module.observe("checksum", checksum, {{"path", "the file"}, {"options", "which checksum"}},
+  module.observe("checksum", actual_checksum, {{"path", "the file"}, {"options", "which checksum"}},
                  "Compute the checksum of a file", kReadsFiles, Touches{"this machine", 1},
                  Returns{"lower-case hexadecimal digits"});
   module.observe("temp", temp, {{"options", "type, prefix and location"}},
                  "Create a temporary directory or file; it is deleted when opshost ends", DiffersEachRun{},
                  kWritesFiles, Returns{"its path"}, Reach::nothing);
+  module.observe("download_target", download_target, {{"path", "the destination"}}, "Check what a download would find",
+                 Hidden{}, Reach::nothing);
+  module.observe("divert_download", divert_download, {{"path", "the destination"}},
+                 "Let a download of a plan write a temporary copy", kWritesFiles, Hidden{}, Reach::nothing);
+  module.observe("withdraw_download", gate::downloads::withdraw, {{"path", "the destination"}},
+                 "Revert divert_download", Hidden{}, Reach::nothing);
 }
 
 void declare_writing(Module& module) {

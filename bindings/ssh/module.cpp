@@ -12,6 +12,7 @@
 #include "bindings/ssh/hosts_command.hpp"
 #include "bindings/ssh/transport/library.hpp"
 #include "host/cli/binding.hpp"
+#include "host/runtime/plan/downloads.hpp"
 
 namespace opshost::ssh {
 
@@ -39,6 +40,12 @@ constexpr Duration kFollowTimeout = std::chrono::seconds(60);
 const Raises kFiles{"ssh.not_found", "ssh.permission", "ssh.wrong_type", "ssh.file"};
 const Raises kAsUser{"ssh.as_user"};
 
+Awaitable<TransferResult> download(Call& call, std::shared_ptr<Connection> connection, std::string path,
+                                   std::string local_path, TransferOptions options) {
+  return get_file(call, std::move(connection), std::move(path), gate::downloads::actual_path(local_path),
+                  std::move(options));
+}
+
 void declare_reading(HandleBuilder<Host>& host) {
   host.observe("read_file", read_file, {{"path", "the file"}, {"options", "size limit"}}, "Read a whole file",
                kConnecting, kFiles, kAsUser, Raises{"ssh.too_large"}, Returns{"its bytes"}, TouchesPath{1});
@@ -54,10 +61,10 @@ void declare_reading(HandleBuilder<Host>& host) {
                "Compute the checksum of a file, on the host", kConnecting, kFiles, kAsUser, Raises{"ssh.checksum"},
                Returns{"lower-case hexadecimal digits"}, TouchesPath{1});
   host.observe(
-      "get", get_file,
+      "get", download,
       {{"path", "the file on the host"}, {"local_path", "the local target"}, {"options", "options of the copy"}},
-      "Copy a file from the host to this machine; the target is replaced atomically", kConnecting, kFiles, kAsUser,
-      Raises{"ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{1});
+      "Copy a file from the host to this machine; the target is replaced atomically, but not by a plan", kConnecting,
+      kFiles, kAsUser, Raises{"ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{1});
 }
 
 Awaitable<void> write_text(Call& call, std::shared_ptr<Connection> connection, std::string path,

@@ -1,5 +1,6 @@
 #include "bindings/local/files/temp_places.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 
@@ -29,6 +30,16 @@ void TempPlaces::add(std::string path) {
   const std::lock_guard lock(mutex_);
   if (deleted_) return delete_place(path);
   paths_.push_back(std::move(path));
+}
+
+bool TempPlaces::has(const std::string& path) {
+  std::error_code ignored;
+  const auto wanted = std::filesystem::weakly_canonical(path, ignored).string() + "/";
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(paths_, [&](const std::string& own) {
+    const auto place = std::filesystem::canonical(own, ignored).string();
+    return !place.empty() && wanted.starts_with(place + "/");
+  });
 }
 
 void TempPlaces::delete_all() {

@@ -12,6 +12,8 @@ class TempPlaces {
 
   /// Any thread; call right after creating the path.
   void add(std::string path);
+  /// True if the path is one of them, or inside one.
+  bool has(const std::string& path);
   /// Deletes all paths with their content, and also those added later. Logs what cannot be deleted.
   void delete_all();
 

@@ -24,7 +24,9 @@ module.record("HostsOptions", "How to work on many hosts", {
       .. "get, read_file and alive; stop for changes" },
 })
 
-if native.is_plan() then native.internal("write_preview").add_to_methods(native.methods("ssh", "Host")) end
+local methods = native.methods("ssh", "Host")
+if native.is_plan() then native.internal("write_preview").add_to_methods(methods) end
+methods.get = native.internal("downloads").guarded("Host:get", methods.get)
 
 module.method("Host", edit.declaration(module, {
   raises = {

@@ -37,6 +37,8 @@ Value planned_change(const Plan::Change& change) {
                          {"place", gate::place_name(change.subject)},
                          {"address", host.address},
                          {"host", host.name},
+                         {"touches", change.place.subject + '\n' + change.place.path},
+                         {"is_opaque", change.place.reach == Reach::anything},
                          {"destroys", change.effect == Effect::destroy},
                          {"unless_so", change.unless_so},
                          {"after", change.comes_after->empty() ? std::size_t{0} : change.comes_after->back()}});
@@ -45,16 +47,19 @@ Value planned_change(const Plan::Change& change) {
 Value planned_entry(const Plan& plan, const Plan::Line& line) {
   constexpr std::array kRemarkKinds{"note", "done", "to do", "question", "manual"};
   if (line.kind == Plan::Line::Kind::change) return planned_change(plan.changes()[line.index]);
-  if (line.kind == Plan::Line::Kind::read)
-    return present_fields({{"kind", "read"}, {"path", plan.stale_reads()[line.index].step}});
+  if (line.kind == Plan::Line::Kind::read) {
+    const auto& read = plan.stale_reads()[line.index];
+    return present_fields({{"kind", "read"}, {"path", read.step}, {"behind", read.change}});
+  }
   if (line.kind == Plan::Line::Kind::unknown) {
     const auto& unknown = plan.unknowns()[line.index];
-    return present_fields({{"kind", "unknown"}, {"path", unknown.path}, {"text", unknown.because}});
+    return present_fields({{"kind", "unknown"}, {"path", unknown.path}, {"text", unknown.because}, {"at", unknown.at}});
   }
   const auto& remark = plan.remarks()[line.index];
   return present_fields({{"kind", kRemarkKinds.at(static_cast<std::size_t>(remark.kind))},
                          {"path", remark.path},
                          {"text", remark.text},
+                         {"behind", remark.behind},
                          {"is_stale", remark.behind != 0}});
 }
 
@@ -82,6 +87,7 @@ Any plan_table(bool is_kept, const lua::Context* context) {
        {"entries", list_of(plan.lines(), [&plan](const Plan::Line& line) { return planned_entry(plan, line); })},
        {"questions", list_of(plan.questions(), question)},
        {"steps", std::move(steps)},
+       {"has_stale_reads", !plan.stale_reads().empty()},
        {"is_exact", plan.exact()}})};
 }
 

@@ -15,6 +15,7 @@
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/declare/convert.hpp"
+#include "host/runtime/plan/downloads.hpp"
 #include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
@@ -62,7 +63,7 @@ class PlanView {
     if (!outcome.returned && !ends_unknown && outcome.error.code() != "exit") return show_failed(outcome);
     standard_output().write(session_.json ? json_text(plan_.document()) + "\n" : text(false));
     if (options_.file) save_plan_to(*options_.file, runtime_);
-    const bool nothing_to_do = plan_.changes().empty() && plan_.exact();
+    const bool nothing_to_do = plan_.changes().empty() && plan_.exact() && gate::downloads::count() == 0;
     return static_cast<int>(nothing_to_do ? ExitCode::done : ExitCode::plan_has_changes);
   }
 

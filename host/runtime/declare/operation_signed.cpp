@@ -2,13 +2,14 @@
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/declare/operation.hpp"
 #include "host/runtime/fiber/blocking.hpp"
+#include "host/runtime/plan/downloads.hpp"
 
 namespace opshost::lua {
 
 /// A saved plan knows a file that the call sends by its content. Reading it does not count against the timeout.
 Awaitable<void> Operation::read_sent_file() {
   if (intent_.compared.file.empty()) co_return;
-  auto work = [path = intent_.compared.file] { return sha256_of_file(path); };
+  auto work = [path = gate::downloads::actual_path(intent_.compared.file)] { return sha256_of_file(path); };
   const auto sha256 = co_await blocking().run_file_work(*this, std::move(work));
   intent_.compared.sha256 = sha256.value_or(std::string());
   if (!only_planned_) start_clock(timeout_);

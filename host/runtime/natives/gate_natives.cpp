@@ -15,6 +15,8 @@ namespace {
 
 bool is_plan(const Context* context) { return context->gate->mode == gate::Mode::plan; }
 
+bool is_observe_only(const Context* context) { return context->gate->observe_only; }
+
 void plan_unknown(const std::string& path, const RawValue& stop) {
   const auto message = to_error(stop.state, stop.index).message();
   context_of(stop.state).gate->plan.add_unknown(path, message, error_position(stop.state, stop.index));
@@ -85,6 +87,8 @@ void plan_diff(const std::string& text, const Context* context) {
 
 std::size_t planned_changes(const Context* context) { return context->gate->plan.changes().size(); }
 
+std::size_t planned_entries(const Context* context) { return context->gate->plan.lines().size(); }
+
 std::vector<std::string> declared_codes(const ModuleList& modules) {
   std::vector<std::string> codes;
   for (const auto* module : modules.declared()) {
@@ -124,6 +128,7 @@ bool is_list(const RawValue& value) { return is_marked_list(value.state, value.i
 
 void declare_gate_natives(Module& natives) {
   natives.observe("is_plan", is_plan, {}, "True if changes are only listed");
+  natives.observe("is_observe_only", is_observe_only, {}, "True if changes are refused");
   natives.observe("plan_unknown", plan_unknown, {{"path"}, {"stop"}},
                   "List an unknown that ends this step, group or item, but not the whole plan");
   natives.observe(
@@ -144,6 +149,7 @@ void declare_gate_natives(Module& natives) {
                   "Say what is planned or run: procedure, summary, source, parameters as {flag, value}");
   natives.observe("plan_diff", plan_diff, {{"text"}}, "Set the text diff of the last planned change");
   natives.observe("planned_changes", planned_changes, {}, "The number of changes so far");
+  natives.observe("planned_entries", planned_entries, {}, "The same with remarks, reads and unknowns");
   natives.observe("check_error_codes", check_error_codes, {{"codes"}}, "Raise for a code that no module declares");
   natives.observe("describe", text_of, {{"value"}}, "The value for a message, in Lua syntax");
   natives.observe("seen_in_error", seen_in_error, {{"value"}}, "Like describe, but a long text keeps its beginning");

@@ -8,6 +8,7 @@
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/gate/scope.hpp"
 #include "host/runtime/gate/shown_call.hpp"
+#include "host/runtime/plan/downloads.hpp"
 #include "host/runtime/plan/texts_of_run.hpp"
 
 namespace opshost::gate {
@@ -67,6 +68,12 @@ bool same_read(const Plan::StaleRead& one, const Plan::StaleRead& other) {
   return one.change == other.change && one.function == other.function && one.subject == other.subject &&
          one.arguments == other.arguments && one.at == other.at && one.step == other.step &&
          one.in_look == other.in_look;
+}
+
+/// True for a read that may look at the destination of a download in a way that misses its copy.
+bool may_miss_download(const FunctionInfo& function, const Place& place) {
+  if (function.module != "local" || downloads::count() == 0) return false;
+  return place.reach == Reach::anything || (function.name == "list" && downloads::has_any_in(place.path));
 }
 
 }  // namespace
@@ -137,8 +144,8 @@ std::size_t Plan::add_read(const FunctionInfo& function, const journal::Intent& 
   const bool in_look = scope != nullptr && scope->read_only;
   if (scope != nullptr && scope->look) scope->look->add(place);
   const auto change = first_change_concerning(place);
-  if (change == 0) return 0;
-  if (scope != nullptr && scope->look) scope->look->note_stale(change);
+  if (change == 0 && !may_miss_download(function, place)) return 0;
+  if (change != 0 && scope != nullptr && scope->look) scope->look->note_stale(change);
   StaleRead read{.change = change,
                  .function = function.qualified(),
                  .subject = intent.subject,
@@ -201,7 +208,8 @@ class Plan::Text {
     path_ = remark.path;
   }
   void add(const StaleRead& read) {
-    text_ += begin(read.step) + "as read before change " + std::to_string(read.change) + ": " +
+    const auto cause = read.change == 0 ? std::string("the download") : "change " + std::to_string(read.change);
+    text_ += begin(read.step) + "as read before " + cause + ": " +
              call_text(read.function, read.arguments, read.subject) + at_end(read.at) + "\n";
   }
   void add(const Unknown& unknown) {
@@ -244,6 +252,7 @@ std::string Plan::text() const {
 
 std::string Plan::conclusion() const {
   return (changes_.empty() ? "no changes" : count(changes_.size(), "change")) +
+         (downloads::count() == 0 ? "" : ", " + count(downloads::count(), "download")) +
          (exact() ? "; the plan is exact"
                   : "; the plan is not exact: " + count(unknowns_.size(), "unknown") + ", " +
                         count(stale_reads_.size(), "read") + " a change may alter");

@@ -25,6 +25,7 @@ local notes = {
   overwrites = {},
   ---@type table<string, true>  the flags of the parameters that are not booleans
   takes_value = {},
+  downloads = 0,
 }
 
 --- Describes the change that was planned last.

@@ -2,6 +2,7 @@
 local native = ...
 
 local frames = native.internal("procedure/frame")
+local notes = native.internal("plan/notes")
 local planned = native.internal("procedure/planned")
 local steps = native.internal("procedure/step")
 
@@ -96,7 +97,7 @@ local function plan_step(path, options)
     planned.tell(path, WORDS.yes, seen)
     return steps.new_result(path, false, seen, value)
   end
-  local before = native.planned_changes()
+  local before, downloads = native.planned_changes(), notes.downloads
   local ended, returned, stale = run(step, reached or options.unless_so)
   local changes = native.planned_changes() > before
   if changes or not ended then planned.changing[path] = (reached or options.unless_so) and "maybe" or "surely" end
@@ -104,7 +105,7 @@ local function plan_step(path, options)
     if type(value) == "nil" then value = returned end
     return steps.new_result(path, changes, seen, value), behind
   end
-  if ended and reached == false and not behind and not options.is_ready_step then
+  if ended and reached == false and not behind and not options.is_ready_step and notes.downloads == downloads then
     tell_of_wait(path, look, changes, seen)
   end
   return steps.new_result(path, changes, nil, value_of(step, returned)), behind, options.assume == nil and stale or nil
@@ -112,7 +113,7 @@ end
 
 return function(path, options, name)
   planned.describe_step(path, name, frames.current(), options.undo ~= nil)
-  native.internal("plan/notes").steps[path] = { title = options.title, impact = options.impact,
+  notes.steps[path] = { title = options.title, impact = options.impact,
     irreversible = options.irreversible, is_ready = options.is_ready_step, is_handler = options.is_handler,
     verifies = options.is_handler and options.verify ~= nil }
   local result, behind, stale = plan_step(path, options)

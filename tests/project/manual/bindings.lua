@@ -25,6 +25,7 @@ guide("http", "2.1\n404\norders 7\n", function(site)
   local http = site:at "http"
   http:on("get_json", t.like "/version$", { version = "2.1" })
   http:on("get", t.like "/health$", { status = 200 })
+  http:on("query", t.like "/_count$", { status = 200, body = '{"count":3}' })
   http:on("post", t.like "/drain$", { status = 200 })
   http:on("get", t.like "/maintenance$", { status = 404 })
   http:on("get", t.like "/metrics$", { status = 200, body = "orders 7" })

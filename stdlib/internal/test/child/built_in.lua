@@ -9,11 +9,12 @@ local built_in = {}
 
 for name in ([[
 local.delete_leftover ssh.look_up ssh.forget_tracked ssh.expect_leftover k8s.identify k8s.renew_with k8s.use_token
-k8s.use_certificate k8s.known
+k8s.use_certificate k8s.known local.divert_download local.withdraw_download
 ]]):gmatch("%S+") do
   built_in[name] = function() end
 end
 built_in["ssh.missed_leftovers"] = function() return {} end
+built_in["local.download_target"] = function() return "absent" end
 built_in["zk.lock_owner"] = function() return "opshost test" end
 built_in["Database:client_options"] = function() return "[client]\n" end
 -- A lock is never lost. A timer here would let the virtual clock jump to it.

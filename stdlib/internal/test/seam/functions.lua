@@ -24,7 +24,8 @@ zk.server_names k8s.manifest k8s.from_base64 k8s.text_to_base64 k8s.open_secret 
 local UNRECORDED = set_of [[
 local.log_in local.read_credentials local.delete_leftover ssh.look_up ssh.setting_files ssh.ask_tracked
 ssh.forget_tracked ssh.expect_leftover ssh.missed_leftovers docker.ask_tracked Database:client_options zk.lock_owner
-zk.lock_news Container:id Container:name Image:id Image:name Network:id Network:name
+zk.lock_news Container:id Container:name Image:id Image:name Network:id Network:name local.download_target
+local.divert_download local.withdraw_download
 ]]
 
 --- What a test file may call itself, and what a mocked run may read of its own files, such as a template.

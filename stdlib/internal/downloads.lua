@@ -1,0 +1,100 @@
+-- A download only reads on its server, but writes a file on this machine. A plan lists it and writes a temporary copy
+-- instead (host/runtime/plan/downloads.hpp). Under --observe-only it replaces no file.
+local native = ...
+
+local with_local_reads = native.internal("with_local_reads")
+
+local downloads = {}
+
+--- The destinations whose content only the run will have, by absolute path.
+---@type table<string, true?>
+local unknown = {}
+
+---@param name string  of a hidden function of `local`
+---@param path string
+---@return any
+local function call_local(name, path)
+  native.globals.require("local")
+  return with_local_reads(native.hidden("local")[name], path)
+end
+
+---@param path any
+---@return boolean
+local function is_path(path) return not native.is_unknown(path) and type(path) == "string" and path ~= "" end
+
+--- Lets the reads of such a destination return an unknown, instead of failing because its copy is missing.
+local function hide_unknown_files()
+  local machine = native.globals.require("local")
+  for _, name in ipairs { "read_file", "stat", "exists", "checksum" } do
+    local read = machine[name]
+    rawset(machine, name, function(...)
+      local path = ...
+      if not (is_path(path) and unknown[native.absolute_path(path)]) then return read(...) end
+      local value = native.unknown("the download " .. path)
+      -- An unknown cannot stand for nil.
+      if name == "exists" then native.stop_if_unknown(value) end
+      return value
+    end)
+  end
+end
+
+---@param source any  the handle
+---@param from any
+---@param to any
+---@param replaces boolean
+local function list(source, from, to, replaces)
+  local notes, path = native.internal("plan/notes"), native.step_path()
+  local host = tostring(source):match("^<host (.*)>$") or tostring(source)
+  local said = native.redact(("download %s from %s to %s%s"):format(tostring(from), host:match("%((%S*)%)$") or host,
+    tostring(to), replaces and ", which replaces that file" or ""))
+  if native.in_sensitive_step() then said = "download a file (details hidden)" end
+  notes.downloads = notes.downloads + 1
+  native.plan_remark(path or "this machine", said)
+end
+
+---@param download function
+---@param source any
+---@param from any
+---@param to any
+---@param ... any
+---@return any
+local function plan(download, source, from, to, ...)
+  if native.is_unknown(to) then list(source, from, to, false) end
+  if not is_path(to) then return download(source, from, to, ...) end
+  local target = call_local("download_target", to)
+  -- The download reports these itself, as in the run.
+  local fails = target == "unusable" or target == "no directory" and native.planned_changes() == 0
+  local diverts = not fails and target ~= "temporary"
+  if diverts then call_local("divert_download", to) end
+  local ok, result = native.pcall(download, source, from, to, ...)
+  if not ok then
+    if diverts then call_local("withdraw_download", to) end
+    error(result, 0)
+  end
+  if target ~= "temporary" then list(source, from, to, target == "file") end
+  native.internal("plan/texts").forget(native.globals.require("local"), to, {})
+  if native.is_unknown(result) and not downloads.has_unknown then
+    downloads.has_unknown = true
+    hide_unknown_files()
+  end
+  unknown[native.absolute_path(to)] = native.is_unknown(result) or nil
+  return result
+end
+
+--- Wraps a method `download(handle, from, to, ...)`, whose C++ code writes to downloads::actual_path(to).
+---@param name string  "Host:get"
+---@param download function
+---@return function
+function downloads.guarded(name, download)
+  if native.is_plan() then return function(...) return plan(download, ...) end end
+  return function(...)
+    local _, _, to = ...
+    if native.is_observe_only() and is_path(to) and call_local("download_target", to) == "file" then
+      error(native.new_error("gate.observe_only", ("%s would replace %s on this machine, and this was started with"
+        .. " --observe-only; download to a new path"):format(name, native.describe(to))), 0)
+    end
+    return download(...)
+  end
+end
+
+return downloads
