@@ -117,6 +117,8 @@ local function print_json(value, columns)
 end
 
 function printer.print(value, options)
+  -- The fields of a planned change's result are unknown, and printing it must not end the plan.
+  if native.is_unknown(value) then value = tostring(value) end
   local is_json = native.is_json_output()
   if fan_out.is_results(value) and (options.columns or is_json) then value = fan_out.shown(value) end
   if is_json then return print_json(value, options.columns) end

@@ -7,6 +7,7 @@ local model = {}
 ---@field paths table<string, ensure.State>  by resolved path
 ---@field links table<string, string|false>  planned link, as the step names it -> its target; false: it is removed
 ---@field resources table<string, table>  "user shop" -> its attributes
+---@field missing table<string, true>  directories that the plan has reported as missing
 
 ---@type table<string, ensure.Model>
 local by_target = {}
@@ -17,7 +18,7 @@ local modelled_changes = 0
 ---@return ensure.Model
 function model.of(target)
   local id = target.id .. (target.options.container or "")
-  local known = by_target[id] or { paths = {}, links = {}, resources = {} }
+  local known = by_target[id] or { paths = {}, links = {}, resources = {}, missing = {} }
   if native.is_plan() then by_target[id] = known end
   return known
 end

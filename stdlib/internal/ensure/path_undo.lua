@@ -155,6 +155,10 @@ function undo.run(target, step, path, spec, timeout)
     stdin = table.concat({ now.backup, fact.path, undo.stage(fact.top, now.backup), fact.top, states.line(current),
       "", "", "", "", "", "" }, "\n") }
   if previous.type == "directory" and current.type == "absent" then previous.unmodelled = path end
+  if spec.undo_script and now.before and previous.type == "directory" then
+    previous = states.parse(now.before)
+    previous.removed_members = now.backup .. "/members"
+  end
   probe.plan(target, fact.path, now.found, has_files and not spec.undo_script and current or previous, page_diff)
 end
 

@@ -19,6 +19,10 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field is_secret boolean?
 ---@field masked string?  in a plan: a rendered template with placeholders for its secrets
 ---@field is_new boolean?  a planned directory: nothing is in it but what the plan puts there
+---@field members ensure.Members?  a planned directory: the archive that is unpacked into it
+---@field names string?  a directory of such an archive: its entries, one a line
+---@field removed_members string?  a planned directory: the file on the target that lists what an undo removes from it
+---@field member_list string?  the content of that file, once it is read
 ---@field unmodelled string?  a planned directory with unknown content: its path as the step names it
 
 ---@class ensure.Probe
@@ -42,6 +46,9 @@ local probe = {}
 
 -- The first names in a directory; "." if it cannot be read.
 local LIST = 'if [ -r "$1" ]; then ls -A "$1" | head -n "$2"; elif [ -e "$1" ]; then echo .; fi'
+
+-- If the list of an archive's members is longer, every path in its directory counts as a member.
+local LONGEST_MEMBER_LIST = 16 * 1024 * 1024
 
 ---@param path string
 ---@return string
@@ -98,20 +105,57 @@ local function through_links(links, path, follow)
   return path
 end
 
---- Applies the nearest planned directory above the path.
+--- Resolves the first "." or ".." after a directory that only the plan has; nil: the path has none.
 ---@param paths table<string, ensure.State>
+---@param path string  as the target has resolved it, as far as it exists
+---@return string?
+local function without_dots(paths, path)
+  local directory, dots, rest = path:match("^(.-)/(%.%.?)(/.*)$")
+  if not directory then return nil end
+  local above = directory
+  while above ~= "" and not paths[above] do above = probe.parent(above) end
+  local state = paths[above] or {}
+  local entry = above == directory and state or state.members and state.members.entries[directory:sub(#above + 1)] or {}
+  return entry.type == "directory" and (dots == "." and directory or probe.parent(directory)) .. rest or nil
+end
+
+--- True if the undo of an archive has removed the path.
+---@param target ensure.Target
+---@param directory ensure.State
+---@param below string  the path in the directory
+---@param timeout number?
+---@return boolean
+local function is_removed_member(target, directory, below, timeout)
+  local list = directory.removed_members or ""
+  directory.member_list = directory.member_list or read(target, list,
+    { limit = LONGEST_MEMBER_LIST, timeout = timeout }, model.read_path(list)).state.content or ""
+  return directory.member_list == "" or directory.member_list:find("\n." .. below .. "\n", 1, true) ~= nil
+end
+
+--- Applies the nearest planned directory above the path.
+---@param target ensure.Target
 ---@param found ensure.Probe
+---@param timeout number?
 ---@return string?  the planned directory with unknown content, if the path is in one
-local function apply_parents(paths, found)
-  local above, top = probe.parent(found.path), nil
+local function apply_parents(target, found, timeout)
+  local paths, above, top = model.of(target).paths, probe.parent(found.path), nil
   while above ~= "" do
-    local state = paths[above]
-    if state and state.type == "directory" and not top then
+    local state, below = paths[above] or {}, found.path:sub(#above + 1)
+    if state.type == "directory" and not top then
       top = above
       if #top >= #found.top and tonumber(state.mode, 8) % 2048 >= 1024 then found.new_gid = state.gid end
     end
-    if state and state.unmodelled then return state.unmodelled end
-    if state and (state.is_new or state.type ~= "directory") then
+    if state.unmodelled then return state.unmodelled end
+    if state.members then
+      local own_top, member = above .. state.members:top(below), state.members:state(below)
+      if member.type ~= "absent" then
+        member.uid, member.gid, member.owner, member.group = state.uid, state.gid, state.owner, state.group
+      end
+      found.state, found.top = member, #own_top > #top and own_top or top
+      return nil
+    end
+    local is_removed = state.removed_members and is_removed_member(target, state, below, timeout)
+    if state.type and (state.is_new or state.type ~= "directory" or is_removed) then
       found.state, found.top = { type = "absent" }, top or probe.parent(above)
       return nil
     end
@@ -136,7 +180,7 @@ local function apply_children(target, found, timeout)
     end
   end
   if removed == 0 or state.holds then return end
-  local names = state.is_new and "" or target:read { script = LIST, what = "read " .. found.path,
+  local names = state.is_new and "" or state.names or target:read { script = LIST, what = "read " .. found.path,
     args = { "list", found.path, tostring(removed + 1) }, touches = model.read_path(found.path), timeout = timeout }
   for name in names:gmatch("[^\n]+") do
     if not paths[found.path .. "/" .. name] then return end
@@ -158,14 +202,22 @@ end
 ---@param target ensure.Target
 ---@param path string
 ---@param options ensure.ProbeOptions
+---@param depth integer?  only for this function itself
 ---@return ensure.Probe
-function probe.path(target, path, options)
+function probe.path(target, path, options, depth)
   local planned = model.of(target)
   local resolved, is_cut = through_links(planned.links, path, options.follow)
   if planned.links[resolved] == false then options = setmetatable({ follow = false }, { __index = options }) end
   local found = read(target, resolved, options, not is_cut and model.read_path(resolved) or nil)
   if not native.is_plan() then return found end
-  local unmodelled = apply_parents(planned.paths, found)
+  local shorter = without_dots(planned.paths, found.path)
+  if shorter then
+    -- A link that leads to itself through ".." would never end.
+    depth = (depth or 0) + 1
+    if depth > 40 then target:fail("ensure.refused", "read " .. path, "it is a loop of symbolic links") end
+    return probe.path(target, shorter, options, depth)
+  end
+  local unmodelled = apply_parents(target, found, options.timeout)
   -- This read marks the plan as not exact.
   if unmodelled then read(target, resolved, options, unmodelled) end
   found.is_uncertain = unmodelled ~= nil or is_cut or not model.is_complete()
@@ -179,6 +231,29 @@ function probe.path(target, path, options)
   return found
 end
 
+--- Lets links, `edit` and the diff of `write_file` see the members of a planned archive.
+---@param target ensure.Target
+---@param name string  of its directory
+---@param members ensure.Members
+local function plan_members(target, name, members)
+  for below, to in pairs(members.links) do model.of(target).links[name .. below] = to end
+  planned_texts.set_directory(target.place, name, target.options, function(below)
+    local state = members:state(below)
+    return state.content and { text = state.content, mode = state.mode, is_ready = true } or nil
+  end)
+end
+
+--- Reports a missing directory, which the run refuses unless a change that the model lacks has created it.
+---@param target ensure.Target
+---@param found ensure.Probe
+local function report_missing_parent(target, found)
+  local parent, reported = probe.parent(found.path), model.of(target).missing
+  if found.top == parent or reported[parent] then return end
+  reported[parent] = true
+  native.plan_remark(native.step_path() or "",
+    ("the directory %s does not exist yet; the run stops here unless an earlier change creates it"):format(parent))
+end
+
 --- Notes the state that a planned change leaves.
 ---@param target ensure.Target
 ---@param path string  as the step names it
@@ -189,6 +264,12 @@ function probe.plan(target, path, found, state, diff)
   local planned = model.of(target)
   if state.type == "link" or found.state.type == "link" then
     planned.links[path] = state.type == "link" and state.detail
+    planned.links[found.path] = planned.links[path]
+  end
+  if native.is_plan() and state.type == "file" then report_missing_parent(target, found) end
+  -- A step that only changes the attributes of a directory keeps its planned content.
+  if state.type == "directory" and found.state.type == "directory" and not state.removed_members then
+    state.members, state.names = state.members or found.state.members, found.state.names
   end
   planned.paths[found.path] = state
   for _, name in ipairs(native.is_plan() and { path, found.path } or {}) do
@@ -198,11 +279,17 @@ function probe.plan(target, path, found, state, diff)
         { text = is_public and state.content or nil, mode = state.mode, is_ready = true, expected = state.detail })
     elseif state.type == "absent" or state.type == "link" then
       planned_texts.forget(target.place, name, target.options)
+    elseif state.members and state.members ~= found.state.members then
+      plan_members(target, name, state.members)
     end
   end
-  if state.type == "absent" then
-    for other in pairs(planned.paths) do
-      if other:sub(1, #found.path + 1) == found.path .. "/" then planned.paths[other] = nil end
+  if state.type == "absent" or state.removed_members then
+    for _, known in ipairs { planned.paths, planned.links } do
+      for other in pairs(known) do
+        if other:sub(1, #found.path + 1) == found.path .. "/" or other:sub(1, #path + 1) == path .. "/" then
+          known[other] = nil
+        end
+      end
     end
     return
   end

@@ -62,14 +62,16 @@ local checked = {}
 ---@param strip integer
 ---@param timeout number
 ---@return string  tar's option letter for the compression; empty: none
+---@return ensure.Members?  only in a plan
 return function(file, strip, timeout)
   local key = file.sha256 .. strip
-  if checked[key] then return checked[key] end
+  if checked[key] then return unpack(checked[key]) end
   local here, what = Target.new(native.globals.require("local"), {}), "unpack " .. file.path
   local listing = with_local_reads(here.read, here,
     { script = LIST, args = { "list", file.path }, what = what, touches = file.path, timeout = timeout })
   local problem = problem_of(listing, strip)
   if problem then here:fail("ensure.archive", what, problem) end
-  checked[key] = listing:match("^%a?")
-  return checked[key]
+  checked[key] = { listing:match("^%a?"),
+    native.is_plan() and native.internal("ensure/archive_members")(file, listing, strip, timeout) or nil }
+  return unpack(checked[key])
 end

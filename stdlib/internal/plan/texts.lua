@@ -7,6 +7,7 @@ local texts = {}
 ---@class plan.Text
 ---@field text string?  nil: it is unknown, or the plan has hidden it, so no later diff may show it
 ---@field mode string?  nil: the write keeps the mode
+---@field lookup function?  see set_directory; its key ends with "/"
 ---@field is_ready boolean?  written by a ready step
 ---@field expected string?  the SHA-256 that the undo of an earlier ready step accepts
 ---@field overwritten_by string?  the step since which the text is not the expected one
@@ -32,7 +33,22 @@ end
 function texts.find(at, path, options)
   if not next(by_place) then return nil end
   local files, key = locate(at, path, options)
-  return files[key] and files[key].text and files[key] or nil
+  local file, directory = files[key], key
+  while not file and directory:find("./") do
+    directory = directory:match("^(.*)/")
+    file = files[directory .. "/"] and (files[directory .. "/"].lookup(key:sub(#directory + 1)) or {})
+  end
+  return file and file.text and file or nil
+end
+
+--- Notes a directory that gets its content from an archive. lookup("/conf/a") returns a plan.Text, or nil.
+---@param at any
+---@param path string
+---@param options table  of the call
+---@param lookup fun(below: string): plan.Text?
+function texts.set_directory(at, path, options, lookup)
+  local files, key = locate(at, path, options)
+  files[key .. "/"] = { lookup = lookup }
 end
 
 --- Notes a planned write.
@@ -61,7 +77,7 @@ function texts.forget(at, argument, options)
   if not next(by_place) or native.is_unknown(argument) then return end
   if type(argument) == "table" then
     for _, part in ipairs(argument) do
-      if type(part) ~= "table" then texts.forget(at, part, options) end
+      if not native.is_unknown(part) and type(part) ~= "table" then texts.forget(at, part, options) end
     end
     return
   end
@@ -71,7 +87,8 @@ function texts.forget(at, argument, options)
     local files, key = locate(at, name, options)
     key = key:gsub("/$", "") .. "/"
     for other in pairs(files) do
-      if (other .. "/"):sub(1, #key) == key then files[other] = nil end
+      local is_in_archive = files[other].lookup and key:sub(1, #other) == other
+      if is_in_archive or (other .. "/"):sub(1, #key) == key then files[other] = nil end
     end
   end
 end

@@ -74,8 +74,11 @@ return function(target, from, path, options)
           or state.holds and "it has the content of another archive" or "it is not empty")
           .. "; use a new directory, or remove this one first")
       end
-      local compression = (not is_there or native.is_plan()) and check_tar(file, options.strip, options.timeout) or ""
-      return { type = "directory", holds = marker, source = file, unmodelled = not is_there and path or nil,
+      local compression, members = "", nil
+      if not is_there or native.is_plan() then
+        compression, members = check_tar(file, options.strip, options.timeout)
+      end
+      return { type = "directory", holds = marker, source = file, members = not is_there and members or state.members,
         keeps_attributes = is_there,
         args = { "source=" .. file.sha256, "strip=" .. options.strip, "tar=-xpo" .. compression .. "f" } }
     end }))

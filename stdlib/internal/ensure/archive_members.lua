@@ -1,0 +1,124 @@
+-- The content of a directory that a plan unpacks, read from the archive on this machine.
+local native = ...
+
+local Target = native.internal("ensure/target")
+local states = native.internal("ensure/states")
+local with_local_reads = native.internal("with_local_reads")
+
+---@class ensure.Members
+---@field entries table<string, table>  by the path below the directory, which begins with "/"
+---@field links table<string, string>  the same -> the target of a symbolic link
+---@field file ensure.Source
+---@field timeout number
+local Members = {}
+Members.__index = Members
+
+-- Arguments: the archive, the member, which of the members with this name, and the program that gets its content.
+local EXTRACT = [[
+tar --force-local --no-wildcards --no-unquote --no-recursion --occurrence="$3" -xOf "$1" -- "$2" | "$4"
+]]
+
+local TYPES = { ["-"] = "file", d = "directory", l = "link" }
+local ESCAPES = { a = "\a", b = "\b", f = "\f", n = "\n", r = "\r", t = "\t", v = "\v", ["?"] = "?" }
+
+---@param name string  as tar quotes it, with octal escapes for backslashes and quotes
+---@return string
+local function unquoted(name)
+  return (name:gsub("\\(.)(%d?%d?)", function(first, digits)
+    return first:find("%d") and string.char(tonumber(first .. digits, 8)) or (ESCAPES[first] or first) .. digits
+  end))
+end
+
+--- "4755" for "rwsr-xr-x".
+---@param letters string
+---@return string
+local function mode_of(letters)
+  local mode = 0
+  for i = 1, 9 do
+    local letter = letters:sub(i, i)
+    if letter:find("[rwxst]") then mode = mode + 2 ^ (9 - i) end
+    if letter:find("[sStT]") then mode = mode + 2 ^ (12 - i / 3) end
+  end
+  return ("%o"):format(mode)
+end
+
+---@param name string
+---@param strip integer
+---@return string
+local function path_of(name, strip)
+  local parts = native.internal("front/text").words(name, "[^/]+")
+  local path = ""
+  for i = strip + 1, #parts do path = parts[i] == "." and path or path .. "/" .. parts[i] end
+  return path
+end
+
+---@param listing string  of tar_check.lua
+---@param strip integer
+function Members:parse(listing, strip)
+  local occurrences, entries = {}, self.entries
+  listing = listing:gsub("\\.", { ["\\\\"] = "\\134", ['\\"'] = "\\042" })
+  for kind, letters, size, name, rest in listing:gmatch('\nblock %d+: (.)(%S+) +%S+ +(%d+)[^"\n]*"([^"]*)"([^\n]*)') do
+    name, rest = unquoted(name), unquoted(rest:match('"(.*)"') or "")
+    local path = path_of(name, strip)
+    occurrences[name] = (occurrences[name] or 0) + 1
+    entries[path] = kind == "h" and entries[path_of(rest, strip)] or { type = TYPES[kind], mode = mode_of(letters),
+      size = tonumber(size), name = name, occurrence = occurrences[name], detail = kind == "l" and rest or nil }
+    self.links[path] = entries[path].type == "link" and entries[path].detail or nil
+    for slash in path:gmatch(".()/") do
+      local parent = path:sub(1, slash - 1)
+      entries[parent] = entries[parent] or { type = "directory", mode = "755" }
+    end
+  end
+end
+
+---@param entry table  of a file
+function Members:read(entry)
+  if entry.detail then return end
+  local here, is_small = Target.new(native.globals.require("local"), {}), entry.size <= states.SMALL
+  -- The action "list" lets a test read the real archive (test/site/replies.lua).
+  local output = with_local_reads(here.read, here, { script = EXTRACT, what = "read " .. self.file.path,
+    args = { "list", self.file.path, entry.name, tostring(entry.occurrence), is_small and "cat" or "sha256sum" },
+    touches = self.file.path, timeout = self.timeout })
+  if is_small and #output ~= entry.size then
+    here:fail("ensure.archive", "read " .. self.file.path, ('tar did not extract the member "%s"'):format(entry.name))
+  end
+  entry.content, entry.detail = is_small and output or nil, is_small and native.sha256(output) or output:match("^%x+")
+end
+
+--- The state of a path in the directory, without its owner.
+---@param path string  begins with "/"
+---@return ensure.State
+function Members:state(path)
+  local entry = self.entries[path]
+  if not entry then return { type = "absent" } end
+  if entry.type == "file" then self:read(entry) end
+  local state = { type = entry.type, mode = entry.mode, detail = entry.detail, content = entry.content }
+  if entry.type ~= "directory" then return state end
+  state.names = ""
+  for other in pairs(self.entries) do
+    if other:match("^(.*)/") == path then state.names = state.names .. other:sub(#path + 2) .. "\n" end
+  end
+  state.holds = state.names == "" and "empty" or nil
+  return state
+end
+
+--- The deepest directory above the path; "" is the unpacked directory itself.
+---@param path string
+---@return string
+function Members:top(path)
+  repeat path = path:match("^(.*)/") until path == "" or (self.entries[path] or {}).type == "directory"
+  return path
+end
+
+---@param file ensure.Source
+---@param listing string
+---@param strip integer
+---@param timeout number
+---@return ensure.Members
+return function(file, listing, strip, timeout)
+  local self = setmetatable({ entries = {}, links = {}, file = file, timeout = timeout }, Members)
+  self:parse(listing, strip)
+  local marker = file.sha256 .. " " .. strip .. "\n"
+  self.entries["/.opshost-archive"] = { type = "file", mode = "644", content = marker, detail = native.sha256(marker) }
+  return self
+end
