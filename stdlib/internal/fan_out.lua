@@ -220,11 +220,13 @@ local function is_planned_in_order()
   return native.is_plan() and not native.is_read_only()
 end
 
--- The state of a fan-out: its group, results, whether it is being stopped, and the stops that ended its items. By the
--- number `fork` a plan knows that the items may overtake each other.
-local function new_state(collect, is_parallel)
+local function plan_order() return native.internal("plan/order") end
+
+-- The state of a fan-out: its group, results, whether it is being stopped, and the stops that ended its items. By its
+-- `fork` a plan knows that the items may overtake each other. `parallel`: nil for a group.
+local function new_state(collect, parallel)
   return { group = native.group(), results = new_results(), collect = collect, stopping = false, stops = {},
-    fork = is_parallel and is_planned_in_order() and native.plan_fork() or nil }
+    fork = parallel ~= 1 and is_planned_in_order() and plan_order().fork(parallel) or nil }
 end
 
 -- Stops that end the whole script. No fan-out collects them.
@@ -266,9 +268,9 @@ local function begin(state, fibers, item, fn, ...)
     native.set_fiber_origin(fn)
     local fiber = native.fiber()
     states[fiber] = state
-    if state.fork then native.plan_begin_branch(state.fork) end
+    local branch = state.fork and plan_order().begin(state.fork, item_name(item))
     record(state, index, item, raw_pcall(fn, ...))
-    if state.fork then native.plan_end_branch(state.fork) end
+    if state.fork then plan_order().finish(state.fork, branch) end
     states[fiber] = nil
   end, ...)
 end
@@ -357,7 +359,7 @@ function fan_out.each(list, options, fn)
     raw_error(native.new_error("usage.argument",
       "ops.each: argument 2 \"options.parallel\": expected at least 1, got " .. options.parallel), 0)
   end
-  local state = new_state(options.on_error == "collect", options.parallel > 1)
+  local state = new_state(options.on_error == "collect", options.parallel)
   local parallel = state.fork and 1 or options.parallel
   for i = 1, #list do
     if not state.stopping then join_items(state, parallel - 1, list) end
@@ -368,16 +370,16 @@ function fan_out.each(list, options, fn)
     end
   end
   join_items(state, 0, list)
-  if state.fork then native.plan_join(state.fork) end
+  if state.fork then plan_order().join(state.fork) end
   return finish(state)
 end
 
 -- The function of ops.group is a fiber of the group, too, so an error of another fiber ends its waits.
 local function run_body(state, fn, group)
   native.set_fiber_origin(fn)
-  if state.fork then native.plan_begin_branch(state.fork) end
+  if state.fork then plan_order().begin(state.fork) end
   local ok, failure = raw_pcall(fn, group)
-  if state.fork then native.plan_end_branch(state.fork) end
+  if state.fork then plan_order().finish(state.fork) end
   if ok then return end
   if is_stop(failure) and ENDS_ALL[failure.code] then state.exit = failure end
   if is_stop(failure) and failure.code == "procedure.paused" then
@@ -393,7 +395,7 @@ local function run_body(state, fn, group)
 end
 
 function fan_out.group(fn, options)
-  local state = new_state(options.on_error == "collect", true)
+  local state = new_state(options.on_error == "collect")
   local group = {}
   function group.spawn(_, child, ...)
     if state.ended then
@@ -409,7 +411,7 @@ function fan_out.group(fn, options)
   end
   native.spawn(state.group, run_body, state, fn, group)
   native.join(state.group, 0)
-  if state.fork then native.plan_join(state.fork) end
+  if state.fork then plan_order().join(state.fork) end
   state.ended = true
   if state.body_failure ~= nil and not state.exit then raw_error(state.body_failure, 0) end
   return finish(state)

@@ -1,11 +1,12 @@
 -- Turns the entries of a plan (host/cli/natives/plan_table.cpp) into the lines of its page.
 local native = ...
 
+local remarks = native.internal("plan/remarks")
 local text = native.internal("front/text")
 
 ---@class plan.Line
 ---@field mark string  + creates, ~ modifies, - removes, > acts, ! needs a person, * is a note, ? is not known,
----  = is a point of no return
+---  = is a point of no return, # a precondition, [ and ] enclose the changes of a guard
 ---@field label string
 ---@field detail string?
 ---@field below string[]  a diff or a task; each begins with "+", "-" or " "
@@ -16,19 +17,24 @@ local text = native.internal("front/text")
 ---@field groups string[]  the paths of the groups around it
 ---@field count integer  the number of changes that it stands for
 ---@field call string  all that the line may leave out; only compared
----@field after integer?  equal for changes that may run at the same time
+---@field branch plan.Branch?
+---@field kind string?  its function and verb; sharing.lua aligns the lines of a step by it
 ---@field is_uncertain boolean?
 ---@field is_partial boolean?  --details has more arguments
 ---@field step table?  name, has_undo, is_cleanup, and its entry in notes.lua
 ---@field unplanned table?  the step whose plan ends at this line
 ---@field destroys string?  the description of what cannot be undone
 ---@field disrupts boolean?
----@field slot string?  these two are set by sharing.lua
----@field key string?
+---@field is_download boolean?
+---@field is_private boolean?  `below` may quote a file
+---@field only string?  in a pass: the items that have this line, unless all do
+---@field elsewhere string?  in a pass: its target, if that is not the one of the pass
 
 local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "drain" }
 local MODIFYING = { "write", "change", "set", "restore" }
 local CREATES_PATH = { "write_file", "put", "mkdir" }
+local STEPS_ON_FILES = { "file", "copy", "template", "line", "block", "setting", "link", "directory", "absent",
+  "archive", "tree", "download" }
 
 -- A longer script is only in --details.
 local LONGEST_SCRIPT = 12
@@ -110,16 +116,22 @@ end
 ---@field unchanged plan.Line[]  steps that act only if an earlier change alters what they read
 ---@field remaining plan.Line[]  in a rollback: steps without an undo
 ---@field in_doubt plan.Line[]  undos that may have been applied
----@field is_interleaved boolean?  see undo_order.lua
 ---@field has_shards boolean?  it is the rollback of a fleet
 ---@field assumed string[]  steps and facts whose values the plan assumes
----@field stale table<string, true>  steps that have read what an earlier change may alter
+---@field causes table<string, integer[]>  by step: the changes that may alter what it has read
+---@field common_causes integer[]  the same for what the script itself has read so far
 ---@field listed table<string, true>  steps with a change, or with a part that is not planned
 ---@field cited table<integer, true>  changes whose numbers appear in other lines
 ---@field groups table<string, string[]>  the path of a group -> itself and the groups around it
----@field starts table<string, integer>  the path of a group -> `after` of its first change, also of a hidden one
----@field disturbed table<string, true>  machines with a change of unknown effect
----@field follows_stale_read boolean?
+---@field influence plan.Influence
+---@field triggered table<string, true>  handlers with a line in their body
+---@field branch plan.Branch?  of the next line
+---@field guards table[]  the open ones, innermost last
+---@field checks table<string, plan.Line>  the latest line of each guard and precondition
+---@field shown_errors table<string, true>  the reasons of unknowns that have a line
+---@field has_refused_undo boolean?
+---@field has_unchanged_files boolean?  the list of calls has them as "unless already done"
+---@field unchanged_files integer  the number of ready steps on files without a line; 0 unless has_unchanged_files
 ---@field has_failing_part boolean?  a part fails in the current state, which an earlier change may alter
 local Builder = {}
 Builder.__index = Builder
@@ -147,9 +159,9 @@ function Builder:line_of(change, note)
   local path, diff = change.path or "", note.diff or change.diff or ""
   local step = self.plan.steps[path] or { name = "", groups = {} }
   local line = { mark = note.mark or mark_of(change, diff), path = path, groups = step.groups, step = step, count = 1,
-    below = diff_lines(diff, text.starts(change.subject or "", "cluster ")), after = change.after, call = change.call,
+    below = diff_lines(diff, text.starts(change.subject or "", "cluster ")), call = change.call,
+    kind = change.operation .. " " .. change.text:match("^%l*"),
     destroys = change.destroys and change.text or nil, disrupts = text.find(DISRUPTIVE, change.text:match("^%l*")),
-    is_uncertain = change.unless_so or self.stale[path] or self.follows_stale_read or note.is_uncertain,
     file = ("\n" .. diff):match("\n%-%-%- ([^\n]*)\n%+%+%+ ") }
   line.target, line.machine = self.target_of(change)
   if step.title then
@@ -179,27 +191,65 @@ function Builder:line_of(change, note)
   return line
 end
 
+---@param line plan.Line
+function Builder:append(line)
+  line.branch = self.branch
+  table.insert(self.lines, line)
+  for _, handler in ipairs((line.step or line.unplanned or {}).handlers or {}) do self.triggered[handler] = true end
+end
+
+---@param step table
+---@return boolean
+local function is_on_files(step)
+  return step.is_ready and text.find(STEPS_ON_FILES, step.ready_kind) ~= nil
+end
+
+--- For a step that is done now: false if no change on the page is likely to alter that.
+---@param line plan.Line
+---@param note plan.ChangeNote
+---@return boolean
+function Builder:may_become_necessary(line, note)
+  local step = line.step or {}
+  if is_on_files(step) then return self.influence:names(line, note.label or line.label) end
+  if step.is_ready then return self.influence:on(line).is_disturbed == true end
+  return not step.is_handler or self.triggered[line.path] == true
+end
+
+---@param line plan.Line
+---@param change table
+---@param note plan.ChangeNote
+---@return boolean
+function Builder:is_uncertain(line, change, note)
+  local said = change.text .. " " .. (change.subject or "") .. " " .. (line.step.is_ready and "" or change.call)
+  -- An unknown prints as "<stdout of change 3>" or "<the dump>".
+  if said:find("<[%l_]+ of ") or said:find("<the %l") then return true end
+  local causes = text.append(text.append({}, self.causes[line.path] or {}), self.common_causes)
+  local has_reads = causes[1] or change.unless_so or note.is_uncertain
+  return has_reads and self.influence:may_alter(line, change, causes) or false
+end
+
 ---@param change table
 ---@return nil
 function Builder:add_change(change)
   local note = self.notes.changes[change.number] or {}
-  for _, group in ipairs((self.plan.steps[change.path] or {}).groups or {}) do
-    self.starts[group] = self.starts[group] or change.after
-  end
   if note.is_transfer then return end
   local line, last = self:line_of(change, note), self.lines[#self.lines]
-  local step, machine = line.step or {}, line.machine or line.target or ""
-  local follows_body = step.is_handler and last and last.is_uncertain
-    and last.groups[#step.groups] == step.groups[#step.groups]
-  if change.unless_so and (step.is_ready or step.is_handler) and not (self.disturbed[machine] or follows_body) then
-    return table.insert(self.unchanged, line)
+  local step = line.step or {}
+  if change.unless_so and not self:may_become_necessary(line, note) then
+    if not is_on_files(step) then return table.insert(self.unchanged, line) end
+    self.has_unchanged_files = true
+    return
   end
-  if change.unless_so and step.is_ready then
-    line.detail = text.join(" ", line.detail, "(only if an earlier change alters it)")
-  end
-  if not note.is_ready then self.disturbed[machine] = true end
-  if not (step.title and last and last.path == line.path and last.target == line.target) then
-    return table.insert(self.lines, line)
+  step.is_listed, line.is_uncertain = true, self:is_uncertain(line, change, note)
+  self.influence:add(line, change, note.is_ready)
+  local guard = self.guards[#self.guards]
+  local is_unguarded = guard and step.is_cleanup and not text.starts(guard.line.path, line.path)
+  for _, open in ipairs(is_unguarded and {} or self.guards) do open.is_used = true end
+  local is_same_title = step.title and last and last.path == line.path and last.target == line.target
+  if not (is_same_title and last.branch == self.branch) then
+    line.detail = text.join(" ", line.detail, change.unless_so and "(only if needed by then)",
+      is_unguarded and "(not guarded)"):match(".+")
+    return self:append(line)
   end
   -- A title stands for all changes of its step on one target.
   last.count, last.call, last.detail = last.count + 1, last.call .. line.call, text.join(" ", last.detail, line.detail)
@@ -215,76 +265,47 @@ function Builder:add_change(change)
   text.append(last.below, line.below)
 end
 
---- Of the entries beside the changes, the page has only those that a reader must weigh.
----@param entry table
-function Builder:add_remark(entry)
-  local path, said = entry.path or "", entry.text or ""
-  local groups, name = self:locate(path)
-  local function add(mark, label, more)
-    -- These lines are not below the name of a host.
-    local group = (entry.kind == "unknown" or entry.kind == "manual") and name ~= path and groups[#groups]
-    table.insert(self.lines, { mark = mark, label = label, path = path, groups = groups, count = 0, call = "",
-      detail = group and "(in " .. group .. ")" or nil,
-      unplanned = entry.kind == "unknown" and self.plan.steps[path] or nil,
-      below = text.map(text.lines(more or ""), function(line) return " " .. line end) })
-  end
-  local step = self.plan.steps[path] or {}
-  if step.no_return then
-    add("=", "======== POINT OF NO RETURN: " .. name .. " ========", step.no_return)
-  elseif step.remains then
-    table.insert(self.remaining, { label = name, target = groups[#groups] or "" })
-  elseif step.doubt == said then
-    -- The undo is planned all the same, so the page is complete.
-    entry.kind = "doubt"
-    table.insert(self.in_doubt, { label = name, target = groups[#groups] or "" })
-  elseif entry.kind == "unknown" and name ~= "" and text.starts(said, "it fails in the current state") then
-    add("?", "not planned: " .. name)
-    self.has_failing_part = true
-  elseif entry.kind == "unknown" then
-    add("?", text.join(": ", name, "not planned from here, because " .. said:match("[^\n]*")), said:match("\n(.*)"))
-  elseif entry.kind == "manual" then
-    add("!", "by hand: " .. name, text.find(self.plan.questions, path, "path").text)
-  elseif entry.kind == "read" and path == "" or text.starts(said, "as read before")
-    or text.starts(said, "its result is") then
-    self.follows_stale_read = true
-  elseif entry.kind == "read" then
-    if self.plan.steps[path] and not self.listed[path] then
-      table.insert(self.unchanged, { label = text.join(" ", name, groups[1] and "(in " .. groups[#groups] .. ")") })
-    end
-  elseif said:find("^%l+ assumed: ") then
-    table.insert(self.assumed, name)
-  elseif entry.is_stale and text.starts(said, "does not hold") then
-    add("?", "the run checks here (not true yet): " .. name)
-  elseif entry.kind == "note" and not entry.is_stale then
-    add("*", name .. ": " .. said:match("[^\n]*"), said:match("\n(.*)"))
-  end
-end
-
 ---@param plan table
 ---@param notes table  see notes.lua
 ---@param hosts table<string, table>
 ---@return plan.Builder
 return function(plan, notes, hosts)
   local self = setmetatable({ plan = plan, notes = notes, target_of = native.internal("plan/targets")(hosts),
-    lines = {}, listed = {}, remaining = {}, in_doubt = {},
-    unchanged = {}, assumed = {}, stale = {}, cited = {}, groups = {}, disturbed = {}, starts = {} }, Builder)
+    lines = {}, listed = {}, remaining = {}, in_doubt = {}, unchanged = {}, assumed = {}, causes = {}, cited = {},
+    common_causes = {}, groups = {}, influence = native.internal("plan/influence")(), triggered = {}, guards = {},
+    checks = {}, shown_errors = {} }, Builder)
   for path, step in pairs(plan.steps) do
     for name, value in pairs(notes.steps[path] or {}) do step[name] = value end
     for depth, group in ipairs(step.groups) do self.groups[group] = text.append({}, step.groups, depth) end
   end
+  for _, event in ipairs(notes.events) do
+    for depth, group in ipairs(event.groups or {}) do self.groups[group] = text.append({}, event.groups, depth) end
+  end
   for _, entry in ipairs(plan.entries) do
-    if entry.path and (entry.is_stale or entry.kind == "read") then self.stale[entry.path] = true end
+    if entry.path and (entry.behind or 0) > 0 then
+      self.causes[entry.path] = text.append(self.causes[entry.path] or {}, { entry.behind })
+    end
     if entry.path and (entry.kind == "change" or entry.kind == "unknown") then self.listed[entry.path] = true end
     local is_shown = not entry.is_stale and not (entry.kind == "change" and (plan.steps[entry.path] or {}).title)
     for number in (is_shown and entry.text or ""):gmatch(" change (%d+)") do self.cited[tonumber(number)] = true end
   end
-  for _, entry in ipairs(plan.entries) do
-    if entry.kind == "change" then self:add_change(entry) else self:add_remark(entry) end
+  local next_event = 1
+  for position = 0, #plan.entries do
+    local entry = plan.entries[position]
+    if entry and entry.kind == "change" then self:add_change(entry) elseif entry then remarks.add(self, entry) end
+    while notes.events[next_event] and notes.events[next_event].at <= position do
+      remarks.add_event(self, notes.events[next_event])
+      next_event = next_event + 1
+    end
   end
+  self.lines = text.map(self.lines, function(line) return not line.is_dropped and line end)
   for i, line in ipairs(self.lines) do
     if line.step and line.step.verifies and (self.lines[i + 1] or {}).path ~= line.path then
       line.detail = text.join(", ", line.detail, "then wait for its health check")
     end
   end
+  self.unchanged_files = #text.map(self.has_unchanged_files and text.keys(plan.steps) or {}, function(path)
+    return is_on_files(plan.steps[path]) and not plan.steps[path].is_listed
+  end)
   return self
 end

@@ -12,15 +12,28 @@ local native = ...
 ---@field is_hidden boolean?  of a sensitive step
 ---@field is_transfer boolean?  only prepares the next change of its step
 
+--- What the page needs between the entries of the plan.
+---@class plan.Event
+---@field at integer  the number of entries before it
+---@field branch plan.Branch|false|nil  the following entries are in this branch (order.lua); false: in none
+---@field check "precondition"|"guard"|"end of guard"|nil
+---@field path string?
+---@field name string?
+---@field groups string[]?
+
 local notes = {
-  --- By path: title, impact, irreversible, verifies, is_handler, is_ready, no_return; in a rollback: is_undo, remains,
-  --- doubt.
+  --- By path: title, impact, irreversible, verifies, is_handler, handlers, is_ready, ready_kind, no_return; in a
+  --- rollback: is_undo, remains, doubt, is_refused.
   ---@type table<string, table>
   steps = {},
   ---@type table<integer, plan.ChangeNote>
   changes = {},
-  ---@type table<string, integer>  by the path of an item of ctx:each: how many items run at the same time
-  limits = {},
+  ---@type table<string, { is_rolling: boolean? }>  by the path of an item; one table for each ctx:each or ctx:rolling
+  fan_outs = {},
+  ---@type plan.Event[]
+  events = {},
+  ---@type table<string, string>  the reason of an unknown -> the error of Lua behind it, with its line
+  lua_errors = {},
   ---@type table<string, string>  by the path of a step: the file of an earlier ready step that it writes again
   overwrites = {},
   ---@type table<string, true>  the flags of the parameters that are not booleans

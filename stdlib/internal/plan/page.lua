@@ -19,7 +19,8 @@ local LONGEST_KEY, MOST_REPEATED = 50, 5
 -- A longer parameter gets ranges for its numbered names.
 local LONGEST_LIST = 60
 
-local STYLES = { ["+"] = "good", ["-"] = "bad", ["!"] = "strong", ["?"] = "warning", ["="] = "bad" }
+local STYLES = { ["+"] = "good", ["-"] = "bad", ["!"] = "strong", ["?"] = "warning", ["="] = "bad",
+  ["#"] = "strong", ["["] = "strong", ["]"] = "strong" }
 
 ---@param plan table
 ---@return plan.Section
@@ -40,31 +41,88 @@ local function head(plan)
     plan.source and { text = "Source: " .. plan.source } }
 end
 
+--- Gives the pass a placeholder that neither its lines nor the passes around it have.
+---@param pass plan.Pass
+---@param taken string  the placeholders around it
+---@return plan.Pass
+---@return string heading  "web1, web2 (one at a time)", or "this machine, for each {name} of a, b (in parallel)"
+---@return string taken
+local function introduced(pass, taken)
+  local word, number = pass.is_of_hosts and "host" or "name", 1
+  local placeholder = "{" .. word .. "}"
+  while taken:find(placeholder, 1, true) or sharing.contains(pass, placeholder) do
+    number = number + 1
+    placeholder = "{" .. word .. number .. "}"
+  end
+  local is_plain = placeholder == "{host}" and pass.target == pass.token
+  pass = sharing.with_placeholder(pass, placeholder)
+  return pass, is_plain and pass.names or text.join(", ", pass.target, ("for each %s of %s"):format(placeholder,
+    pass.names)), taken .. placeholder
+end
+
 ---@param section plan.Section
----@param line plan.Line
+---@param node plan.Node
+---@param indent string
+---@param taken string  the placeholders around it
 ---@param is_kept boolean?  a saved plan is passed on, so it has no lines of files
-local function add_line(section, line, is_kept)
-  local hides = is_kept and line.count > 0
-  local changed = hides and #text.map(line.below, function(below) return below:find("^[+-]") end) or 0
-  section[#section + 1] = { prefix = (line.is_uncertain and "? " or "  ") .. line.mark .. " ", text = line.label,
-    detail = text.join(" ", line.detail, changed > 0 and "(" .. text.counted(changed, "changed line") .. ")"),
-    style = STYLES[line.mark] }
-  for _, below in ipairs(hides and {} or line.below) do
+local function add_node(section, node, indent, taken, is_kept)
+  local elsewhere = node.elsewhere and (node.elsewhere == "" and "elsewhere" or "on " .. node.elsewhere)
+  local scope = text.join(", ", node.only and "only " .. node.only, elsewhere)
+  if node.rows then
+    local pass, heading, inside = introduced(node --[[@as plan.Pass]], taken)
+    section[#section + 1] = { prefix = "  " .. indent, text = text.join(": ", scope, heading), style = "strong" }
+    for _, row in ipairs(pass.rows) do add_node(section, row, indent .. "  ", inside, is_kept) end
+    return
+  end
+  local hides = is_kept and node.count > 0
+  local changed = hides and #text.map(node.below, function(below) return below:find("^[+-]") end) or 0
+  section[#section + 1] = { prefix = (node.is_uncertain and "? " or "  ") .. indent .. node.mark .. " ",
+    text = text.join(": ", scope, node.label), style = STYLES[node.mark],
+    detail = text.join(" ", node.detail, changed > 0 and "(" .. text.counted(changed, "changed line") .. ")") }
+  for _, below in ipairs(text.append({}, node.below, hides and 0 or is_kept and node.is_private and 1 or nil)) do
     local sign = below:match("^[+-]")
-    section[#section + 1] = { prefix = "      " .. (sign or " ") .. " ", text = below:sub(2), sign = sign,
+    section[#section + 1] = { prefix = indent .. "      " .. (sign or " ") .. " ", text = below:sub(2), sign = sign,
       style = STYLES[sign] }
   end
 end
 
----@param lines plan.Line[]
+--- The target below whose name a line appears. The ends of a guard stay with the changes between them.
+---@param nodes plan.Node[]
+---@param at integer
+---@return string?
+local function target_at(nodes, at)
+  local mark = nodes[at].mark
+  local step = mark == "[" and 1 or mark == "]" and -1
+  while step and nodes[at] and nodes[at].mark == mark do at = at + step end
+  return nodes[at] and not nodes[at].rows and nodes[at].target or nil
+end
+
+---@param nodes plan.Node[]
 ---@param is_kept boolean?
 ---@return plan.Section[]
-local function changes(lines, is_kept)
-  return text.map(sharing.runs(lines, function(line) return line.target end), function(run)
-    local section = { title = run.key ~= "" and run.key or nil, is_target = true }
-    for _, line in ipairs(run.lines) do add_line(section, line, is_kept) end
-    return section
+local function changes(nodes, is_kept)
+  local sections, last = {}, nil
+  for at, node in ipairs(nodes) do
+    local key = node.rows and node or target_at(nodes, at)
+    local title, taken = key ~= "" and key or nil, ""
+    if node.rows then node, title, taken = introduced(node --[[@as plan.Pass]], "") end
+    if at == 1 or key ~= last then table.insert(sections, { title = title, is_target = true }) end
+    last = key
+    for _, row in ipairs(node.rows or { node }) do add_node(sections[#sections], row, "", taken, is_kept) end
+  end
+  return sections
+end
+
+--- The errors of Lua that no line shows: the plan has continued without the result of a `done`, a guard or a fact.
+---@param model plan.Builder
+---@return plan.Section
+local function lua_errors(model)
+  local section = text.map(text.keys(model.notes.lua_errors), function(reason)
+    return not model.shown_errors[reason]
+      and { prefix = "  ", text = model.notes.lua_errors[reason]:match("[^\n]*"), style = "bad" }
   end)
+  section.title = "Lua errors in checks; the run fails there, unless an earlier change removes the cause"
+  return section
 end
 
 --- One row for each distinct text, with the machines that it applies to.
@@ -184,25 +242,33 @@ local function conclusion(model, rollback, failed)
   local function add(sentence, style) section[#section + 1] = sentence and { text = sentence, style = style } or nil end
   for _, line in ipairs(lines) do count = count + line.count end
   local is_everywhere = text.map(lines, function(line) return line.count > 0 and not line.machine end)[1]
-  local targets = #text.unique(text.map(lines, function(line) return line.machine or line.target end))
+  local targets = #text.unique(text.map(lines, function(line)
+    return line.count > 0 and (line.machine or line.target)
+  end))
+  local downloads = #text.map(lines, function(line) return line.is_download end)
+  add(model.unchanged_files > 0 and ("Unchanged now, and not listed: %s on files."):format(
+    text.counted(model.unchanged_files, "ready step")))
+  add(text.find(lines, "[", "mark") and "The run checks a guard before each change between [ and ], and stops if it"
+    .. " does not hold.")
   add(text.find(lines, true, "is_uncertain")
-    and "? depends on earlier changes: the run checks again, and may skip it or use"
-    .. " other values." or not model.plan.is_exact and not (text.find(lines, "?", "mark") or model.in_doubt[1])
-    and "The run repeats some checks after its changes, and their results may differ.", "warning")
+    and "? depends on an earlier change on its host, or on a value that only the run has.", "warning")
+  add(model.plan.has_stale_reads
+    and "The run repeats its checks after earlier changes, so it may skip, add or alter a change.", "warning")
   add(model.assumed[1] and "The plan assumes the result of: " .. table.concat(text.unique(model.assumed), "; ") .. ".",
     "warning")
-  add(model.has_failing_part and "A step that is not planned may need an earlier change; --details has its error.",
-    "warning")
-  add(model.has_shards and "The shards roll back in parallel, so only the undos of one host have a fixed order."
-    or model.is_interleaved and "Some undos of different hosts or items are interleaved; --details has their order.")
+  add(model.has_failing_part and "A part that is not planned fails in the run too, unless an earlier change removes"
+    .. " the cause.", "warning")
+  add(model.has_refused_undo and "The rollback stops at an undo with !. Remove the cause, or leave that step out with"
+    .. " --skip-step; then it continues as listed.", "bad")
+  add(model.has_shards and "The shards roll back in parallel, so only the undos of one host have a fixed order.")
   add(text.find(lines, true, "is_partial") and "--details shows every call with all its arguments.")
   add(failed and "An error ended this plan: what would follow is missing."
     or text.find(model.plan.entries, "unknown", "kind")
     and "This plan is incomplete: the run may make further changes.", "bad")
   local none = text.find(model.plan.entries, "unknown", "kind") and "No changes in the planned part." or "No changes."
-  add(count == 0 and none or text.join(" ", text.counted(count, "change")
-    .. (targets > 1 and " on " .. text.counted(targets, is_everywhere and "target" or "host") or "") .. ".", rollback),
-    "strong")
+  add(text.join(" ", count == 0 and none or text.counted(count, "change")
+    .. (targets > 1 and " on " .. text.counted(targets, is_everywhere and "target" or "host") or "") .. ".",
+    count > 0 and rollback, downloads > 0 and text.counted(downloads, "download") .. "."), "strong")
   return section
 end
 
@@ -216,8 +282,10 @@ return function(model, options)
   end
   local function label(line) return line.label end
   local disruptions = text.unique(text.map(lines, function(line) return line.disrupts and line.label end))
-  local sections = text.append({ head(model.plan) }, changes(sharing.fold(lines, 1, model.starts), options.is_kept))
+  local nodes = native.internal("plan/passes")(lines, model.notes.fan_outs)
+  local sections = text.append({ head(model.plan) }, changes(nodes, options.is_kept))
   text.append(sections, {
+    lua_errors(model),
     listing("Unchanged, unless an earlier change alters it", model.unchanged, label),
     questions(model.plan),
     listing("May have been applied already; the rollback asks before it sends them again", model.in_doubt, label),

@@ -17,7 +17,7 @@ return function(options)
   local plan = native.plan_table(options.is_kept or false)
   local hosts = plan.entries[1] and native.internal("chosen_inventory").by_name() or {}
   local model = native.internal("plan/model")(plan, native.internal("plan/notes"), hosts)
-  if options.is_rollback then native.internal("plan/undo_order")(model) end
+  if options.is_rollback and native.fleet_of_run() then native.internal("plan/fleet_undos")(model) end
   local sections = native.internal("plan/page")(model, options)
   render.make_safe(sections, options.is_kept)
   if options.markdown then return render.markdown(sections, WIDEST) end

@@ -146,13 +146,7 @@ end
 function group.each(list, options, fn)
   skips.check_items(list)
   keep_hosts(list)
-  if run.mode == "plan" and #list > options.parallel then
-    local work = fn
-    fn = function(...)
-      native.internal("plan/notes").limits[frames.current().path] = options.parallel
-      return work(...)
-    end
-  end
+  if run.mode == "plan" then fn = planned.as_one_pass(fn, false) end
   local frame = frames.current()
   if frame.settled and options.on_error ~= "collect" then fn = ending_alone(frame.settled, fn) end
   announce(frame, list)
@@ -240,6 +234,7 @@ function group.rolling(hosts, options, fn)
   skips.check_items(hosts)
   keep_hosts(hosts)
   announce(frame, hosts, true)
+  if run.mode == "plan" then fn = planned.as_one_pass(fn, true) end
   local from, unwound = 1, frame.unwound
   while from <= #hosts do
     local first = frames.path(fan_out.item_name(hosts[from]))

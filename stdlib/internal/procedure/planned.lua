@@ -9,6 +9,8 @@ local planned = {
   replayed = {},  -- in the plan of a rollback: path of a step or handler -> { name, frame, options }
 }
 
+local function notes() return native.internal("plan/notes") end
+
 function planned.is_unknown(failure)
   return native.is_stop(failure) and failure.code == "plan.unknown"
 end
@@ -33,6 +35,10 @@ function planned.passing(failure, behind)
   local object = native.to_error(failure)
   local stop = native.new_stop("plan.unknown", "it fails in the current state: " .. object.message)
   stop.at = object.at
+  if object.code == "script.error" then
+    local has_line = not object.at or object.message:sub(1, #object.at) == object.at
+    notes().lua_errors[stop.message] = (has_line and "" or object.at .. ": ") .. object.message
+  end
   return stop
 end
 
@@ -65,14 +71,46 @@ function planned.tell(path, now, seen, behind, kind)
     behind and kind or not behind and "done" or nil)
 end
 
---- Describes a step for the page of the plan. `frame`: the group, item or call that it is in.
-function planned.describe_step(path, name, frame, has_undo)
+local function groups_of(frame)
   local groups = {}
   while frame and frame.path ~= "" do
     table.insert(groups, 1, frame.path)
     frame = frame.parent
   end
-  native.plan_step(path, name, groups, has_undo)
+  return groups
+end
+
+--- Describes a step for the page of the plan. `frame`: the group, item or call that it is in.
+function planned.describe_step(path, name, frame, has_undo) native.plan_step(path, name, groups_of(frame), has_undo) end
+
+--- Shows a check on the page, after the entries so far. `check`: see plan.Event.
+function planned.describe_check(check, path, name, frame)
+  table.insert(notes().events,
+    { at = native.planned_entries(), check = check, path = path, name = name, groups = groups_of(frame) })
+end
+
+--- Wraps the body of a guard, so that the page shows which changes it protects.
+function planned.within_guard(path, name, frame, body)
+  local function ended(ok, ...)
+    planned.describe_check("end of guard", path, name, frame)
+    if not ok then raw_error((...), 0) end
+    return ...
+  end
+  return function(...)
+    planned.describe_check("guard", path, name, frame)
+    return ended(raw_pcall(body, ...))
+  end
+end
+
+--- Wraps the function of a ctx:each or ctx:rolling, so that the page shows its items together.
+function planned.as_one_pass(fn, is_rolling)
+  local fan_out = { is_rolling = is_rolling }
+  return function(...)
+    local frame = native.internal("procedure/frame").current()
+    notes().fan_outs[frame.path] = fan_out
+    table.insert(notes().events, { at = native.planned_entries(), groups = groups_of(frame) })
+    return fn(...)
+  end
 end
 
 --- Calls fn(), which returns a boolean, the observed state and a value. Returns the planned change that may alter the

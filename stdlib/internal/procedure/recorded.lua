@@ -85,6 +85,7 @@ function recorded.require(name, fn)
   local path = frames.path(name)
   frames.claim("require", path)
   if run.mode == "plan" then
+    planned.describe_check("precondition", path, name, frames.current())
     local behind, _, holds, seen = planned.ask(path, WORDS, function()
       return boolean_answer("the precondition", name, fn())
     end)
@@ -131,8 +132,11 @@ function recorded.guard(name, fn, body, options)
     local holds, seen = frames.scoped({ step = false, read_only = true, unguarded = true }, ask)
     if not holds then refuse(change, seen) end
   end
+  local frame = frames.current()
   local function guarded(protected, ...)
-    return frames.scoped({ guard = run.mode == "plan" and planned_guard(path, ask, refuse) or check }, protected, ...)
+    if not native.is_plan() then return frames.scoped({ guard = check }, protected, ...) end
+    return frames.scoped({ guard = planned_guard(path, ask, refuse) },
+      planned.within_guard(path, name, frame, protected), ...)
   end
   if not options.in_rollback then return guarded(body) end
   return frames.enclosed({ guard = guarded }, guarded, body)

@@ -213,7 +213,9 @@ local function plan_one(undo)
     undo.value, undo.s)
   if not ok or native.planned_changes() > before then planned.changing[undo.path] = "surely" end
   if ok then return end
-  native.plan_unknown(undo.path, planned.passing(failure, behind) or raw_error(failure, 0))
+  -- The operator can remove such a cause, or skip the step, and needs to see the rest of the rollback for that.
+  note.is_refused = native.is_error(failure) and failure.code == "ensure.changed"
+  native.plan_unknown(undo.path, planned.passing(failure, behind or note.is_refused) or raw_error(failure, 0))
 end
 
 --- Lists the changes that a rollback would send, and the steps whose changes would remain.

@@ -115,6 +115,7 @@ return function(path, options, name)
   planned.describe_step(path, name, frames.current(), options.undo ~= nil)
   notes.steps[path] = { title = options.title, impact = options.impact,
     irreversible = options.irreversible, is_ready = options.is_ready_step, is_handler = options.is_handler,
+    ready_kind = options.kind, handlers = frames.handler_paths(),
     verifies = options.is_handler and options.verify ~= nil }
   local result, behind, stale = plan_step(path, options)
   if behind then return uncertain(result, behind) end

@@ -71,11 +71,11 @@ this machine, for each {name} of web1, web2, web3 (one at a time)
 ? - stop               delete {name}/running
   + install            create the directory {name}/2.5
   > install            run tar -xf /srv/shop-2.5.tar.gz -C {name}
-? > start              run touch {name}/running
+? > start              run touch {name}/running (only if needed by then)
   - clean-up: unlock   delete {name}/lock
 this machine
   > start the worker   run worker --daemon (change 18)
-  > note               run touch '\''pid-<stdout of change 18>'\''
+? > note               run touch '\''pid-<stdout of change 18>'\''
 
   ? watch: not planned from here, because stdout of change 18 is not known before the run
 
@@ -101,7 +101,8 @@ A rollback does not undo
   start the worker
   note
 
-? depends on earlier changes: the run checks again, and may skip it or use other values.
+? depends on an earlier change on its host, or on a value that only the run has.
+The run repeats its checks after earlier changes, so it may skip, add or alter a change.
 This plan is incomplete: the run may make further changes.
 19 changes. A rollback undoes 7 of them.'
 run plan --page release.lua --version 2.5
@@ -163,7 +164,8 @@ this machine
 ? > run logger
       '\''数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库数据库'\''
 
-? depends on earlier changes: the run checks again, and may skip it or use other values.
+? depends on an earlier change on its host, or on a value that only the run has.
+The run repeats its checks after earlier changes, so it may skip, add or alter a change.
 2 changes.'
 echo 'require("local").exists("/")' >reads.lua
 run plan --page reads.lua
@@ -304,18 +306,58 @@ has_line '  ~ write open (mode 0666)'
 same "the diff" $'        [server]\n      - port = 1\n      + port = 2' "$(grep -A 3 two.ini "$TMPDIR/stdout" | tail -n 3)"
 
 page_of "titles that hide their item and what they delete" <<'END'
-ctx:each({ "web1", "web2" }, {}, function(name)
+ctx:each({ "web1", "web2" }, { parallel = 1 }, function(name)
   ctx:step("x", { title = "free space", run = function() machine.delete(name .. "/running") end })
 end)
 END
 has_line '  - free space   (in web2)'
 has_line '  free space: delete web2/running'
 
-page_of "a ready step that is done now, after a command" <<'END'
-ctx:step("x", { run = function() machine.run { "true" } end })
-require("ops.ensure").on(ctx, machine):directory("web1")
+page_of "ready steps that are done now, after a command that names one of their files" <<'END'
+local on = require("ops.ensure").on(ctx, machine)
+on:directory("web3")
+ctx:step("x", { run = function() machine.run { "rm", "-r", "./web1/" } end })
+on:directory("web2")
+on:file("web1/running", "")
 END
-has_line '? ~ web1   directory (only if an earlier change alters it)'
+same "only that one is listed" '? ~ web1/running   (only if needed by then)' "$(grep '^. [~+]' "$TMPDIR/stdout")"
+has_line 'Unchanged now, and not listed: 2 ready steps on files.'
+
+page_of "guards and preconditions" <<'END'
+local function act(name) ctx:step(name, { run = function() machine.run { "true", name } end }) end
+ctx:require("there is space", function() return true end)
+ctx:guard("it protects nothing", function() return true end, function() end)
+act("a")
+ctx:require("a has run", function() return machine.exists("a") ~= nil end)
+ctx:guard("the others are healthy", function() return true end, function()
+  ctx:group("g", function()
+    ctx:cleanup("tidy", function() machine.mkdir("tidy") end)
+    act("b")
+  end)
+end)
+act("c")
+END
+same "their lines" '  # requires: there is space
+this machine
+  > run true a
+
+  # requires: a has run   (not true yet)
+this machine
+  [ guard: the others are healthy
+  > run true b
+  + clean-up: tidy   create the directory tidy (not guarded)
+  ] end of the guard
+  > run true c' "$(sed -n '/# requires: there/,/run true c/p' "$TMPDIR/stdout")"
+
+page_of "errors of Lua after a change" <<'END'
+ctx:step("a", { run = function() machine.run { "true" } end })
+ctx:step("b", { done = function() return ("%x"):format(machine.read({ "echo", "g" }).stdout) == "" end,
+  run = function() machine.mkdir("b") end })
+ctx:step("c", { run = function() machine.run { machine.read({ "true" }).stdout:match("x"):upper() } end })
+END
+has_line '  ? not planned: c: Lua error'
+has_line '        body.lua:6: attempt to index a nil value'
+has_line "  body.lua:4: bad argument #1 to 'format' (number expected, got string)"
 
 page_of "many changes after the point of no return" <<'END'
 local function act() machine.run { "true" } end

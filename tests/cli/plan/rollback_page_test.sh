@@ -29,29 +29,26 @@ page_is() {
 
 write_procedure 'step("lock", "all")
   ctx:step("mail", { title = "Tell the owner", run = change })
-  local names = {}
-  for i = 1, 12 do names[i] = "n" .. i end
-  ctx:rolling(names, { serial = 2 }, function(name)
-    local number = tonumber(name:sub(2))
-    step("stop", name)
-    step("start", name, "stop.n" .. number + (number % 2 == 1 and 1 or -1))
+  ctx:rolling({ "n1", "n2" }, { serial = 2 }, function(name)
+    step("stop", name, name == "n2" and "stop.n1")
+    step("start", name, name == "n1" and "stop.n2" or "start.n1")
     ctx:step("mail", { title = "Tell the owner", run = change })
   end)'
 run run p.lua
-exits 0 "a run in batches"
+exits 0 "a run whose items have overtaken each other"
 page_is <<'END'
-this machine, for each {name} of n[1:12] (2 interleaved; --details has their order)
-  > undo: start   run rm start.{name}
-  > undo: stop    run rm stop.{name}
 this machine
-  > undo: lock   run rm lock.all
+  > undo: start   run rm start.n2
+  > undo: start   run rm start.n1
+  > undo: stop    run rm stop.n2
+  > undo: stop    run rm stop.n1
+  > undo: lock    run rm lock.all
 
 A rollback does not undo
   Tell the owner (mail)
-  n[1:12]: Tell the owner (mail)
+  n1, n2: Tell the owner (mail)
 
-Some undos of different hosts or items are interleaved; --details has their order.
-25 changes.
+5 changes.
 END
 
 write_procedure 'ctx:each({ "a", "b" }, { parallel = 1 }, function(name) step("stop", name) step("start", name) end)'

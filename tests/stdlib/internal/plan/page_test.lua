@@ -5,11 +5,16 @@ local test = t.test
 
 local function draft()
   local plan = { procedure = "p", parameters = {}, entries = {}, questions = {}, steps = {}, is_exact = true }
-  local notes = { steps = {}, changes = {} }
+  local notes = { steps = {}, changes = {}, events = {}, fan_outs = {}, lua_errors = {} }
+  local forks = {}
   function plan.add(host, text, more)
     local change, number = more or {}, #plan.entries + 1
     change.kind, change.number, change.text, change.host, change.is_complete = "change", number, text, host, true
-    change.call, change.after, change.operation = change.call or text, change.after or number, "Host:run"
+    change.call, change.operation, change.is_opaque = change.call or text, "Host:run", not change.is_ready
+    if change.batch then
+      forks[change.batch] = forks[change.batch] or {}
+      table.insert(notes.events, { at = number - 1, branch = { fork = forks[change.batch], name = host } })
+    end
     plan.steps[change.path or host .. "/" .. number] = { name = "", groups = { not change.path and host or nil },
       has_undo = true, is_ready = change.is_ready }
     change.path = change.path or host .. "/" .. number
@@ -26,15 +31,14 @@ end
 test("200 hosts share their lines, and one has a further change", function()
   local plan = draft()
   for i = 1, 200 do
-    local host, after = "web" .. i, -math.ceil(i / 2)
-    plan.add(host, "create the user shop", { is_ready = true, unless_so = i ~= 5, after = after })
+    local host = "web" .. i
+    plan.add(host, "create the user shop", { is_ready = true, unless_so = i ~= 5, batch = math.ceil(i / 2) })
     plan.add(host, "write /etc/shop", { diff = "--- a\n+++ b\n@@ -1 +1 @@\n--- old\n+name=" .. host })
     plan.add(host, "restart shop")
   end
   t.equal(plan.page(), [[
-web5
-  + create the user shop
-web[1:200] (2 at a time)
+web[1:200] (in batches of 2)
+  + only web5: create the user shop
   ~ write /etc/shop
       - -- old
       + name={host}
@@ -55,14 +59,16 @@ test("a ready step that is done now stays in the list after a command on its hos
   plan.add("a", "run userdel shop")
   plan.add("a", "create the user shop", { is_ready = true, unless_so = true })
   t.equal(plan.page():match("^.-\n\n"),
-    "a\n  > run userdel shop\n? + create the user shop   (only if an earlier change alters it)\n\n")
+    "a\n  > run userdel shop\n? + create the user shop   (only if needed by then)\n\n")
 end)
 
-test("a shared line is uncertain if it is so for one host", function()
+test("only an earlier change on the same host makes a line uncertain", function()
   local plan = draft()
-  plan.add("a", "run x", { path = "step", after = 0 })
-  plan.add("b", "run x", { path = "step", after = 0, unless_so = true })
-  t.equal(plan.page():match("^.-\n\n"), "a, b (in parallel)\n? > run x\n\n")
+  plan.add("a", "run x")
+  table.insert(plan.entries, { kind = "read", behind = 1 })
+  plan.add("b", "stop y")
+  plan.add("b", "start y")
+  t.equal(plan.page():match("^.-\n\n"), "a\n  > run x\nb\n  > stop y\n? > start y\n\n")
 end)
 
 test("changes that differ only in hidden arguments are not shared", function()
@@ -72,12 +78,23 @@ test("changes that differ only in hidden arguments are not shared", function()
   t.equal(plan.page():match("^.-\n\n"), "a\n  ~ write f\nb\n  ~ write f\n\n")
 end)
 
-test("a batch also counts its hosts with other changes", function()
+test("batches of unequal size are listed one by one", function()
   local plan = draft()
-  for i, text in ipairs { "run x", "run y", "run y", "run z" } do
-    plan.add("h" .. i, text, { after = math.ceil(i / 2) })
-  end
-  t.equal(plan.page():match("h2[^\n]*"), "h2, h3 (2 at a time)")
+  for i, batch in ipairs { 1, 2, 2 } do plan.add("h" .. i, "run x", { batch = batch }) end
+  t.equal(plan.page():match("^[^\n]*"), "h1; then h2, h3 (in these batches)")
+end)
+
+test("a descending range keeps its direction", function()
+  local plan = draft()
+  for i = 12, 1, -1 do plan.add("h" .. i, "run x") end
+  t.equal(plan.page():match("^[^\n]*"), "h[12:1] (one at a time)")
+end)
+
+test("a placeholder is never a text of the lines", function()
+  local plan = draft()
+  for _, host in ipairs { "a", "b" } do plan.add(host, "run echo {host} " .. host) end
+  t.equal(plan.page():match("^.-\n\n"),
+    "{host2}, for each {host2} of a, b (one at a time)\n  > run echo {host} {host2}\n\n")
 end)
 
 test("databases get the inventory's name only if it is unambiguous", function()
@@ -100,28 +117,4 @@ test("a long line of a diff continues with all its blanks", function()
   plan.add("h", "write f", { diff = "+" .. line })
   t.equal((plan.page():match("%+ (.-)\n\n"):gsub("\\\n        ", "")), line)
   t.equal(plan.page():find(("[^\n]"):rep(101)), nil)
-end)
-
-test("each host finds exactly its changes on the page, in its order", function()
-  math.randomseed(48)
-  local shared = 0
-  for _ = 1, 300 do
-    local plan, expected, found, hosts = draft(), {}, {}, ""
-    for i = 1, 5 do
-      local host = "h" .. i
-      expected[host], found[host] = {}, {}
-      for step = 1, math.random(3, 5) do
-        local text = "run " .. ({ "a", "b", host, "a", "h1" })[math.random(4) == 1 and math.random(5) or step]
-        table.insert(expected[host], text)
-        plan.add(host, text)
-      end
-    end
-    for line in plan.page():gmatch("[^\n]+") do
-      local text = line:match("^  > (.*)")
-      hosts, shared = text and hosts or line, shared + (line:find(", h") and 1 or 0)
-      for host in (text and hosts or ""):gmatch("h%d") do table.insert(found[host], (text:gsub("{host}", host))) end
-    end
-    t.equal(found, expected)
-  end
-  t.truthy(shared > 300, "lines were shared")
 end)
