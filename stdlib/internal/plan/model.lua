@@ -6,7 +6,7 @@ local text = native.internal("front/text")
 
 ---@class plan.Line
 ---@field mark string  + creates, ~ modifies, - removes, > acts, ! needs a person, * is a note, ? is not known,
----  = is a point of no return, # a precondition, [ and ] enclose the changes of a guard
+---  = is a point of no return, # a precondition or a wait, [ and ] enclose the changes of a guard
 ---@field label string
 ---@field detail string?
 ---@field below string[]  a diff or a task; each begins with "+", "-" or " "

@@ -16,7 +16,7 @@ local native = ...
 ---@class plan.Event
 ---@field at integer  the number of entries before it
 ---@field branch plan.Branch|false|nil  the following entries are in this branch (order.lua); false: in none
----@field check "precondition"|"guard"|"end of guard"|nil
+---@field check "precondition"|"wait"|"guard"|"end of guard"|nil
 ---@field path string?
 ---@field name string?
 ---@field groups string[]?

@@ -55,7 +55,8 @@ function remarks.add_event(model, event)
   elseif event.check == "end of guard" then
     end_guard(model, event)
   elseif event.check then
-    model.checks[event.path] = add_check(model, event, "#", "requires: " .. event.name)
+    model.checks[event.path] = add_check(model, event, "#",
+      (event.check == "wait" and "waits until: " or "requires: ") .. event.name)
   elseif event.branch ~= nil then
     model.branch = event.branch or nil
   end
@@ -115,7 +116,7 @@ function remarks.add(model, entry)
     end
   elseif said:find("^%l+ assumed: ") then
     table.insert(model.assumed, name)
-  elseif entry.is_stale and text.starts(said, "does not hold") and model.checks[path] then
+  elseif model.checks[path] and (text.starts(said, "does not hold") or text.starts(said, "waits for its goal")) then
     model.checks[path].detail = "(not true yet)"
   elseif entry.kind == "note" and text.starts(said, "download ") then
     local line = add(said:find("replaces that file$") and "~" or "+", step.title or step.name or said)

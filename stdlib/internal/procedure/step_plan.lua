@@ -117,6 +117,7 @@ return function(path, options, name)
     irreversible = options.irreversible, is_ready = options.is_ready_step, is_handler = options.is_handler,
     ready_kind = options.kind, handlers = frames.handler_paths(),
     verifies = options.is_handler and options.verify ~= nil }
+  if options.is_wait then planned.describe_check("wait", path, options.title or name, frames.current()) end
   local result, behind, stale = plan_step(path, options)
   if behind then return uncertain(result, behind) end
   return stale and uncertain(result, stale, true) or result

@@ -167,6 +167,9 @@ this machine
 ? depends on an earlier change on its host, or on a value that only the run has.
 The run repeats its checks after earlier changes, so it may skip, add or alter a change.
 2 changes.'
+echo 'local machine = require "local" require("ops").print(machine.run { "a" }) machine.run { "b" }' >prints.lua
+run plan prints.lua
+holds "printing the result of a change does not end the plan" grep -qxF '2 changes; the plan is exact' "$TMPDIR/stdout"
 echo 'require("local").exists("/")' >reads.lua
 run plan --page reads.lua
 exits 0 "nothing to do"
@@ -335,6 +338,7 @@ ctx:guard("the others are healthy", function() return true end, function()
     act("b")
   end)
 end)
+ctx:wait("b answers", function() return machine.exists("b") ~= nil end)
 act("c")
 END
 same "their lines" '  # requires: there is space
@@ -347,6 +351,9 @@ this machine
   > run true b
   + clean-up: tidy   create the directory tidy (not guarded)
   ] end of the guard
+
+  # waits until: b answers
+this machine
   > run true c' "$(sed -n '/# requires: there/,/run true c/p' "$TMPDIR/stdout")"
 
 page_of "errors of Lua after a change" <<'END'

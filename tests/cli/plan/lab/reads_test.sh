@@ -33,7 +33,8 @@ with open(sys.argv[1] + ".new", "w") as file: file.write(str(server.server_port)
 os.rename(sys.argv[1] + ".new", sys.argv[1])
 server.serve_forever()
 END
-trap 'kill $!' EXIT
+web=$!
+trap 'kill "$web"' EXIT
 wait_until test -e "$TMPDIR/port"
 wait_until docker exec reads test -s /data/file
 
