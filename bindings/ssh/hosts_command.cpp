@@ -66,6 +66,7 @@ struct ScanOptions {
   std::optional<std::string> file;
   std::optional<std::string> inventory;
   std::optional<std::string> limit;
+  std::optional<std::string> project;
   ValueMap of_command;  ///< the options of `read` and `run`
 };
 
@@ -141,6 +142,7 @@ Outcome run_scans(const std::vector<std::string>& targets, const ScanOptions& op
                   Value& found) {
   const auto words = script_words(targets, options);
   cli::SessionOptions session;
+  session.project = options.project;
   session.inventory = {.file = options.inventory, .limit = options.limit};
   const auto runtime = cli::open_session(session, modules);
   const auto take = [&found](lua_State* state, int results) {
@@ -249,6 +251,7 @@ int run_on_hosts(std::vector<std::string> arguments, ScanOptions options, const 
   const auto run = cli::run_command(modules);
   if (options.inventory) set_option(run, "--inventory", *options.inventory);
   if (options.limit) set_option(run, "--limit", *options.limit);
+  if (options.project) set_option(run, "--project", *options.project);
   if (options.known_hosts) options.of_command.emplace_back("known_hosts", *options.known_hosts);
   arguments.insert(arguments.begin(), {"shared.hosts", json_text(options.of_command)});
   return run.run(arguments);
@@ -279,6 +282,8 @@ cli::Command hosts_command(const cli::Modules& modules) {
        }},
       {"--limit", "HOSTS", "select hosts from the inventory: 'db*,!db3,@group'",
        [options](const std::string& limit) { options->limit = limit; }},
+      {"--project", "FILE", "instead of the nearest opshost.toml; none: use no project",
+       [options](const std::string& file) { options->project = file; }},
       {"--file", "FILE", "more hosts, one per line; # begins a comment",
        [options](const std::string& file) { options->file = file; }},
       {"--vault-password-file", "FILE", "password of ansible-vault, or a script for it",

@@ -6,7 +6,7 @@ local selection = {}
 --- Reading the hosts from a journal is slow, and a procedure asks once for each host.
 local known
 
----@return { list: table[], by_name: table<string, table>, names: string[] }
+---@return { list: table[], by_name: table<string, table>, names: string[], is_group: table? }
 local function chosen()
   if known and native.frame() ~= 0 then return known end
   known = { list = native.internal("chosen_inventory").hosts(), by_name = {}, names = {} }

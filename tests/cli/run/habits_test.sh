@@ -96,6 +96,12 @@ says <<<'opshost: --parallel takes a number from 1 to 9999, got 0'
 run hosts scan -i hosts.ini '@web,!web1' --known-hosts known
 exits 4 "a scan of a group"
 same "only of its hosts" 127.0.0.12 "$(grep -o '127\.0\.0\.[0-9]*' "$TMPDIR/stderr" | sort -u)"
+echo 'inventory = ["hosts.ini"]' >opshost.toml
+run hosts scan web1 --known-hosts known
+same "a name in the project's inventory" 127.0.0.11 "$(grep -o '127\.0\.0\.[0-9]*' "$TMPDIR/stderr" | sort -u)"
+run hosts read --project none @web -- true
+said "[inventory.not_chosen]"
+rm opshost.toml
 
 # An error appears once, also in a pipe ---------------------------------------------------------------------------------
 procedure 'ctx:each({ "a" }, {}, function()
