@@ -109,7 +109,9 @@ std::optional<Change> Follower::compare(const Look& before, int event) {
   if (!is_same && children_) return change(ChangeType::children, true);
   if (!is_same) return change(ChangeType::created, before.exists || now.stat.version > 0 || broke);
   const auto steps = children_ ? now.stat.cversion - before.stat.cversion : now.stat.version - before.stat.version;
-  if (steps == 0) return std::nullopt;
+  // After a restore of older data, the same version can have other content.
+  const bool is_same_write = children_ ? now.stat.pzxid == before.stat.pzxid : now.stat.mzxid == before.stat.mzxid;
+  if (steps == 0 && is_same_write) return std::nullopt;
   return change(children_ ? ChangeType::children : ChangeType::changed, steps != 1);
 }
 

@@ -150,7 +150,9 @@ void declare(Module& module) {
   module.doc(
       "Talks to Apache ZooKeeper: nodes, watches, locks, and the health of the ensemble. A session opens on first use; "
       "handles with equal arguments share it. After a lost connection reads are retried; a change without an answer "
-      "raises zk.connection_lost with maybe_applied. Transaction ids are text.");
+      "raises zk.connection_lost with maybe_applied. Transaction ids are text.\n\n"
+      "A handle also follows an ensemble that was restored from older data, or whose names have new addresses. If the "
+      "servers no longer know its session, waiting calls raise zk.session_expired, and the next call opens a new one.");
   module.example(
       "local zk = require \"zk\"\n"
       "local z = zk.connect({ hosts = \"zk1:2181,zk2:2181\", chroot = \"/app\" })\n"

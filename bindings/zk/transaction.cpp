@@ -5,6 +5,7 @@
 #include "bindings/zk/path.hpp"
 #include "bindings/zk/permissions.hpp"
 #include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::zk {
 
@@ -75,6 +76,27 @@ void check_steps(const Session& session, const std::vector<TransactionStep>& ste
   check_size(session, {"carry out a transaction at", steps.front().path}, bytes);
 }
 
+/// Refuses a field that the step would ignore if the script may rely on it as a condition or a protection. Warns of
+/// the other ignored fields.
+void check_fields(const TransactionStep& step, std::size_t number) {
+  const auto ignored = [&](const char* field, bool is_harmful, const char* advice) {
+    const auto text = "step " + std::to_string(number) + " of the transaction: `" + field + "` has no effect on a " +
+                      name_of_kind(step.op) + " of " + describe(Value(step.path), 200) + "; " + advice;
+    if (is_harmful) throw Error("usage.argument", text);
+    log(Level::warn, text);
+  };
+  if (step.op == StepKind::create) {
+    if (step.version) ignored("version", false, "leave it out");
+    return;
+  }
+  const bool sets = step.op == StepKind::set;
+  const auto* preset = std::get_if<AclPreset>(&step.acl);
+  if (!sets && !step.data.empty()) ignored("data", true, "read the node, and require its `version`");
+  if (preset == nullptr || *preset != AclPreset::open) ignored("acl", sets, "use set_acl to change an access list");
+  if (step.ephemeral) ignored("ephemeral", sets, "only a create can make a node ephemeral");
+  if (step.sequential) ignored("sequential", sets, "only a create can make a node sequential");
+}
+
 /// Finds the step that failed: the servers mark all others as not executed.
 Error step_error(const Session& session, const std::vector<TransactionStep>& steps, const Answers& answers, int code) {
   for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -97,8 +119,10 @@ Error step_error(const Session& session, const std::vector<TransactionStep>& ste
 
 void check_transaction(const std::vector<TransactionStep>& steps) {
   if (steps.empty()) throw Error("usage.argument", "the transaction has no step");
+  std::size_t number = 0;
   for (const auto& step : steps) {
     check_path(step.path, step.op == StepKind::create && step.sequential);
+    check_fields(step, ++number);
     if (step.op == StepKind::create) (void)LibraryAcl(step.acl);
   }
 }

@@ -22,7 +22,7 @@ struct TransactionStep {
   Acl acl = AclPreset::open;
 };
 OPSHOST_RECORD(TransactionStep, "One step of a transaction",
-               (op, "create, set, delete, or check (requires the version, changes nothing)", required),
+               (op, "create, set, delete, or check (requires the node and its `version`, changes nothing)", required),
                (path, "the node", required), (data, "create and set: the data"),
                (version, "set, delete and check: the version that the node must have"),
                (ephemeral, "create: delete it when our session ends"),

@@ -1,5 +1,7 @@
 #include "bindings/zk/connection/addresses.hpp"
 
+#include <algorithm>
+
 #include "bindings/net/failure.hpp"
 #include "bindings/net/resolver.hpp"
 
@@ -16,6 +18,16 @@ std::string library_text(std::vector<std::string> addresses) {
 }
 
 }  // namespace
+
+bool Addresses::has_other_than(const Addresses& known) const {
+  const std::string all = "," + known.text + ",";
+  for (std::size_t begin = 0; begin < text.size();) {
+    const auto end = std::min(text.find(',', begin), text.size());
+    if (all.find("," + text.substr(begin, end - begin) + ",") == std::string::npos) return true;
+    begin = end + 1;
+  }
+  return false;
+}
 
 std::string Addresses::server_at(const std::string& address) const {
   const auto found = endpoints.find(address);

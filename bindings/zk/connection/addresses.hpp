@@ -23,6 +23,8 @@ struct Addresses {
   /// library uses them.
   std::map<std::string, Endpoint> endpoints{};
 
+  /// True if one of these addresses is not among `known`.
+  [[nodiscard]] bool has_other_than(const Addresses& known) const;
   /// The server behind an address, as the script names it.
   [[nodiscard]] std::string server_at(const std::string& address) const;
   /// Why a server could not be reached. With `via` the route knows the reason; the library only saw a closed

@@ -29,6 +29,10 @@ constexpr Duration kAfterError = 20ms;
 constexpr Duration kSeekEvery = 10s;
 /// How long a request may stay unanswered before we ping the server.
 constexpr Duration kPingAfter = 500ms;
+/// How long a suspended session insists on a server that has its last transaction (zxid). Servers with older data, as
+/// after a restore, close the connection without a reason, for ever. A new handle has seen no transaction, so they
+/// answer it: they continue the session, or report that it has expired.
+constexpr Duration kForgetZxidAfter = 2s;
 
 // The connection whose library call is running. The library's log lines do not name their handle.
 thread_local Connection* in_library = nullptr;
@@ -104,18 +108,26 @@ void Connection::start() {
   refresh();
 }
 
-/// After a failed send inside zoo_a..., the library closes its socket but would send the rest of the half-sent request
-/// on the next one. So we continue the session on a new handle. Requests in flight count as lost.
+/// Continues the session on a new handle. Requests in flight count as lost.
 void Connection::replace_handle() {
   const clientid_t session = *zoo_client_id(handle_.get());
   auto fresh = open(&session);
   if (!fresh) return;
   handle_ = std::move(fresh);  // closes the old handle, which completes its requests with ZCLOSING
-  watches_->fire_all();
+  socket_.reset();
+  lost_watches_ = true;
+  forget_zxid_at_ = kNoDeadline;
   logged_in_ = false;
   replaced_ = true;
   catch_up_.reset();
   wake_at(Clock::now());
+}
+
+void Connection::move_to(Addresses addresses) {
+  if (state_ != State::suspended || !addresses.has_other_than(settings_.addresses)) return;
+  settings_.addresses = std::move(addresses);
+  failures_.clear();
+  replace_handle();
 }
 
 // A new handle tells the server that it has seen no transaction yet. So a server that lags behind this session would
@@ -160,11 +172,6 @@ std::string Connection::failures() const {
 }
 
 std::int64_t Connection::session_id() const { return handle_ ? zoo_client_id(handle_.get())->client_id : 0; }
-
-Duration Connection::session_timeout() const {
-  if (!was_connected_ || !handle_) return settings_.session_timeout;
-  return std::chrono::milliseconds(zoo_recv_timeout(handle_.get()));
-}
 
 // Corks the socket, so that the requests of one turn leave together, and each in one piece (the library writes the
 // length of a request separately). A request without others in flight is sent uncorked: corking adds four system calls
@@ -329,6 +336,7 @@ void Connection::timer_fired() {
   timer_at_ = kNoDeadline;
   if (Clock::now() >= attempt_ends_) give_up_attempt();
   if (Clock::now() >= ping_due_at()) ping();
+  if (Clock::now() >= forget_zxid_at_ && !socket_) replace_handle();
   refresh();
 }
 
@@ -344,6 +352,7 @@ void Connection::give_up_attempt() {
 void Connection::after_library() {
   const bool sending_failed = socket_ && zoo_state(handle_.get()) == ZOO_NOTCONNECTED_STATE;
   if (has_no_socket(zoo_state(handle_.get()))) socket_.reset();
+  // The library would send the rest of the half-sent request on its next socket.
   if (sending_failed) replace_handle();
   forget_answered();
   update_state();
@@ -358,6 +367,7 @@ void Connection::update_state() {
   if (library_state == ZOO_AUTH_FAILED_STATE) now = State::auth_failed;
   if (now == state_) return;
   state_ = now;
+  forget_zxid_at_ = now == State::suspended ? Clock::now() + kForgetZxidAfter : kNoDeadline;
   if (now == State::read_only) leave_read_only_at_ = Clock::now() + kSeekEvery;
   if (usable()) connected();
   if (ended()) watches_->orphan_all();
@@ -375,6 +385,9 @@ void Connection::connected() {
   failures_.clear();
   was_connected_ = true;
   ++connections_;
+  granted_timeout_ = std::chrono::milliseconds(zoo_recv_timeout(handle_.get()));
+  // Servers report only changes that are newer than our last transaction, so none that a restore has made.
+  std::exchange(lost_watches_, false) ? watches_->fire_all() : watches_->fire_set();
   if (state_ == State::connected) last_served_ = std::max(last_served_, looked_at_);
   const auto& login = settings_.digest_login;
   if (!std::exchange(logged_in_, true) && !login.empty())

@@ -53,13 +53,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
     if (alone) refresh();
   }
 
+  /// Continues the session at these addresses, if one of them is new. Does nothing unless the session is suspended.
+  void move_to(Addresses addresses);
+
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] bool usable() const { return state_ == State::connected || state_ == State::read_only; }
   [[nodiscard]] bool ended() const { return state_ == State::expired || state_ == State::auth_failed; }
   /// 0 before the first connection.
   [[nodiscard]] std::int64_t session_id() const;
   /// The timeout that the servers granted; the requested one before the first connection.
-  [[nodiscard]] Duration session_timeout() const;
+  [[nodiscard]] Duration session_timeout() const { return granted_timeout_.value_or(settings_.session_timeout); }
   /// "127.0.0.1:2181".
   [[nodiscard]] std::string server() const { return settings_.addresses.server_at(server_); }
   [[nodiscard]] TimePoint last_heard() const { return last_heard_; }
@@ -137,13 +140,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool behind_ = false;    ///< some data that arrived while this process stood still is still unread
   TimePoint leave_read_only_at_ = kNoDeadline;
   TimePoint keep_alive_at_{};
-  std::deque<Request> in_flight_;  ///< oldest first, which is the order of the answers
+  TimePoint forget_zxid_at_ = kNoDeadline;
+  std::optional<Duration> granted_timeout_;  ///< a new handle knows only the requested one
+  std::deque<Request> in_flight_;            ///< oldest first, which is the order of the answers
   State state_ = State::connecting;
   std::string server_;
   std::map<std::string, std::string> failures_;
   bool was_connected_ = false;
-  bool logged_in_ = false;  ///< the current handle has our login and repeats it on each connection
-  bool replaced_ = false;   ///< the current handle is new: it must sync (catch_up_) before it counts as up to date
+  bool logged_in_ = false;     ///< the current handle has our login and repeats it on each connection
+  bool replaced_ = false;      ///< the current handle is new: it must sync (catch_up_) before it counts as up to date
+  bool lost_watches_ = false;  ///< the handle was replaced since the last connection
   std::shared_ptr<Reply> catch_up_;
   unsigned connections_ = 0;
   bool change_unsaid_ = false;

@@ -3,12 +3,17 @@
 #include <algorithm>
 #include <map>
 
+#include "bindings/net/call_with_timeout.hpp"
 #include "bindings/zk/connection/addresses.hpp"
 #include "bindings/zk/path.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::zk {
 
 namespace {
+
+/// Interval and timeout of name lookups while a session is suspended.
+constexpr Duration kResolveEvery = 2s;
 
 std::string checked_chroot(std::string chroot) {
   if (chroot.empty() || chroot == "/") return {};
@@ -145,6 +150,9 @@ void Session::judge_lost(Call& call, const Connection& connection, const Reply& 
 void Session::changed() {
   if (connection_ && connection_->ended()) lost_ = true;
   if (connection_ && connection_->usable()) opening_until_.reset();
+  // With `via`, the far end resolves the names for each connection.
+  const bool may_have_moved = state() == SessionState::suspended && !options_.via;
+  resolve_at_ = may_have_moved ? Clock::now() + kResolveEvery : kNoDeadline;
   if (change_) change_->notify();
 }
 
@@ -208,6 +216,19 @@ Awaitable<void> Session::open(Call& call) {
   }
 }
 
+// Servers that were replaced keep their names, and get other addresses.
+Awaitable<void> Session::resolve_again(Call& call) {
+  const auto connection = connection_;
+  resolve_at_ = Clock::now() + 2 * kResolveEvery;
+  const net::CallWithTimeout part(call, kResolveEvery);
+  try {
+    auto addresses = co_await resolve_servers(part.call(), servers_);
+    connection->move_to(std::move(addresses));
+  } catch (const Error& error) {
+    log(Level::debug, "zookeeper: the session keeps the addresses of " + target_ + ": " + error.message());
+  }
+}
+
 Awaitable<bool> Session::alive(Call& call) {
   try {
     co_await until_usable(call, Clock::now() + options_.connect_timeout);
@@ -232,7 +253,11 @@ Awaitable<void> Session::until_usable(Call& call, TimePoint give_up) {
     const auto attempt = attempt_;
     const auto connection = connection_;
     call.saw(seen());
-    co_await wait_for_change(call, opening_until_.value_or(give_up));
+    if (connection && Clock::now() >= resolve_at_) {
+      co_await resolve_again(call);
+    } else {
+      co_await wait_for_change(call, opening_until_.value_or(std::min(give_up, resolve_at_)));
+    }
     if (attempt == failed_attempt_) {
       const Error failure = *failure_;
       throw failure;

@@ -130,6 +130,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
  private:
   Awaitable<void> open(Call& call);
+  Awaitable<void> resolve_again(Call& call);
   void fail_attempt(Error failure);
   void begin(const asio::any_io_executor& executor, Addresses addresses);
   void changed();
@@ -141,6 +142,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::unique_ptr<Event> change_;           ///< happens at each change of state
   std::optional<TimePoint> opening_until_;  ///< deadline for the first connection of this session
   unsigned attempt_ = 0;                    ///< number of attempts to open a session
+  TimePoint resolve_at_ = kNoDeadline;      ///< when a suspended session resolves the names of its servers again
   unsigned failed_attempt_ = 0;
   std::optional<Error> failure_;  ///< why attempt number failed_attempt_ failed, for every call that waited for it
   bool looking_up_ = false;

@@ -43,6 +43,10 @@ void Watches::fire_all() {
   for (const auto& watch : std::exchange(kept_, {})) watch->fire();
 }
 
+void Watches::fire_set() {
+  for (const auto& [key, watch] : std::exchange(set_, {})) watch->fire();
+}
+
 // The watches stay in kept_: the library uses their addresses until its handle is closed.
 void Watches::orphan_all() {
   set_.clear();

@@ -70,6 +70,8 @@ class Watches {
   void forget(const std::shared_ptr<Watch>& watch);
   /// The library lost all watches with its handle: their waiters have to read again.
   void fire_all();
+  /// Makes all waiters read again, while the library keeps its watches.
+  void fire_set();
   /// The session has ended.
   void orphan_all();
 

@@ -1,5 +1,6 @@
-"""A way to a ZooKeeper server that breaks as it is told: proxy.py PORT_FILE SERVER_PORT.
+"""A way to a ZooKeeper server that breaks as it is told: proxy.py PORT_FILE SERVER_PORT [ADDRESS].
 
+With ADDRESS it listens there on the port of the server, so that one name can lead to either of them.
 Writes "<port for clients> <port for commands>" to PORT_FILE. A command is one line, answered with "ok" once it holds:
   pass         every byte goes both ways
   refuse       all connections are closed, new ones at once
@@ -106,7 +107,8 @@ async def command(reader, writer):
 
 
 async def main():
-    clients = await asyncio.start_server(serve, "127.0.0.1", 0)
+    address = (sys.argv[3], server_port) if len(sys.argv) > 3 else ("127.0.0.1", 0)
+    clients = await asyncio.start_server(serve, *address)
     commands = await asyncio.start_server(command, "127.0.0.1", 0)
     ports = [server.sockets[0].getsockname()[1] for server in (clients, commands)]
     with open(port_file + ".new", "w") as file:

@@ -157,10 +157,10 @@ end
 local SAY = [[ exec 3<>"/dev/tcp/127.0.0.1/$1" && printf '%s\n' "$2" >&3 && read -r answer <&3 && test "$answer" = ok ]]
 
 --- Calls fn(hosts, tell) with a way to the first server that breaks as it is told; what tell takes is in proxy.py.
-function support.with_proxy(fn)
-  with_program("proxy.py", { support.ports[1] }, function(ports)
+function support.with_proxy(fn, address)
+  with_program("proxy.py", { support.ports[1], address }, function(ports)
     local port, commands = ports:match("^(%d+) (%d+)$")
-    fn("127.0.0.1:" .. port, function(command)
+    fn((address or "127.0.0.1") .. ":" .. port, function(command)
       machine.run({ "bash", "-c", SAY, "say", commands, command })
     end)
   end)
