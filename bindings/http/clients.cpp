@@ -3,6 +3,7 @@
 #include <boost/asio/execution_context.hpp>
 #include <cstdlib>
 
+#include "bindings/net/no_proxy.hpp"
 #include "bindings/net/tls/tls.hpp"
 #include "bindings/net/tunnel.hpp"
 
@@ -103,7 +104,8 @@ std::optional<Url> proxy_for(const Url& url, const RequestOptions& options) {
   std::string named = options.proxy ? net::reveal(*options.proxy) : std::string();
   if (!options.proxy) {
     // The environment's proxy does not apply in the jump host's network.
-    if (options.via || is_excluded(environment({"no_proxy", "NO_PROXY"}), url.host)) return std::nullopt;
+    if (options.via || net::bypasses_proxy(environment({"no_proxy", "NO_PROXY"}), url.host, url.port))
+      return std::nullopt;
     named = url.secure ? environment({"https_proxy", "HTTPS_PROXY"}) : environment({"http_proxy"});
     if (named.empty()) return std::nullopt;
     if (named.find("://") == std::string::npos) named.insert(0, "http://");

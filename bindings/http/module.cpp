@@ -34,9 +34,18 @@ Awaitable<Response> patch(Call& call, net::SecretText url, RequestOptions option
 Awaitable<Response> delete_resource(Call& call, net::SecretText url, RequestOptions options) {
   return ask(call, {.method = "DELETE", .url = std::move(url), .observes = false}, std::move(options));
 }
+/// Some servers put other things into Content-Encoding, such as the character set.
+bool is_compression(const std::string& encoding) {
+  return encoding == "br" || encoding == "zstd" || encoding == "deflate" || encoding == "compress";
+}
 Awaitable<json::Document> get_json(Call& call, net::SecretText url, RequestOptions options) {
   options.headers.try_emplace("Accept", "application/json");
   auto response = co_await get(call, url, std::move(options));
+  const auto encoding = response.headers.find("content-encoding");
+  if (encoding != response.headers.end() && is_compression(encoding->second)) {
+    throw Error("http.protocol", response.url + " has Content-Encoding: " + describe(Value(encoding->second)) +
+                                     ", and only gzip is decompressed; send the header Accept-Encoding: gzip");
+  }
   co_return json::Document{.text = std::move(response.body), .nulls = json::Nulls::keep, .target = response.url};
 }
 Awaitable<Stream<std::string>> chunks(Call& call, net::SecretText url, RequestOptions options) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "bindings/http/basic_auth.hpp"
+#include "bindings/http/body.hpp"
 #include "bindings/http/clients.hpp"
 #include "bindings/net/http/file_body.hpp"
 #include "bindings/net/named_error.hpp"
@@ -14,6 +15,7 @@
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::http {
 
@@ -52,6 +54,20 @@ void check(const RequestOptions& options) {
     throw Error("usage.argument",
                 "the header " + describe(Value(name)) + " controls the transfer, so opshost sets it: leave it out");
   }
+}
+
+/// For a change, which follows no redirect.
+void warn_of_ignored(const Url& url, const RequestOptions& options) {
+  const auto warn = [&url](const std::string& option, const char* why) {
+    log(Level::warn, url.origin() + ": `" + option + "` has no effect, because " + why);
+  };
+  if (!url.secure && options.ca_file) warn("ca_file", "http:// is not encrypted; use https://");
+  if (!url.secure && options.cert_file) warn("cert_file", "http:// is not encrypted; use https://");
+  if (url.secure && options.ca_file && !options.verify) warn("ca_file", "verify = false accepts every certificate");
+  if (options.key_file && !options.cert_file) warn("key_file", "cert_file is not given");
+  const auto is_login = [](const auto& header) { return lower_case(header.first) == "authorization"; };
+  if ((options.token || options.user) && std::any_of(options.headers.begin(), options.headers.end(), is_login))
+    warn(options.token ? "token" : "user", "`headers` has Authorization");
 }
 
 bool is_redirect(unsigned status) {
@@ -110,17 +126,19 @@ class Exchange {
   Exchange(Call& call, Request request, const RequestOptions& options)
       : call_(call), request_(std::move(request)), options_(options), url_(parsed(request_.url)), first_(url_) {
     check(options_);
+    if (!request_.observes) warn_of_ignored(url_, options_);
   }
 
   [[nodiscard]] const Url& url() const { return url_; }
 
   /// Returns the head of the answer, after redirects. `lasts`: the body is read over many calls.
-  Awaitable<std::unique_ptr<net::HttpAnswer>> send(bool lasts) {
+  Awaitable<std::shared_ptr<Body>> send(bool lasts) {
     for (int redirects = 0;; ++redirects) {
       auto answer = co_await send_once(lasts);
       const std::string* location = answer->head().header("Location");
       const bool follows = options_.follow && request_.observes && is_redirect(answer->status()) && location != nullptr;
-      if (!follows) co_return answer;
+      if (!follows)
+        co_return std::make_shared<Body>(std::move(answer), options_.decompress && request_.method != "HEAD");
       if (redirects == kMostRedirects) {
         throw Error("http.redirect", shown(first_) + " redirects more than ten times, last to " +
                                          (net::is_secret(request_.url) ? "***" : describe(Value(*location))))
@@ -138,7 +156,7 @@ class Exchange {
     }
   }
 
-  Awaitable<std::string> read_all(net::HttpAnswer& answer) {
+  Awaitable<std::string> read_all(Body& answer) {
     std::optional<Error> failed;
     try {
       auto body = co_await answer.read_all(call_, options_.max_body.bytes);
@@ -150,11 +168,15 @@ class Exchange {
     throw *failed;
   }
 
-  Response response_of(const net::HttpAnswer& answer, std::string body) const {
-    Response response{.status = answer.status(), .reason = answer.head().reason, .body = std::move(body)};
+  Response response_of(const Body& answer, std::string body) const {
+    Response response{.status = answer.head().status, .reason = answer.head().reason, .body = std::move(body)};
     for (const auto& [name, value] : answer.head().headers) {
       auto& known = response.headers[lower_case(name)];
       known += (known.empty() ? "" : ", ") + value;
+    }
+    if (answer.is_decompressed()) {
+      response.headers.erase("content-encoding");
+      response.headers.erase("content-length");
     }
     response.url = shown(url_);
     return response;
@@ -220,8 +242,7 @@ class Exchange {
   const Url first_;
 };
 
-Awaitable<std::optional<std::string>> next_chunk(Call& call, std::shared_ptr<net::HttpAnswer> answer,
-                                                 std::string origin) {
+Awaitable<std::optional<std::string>> next_chunk(Call& call, std::shared_ptr<Body> answer, std::string origin) {
   std::optional<Error> failed;
   try {
     auto piece = co_await answer->read(call);
@@ -238,6 +259,7 @@ Awaitable<std::optional<std::string>> next_chunk(Call& call, std::shared_ptr<net
 void check_request(const net::SecretText& url, const RequestOptions& options) {
   const auto address = parsed(url);
   check(options);
+  warn_of_ignored(address, options);
   proxy_for(address, options);
   net::request_head({.method = "POST", .target = address.target, .headers = headers_of(options, address, true)},
                     "server");
@@ -254,15 +276,15 @@ Awaitable<Response> ask(Call& call, Request request, RequestOptions options) {
 
 Awaitable<Stream<std::string>> ask_in_chunks(Call& call, Request request, RequestOptions options) {
   Exchange exchange(call, std::move(request), options);
-  auto answer = co_await exchange.send(true);
-  if (!accepts(options, answer->status())) {
+  const auto answer = co_await exchange.send(true);
+  if (!accepts(options, answer->head().status)) {
     auto body = co_await exchange.read_all(*answer);
     exchange.throw_unless_accepted(exchange.response_of(*answer, std::move(body)));
   }
-  const std::shared_ptr<net::HttpAnswer> kept = std::move(answer);
   const std::string origin = exchange.url().origin();
-  co_return Stream<std::string>(
-      [kept, origin](Call& step) -> Awaitable<std::optional<std::string>> { return next_chunk(step, kept, origin); });
+  co_return Stream<std::string>([answer, origin](Call& step) -> Awaitable<std::optional<std::string>> {
+    return next_chunk(step, answer, origin);
+  });
 }
 
 }  // namespace opshost::http

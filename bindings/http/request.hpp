@@ -30,6 +30,7 @@ struct RequestOptions {
   AcceptedStatus accept = std::vector<std::int64_t>{};
   bool follow = true;
   Size max_body = 64_MiB;
+  bool decompress = true;
   net::Via via{};
   std::optional<net::SecretText> proxy{};
   std::optional<std::string> ca_file{};
@@ -40,29 +41,32 @@ struct RequestOptions {
   Duration connect_timeout = net::kConnectTimeout;
   bool repeatable = false;
 };
-OPSHOST_RECORD(RequestOptions, "Options of a request",
-               (headers,
-                "headers to send; they override the default headers. A redirect to another server keeps only harmless "
-                "ones, like Accept"),
-               (body, "text to send as the body"), (json, "table to send as a JSON body"),
-               (body_file, "local file to send as the body"), (user, "user name for Basic authentication"),
-               (password, "its password"), (token, "a Bearer token"),
-               (accept, "status codes that count as success, or \"any\"; default is 200 to 299"),
-               (follow, "follow redirects, at most ten; only for get and head"),
-               (max_body, "size limit for the response; a larger one is an error"),
-               (via, "an ssh connection or a pod to tunnel through"),
-               (proxy,
-                "\"http://proxy:3128\", with a login \"http://name:password@proxy:3128\", or \"none\"; default is the "
-                "environment (https_proxy, http_proxy, no_proxy). no_proxy lists names, which include their "
-                "subdomains, and addresses; networks (\"10.0.0.0/8\") and ports are not supported"),
-               (ca_file, "PEM file of trusted CA certificates; default is the system's"),
-               (cert_file, "PEM file of the client certificate"), (key_file, "PEM file of its key"),
-               (verify,
-                "false: skip certificate verification, which allows a man-in-the-middle attack. The log has a warning, "
-                "and the journal marks every change sent this way"),
-               (timeout, "timeout for the whole response; for `chunks`, for each chunk"),
-               (connect_timeout, "timeout for one attempt to connect"),
-               (repeatable, "for a change: true if the request is idempotent, so that a resume may send it again"))
+OPSHOST_RECORD(
+    RequestOptions, "Options of a request",
+    (headers,
+     "headers to send; they override the default headers. A redirect to another server keeps only harmless "
+     "ones, like Accept"),
+    (body, "text to send as the body"), (json, "table to send as a JSON body"),
+    (body_file, "local file to send as the body"), (user, "user name for Basic authentication"),
+    (password, "its password"), (token, "a Bearer token"),
+    (accept, "status codes that count as success, or \"any\"; default is 200 to 299"),
+    (follow, "follow redirects, at most ten; only for get and head"),
+    (max_body, "size limit for the response after decompression; a larger one is an error"),
+    (decompress,
+     "decompress a response with Content-Encoding: gzip, and drop its headers content-encoding and content-length"),
+    (via, "an ssh connection or a pod to tunnel through"),
+    (proxy,
+     "\"http://proxy:3128\", with a login \"http://name:password@proxy:3128\", or \"none\"; default is the "
+     "environment (https_proxy, http_proxy, no_proxy). no_proxy lists names, which include their "
+     "subdomains, addresses, both with an optional port, and networks (\"10.0.0.0/8\")"),
+    (ca_file, "PEM file of trusted CA certificates; default is the system's"),
+    (cert_file, "PEM file of the client certificate"), (key_file, "PEM file of its key"),
+    (verify,
+     "false: skip certificate verification, which allows a man-in-the-middle attack. The log has a warning, "
+     "and the journal marks every change sent this way"),
+    (timeout, "timeout for the whole response; for `chunks`, for each chunk"),
+    (connect_timeout, "timeout for one attempt to connect"),
+    (repeatable, "for a change: true if the request is idempotent, so that a resume may send it again"))
 
 struct Response {
   std::int64_t status = 0;
@@ -81,7 +85,7 @@ struct Request {
   bool observes;
 };
 
-/// Throws Error("usage.argument") for what `ask` refuses before it connects.
+/// Throws Error("usage.argument") for what `ask` refuses before it connects. Warns of options without an effect.
 void check_request(const net::SecretText& url, const RequestOptions& options);
 
 /// Throws Error with code http.status (detail: Response), http.unreachable, http.connection_lost, http.tls,

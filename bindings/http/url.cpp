@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "host/runtime/base/error.hpp"
-#include "host/runtime/base/text/text.hpp"
 
 namespace opshost::http {
 
@@ -182,24 +181,6 @@ Url resolve_url(const Url& base, const std::string& location) {
     throw Error("http.redirect", base.text() + " redirects to " + describe(Value(without_password(location))) +
                                      ", which is not an HTTP URL");
   }
-}
-
-bool is_excluded(const std::string& no_proxy, const std::string& named) {
-  const std::string list = lower_case(no_proxy);
-  const std::string host = lower_case(named);
-  std::string_view rest = list;
-  while (!rest.empty()) {
-    auto entry = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(rest.size(), entry.size() + 1));
-    while (entry.starts_with(' ')) entry.remove_prefix(1);
-    while (entry.ends_with(' ')) entry.remove_suffix(1);
-    if (entry == "*") return true;
-    if (entry.starts_with('.')) entry.remove_prefix(1);
-    if (entry.empty()) continue;
-    if (host == entry) return true;
-    if (host.size() > entry.size() && host.ends_with(entry) && host[host.size() - entry.size() - 1] == '.') return true;
-  }
-  return false;
 }
 
 }  // namespace opshost::http

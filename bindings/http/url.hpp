@@ -27,8 +27,4 @@ Url parse_url(const std::string& text);
 /// The target of a Location header, relative to `base`. Throws Error("http.redirect").
 Url resolve_url(const Url& base, const std::string& location);
 
-/// True if a NO_PROXY list ("localhost,.example.com,10.1.2.3,*") contains the host; ignores case. Networks
-/// ("10.0.0.0/8") and ports are not supported.
-bool is_excluded(const std::string& no_proxy, const std::string& named);
-
 }  // namespace opshost::http

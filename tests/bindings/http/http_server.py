@@ -3,6 +3,7 @@
 http_server.py PORT_FILE [CERTIFICATE]: writes its port to the file; with a certificate (and its key in the same PEM
 file) that of the same server over TLS on a second line.
 """
+import gzip
 import http.server
 import json
 import os
@@ -66,6 +67,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 piece = b"x" * min(left, 65536)
                 self.wfile.write(piece)
                 left -= len(piece)
+        elif url.path == "/gzip":
+            # `members` times a JSON list of `zeros` zeros, or as many bytes; without the last `cut` bytes.
+            text = json.dumps([0] * int(query["zeros"])).encode() if "zeros" in query else b"x" * int(query["bytes"])
+            packed = gzip.compress(text, mtime=0) * int(query.get("members", 1))
+            if "damaged" in query:
+                packed = packed[:-8] + bytes([packed[-8] ^ 1]) + packed[-7:]
+            packed = packed[: max(len(packed) - int(query.get("cut", 0)), 0)]
+            self.answer(int(query.get("code", 200)), packed, Content_Encoding=query.get("encoding", "gzip"))
         elif url.path == "/half":
             self.send_response(200)
             self.send_header("Content-Length", "100")

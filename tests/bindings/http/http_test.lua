@@ -295,3 +295,63 @@ server_test("the examples in the reference run", function(base)
     after = { ["local.read_file"] = "8", ["local.list"] = "conf/shop.conf 12" },
   })
 end)
+
+server_test("gzip is decompressed by every function, also with several members and for an error", function(base)
+  local response = http.get(base .. "/gzip?bytes=200000&members=3")
+  t.equal({ response.body == ("x"):rep(600000), response.headers["content-encoding"],
+    response.headers["content-length"] }, { true })
+  t.equal(http.get_json(base .. "/gzip?zeros=2&encoding=X-Gzip"), { 0, 0 })
+  t.equal(http.post(base .. "/gzip?bytes=2").body, "xx")
+  t.equal(t.raises("http.status", nil, function() http.get(base .. "/gzip?bytes=2&code=500") end).detail.body, "xx")
+  t.equal(http.get(base .. "/gzip?bytes=2&cut=100").body, "")
+  t.equal(http.head(base .. "/gzip?bytes=2").headers["content-encoding"], "gzip")
+  local size, largest = 0, 0
+  for chunk in http.chunks(base .. "/gzip?bytes=1048576&members=8", { max_body = "1KiB" }) do
+    size, largest = size + #chunk, math.max(largest, #chunk)
+  end
+  t.equal({ size, largest }, { 8 * 1048576, 65536 })
+end)
+
+server_test("a body stays compressed on request, and if it is only a range", function(base)
+  local raw = http.get(base .. "/gzip?bytes=5", { decompress = false })
+  t.equal({ machine.read({ "gzip", "-d" }, { stdin = raw.body }).stdout, raw.headers["content-encoding"] },
+    { "xxxxx", "gzip" })
+  t.equal(http.get(base .. "/gzip?bytes=5&code=206&cut=3").body, raw.body:sub(1, -4))
+end)
+
+server_test("max_body limits the decompressed size", function(base)
+  t.equal(#http.get(base .. "/gzip?bytes=1024", { max_body = "1KiB" }).body, 1024)
+  t.raises("http.too_large", "the decompressed answer is longer than 1KiB",
+    function() http.get(base .. "/gzip?bytes=1025", { max_body = "1KiB" }) end)
+  t.raises("http.too_large", nil,
+    function() http.get(base .. "/gzip?bytes=1048576&members=500", { max_body = "1MiB" }) end)
+end)
+
+server_test("truncated or damaged gzip is an error, and so is JSON with another compression", function(base)
+  t.raises("http.protocol", "the body has Content-Encoding: gzip, but is truncated; use decompress = false to get the "
+    .. "bytes as they were sent", function() http.get(base .. "/gzip?bytes=100&cut=1") end)
+  t.raises("http.protocol", nil, function()
+    for _ in http.chunks(base .. "/gzip?bytes=100&members=2&cut=12") do end -- luacheck: ignore 542
+  end)
+  t.equal(t.raises("http.protocol", nil, function() http.post(base .. "/gzip?bytes=9&damaged=1") end).maybe_applied,
+    true)
+  t.raises("http.protocol", base .. '/gzip?zeros=1&encoding=br has Content-Encoding: "br", and only gzip is '
+    .. "decompressed; send the header Accept-Encoding: gzip",
+    function() http.get_json(base .. "/gzip?zeros=1&encoding=br") end)
+end)
+
+server_test("a change warns of options without an effect", function(base)
+  local own = machine.read(ops.shell "readlink /proc/$PPID/exe").stdout:gsub("\n", "")
+  local function warnings(options)
+    local code = ('require("http").post(%q, { proxy = "none", %s }); return nil'):format(base .. "/echo", options)
+    local found = {}
+    for line in machine.read({ own, "eval", code }).stderr:gmatch("`[^\n]+") do found[#found + 1] = line end
+    return found
+  end
+  t.equal(warnings 'user = "anna"', {})
+  t.equal(warnings 'ca_file = "ca.pem", key_file = "key.pem", user = "anna", headers = { authorization = "x" }', {
+    "`ca_file` has no effect, because http:// is not encrypted; use https://",
+    "`key_file` has no effect, because cert_file is not given",
+    "`user` has no effect, because `headers` has Authorization",
+  })
+end)

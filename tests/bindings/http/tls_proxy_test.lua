@@ -131,3 +131,14 @@ server_test("the proxy of the environment, and whom it is not asked for", functi
   t.equal({ failed.stdout, failed.exit_code }, { "", 4 })
   t.truthy(failed.stderr:find("127.0.0.1 port 9: connection refused", 1, true), failed.stderr)
 end)
+
+server_test("networks and ports in no_proxy", function(plain)
+  local ours = machine.read(ops.shell "readlink /proc/$PPID/exe").stdout:gsub("\n", "")
+  -- The server is its own proxy. Only a proxy gets the whole URL as the path.
+  local function is_direct(list)
+    return machine.read({ ours, "eval", ('print(require("http").get_json(%q).path)'):format(plain .. "/echo") },
+      { env = { http_proxy = plain, no_proxy = list } }).stdout == "/echo\n"
+  end
+  t.equal({ is_direct "10.0.0.0/8, 127.0.0.0/8", is_direct "127.0.1.0/24", is_direct(plain:match "//(.*)"),
+    is_direct "127.0.0.1:1" }, { true, false, true, false })
+end)

@@ -76,18 +76,6 @@ TEST_CASE("dots in a redirect are taken out, and what no address has is written 
   CHECK(leads_to("/two words/\xc3\xa4") == "http://h1/two%20words/%C3%A4");
 }
 
-TEST_CASE("which hosts a proxy is not asked for") {
-  CHECK(is_excluded("localhost, .example.com,10.1.2.3", "localhost"));
-  CHECK(is_excluded(".example.com", "www.example.com"));
-  CHECK(is_excluded("example.com", "example.com"));
-  CHECK(is_excluded("Example.COM", "www.example.com"));
-  CHECK(is_excluded(".corp", "DB1.Corp"));
-  CHECK(is_excluded("*", "anything"));
-  CHECK_FALSE(is_excluded("10.0.0.0/8", "10.1.2.3"));
-  CHECK_FALSE(is_excluded("example.com", "notexample.com"));
-  CHECK_FALSE(is_excluded("", "h1"));
-}
-
 TEST_CASE("Basic authentication") {
   CHECK(basic_auth("") == "Basic ");
   CHECK(basic_auth("a") == "Basic YQ==");
