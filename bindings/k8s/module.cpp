@@ -7,6 +7,7 @@
 #include "bindings/k8s/program.hpp"
 #include "bindings/k8s/shard.hpp"
 #include "bindings/net/base64.hpp"
+#include "bindings/net/no_proxy.hpp"
 #include "host/cli/binding.hpp"
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
@@ -246,6 +247,8 @@ void declare(Module& module) {
       .observe("text_to_base64", text_to_base64, {{"text"}}, "The same in base64", Hidden{}, nothing)
       .observe("open_secret", open_secret, {{"text"}, {"origin"}, {"redacted"}}, "A value in base64", Hidden{}, nothing)
       .observe("to_base64", to_base64, {{"secret"}}, "A secret with the text in base64", Hidden{}, nothing)
+      .observe("bypasses_proxy", net::bypasses_proxy, {{"list"}, {"host"}, {"port"}}, "Whether NO_PROXY has a server",
+               Hidden{}, nothing)
       .observe("sha256", sha256, {{"text"}}, "Its SHA-256", Hidden{}, nothing)
       .observe("known", known, {{"name"}, {"id"}}, "The id that a name had before, and where that is written down",
                Hidden{}, nothing);

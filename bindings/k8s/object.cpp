@@ -87,7 +87,8 @@ Written written(const std::string& body) {
     return {.name = std::move(known.name),
             .in = std::move(known.in),
             .uid = std::move(known.uid),
-            .resource_version = std::move(known.resource_version)};
+            .resource_version = std::move(known.resource_version),
+            .deletion_timestamp = std::move(known.deletion_timestamp)};
   } catch (const Error&) {
     return {};
   }

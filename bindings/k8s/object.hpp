@@ -105,11 +105,13 @@ struct Written {
   std::optional<std::string> in{};
   std::optional<std::string> uid{};
   std::optional<std::string> resource_version{};
+  std::optional<std::string> deletion_timestamp{};
   bool created = false;
   std::vector<std::string> warnings{};
 };
 OPSHOST_RECORD(Written, "The result of a change", (name, "the object"), (in, "its namespace", named("namespace")),
-               (uid, "its uid"), (resource_version, "its version"), (created, "true: it is new"),
+               (uid, "its uid"), (resource_version, "its version"),
+               (deletion_timestamp, "set while it is being deleted"), (created, "true: it is new"),
                (warnings, "headers `Warning`"))
 
 Awaitable<Document> get(Call& call, std::shared_ptr<Object> object, std::string path, ReadOptions options);

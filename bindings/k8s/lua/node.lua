@@ -3,6 +3,7 @@ local native = ...
 
 local budgets = native.internal("k8s/pods/budgets")
 local change = native.internal("k8s/changes/change")
+local dead_node = native.internal("k8s/dead_node")
 local fan_out = native.internal("fan_out")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
@@ -63,6 +64,11 @@ module.record("DrainOptions", "Options for draining a node", {
   { "budgets", '"refuse"|"wait"',
     "what to do if a budget never allows an eviction. wait: cordon and retry until the timeout, "
     .. "for operators that relax their budget after the cordon", default = "refuse" },
+  { "dead_node", '"refuse"|"wait"|"leave"|"force"',
+    "what to do if the node sends no heartbeat, so that its pods cannot finish terminating. wait: evict them, and wait "
+    .. "for its return. leave: evict them and do not wait; those of StatefulSets are not replaced. force: delete them "
+    .. "at once, regardless of budgets; only if the machine is off, because otherwise a pod runs twice",
+    default = "refuse" },
   { "timeout", "duration", "timeout for the whole drain", default = "15m" },
   { "every", "duration", "delay before an eviction is retried after a budget or webhook refused it", default = "5s" },
 })
@@ -79,7 +85,8 @@ module.record("NotEvictable", "What blocks a drain", {
 })
 module.error("k8s.not_evictable", "some pods block the drain of a node",
   "see node:drain_preview(); `scratch` names volumes whose data may be lost, `unowned = true` evicts pods without a "
-  .. "controller, and `budgets = \"wait\"` waits until a budget is lifted", "NotEvictable")
+  .. "controller, `budgets = \"wait\"` waits until a budget is lifted, and `dead_node` handles a node without a "
+  .. "heartbeat", "NotEvictable")
 
 local function is_scratch(name, scratch)
   if scratch == "all" then return true end
@@ -131,6 +138,17 @@ local function budgets_of(document, all)
   return found
 end
 
+local DEAD = "its node is dead, so it cannot finish terminating"
+local FORCED = "its node is dead, so it is deleted by force"
+
+--- Describes the death of the node; nil: it is alive, or the drain waits for its return.
+local function death_of(self, options)
+  local document = options.dead_node ~= "wait" and objects.glance(self)
+  return document and dead_node.describe(document) or nil
+end
+
+local function has_ended(document) return document.status.phase == "Succeeded" or document.status.phase == "Failed" end
+
 --- The fate of a pod, why, and its budget.
 local function judge(document, all, options)
   if (document.metadata.annotations or {})["kubernetes.io/config.mirror"] then
@@ -138,7 +156,7 @@ local function judge(document, all, options)
   end
   local phase, owner = document.status.phase, controller_of(document)
   if document.metadata.deletionTimestamp then return "evict", "it is terminating" end
-  if phase == "Succeeded" or phase == "Failed" then return "evict", "it has ended" end
+  if has_ended(document) then return "evict", "it has ended" end
   if owner and owner.kind == "DaemonSet" then return "stay", "of daemonset " .. owner.name end
   if not owner and not options.unowned then return "blocked", "it has no controller, so it would not be recreated" end
   local volume = lost_data(document, options.scratch)
@@ -158,19 +176,22 @@ local function judge(document, all, options)
   return "evict", nil, name
 end
 
---- One record for each pod of the machine; `document` is for the drain itself.
-local function fates(self, options)
+--- One record for each pod of the machine; `document` is for the drain itself. `death`: from death_of.
+local function fates(self, options, death)
   local object = handles.state_of(self)
   local cluster, list = object.cluster, {}
-  local all = budgets.documents(cluster, { all_namespaces = true })
+  local forces = death and options.dead_node == "force"
+  local all = forces and {} or budgets.documents(cluster, { all_namespaces = true })
   for i, document in ipairs(objects.list(cluster, kinds.named(cluster, "pods"), on_node(object.name))) do
     local fate, why, budget = judge(document, all, options)
     local name = document.metadata.namespace .. "/" .. document.metadata.name
-    local owner, phase = controller_of(document), document.status.phase
-    local has_ended = phase == "Succeeded" or phase == "Failed"
-    local returns = fate == "evict" and owner and not has_ended and ignores_cordon(document)
+    local owner, is_active = controller_of(document), fate == "evict" and not has_ended(document)
+    if is_active and forces then why = FORCED end
+    if is_active and death and options.dead_node == "refuse" then fate, why = "blocked", DEAD end
+    local returns = fate == "evict" and owner and is_active and ignores_cordon(document)
     -- The first `name` is for messages about several pods.
-    list[i] = { name = name, document = document, owner = owner and owner.uid,
+    list[i] = { name = name, document = document, owner = owner and owner.uid, is_forced = forces,
+      is_left = death and options.dead_node == "leave",
       told = { pod = name, fate = fate, why = why, budget = budget, returns = returns or nil } }
   end
   return list
@@ -184,7 +205,7 @@ module.method("Node", { "drain_preview",
   doc = "Show what `drain` would do to each pod, and what blocks it",
   run = function(self, options)
     local list = {}
-    for i, one in ipairs(fates(self, options)) do list[i] = one.told end
+    for i, one in ipairs(fates(self, options, death_of(self, options))) do list[i] = one.told end
     return list
   end,
 })
@@ -194,11 +215,15 @@ module.method("Node", { "drain_preview",
 local function cordon(self) object_changes.set(self, { spec = { unschedulable = true } }, {}) end
 
 --- The pods to evict. Raises if one of them cannot go; `state` says how the machine is then. `returning`: the
---- uids of controllers whose pods were evicted and ignore the cordon. Their replacements stay.
+--- uids of controllers whose pods were evicted and ignore the cordon. Their replacements stay. It also has the uids
+--- of evicted pods that were left terminating.
 local function leaving(self, options, state, returning)
   local object, texts, blocked, going = handles.state_of(self), {}, {}, {}
-  for _, one in ipairs(fates(self, options)) do
-    local is_back = returning[one.owner] and ignores_cordon(one.document)
+  local death = death_of(self, options)
+  for _, one in ipairs(fates(self, options, death)) do
+    local metadata = one.document.metadata
+    local is_back = returning[metadata.uid]
+      or returning[one.owner] and ignores_cordon(one.document) and not metadata.deletionTimestamp
     if one.told.fate == "blocked" and not is_back then
       texts[#texts + 1] = one.told.pod .. ": " .. one.told.why
       blocked[#blocked + 1] = one.told
@@ -207,13 +232,16 @@ local function leaving(self, options, state, returning)
     end
   end
   if #blocked == 0 then return going end
-  requests.fail(object.cluster, "not_evictable", ("node %s cannot be drained, and %s: %s"):format(object.name, state,
-    table.concat(texts, "; ")), { pods = blocked })
+  local advice = death and options.dead_node == "refuse" and ('. The node is dead: %s. If the machine is off, use '
+    .. 'dead_node = "force"; if it may still run, "leave" or "wait"'):format(death) or ""
+  requests.fail(object.cluster, "not_evictable", ("node %s cannot be drained, and %s: %s%s"):format(object.name, state,
+    table.concat(texts, "; "), advice), { pods = blocked })
 end
 
 --- Evicts a pod as soon as its budget allows it. Webhooks also answer 429 for "not yet", as while a VM is migrated.
 local function evict(cluster, one, options, give_up)
   local handle = pods.handle(cluster, one.document)
+  if one.is_forced then return pods.force_delete(handle) end
   while true do
     local done, failure = waiting.try(function()
       pods.evict(handle, options)
@@ -228,11 +256,19 @@ end
 
 local RETURNS = " ignores the cordon, so its replacement may run on the same node"
 
+local function warn_of_left(one)
+  if has_ended(one.document) then return end
+  local is_stateful = (controller_of(one.document) or {}).kind == "StatefulSet"
+  native.warn(("pod %s stays terminating on its dead node%s"):format(one.name,
+    is_stateful and ", so its StatefulSet does not replace it" or ""))
+end
+
 local function plan(self, going, options)
   cordon(self)
   -- As a run does, which evicts them at the same time.
   fan_out.each(going, { parallel = math.max(#going, 1), on_error = "stop" }, function(one)
-    pods.evict(pods.handle(handles.state_of(self).cluster, one.document), { grace = options.grace })
+    local handle = pods.handle(handles.state_of(self).cluster, one.document)
+    if one.is_forced then pods.force_delete(handle) else pods.evict(handle, { grace = options.grace }) end
     local told = one.told
     if told.why or told.budget or told.returns then
       native.plan_diff((told.why or "allowed") .. (told.budget and " (budget " .. told.budget .. ")" or "")
@@ -240,29 +276,45 @@ local function plan(self, going, options)
     end
   end)
   local evicted = {}
-  for i, one in ipairs(going) do evicted[i] = one.told end
+  for i, one in ipairs(going) do
+    evicted[i] = one.told
+    if one.is_left then warn_of_left(one) end
+  end
   return evicted
 end
 
---- Waits until none of the pods is there any more.
-local function await_gone(object, going, give_up)
-  local left = {}
+--- Waits until none of the pods is there any more. Also returns if the node has died meanwhile.
+local function await_gone(self, going, drain_options, give_up)
+  local object, left, checked = handles.state_of(self), {}, native.now()
   for _, one in ipairs(going) do left[one.document.metadata.uid] = true end
   local source = { kinds.named(object.cluster, "pods"), on_node(object.name) }
-  local options = { timeout = math.max(give_up - native.now(), 1), every = 10 }
-  waits.until_true(object.cluster, { source }, options, "the pods of node " .. object.name .. " to end", function(found)
+  local options = { timeout = math.max(give_up - native.now(), 1), every = drain_options.every }
+  local staying
+  local function look(found)
     local names = {}
+    staying = {}
     for name, document in pairs(found) do
-      if left[document.metadata.uid] then names[#names + 1] = name end
+      local finalizers = table.concat(document.metadata.finalizers or {}, ", ")
+      if left[document.metadata.uid] then
+        names[#names + 1] = name .. (finalizers ~= "" and " (finalizers: " .. finalizers .. ")" or "")
+        staying[#staying + 1] = document
+      end
+    end
+    if #names == 0 then return true end
+    if not going[1].is_forced and native.now() - checked >= options.every then
+      checked = native.now()
+      if death_of(self, drain_options) then return true end
     end
     table.sort(names)
-    return #names == 0, "still there: " .. table.concat(names, ", ")
-  end)
+    return false, "still there: " .. table.concat(names, ", ")
+  end
+  waits.until_true(object.cluster, { source }, options, "the pods of node " .. object.name .. " to end", look,
+    function() return dead_node.explain(object.cluster, staying or {}) end)
 end
 
 --- Empties a cordoned machine. Pods that were on their way when it was cordoned come late, so it looks again.
 local function empty(self, options, give_up)
-  local object, evicted, returning = handles.state_of(self), {}, {}
+  local object, evicted, position, returning = handles.state_of(self), {}, {}, {}
   local going = leaving(self, options, "stays cordoned", returning)
   while #going > 0 do
     if native.now() >= give_up then
@@ -272,9 +324,16 @@ local function empty(self, options, give_up)
     fan_out.each(going, { parallel = #going, on_error = "stop" }, function(one)
       evict(object.cluster, one, options, give_up)
     end)
-    await_gone(object, going, give_up)
+    if not going[1].is_left then await_gone(self, going, options, give_up) end
     for _, one in ipairs(going) do
-      evicted[#evicted + 1] = one.told
+      local uid = one.document.metadata.uid
+      -- A pod comes again if its node has died during the wait.
+      position[uid] = position[uid] or #evicted + 1
+      evicted[position[uid]] = one.told
+      if one.is_left then
+        returning[uid] = true
+        warn_of_left(one)
+      end
       if one.told.returns then
         returning[one.owner] = true
         native.warn("pod " .. one.name .. RETURNS)
@@ -312,7 +371,7 @@ module.method("Node", { "drain",
   waits = true,
   raises = module.raises("k8s.not_evictable", "k8s.budget", "wait.timeout", "k8s.no_context", "k8s.other_cluster"),
   doc = "Cordon it and evict its pods, all at once and as their budgets allow, until they are gone. Refuses to begin "
-    .. "if a pod cannot be evicted",
+    .. "if a pod cannot be evicted, or if the node is dead (see `dead_node`)",
   run = drain,
 })
 

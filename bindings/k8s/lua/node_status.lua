@@ -1,6 +1,7 @@
 -- What a node's document says, in a few words.
 local native = ...
 
+local dead_node = native.internal("k8s/dead_node")
 local module = native.internal("k8s/records")
 
 local node_status = {}
@@ -8,6 +9,7 @@ local node_status = {}
 module.record("NodeStatus", "The state of a node", {
   { "name", "string", "its name", required = true },
   { "ready", "boolean", "true: the node is Ready", required = true },
+  { "dead", "boolean", "true: its kubelet sends no heartbeat, which the cluster notices within a minute; else nil" },
   { "cordoned", "boolean", "true: it is unschedulable", required = true },
   { "address", "string", "its address in the cluster" },
   { "version", "string", "the version of its kubelet" },
@@ -20,6 +22,7 @@ local PRESSURES = { MemoryPressure = "memory", DiskPressure = "disk", PIDPressur
 function node_status.of(document)
   local status = document.status or {}
   local result = { name = document.metadata.name, ready = false, pressure = {},
+    dead = dead_node.describe(document) and true,
     cordoned = document.spec ~= nil and document.spec.unschedulable == true,
     version = status.nodeInfo and status.nodeInfo.kubeletVersion, problem = "its kubelet has not reported a status" }
   for _, condition in ipairs(status.conditions or {}) do

@@ -2,7 +2,9 @@
 local native = ...
 
 local conditions = native.internal("k8s/conditions")
+local dead_node = native.internal("k8s/dead_node")
 local handles = native.internal("k8s/handles")
+local job = native.internal("k8s/workloads/job")
 local kinds = native.internal("k8s/kinds")
 local module = native.internal("k8s/records")
 local node_status = native.internal("k8s/node_status")
@@ -91,14 +93,17 @@ module.method("Cluster", { "wait_exists",
 
 -- One object ----------------------------------------------------------------------------------------------------------
 
+local function is_pod(object) return object.kind.group == "" and object.kind.name == "pods" end
+
 --- Waits until look(document) is true; `document` is nil while there is none.
 function waits.object(self, options, what, look)
   local object = handles.state_of(self)
   local source = { object.kind, { namespace = object.namespace, fields = requests.by_name(object.name) } }
+  local document
   return waits.until_true(object.cluster, { source }, options, handles.name_of(object) .. " " .. what, function(found)
-    local _, document = next(found)
+    document = select(2, next(found))
     return look(document)
-  end)
+  end, function() return dead_node.explain(object.cluster, { is_pod(object) and document or nil }) end)
 end
 
 module.record("ConditionOptions", "Options for waiting for a condition", {
@@ -124,12 +129,29 @@ end
 
 local OPTIONS = { "options", "WaitOptions?", "timeout and interval" }
 
+--- Raises if a Job or a pod has ended, so that it will never get this condition.
+local function check_not_ended(object, document, name)
+  local wanted, phase, ending = name:lower(), is_pod(object) and (document.status or {}).phase, nil
+  if job.is_kind(object.kind) then
+    local wants_failure = wanted == "failed" or wanted == "failuretarget"
+    local wants_success = wanted == "complete" or wanted == "successcriteriamet"
+    if wants_success and job.failure(document) then job.raise_failure(object, document) end
+    ending = wants_failure and job.completion(document) and "has completed"
+  elseif wanted == "ready" or wanted == "containersready" then
+    ending = phase == "Failed" and "has failed" or phase == "Succeeded" and "has ended"
+  end
+  if not ending then return end
+  requests.fail(object.cluster, "not_running", ("%s %s, and will not get the condition %s"):format(
+    handles.name_of(object), ending, name))
+end
+
 local function wait_condition(self, name, options)
   return waits.object(self, options, ("to have %s = %s"):format(name, options.status), function(document)
     if not document then return false, "it does not exist" end
     local condition, problem = condition_of(document, name)
+    if condition and condition.status:lower() == options.status:lower() then return true, condition end
+    if options.status:lower() == "true" then check_not_ended(handles.state_of(self), document, name) end
     if not condition then return false, problem end
-    if condition.status:lower() == options.status:lower() then return true, condition end
     return false, ("%s is %s%s"):format(condition.type, condition.status,
       condition.message and condition.message ~= "" and ": " .. condition.message or "")
   end)
@@ -147,6 +169,8 @@ function waits.wait_gone(self, options)
   end)
 end
 
+local ENDINGS = { Object = { "k8s.job_failed", "k8s.not_running" }, Pod = { "k8s.not_running" } }
+
 for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
   module.method(type_name, { "wait_condition",
     params = { { "name", "string", "\"Available\", \"Ready\", \"Complete\"" },
@@ -154,8 +178,9 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
     returns = "any",
     returns_doc = "the condition: type, status, reason, message",
     waits = true,
-    raises = module.raises("wait.timeout"),
-    doc = "Wait until it reports a condition for its latest generation",
+    raises = module.raises("wait.timeout", unpack(ENDINGS[type_name] or {})),
+    doc = "Wait until it reports a condition for its latest generation"
+      .. (ENDINGS[type_name] and ". Ends early if a Job or pod has ended without it" or ""),
     run = wait_condition,
   })
   module.method(type_name, { "wait_gone",
@@ -169,7 +194,7 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
   })
 end
 
-module.error("k8s.not_running", "a pod has ended, or is gone", "check its logs and events")
+module.error("k8s.not_running", "a pod or Job has ended, or is gone", "check its logs and events")
 
 module.method("Pod", { "wait_ready",
   params = { OPTIONS },

@@ -11,7 +11,7 @@ of the server; values of Secrets are `ops.secret`, so they are redacted.
 
 After `kubectl delete pod --force` the containers of a pod run for a few more seconds. A node finds the container for
 `Pod:run` by the pod's name, so a program for a new pod of that name may then start in the old container. `delete` and
-`evict` never force.
+`evict` never force; `drain` does only with `dead_node = "force"`.
 
 Intended differences from kubectl:
 
@@ -22,7 +22,8 @@ Intended differences from kubectl:
 - Values of YAML are read as by kubectl (`no` is false, `0644` is 420), but keys stay as written: `on` is not "true".
 - Such a value stays a string in metadata, variables, arguments, ConfigMaps and Secrets, where kubectl refuses it.
 - Servers before 1.25 drop a misspelled field of `create`, `set`, `patch` and `edit` without an error.
-- `drain` refuses before it cordons, and always leaves the pods of DaemonSets.
+- `drain` refuses before it cordons, also for a dead node, and always leaves the pods of DaemonSets.
+- A StatefulSet is rolled out only after its `minReadySeconds`.
 - `Pod:logs`, `run` and `read` need `container` for a pod with several containers and no default.
 - `Pod:run`, `read` and `forward` use WebSocket: they need `get` and `create` on `pods/exec` or `pods/portforward`.
 - The id-token of the auth-provider `oidc` is used until it expires, but not refreshed.

@@ -16,8 +16,10 @@ local function keep_up(reader, view, signal)
       view.is_listed = true
     elseif event.type ~= "gap" then
       local metadata = event.object.metadata
+      local is_deleted = event.type == "deleted"
+      event.object.is_deleted = is_deleted or nil
       view.documents[(metadata.namespace or "") .. "/" .. metadata.name] =
-        event.type ~= "deleted" and event.object or nil
+        (not is_deleted or view.keeps_deleted) and event.object or nil
     end
     -- Changes that came together are one.
     if view.is_listed and reader.told == #reader.ready then signal.ring() end
@@ -72,17 +74,28 @@ local function look_until(views, signal, options, look)
   end
 end
 
+--- Returns lasts(key, holds), which is true when something has held for that many seconds: an image may come at the
+--- next try, and controllers take a moment to see that a change has ended a failure.
+function waits.new_patience(seconds)
+  local since = {}
+  return function(key, holds)
+    since[key] = holds and (since[key] or native.now()) or nil
+    return holds and native.now() - since[key] >= seconds
+  end
+end
+
 --- True in a plan behind a change: nothing will come of it.
 function waits.is_in_vain() return native.is_plan() and native.planned_changes() > 0 end
 
 --- Calls look(documents...) at the start, after each change and each `every` seconds, until it returns true. There is
 --- one argument for each source {kind, options}: a table of its documents. `what`: "deployment web in shop to be rolled
---- out". Returns the second and third result of `look`; raises wait.timeout with the second one.
-function waits.until_true(cluster, sources, options, what, look)
+--- out". Returns the second and third result of `look`; raises wait.timeout with the second one, followed by
+--- the text of explain(). A source with `keeps_deleted` keeps the last state of a deleted object, marked `is_deleted`.
+function waits.until_true(cluster, sources, options, what, look, explain)
   if waits.is_in_vain() then return native.unknown("what was seen of " .. what) end
   local views, signal, group = {}, waits.new_signal(), native.group()
   for i, source in ipairs(sources) do
-    views[i] = { documents = {} }
+    views[i] = { documents = {}, keeps_deleted = source.keeps_deleted }
     local reader = watch.open(cluster, source[1], source[2])
     native.spawn(group, function()
       local _, failure = raw_pcall(keep_up, reader, views[i], signal)
@@ -100,9 +113,9 @@ function waits.until_true(cluster, sources, options, what, look)
   raw_pcall(native.join, group, 0)
   if not ok then raw_error(reached, 0) end
   if reached then return seen, value end
-  raw_error(native.new_error("wait.timeout", ("waited %s for %s%s"):format(native.duration_text(value), what,
-    seen ~= nil and "; last seen: " .. (type(seen) == "string" and seen or native.seen_in_error(seen)) or ""),
-    { target = cluster.name, detail = { seen = seen } }), 0)
+  raw_error(native.new_error("wait.timeout", ("waited %s for %s%s%s"):format(native.duration_text(value), what,
+    seen ~= nil and "; last seen: " .. (type(seen) == "string" and seen or native.seen_in_error(seen)) or "",
+    explain and explain() or ""), { target = cluster.name, detail = { seen = seen } }), 0)
 end
 
 return waits

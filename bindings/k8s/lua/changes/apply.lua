@@ -11,6 +11,8 @@ local manifests = native.internal("k8s/changes/manifests")
 local module = native.internal("k8s/records")
 local owners = native.internal("k8s/changes/owners")
 local preview = native.internal("k8s/changes/preview")
+local saved = native.internal("k8s/changes/saved")
+local strategy = native.internal("k8s/changes/strategy")
 local undo_apply = native.internal("k8s/changes/undo_apply")
 local waiting = native.internal("waiting")
 local object_waits = native.internal("k8s/object_waits")
@@ -22,8 +24,6 @@ local MANAGER = undo_apply.MANAGER
 local NEW_KIND = { timeout = 30, every = 1 }
 -- How long to wait for the end of an object that is being deleted.
 local DELETION = { timeout = 60, every = 5 }
--- Controllers may write the object between our read of its owners and our write.
-local HAND_OVERS = 5
 
 module.record("ApplyOptions", "Options for applying a manifest", {
   { "namespace", "string", "namespace for objects that have none in the manifest; default: the connection's" },
@@ -41,6 +41,17 @@ module.record("Applied", "The result for one object", {
   { "diff", "string", "the difference in the format of `diff -u`; nil if there is none, or it is unknown" },
 })
 
+--- The result of a dry run that changes the strategy, or nil and the server's refusal; nil: the manifest changes none.
+local function with_new_strategy(item, before, more)
+  local document, correct = strategy.stand_in(item, before)
+  if not document then return nil end
+  local body = change.body(documents.for_server(document, item.kind), "a dry run")
+  local after, refusal = waiting.try(function() return (preview.of(item.handle, "apply", body, more)) end,
+    { "k8s.invalid" })
+  if after then correct(after) end
+  return after, refusal
+end
+
 --- Returns {before, after, reason, pending, more}: the object now and then, or why the result is unknown; the fields to
 --- hand over first; and the options of the change.
 local function dry_run(item, options)
@@ -54,6 +65,9 @@ local function dry_run(item, options)
     if answer then return answer end
     -- The fields that will go may be the reason, such as the old handler of a probe beside the new one.
     if #pending == 0 or failure.detail.status ~= 422 then raw_error(failure, 0) end
+    local after, refusal = with_new_strategy(item, before, more)
+    if after then return { after } end
+    if refusal and #pending == 1 then raw_error(refusal, 0) end
     return { nil, "the server refuses it while the object has " .. hand_over.names(pending) .. ": " .. failure.message }
   end
   local answer, failure = waiting.try(ask, { "k8s.conflict" })
@@ -85,7 +99,7 @@ end
 
 --- The same, after the fields that the manifest leaves out have no earlier owner any more.
 local function judge_as_only_owner(item, options)
-  for attempt = 1, HAND_OVERS do
+  for attempt = 1, hand_over.ATTEMPTS do
     local result, more, states = judge(item, options)
     if #states.pending == 0 then return result, more, states end
     local _, failure = waiting.try(function() hand_over.send(item, states.before, states.pending, options) end,
@@ -95,7 +109,7 @@ local function judge_as_only_owner(item, options)
       return result, more, states
     end
     if not failure then return judge(item, options) end
-    if attempt == HAND_OVERS then raw_error(failure, 0) end
+    if attempt == hand_over.ATTEMPTS then raw_error(failure, 0) end
   end
 end
 
@@ -143,17 +157,9 @@ local function apply_one(item, options)
   return result
 end
 
---- True for a saved document whose object is gone. For the same object, resourceVersion stays a precondition.
-local function is_restored(item)
-  local metadata = item.document.metadata
-  if not metadata.uid and not metadata.resourceVersion then return false end
-  local now = waiting.try(function() return preview.current(item.handle) end, { "k8s.protocol" })
-  return not now or now.metadata.deletionTimestamp ~= nil or metadata.uid ~= nil and metadata.uid ~= now.metadata.uid
-end
-
 --- Calls fn(item) for each object of the manifest, with the kinds that the ones before it bring.
 local function each(cluster, manifest, options, fn)
-  local results, namespaces = {}, {}
+  local results, namespaces, has_namespaced = {}, {}, false
   local coming = documents.copy(cluster.planned_kinds)
   for i, document in ipairs(manifests.read(manifest)) do
     if not document.metadata.name then
@@ -161,13 +167,18 @@ local function each(cluster, manifest, options, fn)
         .. " with generateName; use `create`"), 0)
     end
     local item = manifests.prepare(cluster, document, options, coming)
-    if is_restored(item) then item = manifests.prepare(cluster, manifests.detached(document), options, coming) end
+    if saved.is_restored(item) then
+      item = manifests.prepare(cluster, saved.detached(document), options, coming)
+      saved.warn_of_lost_owners(item)
+    end
+    has_namespaced = has_namespaced or item.kind.namespaced
     item.may_be_early = namespaces[item.namespace] or false
     for _, kind in ipairs(coming) do item.may_be_early = item.may_be_early or kind == item.kind end
     results[i] = fn(item)
     for _, kind in ipairs(manifests.kinds_of(document)) do coming[#coming + 1] = kind end
     if item.kind.name == "namespaces" then namespaces[item.name] = true end
   end
+  if not has_namespaced then manifests.warn_of_unused_namespace(options) end
   return results, coming
 end
 

@@ -8,6 +8,7 @@ local manifests = native.internal("k8s/changes/manifests")
 local module = native.internal("k8s/records")
 local noted = native.internal("k8s/changes/noted")
 local preview = native.internal("k8s/changes/preview")
+local saved = native.internal("k8s/changes/saved")
 local waiting = native.internal("waiting")
 
 local raw_error = error
@@ -72,9 +73,15 @@ local function raise_refusal(item, failure)
     { target = item.cluster.name, detail = failure.detail, cause = failure }), 0)
 end
 
+local function warn_of_surprises(item, is_saved, options)
+  if not item.kind.namespaced then manifests.warn_of_unused_namespace(options) end
+  if is_saved and item.handle then saved.warn_of_lost_owners(item) end
+end
+
 --- In a plan nobody knows the name that `generateName` leads to.
-local function plan(cluster, document, options)
+local function plan(cluster, document, is_saved, options)
   local item = manifests.prepare(cluster, document, options, cluster.planned_kinds)
+  warn_of_surprises(item, is_saved, options)
   local name = item.name or document.metadata.generateName .. "*"
   if not item.name then native.plan_differs(name) end
   send(item, item.handle and handles.state_of(item.handle)
@@ -92,8 +99,8 @@ local function create(self, manifest, options)
   if #list ~= 1 then
     raw_error(native.new_error("usage.argument", ("create takes one object, and the manifest has %d"):format(#list)), 0)
   end
-  local document = manifests.detached(list[1])
-  if native.is_plan() then return plan(cluster, document, options) end
+  local document, is_saved = saved.detached(list[1]), list[1].metadata.uid ~= nil
+  if native.is_plan() then return plan(cluster, document, is_saved, options) end
   local metadata = document.metadata
   local begun, is_old, path = noted.value(("the new %s %s in %s"):format(document.kind:lower(),
     metadata.name or metadata.generateName .. "*", cluster.name), function()
@@ -106,6 +113,7 @@ local function create(self, manifest, options)
   local object = handles.state_of(item.handle)
   change.admit(object)
   if is_old and is_made(item, begun, path) then return item.handle end
+  warn_of_surprises(item, is_saved, options)
   local written, failure = waiting.try(function() return send(item, object, item.name) end, { "k8s.invalid" })
   if failure then raise_refusal(item, failure) end
   handles.identify(item.handle, written.uid)

@@ -12,10 +12,14 @@ local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local owned_fields = native.internal("k8s/changes/owned_fields")
 local preview = native.internal("k8s/changes/preview")
+local strategy = native.internal("k8s/changes/strategy")
 local undo_apply = native.internal("k8s/changes/undo_apply")
 local waiting = native.internal("waiting")
 
 local hand_over = {}
+
+-- Controllers may write the object between our read of its owners and our write.
+hand_over.ATTEMPTS = 5
 
 local CLIENT_SIDE = "kubectl-client-side-apply"
 -- Writers of whole manifests. The server invents the last one for objects that had no owners yet.
@@ -190,6 +194,18 @@ local function is_all_applied(item, before, path, applied)
   return holder ~= nil and documents.same(holder[key], whole)
 end
 
+--- True if the apply alone removes the `rollingUpdate` at this path.
+---@param sets table the fields by role
+---@param path string[]
+---@param item table
+---@param before table
+---@return boolean
+local function is_only_owner(sets, path, item, before)
+  local _, all = strategy.leftover(item, before)
+  return not subset(sets.earlier, path) and not subset(sets.other, path)
+    and documents.same(subset(sets.own, path), subset(all, path))
+end
+
 --- The paths that the manifest leaves out, and that only an earlier writer would keep.
 ---@param item table from manifests.prepare
 ---@param before table? the object
@@ -217,6 +233,13 @@ function hand_over.pending(item, before, options)
     end
   end
   each_missing(sets.own, item.document, {}, consider)
+  local rolling = strategy.leftover(item, before)
+  if rolling and (options.force or not subset(sets.other, rolling)) then
+    for i = #paths, 1, -1 do
+      if text_of(paths[i]):find(text_of(rolling), 1, true) == 1 then table.remove(paths, i) end
+    end
+    if not is_only_owner(sets, rolling, item, before) then paths[#paths + 1] = rolling end
+  end
   -- kubectl's copy of its last manifest has the values of the keys that go.
   local copy = { "f:metadata", "f:annotations", "f:" .. documents.COPY }
   if #paths > 0 and before.kind == "Secret" and subset(sets.earlier, copy) then paths[#paths + 1] = copy end
@@ -229,17 +252,37 @@ end
 ---@param paths string[][]
 ---@param options table ApplyOptions
 function hand_over.send(item, before, paths, options)
-  local entries, taken, own = data().list {}, {}, {}
-  for _, entry in ipairs(documents.copy(before.metadata.managedFields)) do
+  local entries, taken, own = data().list {}, {}, nil
+  local rolling, rolling_fields = strategy.leftover(item, before)
+  local takes_rolling = false
+  for _, path in ipairs(paths) do takes_rolling = takes_rolling or documents.same(path, rolling) end
+  for _, entry in ipairs(documents.copy(before.metadata.managedFields or {})) do
     local role = role_of(entry, options)
     if role == "own" then own = entry.fieldsV1 end
+    if takes_rolling and role ~= "own" then take(entry.fieldsV1 or {}, rolling, 1) end
     local fields = role == "own" and from_string_data(own) or role == "earlier" and entry.fieldsV1 or {}
     for _, path in ipairs(paths) do add(taken, take(fields, path, 1) or {}) end
     if next(entry.fieldsV1 or {}) then entries[#entries + 1] = entry end
   end
+  if not own then
+    own = {}
+    entries[#entries + 1] = { manager = options.manager, operation = "Apply", apiVersion = before.apiVersion,
+      fieldsType = "FieldsV1", fieldsV1 = own }
+  end
   add(own, taken)
+  if takes_rolling then add(own, rolling_fields) end
   local patch = { metadata = { managedFields = entries, resourceVersion = before.metadata.resourceVersion } }
   change.transmit(item.handle, "set", change.body(patch, "the owners of its fields"))
+end
+
+--- Calls fn(), which reads the object and calls hand_over.send, again after a conflict.
+---@param fn fun()
+function hand_over.with_retries(fn)
+  for _ = 2, hand_over.ATTEMPTS do
+    local _, conflict = waiting.try(fn, { "k8s.conflict" })
+    if not conflict then return end
+  end
+  fn()
 end
 
 ---@param paths string[][]

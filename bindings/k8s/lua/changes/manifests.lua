@@ -6,6 +6,7 @@ local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local requests = native.internal("k8s/connection/requests")
+local strategy = native.internal("k8s/changes/strategy")
 local yaml = native.internal("k8s/yaml")
 
 local manifests = {}
@@ -174,6 +175,7 @@ function manifests.prepare(cluster, given, options, coming)
   local name, namespace = document.metadata.name, document.metadata.namespace
   local written = documents.for_server(document, kind)
   documents.merge_string_data(document)
+  strategy.drop_null(kind, document)
   return {
     cluster = cluster, document = document, kind = kind, namespace = namespace, name = name,
     handle = name and handles.of(cluster, kind, { namespace = namespace, name = name }, true),
@@ -182,11 +184,11 @@ function manifests.prepare(cluster, given, options, coming)
   }
 end
 
---- A copy without what ties a saved document (`kubectl get -o yaml`) to the object that it was read from.
-function manifests.detached(document)
-  local copy = documents.copy(document)
-  for _, name in ipairs { "uid", "resourceVersion", "selfLink" } do copy.metadata[name] = nil end
-  return copy
+--- For a manifest whose objects are all cluster-scoped.
+function manifests.warn_of_unused_namespace(options)
+  if not options.namespace then return end
+  native.warn(("namespace = %q has no effect: all objects of the manifest are cluster-scoped")
+    :format(options.namespace))
 end
 
 return manifests

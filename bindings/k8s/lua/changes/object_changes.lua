@@ -101,7 +101,7 @@ end
 module.record("DeleteOptions", "Options for deleting an object", {
   { "dependents", '"background"|"foreground"|"keep"',
     "cascading deletion: its dependents are deleted after it, before it, or kept; default: background" },
-  { "grace", "duration", "termination grace period; default: the pod's own" },
+  { "grace", "duration", "for a pod: termination grace period; default: its own" },
   { "timeout", "duration", "default: the connection's" },
 })
 
@@ -109,11 +109,30 @@ local POLICIES = { background = "Background", foreground = "Foreground", keep = 
 -- Without a policy the server keeps the dependents of these, and deletes those of all other kinds in the background.
 local ORPHANING = { ["batch/jobs"] = true, ["batch/cronjobs"] = true, ["/replicationcontrollers"] = true }
 
+-- In seconds, for a pod without terminationGracePeriodSeconds.
+local DEFAULT_GRACE = 30
+
+--- The server passes `grace` on to no dependents. Refuses if their pods would be killed earlier than it says.
+local function check_grace(self, options)
+  local object = handles.state_of(self)
+  if not options.grace or object.kind.group == "" and object.kind.name == "pods" then return end
+  local text = "`grace` has no effect on " .. handles.name_of(object)
+  local has_pods = (object.kind.group == "apps" or object.kind.group == "batch") and options.dependents ~= "keep"
+  local spec = has_pods and (preview.current(self, "show") or {}).spec or {}
+  local template = (spec.jobTemplate and spec.jobTemplate.spec or spec).template
+  local own = template and (template.spec.terminationGracePeriodSeconds or DEFAULT_GRACE)
+  if not own or own >= options.grace then return native.warn(text .. ": only pods have a grace period") end
+  raw_error(native.new_error("usage.argument", ("%s: its pods would be killed after their own %s. Delete it with "
+    .. 'dependents = "keep", then delete its pods with `grace`'):format(text, native.duration_text(own)),
+    { target = object.cluster.name }), 0)
+end
+
 --- Deletes what the handle was made for. An object that is gone, or has another one in its place, needs no change.
 function object_changes.delete(self, options)
   local object = handles.state_of(self)
   change.admit(object)
   if change.has_come_back(object) then return end
+  check_grace(self, options)
   local dependents = options.dependents or ORPHANING[object.kind.group .. "/" .. object.kind.name] and "background"
   local body = change.body({
     apiVersion = "v1", kind = "DeleteOptions", propagationPolicy = POLICIES[dependents],

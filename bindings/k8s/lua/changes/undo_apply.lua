@@ -13,6 +13,7 @@ local object_changes = native.internal("k8s/changes/object_changes")
 local owned_fields = native.internal("k8s/changes/owned_fields")
 local preview = native.internal("k8s/changes/preview")
 local requests = native.internal("k8s/connection/requests")
+local strategy = native.internal("k8s/changes/strategy")
 local procedure = native.internal("procedure/run")
 local waiting = native.internal("waiting")
 
@@ -110,13 +111,25 @@ end
 
 local function names_of(differences) return table.concat(differences, ", ") end
 
+--- Lets the apply of `earlier` remove the `rollingUpdate` that came with the step's strategy.
+local function take_rolling_update(earlier, manager)
+  local hand_over = native.internal("k8s/changes/hand_over")  -- which loads this file
+  hand_over.with_retries(function()
+    local now = preview.current(earlier.handle)
+    local path = now and strategy.leftover(earlier, now)
+    if path then hand_over.send(earlier, now, { path }, { manager = manager }) end
+  end)
+end
+
 local function put_back(item, manager, note)
   local now = applied_now(item, manager, note.uid)
   if now == note.start or now == note.back then return end  -- it was never sent, or is back already
-  local changed = owned_fields.differences(data().from_json(note.is), data().from_json(now))
-  if #changed > 0 then refuse(item, "another client has changed it since, in " .. names_of(changed)) end
   local document = data().from_json(note.back)
   document.apiVersion, document.kind = item.document.apiVersion, item.document.kind
+  local earlier, applied = { kind = item.kind, handle = item.handle, document = document }, data().from_json(note.is)
+  local changed = owned_fields.differences(applied, strategy.without_defaults(earlier, data().from_json(now), applied))
+  if #changed > 0 then refuse(item, "another client has changed it since, in " .. names_of(changed)) end
+  if strategy.is_without_rolling(earlier) then take_rolling_update(earlier, manager) end
   local body = change.body(documents.for_server(document, item.kind), "the earlier state of " .. name_of(item))
   local more = manager ~= undo_apply.MANAGER and { manager = manager } or nil
   -- The server knows what becomes of fields without an owner.

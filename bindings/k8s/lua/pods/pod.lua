@@ -62,6 +62,15 @@ function pods.evict(self, options)
   if failure.code == "k8s.forbidden" or now and now.metadata.uid == object.uid then raw_error(failure, 0) end
 end
 
+--- Removes this pod from the API server without waiting for its kubelet. Only for a node that is off.
+function pods.force_delete(self)
+  local object = handles.state_of(self)
+  local body = change.body({ apiVersion = "v1", kind = "DeleteOptions", gracePeriodSeconds = 0,
+    preconditions = { uid = object.uid } }, change.which(object, {}) .. ", by force")
+  -- A conflict: another pod has the name.
+  waiting.try(function() change.send(self, "delete", body) end, { "k8s.not_found", "k8s.conflict" })
+end
+
 module.record("EvictOptions", "Options for evicting a pod", {
   { "grace", "duration", "termination grace period; default: the pod's own" },
 })

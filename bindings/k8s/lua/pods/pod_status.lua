@@ -72,6 +72,20 @@ local function problem_of(document, ready)
   return waits and waits.message and waits.message ~= "" and waits.message or "not ready"
 end
 
+-- Reasons that more waiting hardly changes.
+local HOPELESS = { ImagePullBackOff = true, ErrImageNeverPull = true, InvalidImageName = true,
+  CreateContainerConfigError = true, CreateContainerError = true, RunContainerError = true }
+
+--- True if a container of the pod cannot be started, for example without its image.
+function pod_status.cannot_start(document)
+  for _, list in ipairs { document.status.initContainerStatuses or {}, document.status.containerStatuses or {} } do
+    for _, container in ipairs(list) do
+      if HOPELESS[container.state and container.state.waiting and container.state.waiting.reason] then return true end
+    end
+  end
+  return false
+end
+
 function pod_status.of(document)
   local status, restarts = document.status or {}, 0
   for _, container in ipairs(status.containerStatuses or {}) do restarts = restarts + (container.restartCount or 0) end

@@ -2,6 +2,7 @@
 -- will not come.
 local native = ...
 
+local dead_node = native.internal("k8s/dead_node")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local labels = native.internal("k8s/labels")
@@ -14,9 +15,6 @@ local waiting = native.internal("waiting")
 local waits = native.internal("k8s/waits")
 local workload_status = native.internal("k8s/workloads/workload_status")
 
--- Reasons that more waiting hardly changes.
-local HOPELESS = { ImagePullBackOff = true, ErrImageNeverPull = true, InvalidImageName = true,
-  CreateContainerConfigError = true, CreateContainerError = true, RunContainerError = true }
 -- So many restarts of a new container in a row are no start that takes its time.
 local MOST_RESTARTS = 3
 
@@ -35,12 +33,10 @@ local function is_hopeless(pod)
   for _, list in ipairs { pod.status.initContainerStatuses or {}, pod.status.containerStatuses or {} } do
     for _, container in ipairs(list) do
       local waits_for = container.state and container.state.waiting and container.state.waiting.reason
-      if HOPELESS[waits_for] or waits_for == "CrashLoopBackOff" and container.restartCount >= MOST_RESTARTS then
-        return true
-      end
+      if waits_for == "CrashLoopBackOff" and container.restartCount >= MOST_RESTARTS then return true end
     end
   end
-  return false
+  return pod_status.cannot_start(pod)
 end
 
 local function fail(object, why, pods)
@@ -48,16 +44,6 @@ local function fail(object, why, pods)
   for _, pod in ipairs(pods) do texts[#texts + 1] = pod.name .. ": " .. pod.problem end
   requests.fail(object.cluster, "rollout_failed", ("%s will not be rolled out: %s"):format(handles.name_of(object),
     table.concat(texts, "; ")), { pods = pods })
-end
-
---- Returns lasts(key, holds), which is true when something has held for that many seconds: an image may come at the
---- next try, and controllers take a moment to see that a change has ended a failure.
-local function new_patience(seconds)
-  local since = {}
-  return function(key, holds)
-    since[key] = holds and (since[key] or native.now()) or nil
-    return holds and native.now() - since[key] >= seconds
-  end
 end
 
 --- True for an old pod without which a StatefulSet does not go on: it replaces them in order, each when the one before
@@ -147,7 +133,7 @@ module.method("Workload", { "wait_rolled_out",
   doc = "Wait until all pods are updated and ready. Ends early if the rollout has failed. Without the right "
     .. "to list and watch its pods and revisions, only the workload's own counts are checked, with a warning",
   run = function(self, options)
-    local object, lasts = handles.state_of(self), new_patience(options.patience)
+    local object, lasts = handles.state_of(self), waits.new_patience(options.patience)
     if waits.is_in_vain() then return native.unknown("the status of " .. handles.name_of(object)) end
     local cluster, namespace = object.cluster, object.namespace
     local selector = labels.query(objects.document(self).spec.selector)
@@ -157,11 +143,17 @@ module.method("Workload", { "wait_rolled_out",
       { kinds.named(cluster, revisions.holder(object.kind.kind)), { namespace = namespace, labels = selector } },
     }
     local what = handles.name_of(object) .. " to be rolled out"
+    local its_pods = {}
+    local function explain() return dead_node.explain(cluster, its_pods) end
     -- `pods` and `holders` are nil where the user may not list them.
     local function look(workloads, pods, holders)
       local _, workload = next(workloads)
       if not workload then requests.fail(cluster, "not_found", handles.name_of(object) .. " was deleted") end
-      local status, its_pods = workload_status.of(workload), revisions.pods_of(pods or {}, workload, holders or {})
+      if workload.metadata.deletionTimestamp then
+        requests.fail(cluster, "not_found", handles.name_of(object) .. " is being deleted")
+      end
+      local status = workload_status.of(workload)
+      its_pods = revisions.pods_of(pods or {}, workload, holders or {})
       if not status.rolled_out then return false, progress(object, workload, status, its_pods, holders, lasts) end
       local old = options.old_pods == "gone" and old_pods(workload, its_pods, holders) or {}
       if #old > 0 then return false, "old pods are still terminating: " .. table.concat(old, ", ") end
@@ -175,8 +167,9 @@ module.method("Workload", { "wait_rolled_out",
       end
       return true, status
     end
-    local status, refusal = waiting.try(function() return waits.until_true(cluster, sources, options, what, look) end,
-      { "k8s.forbidden" })
+    local status, refusal = waiting.try(function()
+      return waits.until_true(cluster, sources, options, what, look, explain)
+    end, { "k8s.forbidden" })
     if status then return status end
     native.warn(("the wait for %s does not check its pods: %s"):format(what, refusal.message))
     return waits.until_true(cluster, { sources[1] }, options, what, look)

@@ -33,6 +33,20 @@ end
 
 local function refuse(problem) raw_error(native.new_error("usage.argument", problem), 0) end
 
+--- The controller of such a workload neither creates nor replaces pods.
+local function fail_deleting(self)
+  local object = handles.state_of(self)
+  requests.fail(object.cluster, "conflict", handles.name_of(object) .. " is being deleted, so its pods do not follow "
+    .. "a change; wait until it is gone, then create it again")
+end
+
+--- As objects.glance; raises for a workload that is being deleted.
+local function glance(self)
+  local document, may_fit = objects.glance(self)
+  if not may_fit and document.metadata.deletionTimestamp then fail_deleting(self) end
+  return document, may_fit
+end
+
 local MERGE = { lists = "merge" }
 
 local function its_pods(self)
@@ -92,10 +106,13 @@ method { "scale",
     if count < 0 then refuse(("scale: %d is not a valid replica count"):format(count)) end
     local fields, target = { spec = { replicas = count } }, scalable(self)
     if not options.from or native.is_plan() and object.cluster.planned[object.path] then
-      return object_changes.set(target, fields, {})
+      local written = change.send(target, "set", fields)
+      if count > 0 and not native.is_plan() and written.deletion_timestamp then fail_deleting(self) end
+      return
     end
     for attempt = 1, TRIES do
       local document = objects.document(self)
+      if count > 0 and document.metadata.deletionTimestamp then fail_deleting(self) end
       if document.spec.replicas == count then return end
       if document.spec.replicas ~= options.from then
         requests.fail(object.cluster, "conflict", ("%s has %d replicas, and not %d"):format(handles.name_of(object),
@@ -136,7 +153,7 @@ method { "set_image",
   says = "set images of the {kind} {self}: {images}",
   doc = "Set the images of containers; the pods are replaced according to its update strategy",
   run = function(self, images)
-    local document, may_fit = objects.glance(self)
+    local document, may_fit = glance(self)
     local lists, names, left = with_images(document and document.spec.template.spec or {}, images)
     for name, image in pairs(left) do
       if not may_fit then
@@ -174,7 +191,7 @@ local RESTARTED = "kubectl.kubernetes.io/restartedAt"
 
 --- The document; raises for a paused Deployment. `what`: "restarted". The second result is that of objects.glance.
 local function unpaused(self, what)
-  local document, may_fit = objects.glance(self)
+  local document, may_fit = glance(self)
   local object = handles.state_of(self)
   if may_fit or not document.spec.paused then return document, may_fit end
   requests.fail(object.cluster, "paused", ("%s is paused, so it cannot be %s"):format(handles.name_of(object), what))
@@ -189,7 +206,8 @@ end
 method { "restart",
   params = {},
   effect = "change",
-  raises = module.raises("k8s.not_found", "k8s.paused", "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
+  raises = module.raises("k8s.not_found", "k8s.paused", "k8s.conflict", "k8s.no_context", "k8s.no_namespace",
+    "k8s.other_cluster"),
   doc = "Start a rolling restart of all its pods, according to its update strategy; wait_rolled_out waits for it",
   run = function(self)
     local object, last = handles.state_of(self), last_restart((unpaused(self, "restarted")))
@@ -286,7 +304,7 @@ method { "roll_back",
   params = { { "options", "RollBackOptions?", "to which revision" } },
   effect = "change",
   raises = module.raises("k8s.not_found", "k8s.paused", "k8s.budget", "k8s.no_context", "k8s.no_namespace",
-    "k8s.other_cluster", "wait.timeout"),
+    "k8s.other_cluster", "k8s.conflict", "wait.timeout"),
   says = "roll the {kind} {self} back[ to revision {revision}]",
   doc = "Roll back to an earlier revision. Pods that block a StatefulSet's rollout are replaced",
   run = function(self, options)

@@ -62,6 +62,10 @@ function JUDGES.statefulset(document, counts)
   if counts.total > counts.replicas then
     return ("%d surplus pods have not terminated"):format(counts.total - counts.replicas)
   end
+  -- kubectl leaves this out, and so ignores minReadySeconds.
+  if counts.available < counts.replicas then
+    return ("%d of %d pods are available"):format(counts.available, counts.replicas)
+  end
   -- currentRevision moves only when an update completes, and with OnDelete never. So it equals updateRevision right
   -- after a roll back, while pods still have the template in between.
   if strategy.type == "OnDelete" then
@@ -111,7 +115,9 @@ function workload_status.of(document)
   local counts, images = counts_of(kind, document), {}
   for _, container in ipairs(document.spec.template.spec.containers) do images[container.name] = container.image end
   local problem
-  if workload_status.is_seen(document) then
+  if document.metadata.deletionTimestamp then
+    problem = "it is being deleted"
+  elseif workload_status.is_seen(document) then
     problem = JUDGES[kind](document, counts)
   else
     problem = "its controller has not seen the last change"

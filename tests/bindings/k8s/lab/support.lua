@@ -43,6 +43,12 @@ function support.workload(kind, name, more)
   return { apiVersion = "apps/v1", kind = kind, metadata = { name = name }, spec = spec }
 end
 
+--- A Job with one container "main", which is tried once.
+function support.job(name, image)
+  return { apiVersion = "batch/v1", kind = "Job", metadata = { name = name }, spec = { backoffLimit = 0,
+    template = { spec = { restartPolicy = "Never", containers = { { name = "main", image = image } } } } } }
+end
+
 function support.config_map(name, data)
   return { apiVersion = "v1", kind = "ConfigMap", metadata = { name = name }, data = data }
 end
