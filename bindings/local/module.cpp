@@ -154,7 +154,7 @@ void declare(Module& module) {
   module.subject("this machine");
   module.doc(
       "Runs programs and works with files where opshost itself runs. A relative path starts at opshost's own "
-      "working directory; \"~\" is not expanded.");
+      "working directory; one that starts with \"~\" is refused.");
   module.example(
       "local machine = require \"local\"\n"
       "local result = machine.read({\"uptime\"})\n"

@@ -283,7 +283,12 @@ for _, verb in ipairs {
     waits = true,
     raises = verb[3],
     doc = verb[2],
-    run = change[verb[1]],
+    run = function(state, options)
+      if verb[1] == "stop" and options.accept_changes then
+        native.warn(state.target .. ": `accept_changes` has no effect on stop, which reads no configuration")
+      end
+      return change[verb[1]](state, options)
+    end,
   }
 end
 

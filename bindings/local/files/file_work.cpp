@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "bindings/common/accounts.hpp"
+#include "bindings/common/paths.hpp"
 #include "bindings/local/accounts.hpp"
 #include "bindings/local/files/nearest_file.hpp"
 #include "bindings/local/system_error.hpp"
@@ -76,6 +77,7 @@ void check_path(const std::string& path) {
   if (path.find('\0') != std::string::npos) {
     throw Error("usage.argument", "the path " + describe(Value(path)) + " has a NUL byte, which no file name can have");
   }
+  place::refuse_tilde(path, place::kLocalHomeAdvice);
 }
 
 std::string quoted_path(const std::string& path) { return '"' + one_line(path, kShownPath) + '"'; }

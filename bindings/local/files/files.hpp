@@ -1,6 +1,6 @@
 #pragma once
-// Files and directories of this machine. A relative path starts at opshost's own working directory; "~" is not
-// expanded.
+// Files and directories of this machine. A relative path starts at opshost's own working directory; one with "~" is
+// refused.
 #include <cstdint>
 #include <optional>
 #include <string>

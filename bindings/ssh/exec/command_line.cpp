@@ -135,6 +135,9 @@ void check_command(const Command& command, const RunOptions& options) {
     if (options.pty && net::is_secret(value))
       refuse("env." + name + " is a secret, which a terminal would echo; omit `pty`");
   }
+  const auto* is_tracked = options.tracked ? std::get_if<bool>(&*options.tracked) : nullptr;
+  if (options.pty && options.tracked && (is_tracked == nullptr || *is_tracked))
+    refuse("a tracked command writes to files on the host, and cannot have a terminal; omit `pty` or `tracked`");
   if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
     refuse("cwd is " + describe(Value(*options.cwd)) + ", which is not a valid path");
   }

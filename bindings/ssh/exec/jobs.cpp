@@ -6,6 +6,7 @@
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
 #include "bindings/ssh/exec/secret_variables.hpp"
+#include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "bindings/ssh/exec/tracked.hpp"
 #include "host/runtime/base/text/output.hpp"
 #include "host/runtime/fiber/event.hpp"
@@ -188,6 +189,7 @@ Awaitable<std::shared_ptr<Job>> start_job(Call& call, std::shared_ptr<Connection
                                           Command command, JobOptions options) {
   RunOptions how = run_options_of(options);
   check_command(command, how);
+  warn_of_unused_password(*connection, how.as_user, how.as_user_password);
   const JobQuestion question("start", name, begin_arguments(command, how));
   if (!call.change_key().empty()) {
     Value note = tracked_note(*connection, "job", name, how);

@@ -2,6 +2,7 @@
 
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::ssh {
 
@@ -10,6 +11,15 @@ namespace {
 constexpr std::size_t kMostSaid = 300;
 
 }  // namespace
+
+void warn_of_unused_password(Connection& connection, const std::optional<std::string>& as_user,
+                             const Secret& password) {
+  if (as_user || password.empty() || connection.told_of_password) return;
+  connection.told_of_password = true;
+  log(Level::warn, connection.name() +
+                       ": `as_user_password` has no effect without `as_user`, so the call runs as the login; add "
+                       "as_user = \"root\"");
+}
 
 std::optional<std::string> SudoDialog::take(std::string_view bytes, const Channel& channel) {
   said_.append(bytes);

@@ -54,4 +54,7 @@ class TerminalRetry {
   bool had_one_;
 };
 
+/// Warns once for a connection if a call has a password for sudo, but does not use sudo.
+void warn_of_unused_password(Connection& connection, const std::optional<std::string>& as_user, const Secret& password);
+
 }  // namespace opshost::ssh

@@ -7,6 +7,7 @@
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
 #include "bindings/ssh/exec/secret_variables.hpp"
+#include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::ssh {
@@ -187,6 +188,7 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
 
 Awaitable<CommandResult> run_for_script(Call& call, std::shared_ptr<Connection> connection, Command command,
                                         RunOptions options) {
+  warn_of_unused_password(*connection, options.as_user, options.as_user_password);
   if (!options.timeout) options.timeout = connection->default_timeout().value_or(kTimeout) + options.grace;
   auto tracking = tracking_of(call, options);
   std::string why = options.pty ? "it has a terminal" : "tracked = false";

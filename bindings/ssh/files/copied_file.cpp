@@ -15,6 +15,7 @@
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/follow_links.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::ssh {
 
@@ -53,6 +54,21 @@ std::ptrdiff_t read_all(int descriptor, std::span<char> buffer) {
 
 }  // namespace
 
+std::uint32_t mode_over_existing(std::uint32_t original, std::uint32_t existing, const std::string& file) {
+  std::uint32_t mode = existing;
+  // Otherwise a private original, such as a key, would be exposed by the file that it replaces.
+  if ((original & S_IRGRP) == 0) mode &= ~static_cast<std::uint32_t>(S_IRWXG);
+  if ((original & S_IROTH) == 0) mode &= ~static_cast<std::uint32_t>(S_IRWXO);
+  const std::uint32_t readers = mode & (S_IRUSR | S_IRGRP | S_IROTH);
+  const bool closes = mode != existing;
+  mode |= original & (readers >> 2U);
+  if (closes) {
+    log(Level::warn, file + " gets the mode " + mode_text(mode) + " instead of " + mode_text(existing) +
+                         ", because the original has " + mode_text(original) + "; set `mode` to choose another");
+  }
+  return mode;
+}
+
 CopiedFile::CopiedFile(bool checksum) : sha_(checksum ? EVP_MD_CTX_new() : nullptr, &EVP_MD_CTX_free) {
   if (sha_) EVP_DigestInit_ex(sha_.get(), EVP_sha256(), nullptr);
 }
@@ -79,23 +95,32 @@ std::shared_ptr<CopiedFile> CopiedFile::to_read(const std::string& path, bool ch
   return file;
 }
 
-std::shared_ptr<CopiedFile> CopiedFile::to_write(const std::string& path, std::uint32_t mode, bool checksum) {
+std::shared_ptr<CopiedFile> CopiedFile::to_write(const std::string& path, std::optional<std::uint32_t> mode,
+                                                 std::uint32_t original_mode, bool checksum) {
   // NOLINTNEXTLINE(cppcoreguidelines-owning-memory): make_shared cannot call the private constructor
   std::shared_ptr<CopiedFile> file(new CopiedFile(checksum));
   auto target = follow_links(path);
   if (!target) throw local_error(path, "write", errno);
   struct stat info{};
-  if (stat(target->c_str(), &info) == 0) {
+  const bool exists = stat(target->c_str(), &info) == 0;
+  if (exists) {
     refuse_unless_file(path, "write", info.st_mode);
   } else if (errno != ENOENT) {
     throw local_error(path, "write", errno);
   }
   file->path_ = std::move(*target);
-  file->mode_ = mode;
+  file->mode_ = mode.value_or(original_mode);
   std::string temporary = file->path_ + ".opshost-XXXXXX";
   file->descriptor_ = Descriptor(mkostemp(temporary.data(), O_CLOEXEC));
   if (!file->descriptor_) throw local_error(path, "write", errno);
   file->temporary_ = temporary;
+  if (exists && !mode) {
+    std::uint32_t existing = info.st_mode & kCopiedMode;
+    // The copy is ours. With another group, that group gets only what all others have.
+    if (fchown(file->descriptor_.get(), static_cast<uid_t>(-1), info.st_gid) != 0)
+      existing &= ~static_cast<std::uint32_t>(S_IRWXG) | (existing << 3U);
+    file->mode_ = mode_over_existing(original_mode, existing, describe(Value(path), 300));
+  }
   return file;
 }
 

@@ -17,13 +17,18 @@ namespace opshost::ssh {
 /// Permission bits that are copied. Without setuid, setgid and sticky: those have to be requested explicitly.
 inline constexpr std::uint32_t kCopiedMode = 0777;
 
+/// The mode of a copy that replaces a file, if the script gives none. Nobody gains read access to the file or to the
+/// original's content. Warns if someone loses access; `file` is for that message. Does not block.
+std::uint32_t mode_over_existing(std::uint32_t original, std::uint32_t existing, const std::string& file);
+
 /// Throws Error("ssh.local_file"). Used by one thread at a time.
 class CopiedFile {
  public:
   /// `checksum`: compute the SHA-256 of what is read, or written.
   static std::shared_ptr<CopiedFile> to_read(const std::string& path, bool checksum);
-  /// Writes a temporary file beside `path`. Follows links.
-  static std::shared_ptr<CopiedFile> to_write(const std::string& path, std::uint32_t mode, bool checksum);
+  /// Writes a temporary file beside `path`. Follows links. `mode`: the script's.
+  static std::shared_ptr<CopiedFile> to_write(const std::string& path, std::optional<std::uint32_t> mode,
+                                              std::uint32_t original_mode, bool checksum);
   ~CopiedFile();
   CopiedFile(const CopiedFile&) = delete;
   CopiedFile& operator=(const CopiedFile&) = delete;

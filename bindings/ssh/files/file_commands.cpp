@@ -45,6 +45,18 @@ Awaitable<std::string> checksum(Call& call, std::shared_ptr<Connection> connecti
   co_return digits;
 }
 
+Awaitable<std::string> sha256_of_start(Call& call, std::shared_ptr<Connection> connection, std::string path,
+                                       std::uint64_t size, AccessOptions access) {
+  RunOptions how;
+  how.as_user = access.as_user;
+  how.as_user_password = access.as_user_password;
+  how.accept = AnyExitCode::any;
+  Command command{
+      {"/bin/sh", "-c", R"({ head -c "$1" | sha256sum; } <"$2")", "opshost-checksum", std::to_string(size), path}, {}};
+  const CommandResult result = co_await run_quietly(call, connection, std::move(command), std::move(how));
+  co_return result.exit_code == 0 ? place::checksum_in(result.output) : std::string();
+}
+
 void check_temp_options(const TempOptions& options) {
   if (options.prefix.find('/') != std::string::npos || options.prefix.find('\0') != std::string::npos) {
     throw Error("usage.argument", "prefix is " + describe(Value(options.prefix)) + "; it is the beginning of a name");

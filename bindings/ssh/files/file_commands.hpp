@@ -19,6 +19,9 @@ using TempOptions = WithAccess<place::TempOptions>;
 /// ssh.permission or ssh.wrong_type, and ssh.checksum if the host lacks the program.
 Awaitable<std::string> checksum(Call& call, std::shared_ptr<Connection> connection, std::string path,
                                 ChecksumOptions options);
+/// The SHA-256 of the first `size` bytes of a file. Another text if the host cannot compute it.
+Awaitable<std::string> sha256_of_start(Call& call, std::shared_ptr<Connection> connection, std::string path,
+                                       std::uint64_t size, AccessOptions access);
 /// Returns the path. Throws like the functions in files.hpp.
 Awaitable<std::string> make_temp(Call& call, std::shared_ptr<Connection> connection, TempOptions options);
 

@@ -1,6 +1,6 @@
 #pragma once
-// Files on a host, over SFTP. A relative path starts at the login's home; "~" is not expanded. With `as_user` sudo runs
-// an SFTP server of its own for that user.
+// Files on a host, over SFTP. A relative path starts at the login's home; one with "~" is refused. With `as_user` sudo
+// runs an SFTP server of its own for that user.
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -43,7 +43,10 @@ struct TransferOptions : AccessOptions {
 };
 OPSHOST_DERIVED_RECORD(
     TransferOptions, AccessOptions, "Options for copying a file",
-    (mode, "permissions of the copy in octal; default is the original's, without setuid, setgid and sticky"),
+    (mode,
+     "permissions of the copy in octal. Default for a new file: the original's, without setuid, setgid and sticky. An "
+     "existing file keeps its own, but is closed to a group or others that cannot read the original, and is executable "
+     "if the original is"),
     (checksum, "compare the SHA-256 of both sides before the copy replaces the target (needs sha256sum on the host)"),
     (on_progress, "called about once a second with the number of bytes copied and the total"),
     (timeout, "timeout for the whole copy"))

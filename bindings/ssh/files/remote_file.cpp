@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "bindings/common/paths.hpp"
 #include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::ssh {
@@ -21,10 +22,9 @@ const char* code_for(Status status) {
   }
 }
 
-std::string reason(const SftpClient& client, const std::string& path, const Reply& reply) {
+std::string reason(const SftpClient& client, const Reply& reply) {
   switch (reply.status()) {
     case Status::no_such_file:
-      if (path.starts_with("~")) return "\"~\" is not expanded; a relative path starts at the login's home";
       return "it does not exist";
     case Status::permission_denied:
       return client.user().value_or("the login") + " has no permission";
@@ -67,8 +67,8 @@ FileFailure record_of(const std::string& path, const Reply& reply) {
 }
 
 Error file_error(const SftpClient& client, const std::string& doing, const std::string& path, const Reply& reply) {
-  return Error(code_for(reply.status()), client.name() + ": cannot " + doing + " " + describe(Value(path), 300) + ": " +
-                                             reason(client, path, reply))
+  return Error(code_for(reply.status()),
+               client.name() + ": cannot " + doing + " " + describe(Value(path), 300) + ": " + reason(client, reply))
       .on(client.name())
       .with(value_of(record_of(path, reply)));
 }
@@ -161,6 +161,7 @@ void check_path(const std::string& path) {
   if (path.empty() || path.find('\0') != std::string::npos) {
     throw Error("usage.argument", "path is " + describe(Value(path)) + ", which is not a valid path");
   }
+  place::refuse_tilde(path, "a relative path starts at the login's home");
 }
 
 std::string words_for(FileType type) {

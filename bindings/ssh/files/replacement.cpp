@@ -4,6 +4,7 @@
 
 #include "bindings/common/extended_attributes.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
+#include "bindings/ssh/files/copied_file.hpp"
 #include "bindings/ssh/files/file_attributes.hpp"
 #include "bindings/ssh/files/leftovers.hpp"
 #include "host/runtime/base/os/fault_point.hpp"
@@ -20,7 +21,7 @@ constexpr std::uint32_t kNewFileMode = 0644;
 
 /// The error if no temporary file can be created beside the target.
 Error unwritable(const SftpClient& client, const std::string& path, const Reply& reply) {
-  if (reply.status() == Status::no_such_file && !path.starts_with("~")) {
+  if (reply.status() == Status::no_such_file) {
     return Error("ssh.not_found",
                  client.name() + ": cannot write " + describe(Value(path), 300) + ": its directory does not exist")
         .on(client.name())
@@ -43,7 +44,13 @@ Awaitable<std::unique_ptr<Replacement>> Replacement::begin(Call& call, std::shar
   const std::string& key = call.change_key();
   const std::string temporary = temporary_beside(replacement->target_, key.empty() ? random_token() : key);
   const std::uint32_t usual = there && there->mode ? *there->mode & place::kPermissions : kNewFileMode;
-  replacement->mode_ = wanted.mode.value_or(wanted.default_mode.value_or(usual));
+  if (wanted.mode || !wanted.original_mode) {
+    replacement->mode_ = wanted.mode.value_or(usual);
+  } else {
+    const std::string file = client->name() + ": " + describe(Value(path), 300);
+    replacement->mode_ =
+        there && there->mode ? mode_over_existing(*wanted.original_mode, usual, file) : *wanted.original_mode;
+  }
   // If the call is stopped before the answer, the destructor still has to delete the file.
   replacement->temporary_ = temporary;
   co_await replacement->create(call, path);
@@ -129,7 +136,7 @@ Awaitable<void> Replacement::set_owner(Call& call, SftpClient::Ticket& fstat) {
 }
 
 Awaitable<void> Replacement::check_result(Call& call, SftpClient::Ticket& fstat) {
-  const bool checks_mode = wanted_.mode || (old_ && !wanted_.default_mode);
+  const bool checks_mode = wanted_.mode || (old_ && !wanted_.original_mode);
   if (!checks_mode && !wanted_.owner.uid && !wanted_.owner.gid) co_return;
   const Attributes now = co_await attributes(call, fstat);
   const auto differs = [](std::optional<std::uint32_t> seen, std::optional<std::uint32_t> wanted) {

@@ -14,10 +14,10 @@ class Replacement {
  public:
   struct Wanted {
     AccessOptions access{};
-    std::optional<std::uint32_t> mode{};          ///< the script's; default is `default_mode`
-    std::optional<std::uint32_t> default_mode{};  ///< default is that of the existing file, or 0644
-    place::Owner owner{};                         ///< default is that of the existing file, or the login
-    std::string_view start{};                     ///< the first bytes, which `begin` may write; see `written`
+    std::optional<std::uint32_t> mode{};           ///< the script's; default is that of the existing file, or 0644
+    std::optional<std::uint32_t> original_mode{};  ///< for a copy: that of its original; see mode_over_existing
+    place::Owner owner{};                          ///< default is that of the existing file, or the login
+    std::string_view start{};                      ///< the first bytes, which `begin` may write; see `written`
   };
   /// `client`: the connection's, for `wanted.access`.
   static Awaitable<std::unique_ptr<Replacement>> begin(Call& call, std::shared_ptr<Connection> connection,

@@ -6,6 +6,7 @@
 
 #include "bindings/net/call_with_timeout.hpp"
 #include "bindings/ssh/errors.hpp"
+#include "bindings/ssh/exec/command.hpp"
 #include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "bindings/ssh/files/leftovers.hpp"
 #include "host/runtime/base/text/output_text.hpp"
@@ -90,6 +91,19 @@ Awaitable<void> until_server_runs(Call& call, const Connection& connection, Chan
   }
 }
 
+/// Throws Error("ssh.shell") if the login starts no command, for example with an expired password. sshd drops the
+/// stderr of a subsystem, so only a command shows the reason.
+Awaitable<void> throw_unless_login_works(Call& call, Connection& connection) {
+  Command command{{"true"}, {}};
+  RunOptions how;
+  try {
+    co_await run_quietly(call, connection.shared_from_this(), std::move(command), std::move(how));
+  } catch (const Error& error) {
+    // For other errors the caller has its own.
+    if (error.code() == "ssh.shell") throw Error(error).maybe_applied(false);
+  }
+}
+
 }  // namespace
 
 void sftp::Attributes::write(WireWriter& writer) const {
@@ -130,6 +144,7 @@ std::string sftp::Reply::message() const {
 }
 
 Awaitable<std::shared_ptr<SftpClient>> SftpClient::of(Call& call, Connection& connection, AccessOptions access) {
+  warn_of_unused_password(connection, access.as_user, access.as_user_password);
   auto client = co_await ready(call, connection, access);
   // The deletion may have been given up with requests in flight.
   if (co_await delete_expected_leftovers(call, connection, client)) client = co_await ready(call, connection, access);
@@ -192,7 +207,17 @@ Awaitable<std::shared_ptr<SftpClient>> SftpClient::open(Call& call, Connection& 
         .on(connection.name());
   }
   auto client = std::make_shared<SftpClient>(std::move(channel), connection.name(), access.as_user);
-  co_await client->start(call);
+  try {
+    co_await client->start(call);
+  } catch (const Error& error) {
+    if (error.code() != "ssh.lost" || client->channel_.session().is_lost()) throw;
+    lost = error;
+  }
+  if (lost) {
+    client.reset();  // frees its channel
+    co_await throw_unless_login_works(call, connection);
+    throw Error(*lost);
+  }
   connection.sftp[access.as_user] = client;
   // Calls that wait for a channel can have this one, which is closed on request when idle.
   client->channel_.session().channel_closed().wake_all();

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "bindings/common/paths.hpp"
 #include "bindings/ssh/files/begun_work.hpp"
 #include "bindings/ssh/files/copied_file.hpp"
 #include "bindings/ssh/files/file_commands.hpp"
@@ -9,6 +10,7 @@
 #include "bindings/ssh/files/remote_stream.hpp"
 #include "bindings/ssh/files/replacement.hpp"
 #include "host/runtime/fiber/transfer.hpp"
+#include "host/runtime/log/log.hpp"
 
 namespace opshost::ssh {
 
@@ -81,17 +83,27 @@ Awaitable<void> delete_leftovers(Call& call, std::shared_ptr<Connection> connect
   }
 }
 
-/// Compares the checksums of both sides; throws if they differ. `copy`: where the content of `path` is now.
+/// Compares the checksums of both sides; throws if they differ. `copy`: where the content of `path` is now. `received`:
+/// the size of a download, whose original may have grown since, as a log does.
 Awaitable<void> compare(Call& call, std::shared_ptr<Connection> connection, std::string path, std::string copy,
-                        std::string expected, AccessOptions access) {
+                        std::string expected, AccessOptions access, std::optional<std::uint64_t> received) {
   ChecksumOptions how;
-  static_cast<AccessOptions&>(how) = std::move(access);
+  static_cast<AccessOptions&>(how) = access;
   const std::string digits = co_await checksum(call, connection, copy, std::move(how));
-  if (digits != expected) {
-    throw Error("ssh.checksum", connection->name() + ": " + describe(Value(path), 300) + " has SHA-256 " + digits +
-                                    " there, " + expected + " here: it changed during the transfer")
-        .on(connection->name());
+  if (digits == expected) co_return;
+  const std::string file = connection->name() + ": " + describe(Value(path), 300);
+  if (received) {
+    const std::string of_start = co_await sha256_of_start(call, connection, copy, *received, access);
+    if (of_start == expected) {
+      log(Level::warn,
+          file + " grew during the transfer; the copy has its first " + std::to_string(*received) + " bytes");
+      co_return;
+    }
   }
+  throw Error("ssh.checksum",
+              file + " has SHA-256 " + digits + " there, " + expected + " here: it changed during the transfer" +
+                  (received ? "; copy it again, or accept a mix of its old and new content with checksum = false" : ""))
+      .on(connection->name());
 }
 
 /// Sends the file's content. Reads the next block while one is on its way.
@@ -154,12 +166,13 @@ Awaitable<std::uint64_t> receive_content(Call& call, std::shared_ptr<CopiedFile>
 Awaitable<TransferResult> put_file(Call& call, std::shared_ptr<Connection> connection, std::string local_path,
                                    std::string path, TransferOptions options) {
   check_path(path);
+  place::refuse_tilde(local_path, place::kLocalHomeAdvice);
   const TimePoint began = Clock::now();
   const auto wanted_mode = options.mode ? std::optional(parse_mode(*options.mode)) : std::nullopt;
   auto open = [local_path, checksum = options.checksum] { return CopiedFile::to_read(local_path, checksum); };
   const auto file = co_await call.blocking().run_file_work(call, std::move(open));
   const auto client = co_await SftpClient::of(call, *connection, options);
-  const Replacement::Wanted wanted{.access = options, .mode = wanted_mode, .default_mode = file->mode()};
+  const Replacement::Wanted wanted{.access = options, .mode = wanted_mode, .original_mode = file->mode()};
   const auto replacement = co_await Replacement::begin(call, connection, client, path, wanted);
 
   if (file->size() >= kMayLeave) {
@@ -175,7 +188,8 @@ Awaitable<TransferResult> put_file(Call& call, std::shared_ptr<Connection> conne
   co_await send_content(call, client, file, std::move(target), writer, progress);
   co_await replacement->complete(call);
   TransferResult result{.size = writer.written(), .sha256 = file->sha256(), .duration = {}};
-  if (result.sha256) co_await compare(call, connection, path, replacement->temporary(), *result.sha256, options);
+  if (result.sha256)
+    co_await compare(call, connection, path, replacement->temporary(), *result.sha256, options, std::nullopt);
   co_await replacement->put_in_place(call);
   result.duration = Clock::now() - began;
   co_return result;
@@ -184,14 +198,15 @@ Awaitable<TransferResult> put_file(Call& call, std::shared_ptr<Connection> conne
 Awaitable<TransferResult> get_file(Call& call, std::shared_ptr<Connection> connection, std::string path,
                                    std::string local_path, TransferOptions options) {
   check_path(path);
+  place::refuse_tilde(local_path, place::kLocalHomeAdvice);
   const TimePoint began = Clock::now();
   const auto wanted_mode = options.mode ? std::optional(parse_mode(*options.mode)) : std::nullopt;
   const auto client = co_await SftpClient::of(call, *connection, options);
   const auto there = co_await attributes_of_file(call, client, path);
   const RemoteHandle handle = co_await open_file(call, client, path, kOpenRead, 0);
-  const std::uint32_t mode = wanted_mode.value_or(there ? there->mode.value_or(0644) & kCopiedMode : 0644U);
-  auto open = [local_path, mode, checksum = options.checksum] {
-    return CopiedFile::to_write(local_path, mode, checksum);
+  const std::uint32_t original_mode = there ? there->mode.value_or(0644) & kCopiedMode : 0644U;
+  auto open = [local_path, wanted_mode, original_mode, checksum = options.checksum] {
+    return CopiedFile::to_write(local_path, wanted_mode, original_mode, checksum);
   };
   const auto file = co_await call.blocking().run_file_work(call, std::move(open));
 
@@ -202,7 +217,7 @@ Awaitable<TransferResult> get_file(Call& call, std::shared_ptr<Connection> conne
   TransferResult result;
   result.size = co_await receive_content(call, file, reader, progress);
   result.sha256 = file->sha256();
-  if (result.sha256) co_await compare(call, connection, path, path, *result.sha256, options);
+  if (result.sha256) co_await compare(call, connection, path, path, *result.sha256, options, result.size);
   auto finish = [file] { file->put_in_place(); };
   co_await call.blocking().run_file_work(call, std::move(finish));
   result.duration = Clock::now() - began;

@@ -99,6 +99,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool runs_no_commands = false;
   /// A warning that the attributes of files cannot be kept was logged already.
   bool told_of_attributes = false;
+  /// The warning about an as_user_password without as_user was logged.
+  bool told_of_password = false;
 
  private:
   struct Opening;

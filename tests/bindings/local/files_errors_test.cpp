@@ -30,8 +30,9 @@ TEST_CASE_FIXTURE(FileErrors, "a path that does not exist, with the nearest that
   CHECK_ERROR(failing([&] { look(folder / "zzzzzz"); }), "local.not_found", in_quotes("zzzzzz") + " does not exist");
   CHECK_ERROR(failing([&] { list(folder / "some/where"); }), "local.not_found",
               in_quotes("some/where") + " does not exist; there is no " + in_quotes("some"));
-  CHECK_ERROR(failing([&] { read("~/.bashrc"); }), "local.not_found",
-              "\"~/.bashrc\" does not exist; \"~\" is not expanded: write os.getenv(\"HOME\") .. \"/...\"");
+  CHECK_ERROR(failing([&] { read("~/.bashrc"); }), "usage.argument",
+              "the path \"~/.bashrc\" starts with \"~\", which is not expanded: write os.getenv(\"HOME\") .. \"/...\". "
+              "For a file with that name, start with \"./\"");
   CHECK_ERROR(failing([&] { loop.run(change_mode(call, folder / "no", "0644")); }), "local.not_found",
               in_quotes("no") + " does not exist");
   CHECK_ERROR(

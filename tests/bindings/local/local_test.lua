@@ -129,3 +129,14 @@ test("a hundred programs at once", function()
   end)
   for i = 1, 100 do t.equal(results[i].value, i .. "\n") end
 end)
+
+test("every file function refuses a path that a shell would expand", function()
+  for _, path in ipairs { "~", "~/x", "~root/x" } do
+    for _, name in ipairs { "read_file", "stat", "exists", "list", "checksum", "delete" } do
+      t.raises("usage.argument", nil, function() machine[name](path) end)
+    end
+    t.raises("usage.argument", nil, function() machine.mkdir(path, { parents = true }) end)
+    t.raises("usage.argument", nil, function() machine.write_file(path, "", { parents = true }) end)
+  end
+  t.equal({ machine.exists "./~", machine.exists "./~root", machine.exists "~$report.docx" }, {})
+end)

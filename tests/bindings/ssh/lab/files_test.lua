@@ -59,8 +59,6 @@ test("errors name the host, the file and what the server said", function()
     function() host:write_file("/no/such", "") end)
   t.raises("ssh.permission", name .. ': cannot write "/etc/opshost": the login has no permission',
     function() host:write_file("/etc/opshost", "") end)
-  t.raises("ssh.not_found", name .. ': cannot write "~/x": "~" is not expanded; a relative path starts at the '
-    .. "login's home", function() host:write_file("~/x", "") end)
   t.raises("ssh.wrong_type", name .. ': "/etc" is a directory', function() host:read_file("/etc") end)
   t.raises("ssh.wrong_type", name .. ': "/etc" is a directory', function() host:write_file("/etc", "") end)
   t.raises("ssh.wrong_type", name .. ': "/etc/passwd" is not a directory', function() host:list("/etc/passwd") end)
