@@ -34,10 +34,23 @@ function Catalog:adopt(module, type)
   table.insert(module.named_types, type)
 end
 
+--- `close` of a C++ handle is built in (host/runtime/declare/handle.cpp), so no declaration has it.
+---@param module table
+---@param handle table
+local function add_close(module, handle)
+  local is_known, methods = native.pcall(native.methods, module.name, handle.type.name)
+  if not is_known or not rawget(methods, "close") or text.find(handle.methods, "close", "name") then return end
+  table.insert(handle.methods, { module = module.name, owner = handle.type.name, name = "close",
+    qualified = handle.type.name .. ":close", params = {}, raises = {}, effect = "observe", reach = "nothing",
+    example = handle.type.name:lower() .. ":close()",
+    doc = "Close the handle; its other methods then raise `closed`. A shared connection ends with its last handle" })
+end
+
 ---@param module table
 function Catalog:add(module)
   module.callables, module.named_types = text.append({}, module.functions), {}
   for _, handle in ipairs(module.handles) do
+    add_close(module, handle)
     text.append(module.callables, handle.methods)
     self:adopt(module, handle.type)
   end
