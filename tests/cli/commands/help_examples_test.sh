@@ -55,6 +55,9 @@ echo "${example/\"2m\"/\"20ms\"}" >example.lua
 run run example.lua
 holds "the deadline ends a call in its body" grep -qF '[deadline.exceeded]' "$TMPDIR/stderr"
 
+run_lua integers ops.int64
+prints 8e9e05c52164694d
+
 run_lua documents from_yaml
 same "the document" '{"image":"web:1","ports":[80,443]}' "$(jq -cS . "$TMPDIR/stdout")"
 BEFORE=$(head -n 1 <<<"$example") run_lua documents edit_yaml

@@ -60,7 +60,8 @@ habit 'unknown command "get"; `opshost runs` lists the runs, `opshost scripts` t
 habit 'unknown command "rollback"; `opshost resume RUN --rollback` undoes a run' rollback
 plan='`opshost plan SCRIPT` shows what a run would change, and changes nothing'
 habit "unknown option \"--check\" of run; $plan" run --check restart_web.lua
-habit 'unknown option "-i" of run; `--inventory FILE` names the hosts of a site' run -i hosts restart_web.lua
+habit 'unknown option "--inventory-file" of run; `--inventory FILE` names the hosts of a site' \
+  run --inventory-file hosts restart_web.lua
 habit 'unknown option "-v" of plan; `--verbose` shows more; put it directly after the command' plan -v restart_web.lua
 habit 'unknown option "-o" of runs; `--json` prints JSON; put it directly after the command' runs -o json
 habit 'unknown option "-i" of runs' runs -i hosts

@@ -19,6 +19,7 @@ state() { on "$1" 'tail -n 1 /etc/shop.ini; cat /tmp/systemctl.log; : >/tmp/syst
 
 guide <<'END'
 0 opshost hosts read --inventory hosts.ini @web -- uptime
+0 opshost hosts read -i hosts.ini @web -- uptime
 10 opshost plan --inventory hosts.ini workers.lua --hosts @web --workers 8
 0 opshost run --inventory hosts.ini workers.lua --hosts @web --workers 8
 END
