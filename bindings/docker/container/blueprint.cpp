@@ -254,6 +254,24 @@ void set_variables(ValueMap& config, const std::map<std::string, net::SecretText
   if (!env.empty()) set_field(config, "Env", std::move(env));
 }
 
+void join_at_creation(Blueprint& blueprint) {
+  ValueMap endpoints = map_at(Value(blueprint.config), {"NetworkingConfig", "EndpointsConfig"});
+  if (endpoints.empty()) return;
+  const std::string mac = text_at(Value(blueprint.config), {"MacAddress"});
+  drop(blueprint.config, "MacAddress");
+  if (auto* first = endpoints.front().second.get_if<ValueMap>(); first != nullptr && !mac.empty())
+    set_field(*first, "MacAddress", mac);
+  for (auto& [network, endpoint] : blueprint.more_networks) endpoints.emplace_back(network, std::move(endpoint));
+  blueprint.more_networks.clear();
+  set_field(blueprint.config, "NetworkingConfig", ValueMap{{"EndpointsConfig", std::move(endpoints)}});
+}
+
+void drop_swappiness(ValueMap& config) {
+  ValueMap host = map_at(Value(config), {"HostConfig"});
+  drop(host, "MemorySwappiness");
+  set_field(config, "HostConfig", std::move(host));
+}
+
 void name_inherited_binds(ValueMap& host, const Value& inspected) {
   ValueList binds = list_at(Value(host), {"Binds"});
   ValueList mounts = list_at(Value(host), {"Mounts"});
@@ -341,6 +359,11 @@ Blueprint blueprint_of(const Value& inspected, const std::string& id) {
   drop_what_is_shared(blueprint.config, network_mode, text_at(inspected, {"HostConfig", "UTSMode"}));
   ValueMap host = map_at(inspected, {"HostConfig"});
   name_volumes(host, inspected);
+  // Podman reports a CPU limit in both forms, and refuses a request with both.
+  if (const Value* cpus = at(inspected, {"HostConfig", "NanoCpus"}); cpus != nullptr && *cpus != Value(0)) {
+    drop(host, "CpuPeriod");
+    drop(host, "CpuQuota");
+  }
   add_networks(blueprint, host, inspected, host_name);
   set_field(blueprint.config, "HostConfig", std::move(host));
   return blueprint;

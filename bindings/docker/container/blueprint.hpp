@@ -19,6 +19,13 @@ struct Blueprint {
 /// volumes are listed by name, so that the new container uses the same ones.
 Blueprint blueprint_of(const Value& inspected, const std::string& id);
 
+/// For API 1.44 and newer: puts all networks and their MAC addresses into the request. Docker 28 ignores the MAC
+/// address of a network that is connected later.
+void join_at_creation(Blueprint& blueprint);
+
+/// Podman reports a swappiness of 0 if none is set. Sending that back would turn swapping off, or fail on cgroup v2.
+void drop_swappiness(ValueMap& config);
+
 /// Adds the mounts that the container has through VolumesFrom to `host`, its HostConfig, so that they no longer depend
 /// on the other container.
 void name_inherited_binds(ValueMap& host, const Value& inspected);

@@ -86,6 +86,11 @@ class Recreation {
           .on(engine().name());
     }
     blueprint_ = blueprint_of(inspected, old_->id());
+    if (const Value* swappiness = at(inspected, {"HostConfig", "MemorySwappiness"});
+        swappiness != nullptr && *swappiness == Value(0)) {
+      const auto product = co_await engine().get(call_, "/version");
+      if (product.find("Podman Engine") != std::string::npos) drop_swappiness(blueprint_.config);
+    }
     const std::string image_id = text_at(inspected, {"Image"});
     const std::string image_name = text_at(inspected, {"Config", "Image"});
     std::shared_ptr<Image> next;
@@ -107,6 +112,7 @@ class Recreation {
     co_await keep_dependencies(call_, *old_, inspected, blueprint_.config);
     const int version = co_await engine().version(call_);
     warn_of_state(inspected, version);
+    if (version >= kMacPerNetworkSince) join_at_creation(blueprint_);
   }
 
   [[nodiscard]] bool starts() const { return options_.start.value_or(was_running_); }
@@ -130,7 +136,7 @@ class Recreation {
     if (version < kMacPerNetworkSince || (status != "exited" && status != "restarting")) return;
     for (const auto& [network, endpoint] : blueprint_.more_networks) {
       log(Level::warn, "container " + name_ + " is not running, so the engine does not report its MAC address in " +
-                           network + "; if it had a fixed one there, connect the new container with it");
+                           network + "; if it had a fixed one there, the new container lacks it");
     }
   }
 

@@ -1,7 +1,6 @@
 -- `recreate` from each state of a container, after changes of its networks, and before a restart of the engine.
 local differential = require "bindings.docker.lab.differential"
 local lab = require "bindings.docker.lab.support"
-local machine = require "local"
 local states = require "bindings.docker.lab.states"
 local t = require "testing"
 local test = t.test
@@ -132,11 +131,15 @@ test("a fixed MAC address stays in its network, and does not move to another one
     t.truthy(not macs():find(mac, 1, true), macs())
     -- Older engines have no fixed address in a further network.
     if lab.version() < 250000 then return end
-    machine.run { "curl", "-sf", "--unix-socket", lab.socket, "--json",
-      ('{"Container":"%s","EndpointConfig":{"MacAddress":"%s"}}'):format(web, mac),
-      "http://docker/networks/" .. lab.network .. "/connect" }
-    engine:container(web):recreate()
-    t.truthy(macs():find(mac, 1, true), macs())
+    web = name "web"
+    local other = "02:00:00:00:00:08"
+    engine:create({ name = web, image = lab.image, command = { "sleep", "1000" }, network = inner, config = {
+      StopSignal = "KILL",
+      NetworkingConfig = { EndpointsConfig = { [inner] = { MacAddress = mac },
+        [lab.network] = { MacAddress = other } } },
+    } }):start()
+    t.equal(states.warnings_of(("engine:container(%q):recreate()"):format(web)), "")
+    t.truthy(macs():find(mac, 1, true) and macs():find(other, 1, true), macs())
     docker { "stop", web }
     t.truthy(states.warnings_of(("engine:container(%q):recreate { start = false }"):format(web))
       :find("does not report its MAC address in " .. lab.network, 1, true))

@@ -77,6 +77,19 @@ test("mounts from another container stay when that one has been recreated", func
   end)
 end)
 
+test("a named volume that the image declares too, and that another container shares, is mounted once", function()
+  local volume = lab.name("shared")
+  local mount = "type=volume,source=" .. volume .. ",target=/data"
+  upgrade("VOLUME /data", "VOLUME /data", { "--mount", mount }, function(web, newer)
+    lab.with_container({ volumes = { volume .. ":/data" } }, function(neighbour)
+      docker { "exec", neighbour:name(), "touch", "/data/orders" }
+      engine:container(web):recreate { image = newer }
+      t.equal(docker { "exec", web, "ls", "/data" }, "orders\n")
+    end)
+  end)
+  docker { "volume", "rm", volume }
+end)
+
 test("the handle of an image does not delete the image that has taken over its name", function()
   engine:image(lab.image):tag("test/current:1")
   local old = engine:image("test/current:1")

@@ -104,3 +104,17 @@ test("a container is found, and made anew with what it had", function()
     again:delete({ force = true })
   end)
 end)
+
+test("recreate of a paused container keeps its limits, adds none, and clears the kept one's restart policy", function()
+  local limited = os.getenv "LAB_MISSING_CONTROLLERS" == ""
+  local limits = ops.shell "cd /sys/fs/cgroup; cat cpu.max cpu/cpu.cfs_quota_us memory/memory.swappiness; true"
+  with_container({ restart = "always", cpus = limited and 0.5 or nil }, function(container)
+    local before = container:read(limits).stdout
+    t.truthy(not limited or before:find("^50000"), before)
+    container:pause()
+    local again = container:recreate({ grace = 0, keep_old = true })
+    local after = again:read(limits).stdout
+    again:delete({ force = true })
+    t.equal({ after, container:inspect().HostConfig.RestartPolicy.Name }, { before, "no" })
+  end)
+end)
