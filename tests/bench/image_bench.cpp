@@ -12,19 +12,6 @@ namespace {
 constexpr int kLargeMb = 1000;
 constexpr double kTargetMib = 64;
 
-/// $1: the folder, $2: megabytes. The bytes are random, so that the registry's copy has that size too.
-constexpr const char* kPublish = R"(set -e
-export DOCKER_HOST=unix://$LAB_DOCKER_SOCKET DOCKER_CONFIG=$1
-cd "$1"
-image=$LAB_REGISTRY/bench:$2
-printf %s "$LAB_REGISTRY_PASSWORD" | docker login -u "$LAB_REGISTRY_USER" --password-stdin "$LAB_REGISTRY"
-head -c "$2"000000 /dev/urandom >content
-tar c content | docker import - "$image"
-rm content
-docker save -o "$2.tar" "$image"
-docker push "$image"
-docker rmi "$image")";
-
 struct Transfers {
   Usage load;
   Usage pull;
@@ -32,7 +19,7 @@ struct Transfers {
 
 Transfers transfer(const std::string& opshost, const std::string& folder, int megabytes) {
   const std::string size = std::to_string(megabytes);
-  run({"/bin/sh", "-c", kPublish, "sh", folder, size});
+  run({"/bin/bash", OPSHOST_BENCH_SCRIPTS "/publish-image.sh", folder, size});
   const auto ours = [&](const char* operation) {
     return run({opshost, "run", OPSHOST_BENCH_SCRIPTS "/image.lua", operation, folder, size});
   };
