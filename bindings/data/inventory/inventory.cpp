@@ -88,6 +88,7 @@ void Inventory::add_files(const std::vector<VariableFile>& files) {
       variables.problems.push_back(document_error("inventory.syntax", file.path, problem->place, problem->text));
     } else if (is_encrypted(text)) {
       variables.encrypted.push_back(file.path);
+      variables.is_left_out = text.find('\n') + 1 == text.size();
     } else {
       note_content(text, file.is_vault);
       const auto before = variables.variables.size();

@@ -28,6 +28,7 @@ struct FileVariables {
   std::vector<Variable> variables{};    ///< later ones win
   std::vector<std::string> readable{};  ///< files that these variables came from
   std::vector<std::string> encrypted{};
+  bool is_left_out = false;  ///< a bundle has only the first line of the encrypted files, so no password helps
   std::vector<Error> problems{};
 };
 

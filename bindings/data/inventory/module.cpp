@@ -51,8 +51,9 @@ void declare_errors(Module& module) {
   module.error<DocumentPlace>("inventory.template",
                               "the value is a template, \"{{ ... }}\", which only Ansible can render",
                               "write the value itself, or a reference to the secret");
-  module.error<DocumentPlace>("inventory.encrypted", "the file or value is in a vault, and there is no password",
-                              "use --vault-password-file, or set ANSIBLE_VAULT_PASSWORD_FILE");
+  module.error<DocumentPlace>(
+      "inventory.encrypted", "the file or value is in a vault, and there is no password",
+      "use --vault-password-file, or set ANSIBLE_VAULT_PASSWORD_FILE; a bundle also needs the original vault");
   module.error<DocumentPlace>(
       "inventory.plain_secret", "the inventory contains a plain-text password",
       "store the password in the environment, a file of mode 0600 or a password store, and refer to it there");

@@ -106,6 +106,11 @@ const Resolver::Inherited& Resolver::inherited(const Host& host) {
 void Resolver::check_files(const InventoryHost& host, const FileVariables& files) const {
   if (!files.problems.empty()) throw Error(files.problems.front());
   if (files.encrypted.empty() || !files.readable.empty()) return;
+  if (files.is_left_out) {
+    throw document_error("inventory.encrypted", files.encrypted.front(), {},
+                         "the content of this vault was left out of the bundle, and may have connection settings for " +
+                             in_quotes(host.name) + "; copy the original vault over this file");
+  }
   throw document_error("inventory.encrypted", files.encrypted.front(), {},
                        "the file is encrypted by ansible-vault and may have connection settings for " +
                            in_quotes(host.name) + "; give its password with --vault-password-file");

@@ -138,6 +138,7 @@ exits 2 "no host is reached in another way than at home"
 holds "for its arguments of ssh" grep -q 'ansible_ssh_common_args of "db1" was left out of this bundle' "$TMPDIR/stderr"
 of_host locked1 host.name
 holds "a host that depends on an encrypted file is refused there, too" grep -qF '[inventory.encrypted]' "$TMPDIR/stderr"
+holds "no password would help" grep -qF 'the content of this vault was left out of the bundle, and may have connection settings for "locked1"; copy the original vault over this file' "$TMPDIR/stderr"
 
 # refused TEXT WORDS...
 refused() {
