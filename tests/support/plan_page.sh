@@ -9,9 +9,10 @@ page_fits() {
   holds "and at most 100 columns" test "$(LC_ALL=C.UTF-8 wc -L <"$TMPDIR/stdout")" -le 100
 }
 
-# changes_fit LINES: the same for its changes, without diffs and without the sections after them.
+# changes_fit LINES: the same for its changes, without diffs, guards, preconditions and the sections after them.
 changes_fit() {
-  sed -E '/^(Unchanged, unless|Questions$|Clients may notice$)/,$d; /^      [-+ ] /d' "$TMPDIR/stdout" >"$TMPDIR/changes"
+  sed -E '/^(Unchanged, unless|Questions$|Clients may notice$)/,$d; /^      [-+ ] /d; /^ +[][#] /d; /^$/d' \
+    "$TMPDIR/stdout" >"$TMPDIR/changes"
   holds "the page has changes" grep -qE '^[ ?] [-+~>] ' "$TMPDIR/changes"
   page_fits "$1" "$TMPDIR/changes"
 }

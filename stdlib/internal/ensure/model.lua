@@ -7,7 +7,7 @@ local model = {}
 ---@field paths table<string, ensure.State>  by resolved path
 ---@field links table<string, string|false>  planned link, as the step names it -> its target; false: it is removed
 ---@field resources table<string, table>  "user shop" -> its attributes
----@field missing table<string, true>  directories that the plan has reported as missing
+---@field missing table<string, true>  directories whose absence the plan does not report, or not again
 
 ---@type table<string, ensure.Model>
 local by_target = {}

@@ -250,8 +250,7 @@ local function report_missing_parent(target, found)
   local parent, reported = probe.parent(found.path), model.of(target).missing
   if found.top == parent or reported[parent] then return end
   reported[parent] = true
-  native.plan_remark(native.step_path() or "",
-    ("the directory %s does not exist yet; the run stops here unless an earlier change creates it"):format(parent))
+  native.plan_remark(native.step_path() or "", ("needs the directory %s, which does not exist yet"):format(parent))
 end
 
 --- Notes the state that a planned change leaves.
@@ -296,6 +295,8 @@ function probe.plan(target, path, found, state, diff)
   local above = probe.parent(found.path)
   while above ~= "" do
     local known = planned.paths[above]
+    -- The step creates it, if it is still missing then.
+    if state.type ~= "file" then planned.missing[above] = true end
     if known and known.holds == "empty" then known.holds = nil end
     if #above > #found.top and (known and known.type == "absent" or not known and not found.is_uncertain) then
       planned.paths[above] = { type = "directory", mode = "755", uid = found.own_uid, gid = found.new_gid,

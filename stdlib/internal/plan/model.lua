@@ -285,7 +285,9 @@ return function(plan, notes, hosts)
     if entry.path and (entry.behind or 0) > 0 then
       self.causes[entry.path] = text.append(self.causes[entry.path] or {}, { entry.behind })
     end
-    if entry.path and (entry.kind == "change" or entry.kind == "unknown") then self.listed[entry.path] = true end
+    if entry.path and (entry.kind == "change" or entry.kind == "unknown" or remarks.is_download(entry)) then
+      self.listed[entry.path] = true
+    end
     local is_shown = not entry.is_stale and not (entry.kind == "change" and (plan.steps[entry.path] or {}).title)
     for number in (is_shown and entry.text or ""):gmatch(" change (%d+)") do self.cited[tonumber(number)] = true end
   end

@@ -23,7 +23,7 @@ local native = ...
 
 local notes = {
   --- By path: title, impact, irreversible, verifies, is_handler, handlers, is_ready, ready_kind, no_return; in a
-  --- rollback: is_undo, remains, doubt, is_refused.
+  --- rollback: is_undo, host, remains, doubt, is_refused.
   ---@type table<string, table>
   steps = {},
   ---@type table<integer, plan.ChangeNote>

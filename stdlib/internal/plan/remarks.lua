@@ -62,6 +62,10 @@ function remarks.add_event(model, event)
   end
 end
 
+---@param entry table
+---@return boolean
+function remarks.is_download(entry) return entry.kind == "note" and text.starts(entry.text or "", "download ") end
+
 --- The message of a failure, with its line in the script.
 ---@param entry table
 ---@return string
@@ -118,7 +122,10 @@ function remarks.add(model, entry)
     table.insert(model.assumed, name)
   elseif model.checks[path] and (text.starts(said, "does not hold") or text.starts(said, "waits for its goal")) then
     model.checks[path].detail = "(not true yet)"
-  elseif entry.kind == "note" and text.starts(said, "download ") then
+  elseif said:find("^needs the directory ") and (model.lines[#model.lines] or {}).path == path then
+    local line = model.lines[#model.lines]
+    line.detail = text.join(" ", line.detail, "(" .. said .. ")")
+  elseif remarks.is_download(entry) then
     local line = add(said:find("replaces that file$") and "~" or "+", step.title or step.name or said)
     line.target, line.is_download, line.detail = "this machine", true, step.name and said
   elseif entry.kind == "note" and not entry.is_stale then

@@ -195,7 +195,7 @@ local function describe(prefix, path)
   -- Several steps may have one title, and only an undo has calls that tell them apart.
   if title then name = prefix == "" and ("%s (%s)"):format(title, name) or title end
   planned.describe_step(prefix .. path, prefix .. name, step.frame, false)
-  local note = { is_undo = prefix ~= "", is_ready = step.options.is_ready_step }
+  local note = { is_undo = prefix ~= "", is_ready = step.options.is_ready_step, host = (step.frame or {}).item_host }
   native.internal("plan/notes").steps[prefix .. path] = note
   return note
 end

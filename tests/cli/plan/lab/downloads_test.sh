@@ -65,6 +65,8 @@ procedure 'ctx:step("dump", { run = function() host:run(ops.shell "echo dump >/t
 run plan --save ../plan.json ../p.lua
 exits 10 "a download of a file that the run creates"
 shows '<the download backup>'
+run plan --page ../p.lua
+same "its step is not called unchanged" 0 "$(grep -c '^Unchanged' "$TMPDIR/stdout" || true)"
 same "the files after all of these" "$before" "$(picture)"
 run run --as-planned ../plan.json ../p.lua
 exits 0 "the run follows that plan"

@@ -16,12 +16,14 @@ local function draft()
       table.insert(notes.events, { at = number - 1, branch = { fork = forks[change.batch], name = host } })
     end
     plan.steps[change.path or host .. "/" .. number] = { name = "", groups = { not change.path and host or nil },
-      has_undo = true, is_ready = change.is_ready }
+      host = host, has_undo = true, is_ready = change.is_ready }
     change.path = change.path or host .. "/" .. number
     plan.entries[number], notes.changes[number] = change, { is_ready = change.is_ready }
   end
-  function plan.page(hosts)
-    local sections = internal("plan/page")(internal("plan/model")(plan, notes, hosts or {}), {})
+  function plan.page(rearrange)
+    local model = internal("plan/model")(plan, notes, {})
+    if rearrange then rearrange(model) end
+    local sections = internal("plan/page")(model, {})
     internal("plan/render").make_safe(sections)
     return internal("plan/render").terminal(sections, 100):sub(4)
   end
@@ -95,6 +97,13 @@ test("a placeholder is never a text of the lines", function()
   for _, host in ipairs { "a", "b" } do plan.add(host, "run echo {host} " .. host) end
   t.equal(plan.page():match("^.-\n\n"),
     "{host2}, for each {host2} of a, b (one at a time)\n  > run echo {host} {host2}\n\n")
+end)
+
+test("the rollback of a fleet promises only the order on each host", function()
+  local plan = draft()
+  for _, undo in ipairs { "h2 b", "h1 b", "h1 a", "h2 a" } do plan.add(undo:sub(1, 2), "run " .. undo:sub(4)) end
+  t.equal(plan.page(internal "plan/fleet_undos"):match("^.-\n\n"),
+    "h1, h2 (shards in parallel)\n  > run b\n  > run a\n\n")
 end)
 
 test("databases get the inventory's name only if it is unambiguous", function()
