@@ -60,13 +60,15 @@ call("Cluster", of_docker.cluster, { { "listing" }, { "containers" }, { "contain
 local replica = mysql.connect { socket = os.getenv "LAB_MYSQL_REPLICA_SOCKET", user = "root" }
 local db = call("mysql", mysql, { { "connect", { socket = os.getenv "LAB_MYSQL_PRIMARY_SOCKET", user = "root" } },
   { "parse", "DO 1" }, { "parse_changes", "DROP TABLE a" }, { "to_epoch", "2020-01-01 00:00:00" }, { "from_epoch", 1 },
-  { "to_seconds", "01:00:00" }, { "topology", { replica = replica } } }).connect
+  { "to_seconds", "01:00:00" }, { "gtid_compare", "0-1-5", "0-1-7" }, { "gtid_subtract", "0-1-5", "0-1-7" },
+  { "gtid_union", "0-1-5", "0-1-7" }, { "topology", { replica = replica } } }).connect
 local SELECT = "SELECT * FROM reads_db.t"
 local QUERIES = { { "query", SELECT }, { "one", SELECT }, { "rows", SELECT, {} } }
 call("Rows", call("Database", db, { { "alive" }, { "variables", "port" },
   { "session", function(session) call("Session", session, QUERIES).rows:close() end }, unpack(QUERIES) }).rows,
   { { "close" } })
-call("Database", replica, { { "replica_status" }, { "replica_channels" }, { "wait_caught_up", db } })
+call("Database", replica, { { "replica_status" }, { "replica_channels" }, { "wait_caught_up", db },
+  { "gtids" }, { "wait_relay_log" } })
 
 local keeper = call("zk", zk, { { "connect", { hosts = ensemble } }, { "ask", ensemble:match("[^,]*"), "srvr" },
   { "ensemble", ensemble }, { "ensemble_text", zk.ensemble(ensemble) } }).connect

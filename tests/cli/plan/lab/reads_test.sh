@@ -56,10 +56,11 @@ exits 10 "the plan"
 same "this machine and the servers" "$before" "$(picture)"
 same "the requests" "GET GET GET GET HEAD POST" "$(grep -o '"[A-Z]*' "$TMPDIR/requests" | tr -d '"' | sort | xargs)"
 # The reads of k8s and keepalived are written in Lua, on top of GET requests and of the reads above.
+# `close` only releases a handle.
 for module in local http ssh docker mysql zk; do
   awk '/^###+ `/ { name = $0; sub(/^#+ `/, "", name); sub(/[(`].*/, "", name) } /^(Only reads|Reads)/ { print name }' \
     "$TMPDIR/reference/$module.md"
-done | sort -u >"$TMPDIR/declared"
+done | grep -v ':close$' | sort -u >"$TMPDIR/declared"
 holds "the reference has the reads" test "$(wc -l <"$TMPDIR/declared")" -gt 100
 same "reads that were not called" "" "$(grep -vxFf "$TMPDIR/stdout" "$TMPDIR/declared" || true)"
 "$OPSHOST" eval "($job):job('reads'):delete()"
