@@ -111,7 +111,10 @@ void ReplPrompt::open_editor() {
   for (const auto& entry : history_.earlier()) editor_->remember(entry);
 }
 
-void ReplPrompt::greet() { say("opshost; `help` explains, Tab completes, Ctrl-C stops a line, Ctrl-D ends\n"); }
+void ReplPrompt::greet() {
+  say("opshost; `help` explains, Tab completes, Ctrl-C stops a line, Ctrl-D ends\n");
+  if (const auto line = front_end_text(runtime_, "project_line", {}); !line.empty()) say(line + "\n");
+}
 
 bool ReplPrompt::is_interrupted() const {
   return runtime_.watchdog().interrupted_by() != 0 || runtime_.scheduler().stopped_now();

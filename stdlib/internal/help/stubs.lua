@@ -17,6 +17,7 @@ local RENAMED = { nothing = "nil", duration = "ops.duration", size = "ops.size",
 local UNDECLARED = {
   ops = "@field args string[] # the arguments of the script\n@field null userdata # null of JSON, YAML and SQL",
   ["ops.ensure"] = "@field absent any # in ensure.define: the subject does not exist",
+  ["ops.library.Library"] = "@field name string\n@field version string\n@field settings table<string, any>",
   ["ops.test"] = "@field any any\n@field hang any",
   ["ops.procedure"] = "@field param ops.procedure.Params",
   ["ops.procedure.Context"] = "@field planning boolean # true in a plan",

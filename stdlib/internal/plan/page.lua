@@ -1,6 +1,7 @@
 -- The content of the plan page: what changes and where, what clients notice, what cannot be undone, and the questions.
 local native = ...
 
+local project_line = native.internal("project_line")
 local sharing = native.internal("plan/sharing")
 local text = native.internal("front/text")
 
@@ -37,8 +38,10 @@ local function head(plan)
       words[#words + 1] = text.join(" ", not plan.is_script and pair[1], value ~= "" and native.shell_word(value))
     end
   end
-  return { title = plan.summary, { text = table.concat(words, " ") },
-    plan.source and { text = "Source: " .. plan.source } }
+  local section, project = { title = plan.summary, { text = table.concat(words, " ") } }, project_line()
+  section[#section + 1] = plan.source and { text = "Source: " .. plan.source }
+  section[#section + 1] = project ~= "" and { text = project } or nil
+  return section
 end
 
 --- Gives the pass a placeholder that neither its lines nor the passes around it have.

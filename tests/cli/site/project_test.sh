@@ -40,6 +40,10 @@ OPSHOST_INVENTORY=$top/variable.ini ANSIBLE_VAULT_PASSWORD_FILE=/variable run ru
 noted "the environment wins" "of-variable, of the project, ours, /variable"
 OPSHOST_INVENTORY=$top/variable.ini run run --scripts "$top/flag" --vault-password-file /flag p --inventory "$top/flag.ini"
 noted "flags win, and directories add up" "of-flag, of the flag, ours, /flag"
+run plan --page p
+printed "Project: $top/team/opshost.toml, inventory hosts.ini"
+OPSHOST_INVENTORY=$top/variable.ini on_terminal repl <<<exit
+printed "Project: $top/team/opshost.toml, inventory $top/variable.ini"
 run run --project none p
 exits 1 "--project none"
 
