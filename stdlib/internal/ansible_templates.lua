@@ -6,8 +6,25 @@ local templates = {}
 -- Whole texts: true for one with a template from an inventory, false for one that is allowed to stay as it is.
 local texts = {}
 
---- Calls `each` with every "{{ ... }}" and "{% ... %}" in the value. A text with a field such as `{{.Name}}` or
---- `{{ json .Config }}` is a Go template, which Docker and kubectl fill in themselves, and is left out.
+--- Every "{{ ... }}" and "{% ... %}" in the text. A text with a field such as `{{.Name}}` or `{{ json .Config }}` is a
+--- Go template, which Docker and kubectl fill in themselves, and has none.
+---@param text string
+---@return string[]
+local function templates_in(text)
+  local found = {}
+  for template in text:gsub("{%%%-? *raw *%-?%%}.-{%%%-? *endraw *%-?%%}", ""):gmatch("{{.-}}") do
+    if template:gsub("%b''", ""):gsub('%b""', ""):find("[{%s(%-$]%.") then return {} end
+    found[#found + 1] = template
+  end
+  for template in text:gmatch("{%%.-%%}") do found[#found + 1] = template end
+  return found
+end
+
+--- The hosts of an inventory have the same texts. Only those with templates are kept, as `texts` does.
+---@type table<string, string[]?>
+local parsed = {}
+
+--- Calls `each` with every template in the value.
 ---@param value any
 ---@param each fun(template: string, text: string)
 local function each_template(value, each)
@@ -15,12 +32,8 @@ local function each_template(value, each)
     for _, element in next, value do each_template(element, each) end
   end
   if type(value) ~= "string" or not value:find("{", 1, true) then return end
-  local found = {}
-  for template in value:gsub("{%%%-? *raw *%-?%%}.-{%%%-? *endraw *%-?%%}", ""):gmatch("{{.-}}") do
-    if template:gsub("%b''", ""):gsub('%b""', ""):find("[{%s(%-$]%.") then return end
-    found[#found + 1] = template
-  end
-  for template in value:gmatch("{%%.-%%}") do found[#found + 1] = template end
+  local found = parsed[value] or templates_in(value)
+  parsed[value] = found[1] and found or nil
   for _, template in ipairs(found) do each(template, value) end
 end
 
