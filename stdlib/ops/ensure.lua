@@ -129,7 +129,7 @@ declare_step("directory", "Ensure a directory and its parents. An undo removes n
   MODE, OWNER)
 declare_step("link", "Ensure a symbolic link; it is switched atomically",
   { PATH, { "target", "string", "what it points to" } },
-  "60s", OWNER)
+  "60s", { { "replace", "boolean", "true: replace a file; it is kept in the backup", default = false } }, OWNER)
 declare_step("absent", "Ensure that a path does not exist; it is kept in the backup", { PATH }, "10m",
   { { "recursive", "boolean", "true: also a directory that is not empty", default = false } })
 declare_step("line", "Ensure one line of a text of at most 16MiB",
@@ -149,8 +149,9 @@ declare_step("setting", "Ensure one value of an INI, YAML, JSON, XML, properties
     { "dialect", "string", "for INI, as in data.edit_ini" },
   }, EDIT)
 declare_step("archive",
-  "Unpack a tar archive into a new or empty directory, completely or not at all. `owner` and `group`"
-  .. " apply to all members. Needs GNU tar on this machine", { SOURCE, PATH }, "10m",
+  "Unpack a tar archive into a new or empty directory, completely or not at all. Deleted members are added"
+  .. " again, and edited ones stay. `owner` and `group` apply to all members. Needs GNU tar on this machine",
+  { SOURCE, PATH }, "10m",
   { { "strip", "integer", "leading components to remove from each name", default = 0 } }, MODE, OWNER)
 declare_step("user", "Ensure an account. An undo removes a new one, but never its home directory", { NAME }, "60s", {
   { "uid", "integer", "its number" },

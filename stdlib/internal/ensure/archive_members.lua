@@ -1,4 +1,4 @@
--- The content of a directory that a plan unpacks, read from the archive on this machine.
+-- The content of a directory that a step unpacks, read from the archive on this machine.
 local native = ...
 
 local Target = native.internal("ensure/target")
@@ -8,6 +8,7 @@ local with_local_reads = native.internal("with_local_reads")
 ---@class ensure.Members
 ---@field entries table<string, table>  by the path below the directory, which begins with "/"
 ---@field links table<string, string>  the same -> the target of a symbolic link
+---@field privileged { name: string, bit: string, id: string, option: string }[]  setuid or setgid, but not for root
 ---@field file ensure.Source
 ---@field timeout number
 local Members = {}
@@ -52,14 +53,29 @@ local function path_of(name, strip)
   return path
 end
 
+---@param name string
+---@param letters string  "rwsr-xr-x"
+---@param ids string  "UID/GID"
+function Members:note_privileges(name, letters, ids)
+  local uid, gid = ids:match("^(.*)/(.*)$")
+  if letters:find("^..[sS]") and uid ~= "0" then
+    table.insert(self.privileged, { name = name, bit = "setuid", id = uid, option = "owner" })
+  end
+  if letters:find("^.....s") and gid ~= "0" then
+    table.insert(self.privileged, { name = name, bit = "setgid", id = gid, option = "group" })
+  end
+end
+
 ---@param listing string  of tar_check.lua
 ---@param strip integer
 function Members:parse(listing, strip)
   local occurrences, entries = {}, self.entries
   listing = listing:gsub("\\.", { ["\\\\"] = "\\134", ['\\"'] = "\\042" })
-  for kind, letters, size, name, rest in listing:gmatch('\nblock %d+: (.)(%S+) +%S+ +(%d+)[^"\n]*"([^"]*)"([^\n]*)') do
+  local line = '\nblock %d+: (.)(%S+) +(%S+) +(%d+)[^"\n]*"([^"]*)"([^\n]*)'
+  for kind, letters, ids, size, name, rest in listing:gmatch(line) do
     name, rest = unquoted(name), unquoted(rest:match('"(.*)"') or "")
     local path = path_of(name, strip)
+    if kind == "-" and path ~= "" then self:note_privileges(name, letters, ids) end
     occurrences[name] = (occurrences[name] or 0) + 1
     entries[path] = kind == "h" and entries[path_of(rest, strip)] or { type = TYPES[kind], mode = mode_of(letters),
       size = tonumber(size), name = name, occurrence = occurrences[name], detail = kind == "l" and rest or nil }
@@ -116,7 +132,7 @@ end
 ---@param timeout number
 ---@return ensure.Members
 return function(file, listing, strip, timeout)
-  local self = setmetatable({ entries = {}, links = {}, file = file, timeout = timeout }, Members)
+  local self = setmetatable({ entries = {}, links = {}, privileged = {}, file = file, timeout = timeout }, Members)
   self:parse(listing, strip)
   local marker = file.sha256 .. " " .. strip .. "\n"
   self.entries["/.opshost-archive"] = { type = "file", mode = "644", content = marker, detail = native.sha256(marker) }

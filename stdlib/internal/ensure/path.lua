@@ -12,12 +12,17 @@ local undo = native.internal("ensure/path_undo")
 ---@field source ensure.Source?  the local file to send, instead of `content`
 ---@field needs_privacy boolean?  the content is a secret, or has a private key
 ---@field keeps_attributes boolean?  the script cannot change them
+---@field is_incomplete boolean?  the path has this state, but lacks a part of its content
+---@field inherits ("acl"|"setgid")?  a new path keeps the mode that the kernel gives it; with "acl", `mode` is a guess
 ---@field args string[]?  further arguments of the script
+
+--- Returns the state without its attributes.
+---@alias ensure.Want fun(state: ensure.State, refuse: function, found: ensure.Probe, step: any): ensure.Wanted
 
 ---@class ensure.PathSpec
 ---@field what string  "write /etc/hosts"
 ---@field script string
----@field want fun(state: ensure.State, refuse: fun(reason: string)): ensure.Wanted  without attributes
+---@field want ensure.Want
 ---@field follow boolean?
 ---@field limit integer?
 ---@field undo_script string?
@@ -56,6 +61,11 @@ local function add_attributes(wanted, found, options)
   local old = found.state.type == wanted.type and found.state or { uid = found.own_uid, gid = found.new_gid }
   wanted.mode = options.mode and tostring(tonumber(options.mode)) or old.mode or wanted.needs_privacy and "600"
     or DEFAULT_MODES[wanted.type]
+  if found.state.type == "absent" and wanted.type ~= "link" and not options.mode and not wanted.needs_privacy then
+    local is_setgid = found.is_setgid and wanted.type == "directory"
+    wanted.inherits = found.has_acl and "acl" or is_setgid and "setgid" or nil
+    wanted.mode = is_setgid and "2" .. wanted.mode or wanted.mode
+  end
   wanted.uid, wanted.owner = found.uid or old.uid, options.owner or old.owner
   wanted.gid, wanted.group = found.gid or old.gid, options.group or old.group
 end
@@ -112,10 +122,10 @@ return function(target, path, options, spec)
   local function refuse(reason) target:fail("ensure.refused", spec.what, reason) end
   local found, wanted, outcome
 
-  local function check()
+  local function check(step)
     found = probe.path(target, path, { follow = spec.follow, limit = spec.limit, owner = options.owner,
       group = options.group, timeout = options.timeout })
-    wanted = spec.want(found.state, refuse)
+    wanted = spec.want(found.state, refuse, found, step)
     if wanted.type ~= "absent" then
       if options.owner and not found.uid then refuse("the user " .. options.owner .. " does not exist") end
       if options.group and not found.gid then refuse("the group " .. options.group .. " does not exist") end
@@ -129,6 +139,7 @@ return function(target, path, options, spec)
       end
     end
     local reached = states.line(wanted) == states.line(found.state) and wanted.holds == found.state.holds
+      and not wanted.is_incomplete
     outcome = native.internal("ensure/outcome").of_path(found.path, wanted, options.sensitive)
     -- The step lives until the run ends, for its undo.
     if reached and not native.is_plan() then found, wanted = nil, nil end
@@ -151,8 +162,8 @@ return function(target, path, options, spec)
     local diff, kept_diff, page_diff = states.diffs(path, old, wanted)
     local ids = old.type == "absent" and found or wanted
     local header = table.concat({ backup, found.path, undo.stage(before.top, backup), before.top, states.line(old),
-      ids.uid or "", ids.gid or "", wanted.mode or "", wanted.source and wanted.source.sha256 or wanted.detail or "",
-      input, "" }, "\n")
+      ids.uid or "", ids.gid or "", old.type == "absent" and wanted.inherits and "inherit" or wanted.mode or "",
+      wanted.source and wanted.source.sha256 or wanted.detail or "", input, "" }, "\n")
     local was = old.type == "link" and wanted.type == "link" and old.detail ~= wanted.detail
       and " (now " .. old.detail .. ")"
     target:change { script = spec.script, args = arguments(path, found, wanted, options), stdin = header .. content,

@@ -4,7 +4,9 @@
 -- A backup has these files:
 --   before    the state before the first change; written after `old` is complete, and never replaced
 --   old       the previous file, link or directory; old.PID: another one that a retry has found
---   after     the states that the step has made, each written before its change
+--   after     the states that the step has made, each written before its change; and "inode N" if `old` is a hard link
+--             of a removed file, which a process that has it open may still write to
+-- The mode "inherit" leaves a new file or directory as the kernel creates it: with a default ACL or a setgid bit.
 local native = ...
 
 local backups = native.internal("ensure/backups")
@@ -20,8 +22,21 @@ gid_of() {
 }
 ]]
 
+--- Lists a directory without what a step has staged there, and without the lost+found of its file system.
+scripts.ENTRIES = [[
+entries() {
+  ls -A "$1" | while IFS= read -r entry; do
+    case $entry in
+      .opshost-????????????????) continue;;
+      lost+found) [ "$(stat -c %d "$1")" = "$(stat -c %d "$1/..")" ] || continue;;
+    esac
+    printf '%s\n' "$entry"
+  done 2>/dev/null
+}
+]]
+
 --- Arguments: path, "follow" or "", the largest size whose content is printed, owner, group.
-scripts.PROBE = IDS .. [[
+scripts.PROBE = IDS .. scripts.ENTRIES .. [[
 case $1 in /*) path=$1;; *) path=$PWD/$1;; esac
 links=0
 while [ -n "$2" ] && [ -L "$path" ]; do
@@ -39,7 +54,8 @@ path=${PWD%/}${path#"$top"}
 printf '%s\n' "$path" "${PWD%/}" "${4:+$(uid_of "$4")}" "${5:+$(gid_of "$5")}"
 id -u
 if [ ! -e "$path" ] && [ ! -L "$path" ]; then
-  if [ -g . ]; then stat -c 'absent %g' .; else echo "absent $(id -g)"; fi
+  if [ -g . ]; then stat -c 'absent %g' .; echo setgid; else echo "absent $(id -g)"; fi
+  case $(ls -ld .) in ??????????+*) echo acl;; esac
   exit
 fi
 info=$(stat -c '%a %u %g %U:%G %i.%Y/%s' "$path")
@@ -47,7 +63,7 @@ if [ -L "$path" ]; then printf 'link %s\n' "$info"; readlink "$path"
 elif [ -d "$path" ]; then
   printf 'directory %s\n' "$info"
   if [ -f "$path/.opshost-archive" ]; then head -n 1 "$path/.opshost-archive"
-  elif [ -r "$path" ] && [ -z "$(ls -A "$path" | head -n 1)" ]; then echo empty; fi
+  elif [ -r "$path" ] && [ -z "$(entries "$path" | head -n 1)" ]; then echo empty; fi
 elif [ ! -f "$path" ]; then printf 'special %s\n' "$info"
 elif [ "${info##*/}" -le "$3" ]; then printf 'file %s\n' "$info"; exec cat "$path"
 else printf 'large %s\n' "$info"; sha256sum <"$path"; fi
@@ -98,7 +114,28 @@ open_stage() {
   [ -w "${stage%/*}/" ] || fail 1 "no write access to the directory ${stage%/*}/"
   [ ! -e "$stage" ] || remove "$stage" "$backup/part"; mkdir "$stage"
 }
-flush() { sync "$@" 2>/dev/null || sync; }
+# Before coreutils 8.24, sync ignores its arguments and flushes all file systems. dd flushes what it has as its output.
+flush() {
+  : "${sync_usage=$(sync --help 2>&1 || :)}"
+  case $sync_usage in *FILE*|'') sync "$@" 2>/dev/null || sync; return;; esac
+  for flushed; do
+    [ "$flushed" != -f ] && dd if=/dev/null conv=fsync 2>/dev/null 1<"$flushed" || { sync; return; }
+  done
+}
+# $new has the name of $path. Moving it into the parent replaces a link to a directory too; BusyBox 1.30 has no `mv -T`.
+replace() { mv -f "$new" "${path%/*}/"; flush "${path%/*}/"; }
+mount_points() { [ ! -r /proc/mounts ] || cut -d' ' -f2 /proc/mounts; }
+# The marker of an unpacked archive lists what `absent` has removed from it, so that `archive` does not add it again.
+find_marker() {
+  at=$path
+  while at=${at%/*}; [ -n "$at" ]; do
+    marker=$at/.opshost-archive member=.${path#"$at"}
+    if [ -f "$marker" ]; then [ ! -L "$marker" ] && [ -w "$marker" ] && [ "$marker" != "$path" ]; return; fi
+  done
+  return 1
+}
+# $path in the form of /proc/mounts.
+escaped_path() { printf '%s' "$path" | sed 's/\\/\\134/g; s/ /\\040/g'; }
 # Hard links are quick, and keep every attribute.
 clone() { cp -al "$1" "$2" 2>/dev/null || { remove "$2"; cp -a "$1" "$2"; }; }
 own() { [ -z "$uid$gid" ] || chown -h "$uid${gid:+:$gid}" "$@"; }
@@ -133,7 +170,7 @@ save() {
 }
 note() { printf '%s\n' "$@" 2>/dev/null || fail 1 "$backup: No space left on device"; }
 parents() { [ -d "${path%/*}/" ] || (umask 022; mkdir -p "${path%/*}"); }
-commit() { parents; mv -fT "$new" "$path"; flush "${path%/*}/"; }
+commit() { parents; replace; }
 receive() {
   if [ -n "$input" ]; then cat "$input" >"$1"; else cat >"$1"; fi
   got=$(sha256sum <"$1")
@@ -144,11 +181,20 @@ receive() {
 --- A copy of the old file has its ACL, label and extended attributes. The arguments after "validate" are a command.
 scripts.FILE = scripts.FORWARD .. [[
 open_stage
+# A write and a chown drop the capabilities of a file, so neither is done without need.
+detail= capabilities=
 if [ -f "$path" ] && [ ! -L "$path" ]; then
-  cp -a --attributes-only "$path" "$new" 2>/dev/null || cp -a "$path" "$new"
-  [ -w "$new" ] || chmod u+w "$new"
+  if [ -x "$path" ] && has getcap; then capabilities=$(getcap "$path" 2>/dev/null) || :; fi
+  if [ "${expected##* }" = "$sum" ]; then cp -a "$path" "$new"; state "$new"
+  else cp -a --attributes-only "$path" "$new" 2>/dev/null || cp -a "$path" "$new"; fi
+elif [ "$mode" = inherit ]; then (umask 022; : >"$new"); fi
+if [ "$detail" = "$sum" ]; then
+  cat >/dev/null; [ "$(stat -c %u:%g "$new")" = "$uid:$gid" ] || own "$new"
+else
+  [ ! -e "$new" ] || [ -w "$new" ] || chmod u+w "$new"
+  receive "$new"; own "$new"
 fi
-receive "$new"; own "$new"; chmod "$mode" "$new"
+[ "$mode" = inherit ] || chmod "$mode" "$new"
 shift; while [ $# -gt 0 ] && [ "$1" != validate ]; do shift; done
 if [ $# -gt 0 ]; then
   shift
@@ -160,6 +206,9 @@ if [ $# -gt 0 ]; then
   state "$new"; [ "$detail" = "$sum" ] || fail 72 "$1 has modified the new file; validate must only read it"
 fi
 save "cp -a" "file $(stat -c '%a %u %g' "$new") $sum"; commit
+if [ -n "$capabilities" ] && [ -z "$(getcap "$path")" ]; then
+  printf '%s\n' "a new content or owner has removed the capabilities of $capabilities; set them again with setcap"
+fi
 ]]
 
 scripts.LINK = scripts.FORWARD .. [[
@@ -170,7 +219,9 @@ state "$new"; save "cp -a" "$state"; commit
 -- With five digits, chmod also clears the setgid bit of a directory.
 scripts.DIRECTORY = scripts.FORWARD .. [[
 if [ "$expected" = absent ]; then
-  open_stage; mkdir "$new"; own "$new"; chmod "0000$mode" "$new"; state "$new"; made=$state
+  open_stage; (umask 022; mkdir "$new"); own "$new"
+  if [ "$mode" = inherit ]; then state "$new"; save "" "$state"; commit; exit; fi
+  chmod "0000$mode" "$new"; state "$new"; made=$state
   # Only a writable directory can be moved.
   chmod u+w "$new"; state "$new"; save "" "$made" "$state"; commit
 else
@@ -181,13 +232,16 @@ chmod "0000$mode" "$path"
 ]]
 
 scripts.ABSENT = scripts.FORWARD .. [[
-inside=$(printf '%s/' "$path" | sed 's/\\/\\134/g; s/ /\\040/g')
-if [ -r /proc/mounts ]; then
-  while read -r _ point _; do
-    case $point/ in "$inside"*) fail 74 "a file system is mounted at $point; unmount it first";; esac
-  done </proc/mounts
+inside=$(escaped_path)/
+mount_points | while read -r point; do
+  case $point/ in "$inside"*) fail 74 "a file system is mounted at $point; unmount it first";; esac
+done
+open_stage; save clone absent
+if [ ! -L "$path" ] && [ -f "$path" ] && [ "$path" -ef "$backup/old" ]; then
+  note "inode $(stat -c %i "$path")" >>"$backup/after"
 fi
-open_stage; save clone absent; mv "$path" "$new"; flush "${path%/*}/"
+if find_marker && ! grep -qxF -- "$member" "$marker"; then note "$member" >>"$marker"; fi
+mv "$path" "$new"; flush "${path%/*}/"
 ]]
 
 scripts.PREPARE_UPLOAD = backups.OPEN
@@ -215,9 +269,17 @@ case ${before%% *},${expected%% *} in
   *) [ "$before" != "$expected" ] || exit 0
     [ -e "$backup/old" ] || [ -L "$backup/old" ] || fail 75 "the backup $backup/old is missing"
     open_stage; clone "$backup/old" "$new"; state "$new"
-    [ "$state" = "$before" ] || fail 1 "the backup $backup/old is damaged, or this user cannot restore its owner"
+    if [ "$state" = "$before" ]; then :
+    elif [ "${state% *}" = "${before% *}" ] && grep -qx "inode $(stat -c %i "$new")" "$backup/after"; then
+      printf '%s\n' "$path was written to after its removal, and is restored with that content"
+    else fail 1 "the backup $backup/old is damaged, or this user cannot restore its owner"; fi
     if [ -d "$new" ]; then flush -f "$stage"; elif [ ! -L "$new" ]; then flush "$new"; fi
-    mv -fT "$new" "$path"; flush "${path%/*}/"; remove "$backup/old";;
+    replace; remove "$backup/old"
+    if [ "$expected" = absent ] && find_marker && grep -qxF -- "$member" "$marker"; then
+      # The first line stays in place, whenever this is interrupted.
+      kept=$(grep -vxF -- "$member" "$marker"); printf '%s\n' "$kept" 1<>"$marker"
+      dd if=/dev/null of="$marker" bs=1 seek="$(printf '%s\n' "$kept" | wc -c)" 2>/dev/null
+    fi;;
 esac
 ]]
 

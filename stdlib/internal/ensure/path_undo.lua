@@ -25,6 +25,7 @@ function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(bac
 ---@field after string  the states that the step has made, one a line
 ---@field is_own boolean  the step has made the current state
 ---@field is_staged boolean
+---@field is_same_file boolean  it is the removed file itself, to which a process may have written since
 
 ---@param target ensure.Target
 ---@param step ensure.Step
@@ -38,7 +39,10 @@ local function inspect(target, step, spec, timeout)
     args = { "backup", backup, undo.stage(fact.top, backup) }, touches = model.read_path(backup), timeout = timeout })
     :match("^([^\n]*)\n(%l*)(\n.*)$")
   local found = probe.path(target, fact.path, { limit = spec.limit, timeout = timeout })
-  return { fact = fact, backup = backup, found = found, before = before and before:match(".+"),
+  local inode = found.state.type == "file" and (found.state.stamp or ""):match("^%d+")
+  return { fact = fact, backup = backup, found = found,
+    is_same_file = inode and (after or ""):find("\ninode " .. inode .. "\n", 1, true) ~= nil or false,
+    before = before and before:match(".+"),
     is_staged = staged == "staged", access = (after or ""):match("^\naccess (%l+)"),
     after = after or "", is_own = (after or ""):find("\n" .. states.line(found.state) .. "\n", 1, true) ~= nil }
 end
@@ -131,7 +135,7 @@ function undo.run(target, step, path, spec, timeout)
   local now = inspect(target, step, spec, timeout)
   if not now then return end
   local current, fact = now.found.state, now.fact
-  local differs = now.before ~= nil and now.before ~= states.line(current)
+  local differs = now.before ~= nil and now.before ~= states.line(current) and not now.is_same_file
   if not now.before and needs_backup(step, spec, now) then
     target:fail("ensure.no_backup", "restore " .. path, ("%s. Before the step it was %s%s"):format(
       backups.problem(now.backup, now.access), fact.state,
@@ -174,7 +178,7 @@ function undo.is_done(target, step, spec, timeout)
   if not now.before then return not needs_backup(step, spec, now), backups.problem(now.backup, now.access) end
   local state = now.found.state
   local has_to_stay = now.before == "absent" and state.type == "directory" and not state.holds
-  return has_to_stay or now.before == states.line(state), states.text(state)
+  return has_to_stay or now.is_same_file or now.before == states.line(state), states.text(state)
 end
 
 --- True if the backup shows that the step has made the path's current state.

@@ -33,6 +33,8 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field gid string?
 ---@field own_uid string
 ---@field new_gid string?  the group that a new file gets
+---@field is_setgid boolean?  for an absent path: the directory above it has this bit
+---@field has_acl boolean?  or an ACL
 ---@field is_uncertain boolean?  a planned change may create the path
 
 ---@class ensure.ProbeOptions
@@ -85,6 +87,8 @@ local function read(target, path, options, touches)
     output:match("^([^\n]+)\n([^\n]*)\n(%d*)\n(%d*)\n(%d+)\n(%l+) ([^\n]*)\n()")
   if not real then target:fail("ensure.failed", "read " .. path, "the output of `id` or `stat` has an unknown form") end
   return { path = real, top = top, uid = uid:match(".+"), gid = gid:match(".+"), own_uid = own_uid,
+    is_setgid = kind == "absent" and output:find("^setgid\n", rest) ~= nil,
+    has_acl = kind == "absent" and output:find("acl\n", rest) ~= nil,
     new_gid = kind == "absent" and info or nil, state = parse_state(kind, info, output:sub(rest)) }
 end
 
@@ -143,7 +147,10 @@ local function apply_parents(target, found, timeout)
     local state, below = paths[above] or {}, found.path:sub(#above + 1)
     if state.type == "directory" and not top then
       top = above
-      if #top >= #found.top and tonumber(state.mode, 8) % 2048 >= 1024 then found.new_gid = state.gid end
+      if #top >= #found.top then
+        found.is_setgid = tonumber(state.mode, 8) % 2048 >= 1024
+        found.new_gid = found.is_setgid and state.gid or found.new_gid
+      end
     end
     if state.unmodelled then return state.unmodelled end
     if state.members then
@@ -299,8 +306,8 @@ function probe.plan(target, path, found, state, diff)
     if state.type ~= "file" then planned.missing[above] = true end
     if known and known.holds == "empty" then known.holds = nil end
     if #above > #found.top and (known and known.type == "absent" or not known and not found.is_uncertain) then
-      planned.paths[above] = { type = "directory", mode = "755", uid = found.own_uid, gid = found.new_gid,
-        is_new = true }
+      planned.paths[above] = { type = "directory", mode = found.is_setgid and "2755" or "755", uid = found.own_uid,
+        gid = found.new_gid, is_new = true }
     end
     above = probe.parent(above)
   end

@@ -47,13 +47,15 @@ end
 
 --- " (mode 0644 -> 0640, group root -> shop)"; empty if no attribute changes.
 ---@param old ensure.State
----@param new ensure.State
+---@param new ensure.State|ensure.Wanted
 ---@return string
 function states.attribute_changes(old, new)
   if new.type == "absent" then return "" end
   local parts, is_new = {}, old.type ~= new.type
   local function add(name, from, to) parts[#parts + 1] = name .. " " .. (is_new and "" or from .. " -> ") .. to end
-  if new.type ~= "link" and old.mode ~= new.mode then add("mode", old.mode and octal(old.mode), octal(new.mode)) end
+  if new.type ~= "link" and old.mode ~= new.mode then
+    add("mode", old.mode and octal(old.mode), new.inherits == "acl" and "by the directory's ACL" or octal(new.mode))
+  end
   for _, field in ipairs { { "owner", "uid" }, { "group", "gid" } } do
     local name, id = field[1], field[2]
     if old[id] ~= new[id] and (new[name] or not is_new) then add(name, old[name] or old[id], new[name] or new[id]) end

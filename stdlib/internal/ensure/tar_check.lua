@@ -62,7 +62,7 @@ local checked = {}
 ---@param strip integer
 ---@param timeout number
 ---@return string  tar's option letter for the compression; empty: none
----@return ensure.Members?  only in a plan
+---@return ensure.Members
 return function(file, strip, timeout)
   local key = file.sha256 .. strip
   if checked[key] then return unpack(checked[key]) end
@@ -71,7 +71,6 @@ return function(file, strip, timeout)
     { script = LIST, args = { "list", file.path }, what = what, touches = file.path, timeout = timeout })
   local problem = problem_of(listing, strip)
   if problem then here:fail("ensure.archive", what, problem) end
-  checked[key] = { listing:match("^%a?"),
-    native.is_plan() and native.internal("ensure/archive_members")(file, listing, strip, timeout) or nil }
+  checked[key] = { listing:match("^%a?"), native.internal("ensure/archive_members")(file, listing, strip, timeout) }
   return unpack(checked[key])
 end

@@ -18,7 +18,9 @@ return function(target, path, to, options)
   return step(target, "link " .. path, options, path_goal(target, path, options, {
     what = ("link %s to %s"):format(path, to), script = scripts.LINK,
     want = function(state, refuse)
-      if state.type ~= "link" and state.type ~= "absent" then
+      if state.type == "file" and not options.replace then
+        refuse("it is " .. states.text(state) .. "; `replace = true` replaces it, and keeps it in the backup")
+      elseif state.type ~= "link" and state.type ~= "absent" and state.type ~= "file" then
         refuse("it is " .. states.text(state) .. "; remove it with `absent` first")
       end
       return { type = "link", detail = to }

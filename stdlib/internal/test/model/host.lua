@@ -165,7 +165,8 @@ end
 ---@param call test.Call
 ---@return boolean
 function model.is_optional(call)
-  return model.knows(call) and type(call.args[1]) == "table" and OPTIONAL[call.args[1][2]] == true
+  local argv = call.call:find("[.:]read$") and call.args[1]
+  return type(argv) == "table" and (argv[1] == "ops.ensure" or argv[1] == "systemctl") and OPTIONAL[argv[2]] == true
 end
 
 --- The status of a file has fewer fields in a container.

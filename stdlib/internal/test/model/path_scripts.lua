@@ -30,6 +30,43 @@ local function state_line(host, node)
     node.content and native.sha256(node.content) or node.target or "")
 end
 
+---@param directory test.Node?
+---@return boolean
+local function is_setgid(directory) return directory ~= nil and tonumber(directory.mode, 8) % 2048 >= 1024 end
+
+--- False also if a link or a file has replaced one of the member's directories, or `absent` has removed it.
+---@param tree test.Tree
+---@param directory string
+---@param name string
+---@return boolean
+local function is_missing(tree, directory, name)
+  local path = directory .. "/" .. name
+  if tree:node(path) then return false end
+  while not tree:node(Tree.parent(path)) do path = Tree.parent(path) end
+  local marker = (tree:node(directory .. MARKER) or {}).content or ""
+  return tree:node(Tree.parent(path)).type == "directory"
+    and not marker:find("\n." .. path:sub(#directory + 1) .. "\n", 1, true)
+end
+
+--- Adds a path to the marker of the archive that it is in, or takes it out.
+---@param tree test.Tree
+---@param path string
+---@param is_removed boolean
+local function note_removal(tree, path, is_removed)
+  local directory = Tree.parent(path)
+  while directory ~= "" and not tree:node(directory .. MARKER) do directory = Tree.parent(directory) end
+  local marker, line = tree:node(directory .. MARKER), "." .. path:sub(#directory + 1) .. "\n"
+  if not marker or path == directory .. MARKER then return end
+  marker.content = marker.content:gsub("[^\n]*\n", { [line] = "" }) .. (is_removed and line or "")
+  tree:set(directory .. MARKER, marker)
+end
+
+scripts.read.members = function(script, directory)
+  return (script.options.stdin:gsub("%./([^\n]+)\n", function(name)
+    return not is_missing(script.host.tree, directory, name) and "" or nil
+  end))
+end
+
 scripts.read.probe = function(script, given, follow, limit, owner, group)
   local host, tree = script.host, script.host.tree
   local path, backup = tree:resolve(given, follow ~= ""), host.backups[Tree.parent(given)]
@@ -38,6 +75,9 @@ scripts.read.probe = function(script, given, follow, limit, owner, group)
   local own_uid, own_gid = accounts.of(host, accounts.of_call(host, script.options))
   local head = ("%s\n%s\n%s\n%s\n%s\n"):format(path, top, accounts.id(host, "users", owner) or "",
     accounts.id(host, "groups", group) or "", own_uid)
+  if not node and is_setgid(tree:node(top)) then
+    return head .. "absent " .. select(2, accounts.of(host, tree:node(top))) .. "\nsetgid\n"
+  end
   if not node then return head .. "absent " .. own_gid .. "\n" end
   local uid, gid = accounts.of(host, node)
   local info = (" %d %s %s %s:%s %d/0\n"):format(tonumber(node.mode), uid, gid, node.owner, node.group,
@@ -86,7 +126,10 @@ local function open(script)
   if state_line(host, host.tree:node(change.path)) ~= change.expected then
     fail(71, "it was changed by somebody else while the step ran")
   end
-  local own = accounts.of_call(host, script.options)
+  local own, top = accounts.of_call(host, script.options), host.tree:node(change.top)
+  if is_setgid(top) then own.group = top.group end
+  -- The model has no ACLs, so only a directory below a setgid one inherits its mode.
+  if change.mode == "inherit" then change.mode = "2755" end
   change.owner = change.uid == "" and own.owner or accounts.name(host, "users", change.uid)
   change.group = change.gid == "" and own.group or accounts.name(host, "groups", change.gid)
   return change
@@ -139,7 +182,11 @@ scripts.run.link = function(script)
   commit(script.host, change, { type = "link", target = change.input })
 end
 
-scripts.run.absent = function(script) commit(script.host, open(script), nil) end
+scripts.run.absent = function(script)
+  local change = open(script)
+  commit(script.host, change, nil)
+  note_removal(script.host.tree, change.path, true)
+end
 
 scripts.run.directory = function(script, _, ...)
   local host, change, strip = script.host, open(script), table.concat({ ... }, " "):match(" strip=(%d+)")
@@ -147,11 +194,15 @@ scripts.run.directory = function(script, _, ...)
   if not strip then return end
   local members = native.internal("test/model/archives").unpack(content_of(host, change), strip)
   members[MARKER:sub(2)] = { type = "file", content = change.sum .. " " .. strip .. "\n" }
+  for name in pairs(members) do
+    if not is_missing(host.tree, change.path, name) then members[name] = nil end
+  end
   for name, node in pairs(members) do
     node.owner, node.group = change.owner, change.group
     host.tree:set(change.path .. "/" .. name, node)
   end
-  change.backup.members = members
+  change.backup.members = change.backup.members or {}
+  for name, node in pairs(members) do change.backup.members[name] = node end
 end
 
 --- Files that were added since stay, with their directories.
@@ -162,7 +213,7 @@ local function remove_members(tree, directory, members)
   local paths = tree:below(directory)
   for _, path in ipairs(paths) do
     local member = members[path:sub(#directory + 2)]
-    if member and member.content ~= tree:node(path).content then
+    if member and path ~= directory .. MARKER and member.content ~= tree:node(path).content then
       fail(71, "somebody else has changed these files since the step; move them away: " .. path)
     end
   end
@@ -178,6 +229,7 @@ scripts.run.restore = function(script)
   if backup.members then remove_members(tree, path, backup.members) end
   for inner, node in pairs(backup.old or {}) do tree:set(inner, node) end
   backup.is_restored = true
+  if change.expected == "absent" and backup.before ~= "absent" then note_removal(tree, path, false) end
   while backup.before == "absent" and #path > #change.top do
     if tree:below(path)[1] then return "the directory " .. path .. " remains, because it is not empty\n" end
     tree:set(path, nil)

@@ -16,6 +16,9 @@ return observe.procedure(function(ctx, place, call, at)
     { "link", at .. "/current", "releases/1", {} },
     { "file", at .. "/a/conf.ini", "", { validate = { "test", "-s", "%s" } } }, { "file", at .. "/no/file", "", {} },
     { "link", at .. "/a", "b", {} }, { "file", at .. "/x", "", { owner = "no-such-user" } },
+    { "directory", at .. "/team", { mode = "2775" } }, { "directory", at .. "/team/own", {} },
+    { "file", at .. "/team/x", "", {} }, { "link", at .. "/team/x", "own", { replace = true } },
+    { "absent", at .. "/releases/1/bin/shop", {} }, { "archive", "release.tar", at .. "/releases/1", {} },
   } do
     step[#step].name = step[1] .. " " .. i
     local changed, failure = ctx:try("try " .. i, function() return on[step[1]](on, unpack(step, 2)).changed end,
