@@ -8,8 +8,10 @@ local known
 
 ---@return { list: table[], by_name: table<string, table>, names: string[], is_group: table? }
 local function chosen()
-  if known and native.frame() ~= 0 then return known end
-  known = { list = native.internal("chosen_inventory").hosts(), by_name = {}, names = {} }
+  -- While the file of a procedure loads, a --limit after its name is not known yet.
+  local is_in_run = native.frame() ~= 0
+  if known and known.is_in_run and is_in_run then return known end
+  known = { list = native.internal("chosen_inventory").hosts(), by_name = {}, names = {}, is_in_run = is_in_run }
   for i, host in ipairs(known.list) do known.by_name[host.name], known.names[i] = host, host.name end
   return known
 end
@@ -20,13 +22,14 @@ end
 function selection.group_hint(name)
   if not native.chosen_inventory() then return nil end
   local hosts = chosen()
+  if hosts.by_name[name] then return nil end
   if not hosts.is_group then
     hosts.is_group = {}
     for _, host in ipairs(hosts.list) do
       for _, group in ipairs(host.groups) do hosts.is_group[group] = true end
     end
   end
-  return hosts.is_group[name] and not hosts.by_name[name] and "; it is a group: @" .. name or nil
+  return hosts.is_group[name] and "; it is a group: @" .. name or nil
 end
 
 local has_warned = {}

@@ -38,7 +38,10 @@ return function(definition, p)
       p[name] = hosts[1]
     elseif definition.params[name].kind == "hosts" and not definition.uses.ssh then
       -- With ssh, host_names.lua looks the names up.
-      for _, host in ipairs(p[name] or {}) do host_selection.warn_if_group(host) end
+      local listed = native.internal("chosen_inventory").by_name()
+      for _, host in ipairs(p[name] or {}) do
+        if not listed[host] then host_selection.warn_if_group(host) end
+      end
     end
   end
 end

@@ -45,6 +45,11 @@ procedure 'ctx:call("callee", { hosts = "@db" })'
 run run -i hosts.ini p.lua
 exits 0 "a group in ctx:call"
 prints db2
+procedure 'print(#ops.inventory.hosts("@web"))'
+sed -i '1a require("ssh").connect "unlisted"' p.lua
+run run -i hosts.ini p.lua --limit web1
+exits 0 "a later --limit also applies if the file has used the inventory while it loaded"
+prints 1
 run plan -i hosts.ini callee.lua --hosts web
 said '"web" is used as the name of a host, but in the inventory it is a group: @web'
 
