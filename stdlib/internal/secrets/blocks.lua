@@ -174,6 +174,20 @@ function Blocks:follow_column(line, add)
   end
 end
 
+--- False if the line cannot make a secret of any line but the next one. This is much faster than `read`.
+---@param line string
+---@return boolean
+function Blocks:affects_later_lines(line)
+  if self.is_manifest or self.continued or self.marker or self.block or self.section or self.column or self.label
+    or self.in_paragraph then
+    return true
+  end
+  for name in line:gmatch("[%a\128-\255][%a_.\128-\255-]*") do
+    if settings.secrecy(name) >= PROBABLE then return true end
+  end
+  return false
+end
+
 --- Reports the secrets of the next line.
 ---@param line string  without its line break
 ---@param add secrets.Add

@@ -15,6 +15,7 @@ local classifier = {}
 ---@class secrets.Options
 ---@field is_private boolean?  also values that only look like a password
 ---@field random boolean?  also random words without a name
+---@field lines table<integer, true>?  only the lines with these numbers will be shown; others may keep their secrets
 
 --- Public files whose names sound like secrets.
 local PUBLIC_FILES = { ["/etc/passwd"] = true, ["/etc/passwd-"] = true }
@@ -101,12 +102,20 @@ function classifier.find(text, options)
   local function add(first, stop) ranges[#ranges + 1] = { offset + first, offset + stop } end
   forms.find_keys(text, add)
   local blocks = new_blocks(text, options.is_private and values.POSSIBLE or values.NONE)
-  for first, line in text:gmatch("()([^\n%z]*)[\n%z]?") do
+  local wanted, number = options.lines, 1
+  local last = wanted and table.maxn(wanted) or math.huge
+  for first, line, ending in text:gmatch("()([^\n%z]*)([\n%z]?)") do
     offset, line = first - 1, line:byte(-1) == 13 and line:sub(1, -2) or line
     if line:find("-----", 1, true) then in_certificate = line:find("%-BEGIN") and not line:find("%-END") or false end
-    blocks:read(line, add)
-    forms.find(line, add)
-    if options.random and not in_certificate then forms.find_random(line, add) end
+    if not wanted or wanted[number] then
+      blocks:read(line, add)
+      forms.find(line, add)
+      if options.random and not in_certificate then forms.find_random(line, add) end
+    elseif wanted[number + 1] or blocks:affects_later_lines(line) then
+      blocks:read(line, add)
+    end
+    if ending == "\n" then number = number + 1 end
+    if number > last then break end
   end
   return classifier.joined(ranges)
 end

@@ -8,6 +8,8 @@ local diff = native.internal("diff")
 --- Of longer texts a journal has only the number of changed lines.
 local LONGEST_KEPT = 256 * 1024
 local CONTEXT = 3
+--- Of longer texts only the lines near a change are masked, which keeps the loop responsive.
+local LONGEST_MASKED_WHOLE = 4096
 
 local file_diff = {}
 
@@ -16,7 +18,7 @@ local file_diff = {}
 ---@field kept string  for the journal: the changed lines of a public file, otherwise their number
 ---@field page string?  for the plan page; nil: there is no diff, or this is no plan
 ---@field is_shown boolean?  `text` is a diff
----@field is_plain boolean?  the file is public, and nothing of its old text is masked
+---@field is_plain boolean?  the file is public and short, and nothing of its old text is masked
 
 ---@param text string
 ---@return string[]
@@ -39,15 +41,32 @@ function file_diff.objection(path, old, new, is_private)
     :format(is_private and "file is private and its" or "file's")
 end
 
---- Puts the masked lines into the result of diff.compare. False if the masked texts are equal.
+--- The numbers of the lines that a diff can show.
+---@param script table[]
+---@param side integer  3: of the old text, 4: of the new one
+---@return table<integer, true>
+local function shown_lines(script, side)
+  local numbers = {}
+  for _, entry in ipairs(script) do
+    if entry[1] ~= " " then
+      for number = entry[side] - CONTEXT, entry[side] + CONTEXT do numbers[number] = true end
+    end
+  end
+  return numbers
+end
+
+--- Masks the changed lines of a result of diff.compare, and their context. False if the masked texts are equal.
 ---@param script table[]
 ---@param old string
 ---@param new string
 ---@param is_private boolean
 ---@return boolean
 function file_diff.mask(script, old, new, is_private)
-  local options = { is_private = is_private, random = true }
-  old, new = classifier.mask(old, options), classifier.mask(new, options)
+  local function masked(text, side)
+    return classifier.mask(text, { is_private = is_private, random = true,
+      lines = #text > LONGEST_MASKED_WHOLE and shown_lines(script, side) or nil })
+  end
+  old, new = masked(old, 3), masked(new, 4)
   local old_lines, new_lines = lines_of(old), lines_of(new)
   for _, entry in ipairs(script) do
     local before, after = old_lines[entry[3]], new_lines[entry[4]]
@@ -74,7 +93,7 @@ function file_diff.of(path, old, new, is_private, mask)
     return { text = path .. ": only secrets differ\n", kept = path .. ": only secrets differ\n" }
   end
   local function unified(context) return diff.text(script, path, path .. " (new)", context) end
-  local is_plain = not is_private
+  local is_plain = not is_private and #old <= LONGEST_MASKED_WHOLE
   for _, entry in ipairs(script) do is_plain = is_plain and (entry[1] == "+" or not entry[2]:find("***", 1, true)) end
   return { is_shown = true, is_plain = is_plain, text = unified(is_private and not mask and 0 or CONTEXT),
     kept = (is_private or #old + #new > LONGEST_KEPT) and count or unified(0),

@@ -77,3 +77,13 @@ for name, change in pairs(CHANGES) do
     end)
   end
 end
+
+t.test("in a long file, the name of a secret may be far above the change", function()
+  for _, form in ipairs { "passwords:\n%s  last: @@\n", "[passwords]\n%slast = @@\n", 'token = "a\n%s@@"\n',
+    "%s- name: DB_PASSWORD\n  value: @@\na: 1\nb: 2\nport: 1\n" } do
+    local text = form:format(("  a: 1\n"):rep(1000)):gsub("@@", "Vq0")
+    machine.write_file("long", text)
+    local diff = machine.edit("long", function() return text:gsub("port: 1", "port: 2") .. "\nend\n" end).diff
+    t.equal({ diff:find("***", 1, true) ~= nil, leaks(diff, "Vq0") }, { true, {} })
+  end
+end)

@@ -190,6 +190,8 @@ class Finder {
     const bool is_expression = kind_ == TextKind::lua && string_end_ == 0;
     if (has_blanks || value > equals + 1 || is_expression) return add(number_at(value));
     const std::size_t stop = text_.find_first_of(std::string_view(" \t\r\n\"'`,;&|)}]\\\0", 16), value);
+    // A list of steps has a colon after each name: "line f password=: done".
+    if (kind_ != TextKind::stored && stop == value + 1 && text_.substr(value).starts_with(": ")) return;
     add(TextRange{value, std::min(stop, text_.size())});
   }
 

@@ -89,7 +89,8 @@ TEST_CASE("a quote that closes the text around a name opens no value") {
   for (const auto* text :
        {R"({"path":"line f password=","state":"done"})", R"({"path":"line f token = ","state":"done"})",
         R"({"path":"line f psk='","error":"it's over"})", R"(--skip-step 'line f secret="' or "x")",
-        R"({"message":"the step \"line f password=\" failed","code":"x"})", "line f secret=\"\nnext \"step\"\n"}) {
+        R"({"message":"the step \"line f password=\" failed","code":"x"})", "line f secret=\"\nnext \"step\"\n",
+        "line f password=: done"}) {
     CHECK(redact(text) == text);
   }
   CHECK(redact(R"("a" PASSWORD=" b" "c")") == R"("a" PASSWORD="***" "c")");
@@ -137,8 +138,9 @@ TEST_CASE("hostile texts are searched in a time that grows as they do") {
     while (text.size() < bytes) text += part;
     return text;
   };
-  for (const auto* part : {"identifiedwith", "identified by ", "identified with x", "password=", "IDENTIFIED/*",
-                           "set password ", "password='", "identified \n", "password=\\'", "\"psk='", "\\", "\"password\":\""}) {
+  for (const auto* part :
+       {"identifiedwith", "identified by ", "identified with x", "password=", "IDENTIFIED/*", "set password ",
+        "password='", "identified \n", "password=\\'", "\"psk='", "\\", "\"password\":\""}) {
     CAPTURE(part);
     // CPU seconds, the best of three: others use the machine, too.
     const auto cost = [&](std::size_t bytes) {
