@@ -12,8 +12,13 @@ local text = native.internal("front/text")
 
 --- A state without its secrets, as the journal has it.
 ---@class ensure.StateBefore
+---@field target string
+---@field name string
 ---@field is_absent boolean?
 ---@field values table<string, any>
+---@field unset string[]  the attributes that the step adds
+---@field removes boolean?  the step removes the whole thing
+---@field written table<string, string>  the values that the step sets, as texts
 ---@field changed_secrets string[]  the secret attributes that the step changes
 
 ---@class ensure.Defined
@@ -33,6 +38,8 @@ local ABSENT = native.internal("ensure/absent_value")
 ---@return string?  nil: it is absent
 local function comparable(value)
   if value == nil or rawequal(value, ABSENT) then return nil end
+  if type(value) == "number" and tonumber(tostring(value)) ~= value then return ("%.17g"):format(value) end
+  if type(value) == "number" and value % 1 == 0 then return ("%.0f"):format(value) end
   return native.reveal(value) or type(value) == "table" and native.globals.require("data").to_json(value)
     or tostring(value)
 end
@@ -46,7 +53,31 @@ end
 
 ---@param attribute string
 ---@return boolean
-function Defined:is_secret(attribute) return text.find(self.definition.secret or {}, attribute) ~= nil end
+function Defined:is_secret(attribute)
+  return text.find(self.definition.secret or {}, attribute) ~= nil or native.reveal(self.wanted[attribute]) ~= nil
+    or native.reveal(self.current[attribute]) ~= nil
+end
+
+--- A misspelt name in `secret` would leave the real attribute unprotected.
+function Defined:warn_of_unused_secrets()
+  for _, name in ipairs(self.definition.secret or {}) do
+    local others = text.map(text.keys(self.wanted), function(other) return not self:is_secret(other) and other end)
+    local hint = self.wanted[name] == nil and self.current[name] == nil and native.nearest(name, others) or ""
+    if hint ~= "" then
+      native.warn(("the %s has no attribute %q, which `secret` names%s"):format(self.subject, name, hint))
+    end
+  end
+end
+
+---@param state ensure.DefinedState
+---@return table<string, string>  without secrets
+function Defined:texts(state)
+  local texts = {}
+  for attribute, value in pairs(state) do
+    if not self:is_secret(attribute) then texts[attribute] = comparable(value) end
+  end
+  return texts
+end
 
 --- "value 28800 -> 600", for the attributes that `to` has; empty: `from` has reached it.
 ---@param from ensure.DefinedState
@@ -111,12 +142,14 @@ end
 --- What an undo needs: the attributes that the step sets, or all that it removes.
 ---@return ensure.StateBefore
 function Defined:state_before()
-  local before = { is_absent = rawequal(self.current, ABSENT) or nil, values = {}, changed_secrets = {} }
-  local names = before.is_absent and {} or rawequal(self.wanted, ABSENT) and self.current or self.wanted
+  local before = { target = self.target.id, name = self.name, is_absent = rawequal(self.current, ABSENT) or nil,
+    removes = rawequal(self.wanted, ABSENT) or nil, written = self:texts(self.wanted), values = {}, unset = {},
+    changed_secrets = {} }
+  local names = before.is_absent and {} or before.removes and self.current or self.wanted
   for _, attribute in ipairs(text.keys(names)) do
     local value = self.current[attribute]
     if not self:is_secret(attribute) then
-      if comparable(value) then before.values[attribute] = value end
+      if comparable(value) then before.values[attribute] = value else table.insert(before.unset, attribute) end
     elseif comparable(value) ~= comparable(self.wanted[attribute]) then
       table.insert(before.changed_secrets, attribute)
     end
@@ -126,17 +159,31 @@ end
 
 ---@param before ensure.StateBefore
 ---@return ensure.DefinedState
-function Defined:state_of(before)
+local function state_of(before)
   if before.is_absent then return ABSENT end
   local state = {}
-  for attribute in pairs(self.wanted) do state[attribute] = not self:is_secret(attribute) and ABSENT or nil end
+  for _, attribute in ipairs(before.unset) do state[attribute] = ABSENT end
   for attribute, value in pairs(before.values) do state[attribute] = value end
   return state
 end
 
+--- An edited script or setting can give a step with its own `name` another subject.
+---@param before ensure.StateBefore?
+---@param verb string
+---@return ensure.StateBefore?
+function Defined:of_same_subject(before, verb)
+  if before and (before.target ~= self.target.id or before.name ~= self.name) then
+    self.target:fail("ensure.changed", ("%s the %s"):format(verb, self.subject), ("the step began with the %s %s on %s;"
+      .. " use the script and the settings with which it began")
+      :format(self.definition.kind, before.name, before.target))
+  end
+  return before
+end
+
 ---@param step ensure.Step
 function Defined:apply(step)
-  step:remember("state before", self:state_before())
+  self:warn_of_unused_secrets()
+  local before = assert(self:of_same_subject(step:remember("state before", self:state_before()), "change"))
   self.definition.apply(self.place, self.name, self.wanted, self.current)
   if native.is_plan() then return self:plan(step.path, self.wanted) end
   local give_up = native.now() + self.definition.timeout
@@ -145,8 +192,11 @@ function Defined:apply(step)
     native.sleep(math.min(1, math.max(give_up - native.now(), 0)))
     reached, missing = self:reaches(self.wanted)
   end
-  if reached then return end
-  self.target:fail("ensure.failed", "change the " .. self.subject, "this had no effect: " .. missing)
+  if not reached then
+    self.target:fail("ensure.failed", "change the " .. self.subject, "this had no effect: " .. missing)
+  end
+  -- The undo removes a new thing as a whole, so it has to notice a change of any attribute.
+  if before.is_absent then step:remember("state created", self:texts(self.current)) end
 end
 
 --- The old value of a secret is unknown, so it only has to differ from the step's.
@@ -154,9 +204,9 @@ end
 ---@return boolean
 ---@return string?
 function Defined:is_undone(step)
-  local before = step:recall("state before")
+  local before = self:of_same_subject(step:recall("state before"), "restore")
   if not before then return true end
-  local reached, missing = self:reaches(self:state_of(before))
+  local reached, missing = self:reaches(state_of(before))
   local kept = text.map(reached and before.changed_secrets or {}, function(attribute)
     return comparable(self.current[attribute]) == comparable(self.wanted[attribute]) and attribute .. " (secret)"
   end)
@@ -164,30 +214,45 @@ function Defined:is_undone(step)
 end
 
 --- A half-applied change has some attributes of each state. Any other value is somebody else's work.
----@param before ensure.DefinedState
----@return boolean
-function Defined:is_own_state(before)
-  local current, wanted = self.current, self.wanted
-  if rawequal(current, ABSENT) then return rawequal(wanted, ABSENT) end
-  for attribute in pairs(rawequal(wanted, ABSENT) and before or wanted) do
-    local value = comparable(current[attribute])
-    local is_known = value == comparable(wanted[attribute]) or value == comparable(before[attribute])
-    if not is_known and not self:is_secret(attribute) then return false end
-  end
-  return true
+---@param step ensure.Step
+---@param before ensure.StateBefore
+---@return string?  nil: the current state is the step's own
+function Defined:foreign_change(step, before)
+  if rawequal(self.current, ABSENT) then return not before.removes and "it was removed" or nil end
+  local now, old, created = self:texts(self.current), self:texts(before.values), step:recall("state created")
+  local own = created or before.written
+  local names = text.append(text.append(text.keys(own), text.keys(old)), before.unset)
+  if created or before.removes then text.append(names, text.keys(now)) end
+  local changes = text.map(text.unique(names), function(attribute)
+    local value = now[attribute]
+    return value ~= own[attribute] and value ~= old[attribute]
+      and ("%s %s -> %s"):format(attribute, own[attribute] or "absent", value or "absent")
+  end)
+  return changes[1] and (before.removes and "it exists again" or native.redact(table.concat(changes, ", ")))
+end
+
+--- A finished step has left its own secret. If no undo has changed that yet, another value is somebody else's.
+---@param step ensure.Step
+---@param before ensure.StateBefore
+---@return string?
+function Defined:foreign_secret(step, before)
+  local is_untouched = native.step_state(step.path).finished
+    and not (native.step_state("undo: " .. step.path) or {}).changed
+  return text.map(is_untouched and not before.removes and before.changed_secrets or {}, function(attribute)
+    return comparable(self.current[attribute]) ~= comparable(self.wanted[attribute]) and attribute .. " (secret)"
+  end)[1]
 end
 
 ---@param step ensure.Step
 function Defined:undo(step)
-  if self:is_undone(step) then return end
-  local before = self:state_of(step:recall("state before"))
-  if not self:is_own_state(before) then
-    local now = {}
-    for attribute in pairs(self.wanted) do now[attribute] = self.current[attribute] end
-    self.target:fail("ensure.changed", "restore the " .. self.subject, "it has changed since the step: "
-      .. (rawequal(self.current, ABSENT) and "it was removed" or rawequal(self.wanted, ABSENT) and "it exists again"
-        or self:differences(self.wanted, now)))
+  local is_undone, recorded = self:is_undone(step), step:recall("state before")
+  local foreign = recorded
+    and (self:foreign_secret(step, recorded) or not is_undone and self:foreign_change(step, recorded))
+  if foreign then
+    self.target:fail("ensure.changed", "restore the " .. self.subject, "it has changed since the step: " .. foreign)
   end
+  if is_undone then return end
+  local before = state_of(recorded)
   local restore = self.definition.restore or self.definition.apply
   restore(self.place, self.name, before, self.current)
   if native.is_plan() then self:plan("undo: " .. step.path, before) end
@@ -232,9 +297,8 @@ return function(definition, place, name, wanted, options)
   end
   local self = setmetatable({ definition = definition, place = place, target = target_of(place), name = name,
     subject = definition.kind .. " " .. name, wanted = wanted, current = {} }, Defined)
-  local has_secret = text.map(definition.secret or {}, function(attribute)
-    return rawequal(wanted, ABSENT) or wanted[attribute] ~= nil
-  end)[1]
+  local has_secret = rawequal(wanted, ABSENT) and (definition.secret or {})[1] ~= nil
+    or text.map(text.keys(wanted), function(attribute) return self:is_secret(attribute) end)[1]
   local function check() return self:reaches(wanted) end
   ---@type ensure.Goal
   local goal = { subject = self.subject, check = check, is_as_left = check,

@@ -88,6 +88,31 @@ steps 'ctx:handler("reload", { run = function() require("local").write_file("thi
 run run p.lua
 holds "a number equals its text, so no handler runs" test ! -e things/reloaded.pin
 
+stops() {
+  local found
+  found=$(things)
+  run resume last --rollback --edited
+  exits 2 "$1"
+  shows "$2"
+  are "it changes nothing" "$found"
+}
+steps 'account(ctx, "things", "bob", { id = 1700000000000001 }, { name = "new" })'
+run run p.lua
+echo '{"id":1700000000000001,"note":"theirs"}' >things/bob
+stops "a new thing that has got another attribute" "note absent -> theirs"
+sed -i 's/"bob"/"ann"/' p.lua
+stops "an edit that gives the step another subject" "the step began with the account bob on things"
+
+steps 'account(ctx, "things", "ann", { quota = 1700000000000002 })'
+echo '{"quota":1700000000000001}' >things/ann
+run plan --page p.lua
+shows "quota 1700000000000001 -> 1700000000000002"
+
+steps 'account(ctx, "things", "ann", ensure.absent)'
+RESTORES=winter-2030 run run p.lua
+echo '{"note":"theirs"}' >things/ann
+RESTORES=winter-2030 stops "a removed thing that exists again" "it exists again"
+
 steps 'account(ctx, "things", "ann", ensure.absent)'
 RESTORES=winter-2030 run run p.lua
 are "a removal" ""
@@ -108,6 +133,9 @@ shows "account ann: pin (secret)"
 cp "$TMPDIR/stdout" page
 run run p.lua
 same "a secret attribute" summer-2031 "$(cat things/ann.pin)"
+printf rotated >things/ann.pin
+stops "a secret that somebody else has changed" "it has changed since the step: pin (secret)"
+printf summer-2031 >things/ann.pin
 run resume last --rollback
 same "its own restore" winter-2030 "$(cat things/ann.pin)"
 unset RESTORES
