@@ -51,8 +51,12 @@ end
 local function local_path(change, cwd)
   local path = change.subject:match("^" .. THIS_MACHINE .. " > (.+)")
   if not path then return nil end
+  path = path:find("^/") and path or cwd .. "/" .. path
+  -- Links are resolved as they are now. The file itself may be gone.
+  local directory, name = path:match("^(.*/)([^/]*)$")
+  path = native.real_path(path) or (native.real_path(directory) or directory) .. "/" .. name
   local parts = {}
-  for part in (path:find("^/") and path or cwd .. "/" .. path):gmatch("[^/]+") do
+  for part in path:gmatch("[^/]+") do
     if part == ".." then parts[#parts] = nil elseif part ~= "." then parts[#parts + 1] = part end
   end
   return "/" .. table.concat(parts, "/")

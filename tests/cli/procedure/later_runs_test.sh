@@ -38,7 +38,8 @@ run run p.lua --hosts a
 id=$(last_id)
 run run p.lua --hosts b
 shown '[.commands[].command] | last' "opshost resume $id --rollback" "$id"
-for note in shared/notes/a "$PWD/shared//notes/../notes/a"; do
+ln -s notes shared/link
+for note in shared/notes/a shared/link/a "$PWD/shared//notes/../notes/a"; do
   NOTE=$note run run p.lua --hosts c
   later=$(last_id)
   run resume "$id" --rollback
