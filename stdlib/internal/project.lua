@@ -84,8 +84,10 @@ local function check_script_folders(file, folders)
     end
   end
   local own = file:match("^(.+)/") or "/"
-  if not text.find(folders, own) and machine.exists(own .. "/site.lua") then
-    native.warn(('%s: the site.lua beside this file is not used, because scripts lacks "."'):format(file))
+  local first = text.map(folders, function(folder) return machine.exists(folder .. "/site.lua") and folder end)[1]
+  if first ~= own and machine.exists(own .. "/site.lua") then
+    native.warn(("%s: the site.lua beside this file is not used, because %s"):format(file,
+      text.find(folders, own) and first .. ' has one too; put "." first in scripts' or 'scripts lacks "."'))
   end
 end
 

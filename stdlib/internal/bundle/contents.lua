@@ -190,7 +190,8 @@ end
 ---@param takes_all boolean?  it is among the files of a library
 ---@return boolean  false: nothing of it is taken
 function Contents:add_entry(path, entry, to, takes_all)
-  local type, before = not text.starts(entry.name, ".") and Contents.type_of(path), #self.files_left
+  local is_hidden = text.starts(entry.name, ".") and (not takes_all or entry.name:find("%.base$"))
+  local type, before = not is_hidden and Contents.type_of(path), #self.files_left
   if type == "file" and takes_all then
     self:add_library_file(path, to)
     return true

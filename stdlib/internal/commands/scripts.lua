@@ -1,6 +1,7 @@
 -- opshost scripts: lists what `run` and `require` find by name, and what a site has changed or can change.
 local native = ...
 
+local files = native.internal("library/files")
 local machine = native.globals.require("local")
 local names = native.internal("site/names")
 local overrides = native.internal("overrides")
@@ -71,7 +72,7 @@ local function row_of(script, entry)
   return { entry.name, entry.path, entry.summary .. remark }
 end
 
-local COPY = "site version of the library module"
+local COPY = "site's copy of"
 
 local actions = {}
 
@@ -96,6 +97,35 @@ function actions.list(_, options)
   if options.json then native.write("[" .. table.concat(objects, ",") .. "]\n") else write_rows(rows) end
 end
 
+--- The original of a module, or of a library's other file, whose name is its path: "etcd/templates/unit.j2".
+---@param name string
+---@return { text: string, file: string, is_built_in: boolean? }?
+local function original_of(name)
+  local library, relative = name:match("^([^/]*)/(.*)$")
+  if not library then return registry.original(name) end
+  library = registry.locate(library)
+  local file = library and files.original(library, relative)
+  return file and { text = machine.read_file(file), file = file, is_built_in = library.folder == "" }
+end
+
+--- The site's copies of modules and other files, by their names.
+---@param options scripts.Options
+---@return table<string, string?>
+local function copies_of(options)
+  local paths = {}
+  for _, script in ipairs(native.script_listings((folders_of(options)))) do
+    paths[script.name] = script.folder ~= "" and registry.is_copy(script.name, script.path) and script.path or nil
+  end
+  for _, name in ipairs(registry.names()) do
+    local library = assert(registry.locate(name))
+    for _, file in ipairs(files.list(library)) do
+      local original, key = files.original(library, file.relative), name .. "/" .. file.relative
+      if original and original ~= file.path then paths[key] = paths[key] or file.path end
+    end
+  end
+  return paths
+end
+
 --- The wanted names, or all.
 ---@param wanted string[]
 ---@param known table<string, any>
@@ -115,10 +145,7 @@ end
 ---@param wanted string[]
 ---@param options scripts.Options
 function actions.diff(wanted, options)
-  local paths = {}
-  for _, script in ipairs(native.script_listings((folders_of(options)))) do
-    paths[script.name] = script.folder ~= "" and registry.is_copy(script.name, script.path) and script.path or nil
-  end
+  local paths = copies_of(options)
   if not next(paths) and not wanted[1] then
     native.say("no script folder has a copy of a library's file; name yours with --scripts FOLDER\n")
   end
@@ -127,7 +154,7 @@ function actions.diff(wanted, options)
       { before_name = before_name, after_name = after_name })))
   end
   for _, name in ipairs(chosen(wanted, paths, COPY)) do
-    local path, original = paths[name], assert(registry.original(name))
+    local path, original = paths[name], assert(original_of(name))
     local now, origin = overrides.normalized(original.text), original.is_built_in and "built in" or original.file
     local base = overrides.base_of(path) or now
     local base_name = base == now and origin or origin .. ", when it was copied"
@@ -145,12 +172,11 @@ end
 
 --- Records that copies have all changes of the present originals.
 ---@param wanted string[]
-function actions.merged(wanted)
-  for _, name in ipairs(wanted) do
-    name = native.current_module_name(name)
-    local copy = native.find_script(name)
-    if not copy or not registry.is_copy(name, copy.file) then chosen({ name }, {}, COPY) end
-    machine.write_file(overrides.base_path(copy.file), registry.original(name).text)
+---@param options scripts.Options
+function actions.merged(wanted, options)
+  local paths = copies_of(options)
+  for _, name in ipairs(chosen(wanted, paths, COPY)) do
+    machine.write_file(overrides.base_path(assert(paths[name])), assert(original_of(name)).text)
   end
 end
 
@@ -160,11 +186,16 @@ function actions.export(arguments)
   local paths, prefix = registry.original_paths(), folder:gsub("[^/]$", "%0/")
   -- A second library.lua would make the copies a library of their own.
   for _, library in ipairs(registry.names()) do paths[library .. ".library"] = nil end
+  for _, name in ipairs(arguments) do
+    if name:find("^[^/]+/") and not name:find("%.lua$") and original_of(name) then paths[name] = name end
+  end
   native.set_script_folder(folder)
-  for _, name in ipairs(chosen(arguments, paths, "module to copy with the name")) do
-    local original, present = assert(registry.original(name)), native.find_script(name)
+  for _, name in ipairs(chosen(arguments, paths, "module or file to copy with the name")) do
+    local original, copy = assert(original_of(name)), prefix .. name
+    local present = not name:find("/") and native.find_script(name)
+      or machine.exists(copy) and { file = copy, text = machine.read_file(copy) } or original
     -- It may be there under an old name.
-    local directory = prefix .. name:match("^[^.]*") .. "/"
+    local directory = prefix .. name:match("^[^./]*") .. "/"
     local is_present = not present.is_built_in and present.file:sub(1, #directory) == directory
     if not is_present then
       local path = prefix .. paths[name]

@@ -90,7 +90,7 @@ function Collector:common(definition, p, named)
   local registry = native.internal("library/registry")
   for _, name in ipairs(registry.names()) do
     local library = assert(registry.locate(name))
-    for _, path in ipairs(native.internal("library/files").for_transfer(library)) do common.files[path] = true end
+    for _, file in ipairs(native.internal("library/files").list(library)) do common.files[file.path] = true end
     if library.folder ~= "" then common.files[native.absolute_path(library.file)] = true end
   end
   -- A copy may require its original.

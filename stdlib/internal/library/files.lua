@@ -2,6 +2,7 @@
 local native = ...
 
 local registry = native.internal("library/registry")
+local text = native.internal("front/text")
 local with_local_reads = native.internal("with_local_reads")
 
 local files = {}
@@ -9,19 +10,52 @@ local files = {}
 --- Bundles and fleets take these directories of a library along.
 files.DIRECTORIES = { "templates", "files" }
 
---- The directories with the library's name, in the order of the search, up to its own.
+--- The directories with the library's name, in the order of the search.
 ---@param library library.Library
----@return string[]
+---@return string[] directories  up to its own
+---@return string[] ignored  those after it
 local function directories_of(library)
-  local directories = {}
+  local directories, ignored = {}, {}
+  local list = directories
   for _, folder in ipairs(native.searched_folders(true)) do
-    directories[#directories + 1] = native.absolute_path(folder .. "/" .. library.name)
-    if folder == library.folder then break end
+    list[#list + 1] = native.absolute_path(folder .. "/" .. library.name)
+    if folder == library.folder then list = ignored end
   end
-  return directories
+  return directories, ignored
 end
 
---- As for modules, a site's file with the same path replaces that of the library.
+--- The library's own file; nil: it has none.
+---@param library library.Library
+---@param relative string
+---@return string?  absolute
+function files.original(library, relative)
+  if library.folder == "" then return native.unpack_built_in(library.name .. "/" .. relative) end
+  local path = native.absolute_path(("%s/%s/%s"):format(library.folder, library.name, relative))
+  return native.path_exists(path) and path or nil
+end
+
+local warned = {}
+
+--- As for modules, a site's file with the same path replaces that of the library. nil: there is neither.
+---@param library library.Library
+---@param relative string
+---@return string?  absolute
+function files.find(library, relative)
+  local directories, ignored = directories_of(library)
+  for _, directory in ipairs(ignored) do
+    local path = directory .. "/" .. relative
+    if not warned[path] and native.path_exists(path) and not text.find(directories, directory) then
+      warned[path] = true
+      native.warn(native.printable(path) .. " is not used, because the library's own directory is searched first; list"
+        .. " its script folder before that one")
+    end
+  end
+  for _, directory in ipairs(directories) do
+    if native.path_exists(directory .. "/" .. relative) then return directory .. "/" .. relative end
+  end
+  return files.original(library, relative)
+end
+
 ---@param library library.Library
 ---@param relative string
 ---@return string  absolute
@@ -30,28 +64,28 @@ function files.path(library, relative)
     error(native.new_error("usage.argument", ('Library:path takes a path inside the library, such as'
       .. ' "templates/NAME"; got %s'):format(native.describe(relative))), 0)
   end
-  for _, directory in ipairs(directories_of(library)) do
-    if native.path_exists(directory .. "/" .. relative) then return directory .. "/" .. relative end
-  end
-  return library.folder == "" and native.unpack_built_in(library.name .. "/" .. relative)
+  return files.find(library, relative)
     or registry.fail(library, "the library %s has no file %s", library.name, relative)
 end
 
---- All files that a copy of the library on another machine needs besides its modules.
+--- The files in templates/ and files/ of the library and of the site's directories for it.
 ---@param library library.Library
----@return string[]
-function files.for_transfer(library)
+---@return { path: string, relative: string }[]
+function files.list(library)
   local machine, found = native.globals.require("local"), {}
-  local function add_below(path)
-    if not native.path_exists(path) then return end
-    for _, entry in ipairs(with_local_reads(machine.list, path .. "/", { recursive = true })) do
-      local file = path .. "/" .. entry.name
-      local info = not ("/" .. entry.name):find("/%.") and with_local_reads(machine.exists, file)
-      if info and info.type == "file" then found[#found + 1] = file end
+  local function add_below(directory, name)
+    if not native.path_exists(directory .. "/" .. name) then return end
+    for _, entry in ipairs(with_local_reads(machine.list, directory .. "/" .. name .. "/", { recursive = true })) do
+      local relative = name .. "/" .. entry.name
+      local info = not relative:find("/%.[^/]*%.base$")
+        and with_local_reads(machine.exists, directory .. "/" .. relative)
+      if info and info.type == "file" then
+        found[#found + 1] = { path = directory .. "/" .. relative, relative = relative }
+      end
     end
   end
-  for _, directory in ipairs(directories_of(library)) do
-    for _, name in ipairs(files.DIRECTORIES) do add_below(directory .. "/" .. name) end
+  for _, directory in ipairs((directories_of(library))) do
+    for _, name in ipairs(files.DIRECTORIES) do add_below(directory, name) end
   end
   return found
 end
@@ -59,9 +93,9 @@ end
 ---@param path string
 ---@return string?  nil: it is missing, a directory or unreadable
 local function text_of(path)
-  local ok, text = native.pcall(native.text_if_exists, path)
-  if not ok and native.is_stop(text) then error(text, 0) end
-  return ok and text or nil
+  local ok, result = native.pcall(native.text_if_exists, path)
+  if not ok and native.is_stop(result) then error(result, 0) end
+  return ok and result or nil
 end
 
 ---@param base string

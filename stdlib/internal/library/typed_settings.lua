@@ -83,7 +83,8 @@ function typed.for_scripts(library, values, given, site_file)
         result[key] = convert(entry, value, of_site[key] or {}, prefix .. key .. ".")
       elseif entry.kind == "path" and value and not value:find("^[/~]") then
         result[key] = of_site[key] and native.absolute_path((assert(site_file):match("^.*/") or "") .. value)
-          or native.internal("library/files").path(library, value)
+          or native.internal("library/files").find(library, value)
+          or native.absolute_path(library.file:match("^.*/") .. value)
       elseif value ~= nil then
         result[key] = params.checked(entry, value, prefix .. key)
       end

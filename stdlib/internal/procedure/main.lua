@@ -276,7 +276,12 @@ local function begin(definition, p, request, fleet_options)
   -- For a resume: host/cli/run/recorded_setup.hpp.
   local setup, project = native.surroundings(true), native.project or {}
   fields.setup = { script_folders = setup.script_folders, memory = setup.memory, jit = setup.jit or nil,
-    unsafe_lua = setup.unsafe_lua or nil, project = project.file, vault_password_file = project.vault_password_file }
+    unsafe_lua = setup.unsafe_lua or nil, project = project.file }
+  local password_file = project.file and os.getenv("ANSIBLE_VAULT_PASSWORD_FILE") or ""
+  if password_file ~= "" then
+    fields.setup.vault_password_file = password_file:find("^~/") and password_file
+      or native.absolute_path(password_file)
+  end
   for i, library in ipairs(registry.used()) do
     fields.libraries = fields.libraries or {}
     fields.libraries[i] = native.internal("library/files").identity(library)

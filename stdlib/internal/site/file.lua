@@ -108,9 +108,9 @@ function file.misspelt_keys(site)
   for _, key in ipairs(names.sorted(type(site.hooks) == "table" and site.hooks or nil)) do
     local library = type(key) == "string" and registry.find(key:match("^[^.]*"))
     local declared = library and library.definition.hooks or {}
-    -- Other names are allowed, because a site's copy of a procedure may have hooks of its own.
-    local hint = library and not declared[key] and native.nearest(key, names.sorted(declared)) or ""
-    if hint ~= "" and not site.hooks[hint:match('"(.*)"')] then
+    local hint = library and not declared[key] and native.nearest(key, names.sorted(declared))
+    -- Sites have given the hooks in their copies of built-in procedures names of that library.
+    if hint and (library.folder ~= "" or hint ~= "" and not site.hooks[hint:match('"(.*)"')]) then
       messages[#messages + 1] = ("%s: the library %s has no hook %q%s"):format(file.path, library.name, key, hint)
     end
   end

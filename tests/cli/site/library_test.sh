@@ -65,17 +65,21 @@ run scripts diff
 same "both diffs" "+-- ours +-- theirs" "$(grep '^+-' "$TMPDIR/stdout" | xargs)"
 run plan shop.configure
 said "the original shop.configure has changed since"
-mkdir shop/{lib,templates}
+mkdir shop/lib
 printf '%s\n' 'local original = require "shop.lib.assumptions"' 'print(#original.list .. " of the original")' \
   'return original' >shop/lib/assumptions.lua
 run run shop.doctor
 printed "1 of the original"
+run scripts export . shop/templates/shop.conf.j2
 echo 'listen {{ port }}' >shop/templates/shop.conf.j2
+run scripts diff shop/templates/shop.conf.j2
+printed "+listen {{ port }}"
 run run shop.configure
 same "the site's template" "listen 9090" "$(cat shop.conf)"
 echo 'scripts = ["vendor/shop", "."]' >opshost.toml
 run plan shop.configure
 said "shop/configure.lua is not used, because the library's own directory is searched first"
+said "shop/templates/shop.conf.j2 is not used"
 echo 'scripts = [".", "vendor/shop"]' >opshost.toml
 rm -r shop shop.conf
 
@@ -101,6 +105,9 @@ refused "a wrong value" 'the setting "times.stop" is wrong: expected'
 ours '' 'hooks = { ["shop.drian"] = function() end }'
 run check site.lua
 said 'the library shop has no hook "shop.drian"; did you mean "shop.drain"?'
+ours '' 'hooks = { ["shop.removed_meanwhile"] = function() end }'
+run check site.lua
+exits 1 "a hook that the library does not have"
 ours
 manifest=vendor/shop/shop/library.lua
 while IFS='|' read -r edit message; do

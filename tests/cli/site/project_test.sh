@@ -48,7 +48,7 @@ run run --project none p
 exits 1 "--project none"
 
 rm note.go
-run run p
+ANSIBLE_VAULT_PASSWORD_FILE=/variable run run p
 exits 2 "a run that fails"
 said 'the step "go" waited 10ms for its condition'
 touch note.go
@@ -57,7 +57,7 @@ echo 'not toml' >opshost.toml
 run show last
 printed "project    $top/team/opshost.toml"
 run resume last
-noted "a resume in another project uses its own, and its absolute path" "of-project, of the project, ours, ~/.vault"
+noted "a resume in another project uses its own, and its absolute path" "of-project, of the project, ours, /variable"
 
 cd "$top/team"
 while IFS='|' read -r content message; do

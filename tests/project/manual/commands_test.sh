@@ -136,5 +136,6 @@ OPSHOST_SCRIPTS=$OPSHOST_SOURCE/examples guide <<'END'
 0 opshost new --library shop
 0 opshost test shop
 0 opshost scripts settings etcd
+0 opshost scripts export . etcd/templates/release.conf.j2
 END
 finish
