@@ -58,8 +58,8 @@ local function read_mysql(part, add)
       origin = uuid .. ":" .. item
     else
       local from, to = item:match("^(%d+)%-(%d+)$")
-      from = from or item:match("^%d+$") or refuse(part, MALFORMED)
-      local first, last = number_of(from, part), number_of(to or from, part)
+      if not from and not item:find("^%d+$") then refuse(part, MALFORMED) end
+      local first, last = number_of(from or item, part), number_of(to or item, part)
       if first < 1 or last < first then refuse(part, MALFORMED) end
       add(origin, first, last)
     end
@@ -144,7 +144,8 @@ end
 ---@return string
 function gtid.subtract(text, other)
   local set, holes = gtid.parse(text), gtid.parse(other)
-  if next(set) and next(holes) and is_mariadb((next(set))) ~= is_mariadb((next(holes))) then
+  local own, foreign = next(set), next(holes)
+  if own and foreign and is_mariadb(own) ~= is_mariadb(foreign) then
     refuse(other, "cannot be combined with GTIDs of the other product")
   end
   for origin, ranges in pairs(set) do

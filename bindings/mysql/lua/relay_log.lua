@@ -168,7 +168,7 @@ end
 ---@param is_done fun(status: table): boolean
 ---@return table status
 local function wait_for_applier(db, options, is_done)
-  local queries, status = { timeout = options.timeout + 2 * catch_up.LAST_POLL, channel = options.channel }, nil
+  local queries, status = { timeout = options.timeout + 2 * catch_up.LAST_POLL, channel = options.channel }, {}
   catch_up.new_wait(db, options)("the replica to apply its relay log", function()
     status = status_of(db, queries)
     if is_done(status) then return true end

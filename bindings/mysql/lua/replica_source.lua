@@ -28,7 +28,7 @@ module.record("ReplicateOptions", "How to change the primary", {
 })
 module.error("mysql.no_gtid", "the server does not use GTIDs, so its position on another primary is unknown",
   "set gtid_mode to ON, or name the binary log position with Database:execute")
-module.error("mysql.diverged", "the server has written transactions that its new primary lacks; nothing was changed",
+module.error("mysql.diverged", "the server has transactions that its new primary lacks; nothing was changed",
   "save those transactions and seed the server from a dump, or pass the `position` after which it continues")
 
 --- Returns the server, and a function that sends a repeatable statement. Refuses named channels, which MySQL would
@@ -67,8 +67,10 @@ local function stop_without_loss(db, server, options, is_elsewhere)
     return unapplied and not (gtids ~= "" and is_elsewhere(gtids)) and unapplied or nil, status
   end
   local unapplied, status = nil, {}
-  if not options.discard_relay_log and not replication.is_state_unknown() then unapplied, status = at_risk() end
-  if unapplied and status.applier == "stopped" then
+  if not replication.is_state_unknown() then unapplied, status = at_risk() end
+  if unapplied and options.discard_relay_log then
+    native.warn(("%s: discards transactions that it has received and not applied (%s)"):format(tostring(db), unapplied))
+  elseif unapplied and status.applier == "stopped" then
     local failure = status.applier_error
     relay_log.refuse(db, status, unapplied, failure and ("the applier failed: %s [%s]"):format(failure.message,
       tostring(failure.errno)) or "the applier is stopped")
@@ -107,6 +109,27 @@ local function history_reader(db, server, primary)
   end
 end
 
+--- RESET MASTER starts the numbers again and keeps gtid_slave_pos, which then hides what the server writes. That looks
+--- the same as a server that has applied more than its new primary, so the caller has to decide.
+---@param db table
+---@param primary table
+---@param positions {id: integer, applied: string, written: string}
+---@param history_of_primary fun(): string?, string?
+local function refuse_unknown_position(db, primary, positions, history_of_primary)
+  local applied = gtid.by_domain(positions.applied)
+  for domain, written in pairs(gtid.by_domain(positions.written)) do
+    local last = applied[domain]
+    local history = last and last.number >= written.number and last.gtid ~= written.gtid
+      and written.origin == ("%s-%d"):format(domain, positions.id) and history_of_primary()
+    if history and gtid.by_domain(history)[domain] and gtid.subtract(last.gtid, history) ~= "" then
+      error(native.new_error("mysql.diverged", ("the server has applied %s, which %s:%d lacks; nothing was changed. If "
+        .. "that is from before a RESET MASTER, pass `position = %q`, the end of its binary log. Otherwise choose a "
+        .. "primary that has it"):format(last.gtid, primary.host, primary.port, positions.written),
+        { target = tostring(db) }), 0)
+    end
+  end
+end
+
 --- MariaDB has two positions: gtid_slave_pos ends with what it has applied, gtid_current_pos with its own later
 --- transactions. A former primary continues after its own. A replica's own statements are on no other server, and
 --- continuing after them would skip transactions. Only the new primary can tell the two cases apart.
@@ -116,9 +139,11 @@ end
 ---@param history_of_primary fun(): string?, string?
 ---@return boolean true: it continues after its own transactions
 local function continues_after_own(db, primary, options, history_of_primary)
-  local rows = replication.check(db, "SELECT @@GLOBAL.gtid_slave_pos AS applied, @@GLOBAL.gtid_current_pos AS own",
-    options)
-  if not rows or replication.is_state_unknown() then return true end
+  if replication.is_state_unknown() then return true end
+  local rows = replication.check(db, "SELECT @@GLOBAL.gtid_slave_pos AS applied, @@GLOBAL.gtid_current_pos AS own, "
+    .. "@@GLOBAL.gtid_binlog_pos AS written, @@GLOBAL.server_id AS id", options)
+  if not rows then return true end
+  refuse_unknown_position(db, primary, rows[1], history_of_primary)
   local applied, later = gtid.by_domain(rows[1].applied), {}
   for domain, own in pairs(gtid.by_domain(rows[1].own)) do
     if not applied[domain] or applied[domain].gtid ~= own.gtid then later[domain] = own end

@@ -131,7 +131,8 @@ replication.add_method { "stop_replica",
     end
     -- After rpl_stop_replica_timeout, MySQL only warns.
     status = not server.mariadb and try_status(db, server, options) or nil
-    for _, thread in ipairs(status and { "io", "applier" } or {}) do
+    if not status then return end
+    for _, thread in ipairs { "io", "applier" } do
       if status[thread] ~= "stopped" and (options.thread == "both" or options.thread == thread) then
         error(native.new_error("mysql.still_running", ("the %s thread has not stopped yet: %s"):format(thread,
           status[thread .. "_state"] or status[thread]),

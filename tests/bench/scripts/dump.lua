@@ -8,12 +8,13 @@ local db = mysql.connect({ socket = socket, user = "root", database = "app", tim
 -- A dump has two hexadecimal digits for each byte.
 local ROWS, BYTES = 500000, 1000
 
--- The lab's disk has no room for the binary logs of four copies.
+-- The lab's disk has no room for the binary logs of several copies, nor for the statements in them.
 db:execute("RESET MASTER")
 if operation == "fill" then
+  db:set_global("binlog_annotate_row_events", 0)
   db:session(function(session)
     session:execute("SET sql_log_bin = 0")
-    session:execute("CREATE TABLE large (id INT PRIMARY KEY, bytes VARBINARY(1000))")
+    session:execute("CREATE TABLE large (id INT PRIMARY KEY, bytes VARBINARY(1000)) ENGINE = MyISAM")
     session:execute(("INSERT INTO large SELECT seq, REPEAT(UNHEX(SHA1(seq)), %d) FROM seq_1_to_%d")
       :format(BYTES / 20, ROWS))
   end)

@@ -19,7 +19,7 @@ local function take_name(text)
   return (text:sub(2, length - 1):gsub(quote .. quote, quote)), text:sub(length + 1)
 end
 
----@param rows table[] of SHOW GRANTS, which includes the active roles
+---@param rows table of SHOW GRANTS, which includes the active roles
 ---@return mysql.Grant[]
 local function parse(rows)
   local grants = {}

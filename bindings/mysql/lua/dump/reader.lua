@@ -15,6 +15,7 @@
 --   unlogged yes              it switches the binary log off
 --   setting NAME = 'VALUE'    the collations and SQL modes that it needs
 --   definer USER@HOST
+--   program yes               it has a trigger or a stored function
 --   longest BYTES LINE        of the lines with rows
 --   reached COUNT TABLE       with $stop_at: the last table that begins before that line, and its number
 return [==[
@@ -131,6 +132,8 @@ read_dump() {
       definer = substr($0, RSTART + 8, RLENGTH - 8)
       gsub(/`/, "", definer)
       once("definer " definer)
+      if (tolower(substr($0, RSTART + RLENGTH, 24)) ~ /^( function|\*\/ \/\*!50003 (trigger|function))/)
+        once("program yes")
     }
     is_dump && /^\/\*!5[0-9]* SET sql_mode += \047[A-Z0-9_,]+\047/ { once("setting sql_mode = " $5) }
     is_dump && (in_table || /^CREATE DATABASE / || /^\/\*!5[0-9]* SET collation_connection /) { note_collations($0) }

@@ -56,10 +56,13 @@ if [ -n "$(fact setting)" ]; then
 fi
 if [ -n "$(fact definer)" ]; then
   grants=$(ask 'SELECT CURRENT_USER(); SHOW GRANTS' "$@")
-  other=$(fact definer | grep -Fvx -e "$(printf '%s\n' "$grants" | head -n 1)" | head -n 1)
-  [ -z "$other" ] || printf '%s\n' "$grants" |
-    grep -E '^GRANT .*(ALL PRIVILEGES|SUPER|SET USER|SET_USER_ID|SET_ANY_DEFINER).* ON \*\.\*' >/dev/null ||
-    refuse 78 "definer $other"
+  if ! printf '%s\n' "$grants" |
+    grep -E '^GRANT .*(ALL PRIVILEGES|SUPER|SET USER|SET_USER_ID|SET_ANY_DEFINER).* ON \*\.\*' >/dev/null; then
+    other=$(fact definer | grep -Fvx -e "$(printf '%s\n' "$grants" | head -n 1)" | head -n 1)
+    [ -z "$other" ] || refuse 78 "definer $other"
+    [ -z "$(fact program)" ] || [ "$(ask 'SELECT @@log_bin AND NOT @@log_bin_trust_function_creators' "$@")" != 1 ] ||
+      exit 81
+  fi
 fi
 
 log=$(fact unlogged | sed 's/yes/ unlogged/') edits= session=
@@ -259,6 +262,10 @@ local REFUSALS = {
     return "mysql.cannot_seed", ("would replace the server's binary logs and GTIDs (%s)")
       :format((said(result, "history"):gsub("\\n", ""))), "If they are not needed, pass `discard_history = true`"
   end,
+  [81] = function()
+    return "mysql.incompatible_dump", "has triggers or functions, which need the SUPER privilege while the binary log "
+      .. "is on", "Restore as an administrator, or set log_bin_trust_function_creators"
+  end,
 }
 local UNREADABLE, NOT_SEEDED = 66, 80
 
@@ -326,8 +333,8 @@ return module.fn { "restore",
   raises = { "mysql.restore", "mysql.incomplete_dump", "mysql.incompatible_dump", "mysql.other_database",
     "mysql.cannot_seed", "mysql.no_gtid", "mysql.dump_file", "mysql.no_client", "mysql.timeout" },
   doc = "Restore a dump with the mysql client, until the first error. It first reads the whole file, and refuses an "
-    .. "incomplete dump, or one that needs a collation, an SQL mode, a packet size or a DEFINER that the server would "
-    .. "refuse. Tables that the dump does not have stay",
+    .. "incomplete dump, or one that needs a collation, an SQL mode, a packet size or a privilege that the server "
+    .. "would refuse. Tables that the dump does not have stay",
   run = function(db, path, options)
     refuse_plain(db, "restore")
     if not native.is_unknown(options.sha256) and options.sha256 == "" then

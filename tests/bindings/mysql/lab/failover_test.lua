@@ -45,6 +45,24 @@ test("a replica that crashed with its primary still applies what it had received
   t.equal({ pair.rows("REPLICA"), replica:gtids().executed }, { rows, all })
 end)
 
+test("parallel appliers apply all but a transaction that the dead primary sent only in part", function()
+  sql("REPLICA", "STOP SLAVE; SET GLOBAL slave_parallel_threads = 4, read_binlog_speed_limit = 50; "
+    .. "START SLAVE IO_THREAD")
+  local ok, failure = pcall(function()
+    pair.write_received()
+    local rows, before = pair.rows("PRIMARY"), tonumber(pair.status().Read_Master_Log_Pos)
+    sql("PRIMARY", "USE states; INSERT INTO t SELECT seq, 'twenty bytes of text' FROM seq_100000_to_200000")
+    pair.wait("its start", function() return tonumber(pair.status().Read_Master_Log_Pos) > before + 1000 end)
+    sql("REPLICA", "STOP SLAVE")
+    pair.break_primary("kill")
+    replica:apply_relay_log(SOON)
+    replica:reset_replica()
+    t.equal(pair.rows("REPLICA"), rows)
+  end)
+  sql("REPLICA", "STOP SLAVE; SET GLOBAL slave_parallel_threads = 0, read_binlog_speed_limit = 0")
+  assert(ok, failure)
+end, is_mariadb)
+
 test("a reset waits for a busy applier, and keeps the relay log if that takes too long", function()
   local text
   replica:session(function(session)
@@ -145,6 +163,19 @@ test("a former primary with transactions that the new one lacks", function()
   t.equal({ seen.members[1].errant, seen.problems },
     { extra, { "primary: has transactions that replica lacks: " .. extra } })
 end)
+
+test("a former primary whose applied position is from before a RESET MASTER", function()
+  pair.switch()
+  sql("PRIMARY", "SET GLOBAL gtid_slave_pos = '0-2-5000'")
+  pair.write("REPLICA")
+  t.raises("mysql.diverged", ("the server has applied 0-2-5000, which 127.0.0.1:%d lacks; nothing was changed. If that "
+    .. 'is from before a RESET MASTER, pass `position = "0-1-3"`, the end of its binary log. Otherwise choose a '
+    .. "primary that has it"):format(pair.port("REPLICA")),
+    function() primary:replicate_from(pair.address("REPLICA")) end)
+  primary:replicate_from(pair.address("REPLICA"), { position = "0-1-3" })
+  pair.write_applied("REPLICA", "PRIMARY")
+  t.equal(pair.rows("PRIMARY"), pair.rows("REPLICA"))
+end, is_mariadb)
 
 test("a position that the replica's own statements have moved does not count as caught up", function()
   sql("REPLICA", "STOP SLAVE; " .. ("ANALYZE TABLE states.t; "):rep(4)

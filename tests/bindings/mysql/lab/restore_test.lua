@@ -51,8 +51,12 @@ test("a copy creates no trigger in the original database", function()
   sql("PRIMARY", "CREATE TRIGGER shop.doubled BEFORE INSERT ON shop.t FOR EACH ROW SET NEW.id = NEW.id * 2")
   mysql.dump(db, path)
   sql("PRIMARY", "DROP TRIGGER shop.doubled")
-  -- MySQL stores the statement without the names of the database.
-  if is_mariadb then refused("mysql.other_database", database("stage")) else mysql.restore(database("stage"), path) end
+  -- MySQL 8 stores the statement without the name of the database.
+  if is_mariadb or support.is_mysql57 then
+    refused("mysql.other_database", database("stage"))
+  else
+    mysql.restore(database("stage"), path)
+  end
   t.equal(sql("PRIMARY", "SHOW TRIGGERS FROM shop"), "")
   mysql.restore(db, path)
 end)
@@ -83,7 +87,19 @@ test("an account that cannot see everything gets a warning, and cannot restore t
   t.equal(refused("mysql.incompatible_dump", backup), ("the dump %q has views, triggers or routines of "
     .. "root@localhost, which this account may not create; nothing was sent. Restore as that account or as an "
     .. "administrator, or remove the DEFINER clauses"):format(path))
-  sql("PRIMARY", "DROP USER backup@localhost")
+  machine.write_file(path, (machine.read_file(path):gsub("DEFINER=`root`", "DEFINER=`backup`")))
+  local trust = sql("PRIMARY", "SELECT @@log_bin_trust_function_creators; SET GLOBAL log_bin_trust_function_creators "
+    .. "= 0")
+  local ok, failure = pcall(function()
+    t.truthy(refused("mysql.incompatible_dump", backup):find("set log_bin_trust_function_creators$"))
+    t.equal(t.raises("mysql.statement", nil, function()
+      backup:execute("CREATE TRIGGER own BEFORE UPDATE ON t FOR EACH ROW SET NEW.id = 1")
+    end).detail.errno, 1419)
+    sql("PRIMARY", "SET GLOBAL log_bin_trust_function_creators = 1")
+    mysql.restore(backup, path)
+  end)
+  sql("PRIMARY", "SET GLOBAL log_bin_trust_function_creators = " .. trust .. "; DROP USER backup@localhost")
+  assert(ok, failure)
 end)
 
 test("compressed dumps are written by their name, and read by their content", function()
@@ -220,6 +236,20 @@ test("a dump with its position seeds a replica, and is an ordinary backup too", 
   sql("PRIMARY", "DROP EVENT states.sweep")
   pair.write_applied()
   t.equal(pair.rows("REPLICA"), pair.rows("PRIMARY"))
+end)
+
+test("a dump of all databases brings the accounts to a new replica", function()
+  pair.reset()
+  replica:reset_replica()
+  sql("PRIMARY", "CREATE USER seeded@localhost; GRANT SELECT ON states.* TO seeded@localhost")
+  local dump = mysql.dump(admin, path, { all_databases = true, position = true })
+  mysql.restore(replica, path, { position = "seed", discard_history = true })
+  t.equal(replica:gtids().executed, dump.position)
+  replica:replicate_from(pair.address("PRIMARY"))
+  pair.write_applied()
+  t.equal(#support.administrator("REPLICA", { user = "seeded" }):query("SELECT id FROM states.t"), 6)
+  sql("PRIMARY", "DROP USER seeded@localhost")
+  pair.write_applied()
 end)
 
 test("a dump of mysqldump itself with a position seeds a replica, or is restored without the position", function()
