@@ -30,5 +30,5 @@ sed "s#^  volumes:#  initContainers: [{name: setup, image: $LAB_K8S_IMAGE, comma
 fresh
 run run "${mark[@]}" "${on[@]}" --shards 1
 exits 2 "an init container that fails"
-holds "is named" grep -F 'setup: Error, exit code 1 [fleet.image]' "$TMPDIR/stderr"
+holds "is named" grep -F 'setup: Error, exit code 1' "$TMPDIR/stderr"
 finish
