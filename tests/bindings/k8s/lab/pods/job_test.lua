@@ -18,7 +18,8 @@ test("the last lines of the container that failed, also if the controller delete
       failing("restarted", "echo cannot connect; exit 1")
     local spec = plain.spec.template.spec
     spec.initContainers, spec.containers = spec.containers, { { name = "later", image = IMAGE, command = { "true" } } }
-    restarted.spec.backoffLimit, restarted.spec.template.spec.restartPolicy = 1, "OnFailure"
+    -- The back-off before the second restart is the time in which the log can be read.
+    restarted.spec.backoffLimit, restarted.spec.template.spec.restartPolicy = 2, "OnFailure"
     plain, restarted = cluster:create(plain), cluster:create(restarted)
     t.equal(t.raises("k8s.job_failed", nil, function() restarted:wait_completed() end).detail.lines,
       { "cannot connect" })
