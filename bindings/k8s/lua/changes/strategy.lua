@@ -19,7 +19,7 @@ local function is_table(value) return not native.is_unknown(value) and type(valu
 ---@return string?
 local function field_without_rolling(kind, document)
   local field = kind.group == "apps" and FIELDS[kind.name]
-  local wanted = field and is_table(document.spec) and document.spec[field]
+  local wanted = field and is_table(document.spec) and document.spec[field] ---@type any
   if not is_table(wanted) or type(wanted.type) ~= "string" or wanted.type == "RollingUpdate" then return nil end
   if native.is_unknown(wanted.rollingUpdate) then return nil end
   return (wanted.rollingUpdate == nil or wanted.rollingUpdate == native.null) and field or nil

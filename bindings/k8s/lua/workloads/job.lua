@@ -193,8 +193,8 @@ local function wait_completed(self, options)
     return pod
   end
   local function look(jobs, all)
-    local _, document = next(jobs)
-    local is_same = document and document.metadata.uid == uid
+    local document = select(2, next(jobs)) or { metadata = {} }
+    local is_same = document.metadata.uid == uid
     if is_same and job.completion(document) then return true, job.completion(document) end
     if is_same and job.failure(document) then job.raise_failure(object, document, options.lines, earlier) end
     if not is_same or document.is_deleted or document.metadata.deletionTimestamp then
