@@ -282,7 +282,11 @@ bool is_secret_reference(std::string_view text) {
 
 bool is_secret_field(std::string_view name, const Value& value) {
   if (!is_secret_name(name)) return false;
-  if (const auto* text = value.get_if<std::string>()) return !text->empty() && !is_secret_reference(*text);
+  if (const auto* text = value.get_if<std::string>()) {
+    // Such as nopasswd: "yes".
+    const bool is_switch = *text == "yes" || *text == "no" || *text == "true" || *text == "false";
+    return !text->empty() && !is_secret_reference(*text) && !(is_switch && secrecy_of_name(name) == Secrecy::none);
+  }
   return value.get_if<std::int64_t>() != nullptr || value.get_if<std::uint64_t>() != nullptr ||
          value.get_if<double>() != nullptr;
 }

@@ -35,6 +35,7 @@ primary: "{{ groups.pair[0] }}"
 sizes: "{{ groups.pair | map('extract', hostvars, 'size') | join(',') }}"
 size: 1
 nothing:
+sudoers: [{ nopasswd: "yes" }]
 option: "--cache={{ flag | default('unset') }}"
 twice: "{{ size * 2 }} {{ 'pair' in group_names }}"
 own: "{{ hostvars[inventory_hostname].size }}"
@@ -73,10 +74,11 @@ prints $'ab\tba'
 cat >p.lua <<'END'
 return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx)
   ctx:step("stop", { repeatable = true, run = function() assert(os.getenv("GO")) end })
-  print(require("ops.template").render("{{ newest }} {{ flag }} {{ nothing is none }}", {}, { host = "a" }))
+  print(require("ops.template").render("{{ newest }} {{ flag }} {{ nothing is none }} {{ sudoers[0].nopasswd }}", {},
+    { host = "a" }))
 end }
 END
 run run --inventory hosts.ini p.lua
 GO=1 run resume last
-prints '2.3 false True'
+prints '2.3 false True yes'
 finish
