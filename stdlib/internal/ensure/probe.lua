@@ -158,7 +158,7 @@ local function apply_parents(target, found, timeout)
       if member.type ~= "absent" then
         member.uid, member.gid, member.owner, member.group = state.uid, state.gid, state.owner, state.group
       end
-      found.state, found.top = member, #own_top > #top and own_top or top
+      found.state, found.top = member, top and #top > #own_top and top or own_top
       return nil
     end
     local is_removed = state.removed_members and is_removed_member(target, state, below, timeout)

@@ -65,12 +65,12 @@ local checked = {}
 ---@return ensure.Members
 return function(file, strip, timeout)
   local key = file.sha256 .. strip
-  if checked[key] then return unpack(checked[key]) end
+  if checked[key] then return checked[key][1], checked[key][2] end
   local here, what = Target.new(native.globals.require("local"), {}), "unpack " .. file.path
   local listing = with_local_reads(here.read, here,
     { script = LIST, args = { "list", file.path }, what = what, touches = file.path, timeout = timeout })
   local problem = problem_of(listing, strip)
   if problem then here:fail("ensure.archive", what, problem) end
   checked[key] = { listing:match("^%a?"), native.internal("ensure/archive_members")(file, listing, strip, timeout) }
-  return unpack(checked[key])
+  return checked[key][1], checked[key][2]
 end

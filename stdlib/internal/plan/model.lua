@@ -25,6 +25,10 @@ local text = native.internal("front/text")
 ---@field unplanned table?  the step whose plan ends at this line
 ---@field destroys string?  the description of what cannot be undone
 ---@field disrupts boolean?
+---@field start plan.Line?  of the end of a guard: its first line
+---@field is_dropped boolean?  a guard without a change
+---@field key string?  these two are set by sharing.lua
+---@field slot string?
 ---@field is_download boolean?
 ---@field is_private boolean?  `below` may quote a file
 ---@field only string?  in a pass: the items that have this line, unless all do

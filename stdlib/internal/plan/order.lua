@@ -42,8 +42,9 @@ function order.fork(limit) return { number = native.plan_fork(), parent = curren
 function order.begin(fan_out, name)
   native.plan_begin_branch(fan_out.number)
   if not name then return nil end
-  local follows_spawn = current and current.owner == fan_out and current.since == native.planned_entries()
-  move_to({ name = name, fork = fan_out.limit and fan_out or follows_spawn and current.fork or { parent = current } })
+  local fork_of_last_spawn = current and current.owner == fan_out and current.since == native.planned_entries()
+    and current.fork
+  move_to({ name = name, fork = fan_out.limit and fan_out or fork_of_last_spawn or { parent = current } })
   return current
 end
 
@@ -52,8 +53,11 @@ end
 function order.finish(fan_out, branch)
   native.plan_end_branch(fan_out.number)
   if not branch then return end
-  if fan_out.limit then return move_to(fan_out.parent) end
-  move_to({ name = "the group itself", fork = branch.fork, owner = fan_out, since = native.planned_entries() })
+  if fan_out.limit then
+    move_to(fan_out.parent)
+  else
+    move_to({ name = "the group itself", fork = branch.fork, owner = fan_out, since = native.planned_entries() })
+  end
 end
 
 ---@param fan_out plan.FanOut

@@ -106,8 +106,8 @@ end
 local function changes(nodes, is_kept)
   local sections, last = {}, nil
   for at, node in ipairs(nodes) do
-    local key = node.rows and node or target_at(nodes, at)
-    local title, taken = key ~= "" and key or nil, ""
+    local target = target_at(nodes, at)
+    local key, title, taken = node.rows and node or target, target ~= "" and target or nil, ""
     if node.rows then node, title, taken = introduced(node --[[@as plan.Pass]], "") end
     if at == 1 or key ~= last then table.insert(sections, { title = title, is_target = true }) end
     last = key

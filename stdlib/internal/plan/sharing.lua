@@ -14,6 +14,8 @@ local sharing = {}
 ---@field target string?  of the rows without `elsewhere`
 ---@field path string
 ---@field only string?
+---@field key string?
+---@field slot string?
 
 ---@alias plan.Node plan.Line|plan.Pass
 
@@ -221,7 +223,7 @@ end
 ---@param placeholder string
 ---@return plan.Pass
 function sharing.with_placeholder(pass, placeholder)
-  return rewritten(pass, function(value) return (value:gsub(pass.token, placeholder)) end)
+  return rewritten(pass, function(value) return (value:gsub(pass.token, placeholder)) end) --[[@as plan.Pass]]
 end
 
 return sharing
