@@ -48,7 +48,8 @@ exits 0 "an upgrade is resumed"
 serve "2 2 2"
 long plan --page --rollback last
 exits 10 "the plan of its rollback"
-page_fits 25
+# The hosts of a batch have overtaken each other, so each of the 12 undos may have a heading of its own.
+page_fits 45
 run show last
 holds "show describes a ready step" grep -qF 'write /etc/default/shop on dk1 as root: sent' "$TMPDIR/stdout"
 killed_after '"k":"intent".*undo: dk1/archive' resume --rollback last
