@@ -204,7 +204,9 @@ void report(const Outcome& outcome, const SessionOptions& options, Runtime& runt
   }
   std::string text = "opshost: " + lua::one_line(error, outcome.at) + "\n" + causes_text(error, options.verbose);
   const bool says_more = outcome.traceback != "  " + outcome.at + "\n";
-  if (says_more) text += outcome.traceback;
+  // An unanswered question is not a defect of the script, and its message has the question's path.
+  const bool is_question = error.code() == "answer.needed" && error.message().starts_with("the question ");
+  if (says_more && !is_question) text += outcome.traceback;
   if (!advice.empty()) text += "What to do: " + advice + ".\n";
   say(text);
 }
