@@ -196,6 +196,7 @@ local function describe(prefix, path)
   if title then name = prefix == "" and ("%s (%s)"):format(title, name) or title end
   planned.describe_step(prefix .. path, prefix .. name, step.frame, false)
   local note = { is_undo = prefix ~= "", is_ready = step.options.is_ready_step, host = (step.frame or {}).item_host }
+  note.title = note.is_undo and step.options.undo_title and prefix .. step.options.undo_title or nil
   native.internal("plan/notes").steps[prefix .. path] = note
   return note
 end
