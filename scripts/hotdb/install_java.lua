@@ -69,6 +69,7 @@ local function install(ctx, machine, archive, home)
       machine.ssh:put(archive.path, copy)
       machine:run({ "sh", "-euc", UNPACK, "sh", home, copy }, { timeout = "10m" })
     end,
+    undo_title = "delete " .. home,
     undo = function()
       for _, process in ipairs(machine:java_programs()) do
         if process.command:find(home .. "/", 1, true) then

@@ -31,4 +31,34 @@ function M.change(ctx, name, options)
   return ctx:step(name, { run = function() return hook(options.args) end, timeout = options.timeout }).value
 end
 
+---@param ctx any
+---@param name string
+---@param options table  ManualOptions
+---@return any
+local function call_hook(ctx, name, options)
+  local result = M.find(options.hook)(options.args)
+  if result ~= false then return result end
+  return ctx:fail(('"%s" is not done: the site\'s function %s returned false'):format(name, options.hook))
+end
+
+--- The step that `ctx:manual` makes for a hook, with an undo. A rollback calls that only if the hook has sent a change.
+---@param ctx any
+---@param name string
+---@param options table  ManualOptions with `hook`, and without `done`
+---@param undo {title: string, run: fun()}
+---@return table?  StepResult; nil: the site has no such hook, and the caller has to ask a person
+function M.step(ctx, name, options, undo)
+  if not M.find(options.hook) then return nil end
+  return ctx:step(name, { run = function() return call_hook(ctx, name, options) end, undo = undo.run,
+    undo_title = undo.title })
+end
+
+--- `ctx:manual` inside an `undo`. There the hook cannot have a step of its own.
+---@param ctx any
+---@param name string
+---@param options table  ManualOptions with `hook`, and without `done`
+function M.manual_in_undo(ctx, name, options)
+  if M.find(options.hook) then call_hook(ctx, name, options) else ctx:manual(name, options) end
+end
+
 return M

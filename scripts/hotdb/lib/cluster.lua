@@ -17,6 +17,14 @@ function M.look(nodes, before)
   end)
 end
 
+--- Whether every node has answered. `views`: from `look`.
+function M.all_answer(views)
+  for _, view in ipairs(views) do
+    if not view.members then return false end
+  end
+  return true
+end
+
 -- What one node sees: the names of members that it misses, those of strangers, and those of primaries.
 local function read_view(view, views, names)
   local seen, missing, strangers, primaries = {}, {}, {}, {}

@@ -215,6 +215,7 @@ function M.apply(ctx, target, files, dump, options)
       irreversible = options.keep and ("the changes of %s stay in the config database"):format(file.name) or nil,
       run = function() run_file(ctx, target, file, dump) end,
       verify = function() return sql_effects.are_there(file, target.db, target.name) end,
+      undo_title = ("restore %s from its backup, and drop the added tables"):format(target.database),
       -- The undo of the first file comes last and restores everything.
       undo = not options.keep and function()
         if i > 1 then return end

@@ -168,6 +168,7 @@ local function copy(ctx, program, package, undo)
       program.machine:make_work_folder()
       program.machine.ssh:put(package.path, path)
     end,
+    undo_title = "delete the uploaded package",
     undo = undo(function() program.machine:run({ "rm", "-f", path }, { repeatable = true }) end),
     timeout = "1h",
   })
@@ -209,8 +210,7 @@ if command -v selinuxenabled >/dev/null && selinuxenabled; then restorecon -R "$
 
 -- A rollback has stopped the new version before it puts the folder away. One that runs was started by somebody else.
 local function put_away(ctx, program)
-  program_steps.require_way_back(program)
-  if #program:processes() > 0 then
+  if program_steps.runs(program) then
     ctx:refuse(("the %s on %s runs, so its folder stays where it is; stop it, then resume"):format(program.title,
       program.name))
   end
@@ -285,7 +285,13 @@ end
 ---   put_back    called in a rollback if the new version may have run, after its end: puts back what it has changed
 ---               outside of its folder. Its changes have to be repeatable
 function M.replace(ctx, program, settings, options)
-  local function undo(fn) return not (options and options.keep) and fn or nil end
+  -- Any of these undos may be the first one of a rollback, which must be refused before it changes anything.
+  local function undo(fn)
+    return not (options and options.keep) and function()
+      program_steps.require_way_back(program)
+      fn()
+    end or nil
+  end
   local package, old = settings.package, program:old_folder(settings.from)
   local machine, where = program.machine, ("the %s on %s"):format(program.title, program.name)
   local copied = copy(ctx, program, package, undo)
@@ -296,6 +302,7 @@ function M.replace(ctx, program, settings, options)
       return is_there, is_there and old or "it is in its place"
     end,
     run = function() shell(program, MOVE_ASIDE, program.folder, old) end,
+    undo_title = ("rename %s back to %s"):format(old:match("[^/]*$"), program.folder),
     undo = undo(function() shell(program, MOVE_BACK, program.folder, old) end),
   })
   ctx:step(("unpack the new version of %s"):format(where), {
@@ -305,6 +312,7 @@ function M.replace(ctx, program, settings, options)
       return is_there, is_there and program.folder or "it is not unpacked"
     end,
     run = function() shell(program, UNPACK, program.folder, copied, package.folder) end,
+    undo_title = ("move the new version to %s_failed, in place of an earlier one"):format(program.folder),
     undo = undo(function() put_away(ctx, program) end),
     timeout = "10m",
   })
@@ -313,6 +321,7 @@ function M.replace(ctx, program, settings, options)
   ctx:step(("set the owner of the new folder of %s"):format(where), {
     title = ("set the owner of %s to %s"):format(program.folder, site.owner.user),
     run = function() shell(program, SET_OWNER, program.folder, site.owner.user .. ":" .. site.owner.group) end,
+    undo_title = "restore the database from its backup",
     undo = undo(options and options.put_back or function() end),
     repeatable = true,
   })

@@ -214,6 +214,18 @@ local function nothing_runs(upgrade)
   return no_other_works(upgrade)
 end
 
+-- The restore of the config database follows the undos of the folders, so its condition is checked before them.
+local function protect_other_nodes(ctx, upgrade, dump)
+  local function check()
+    local free, working = no_other_works(upgrade)
+    -- With the copy, the restore has begun, and the old version has to come back.
+    if free or upgrade.nodes[1].machine:exists(config_steps.copy_of(dump)) then return end
+    ctx:refuse("other compute nodes work with the config database by now, and would lose what they need there; so "
+      .. "nothing is rolled back. Stop them and roll back again, or abandon this run", working)
+  end
+  for _, node in ipairs(upgrade.nodes) do program_steps.protect(node, check) end
+end
+
 --- Backs up the config database, runs the SQL files there, and waits until the other config databases have the same.
 --- `options.keep`: nodes run meanwhile, so a rollback does not restore it.
 function M.change_config_db(ctx, upgrade, options)
@@ -226,6 +238,7 @@ function M.change_config_db(ctx, upgrade, options)
     upgrade.copy = ("%s on %s"):format(config_steps.copy_of(dump), upgrade.nodes[1].name)
     config_steps.apply(ctx, upgrade.config, upgrade.files, dump,
       { keep = options and options.keep, may_restore = may_restore })
+    if upgrade.others then protect_other_nodes(ctx, upgrade, dump) end
     config_steps.await_others(ctx, upgrade.config)
   end)
 end
@@ -273,10 +286,6 @@ function M.end_way_back(ctx, upgrade, way_on)
         .. "to come back all the same, stop the compute nodes first, then roll back again; the database as it is then "
         .. "is kept in %s"):format(upgrade.to, way_on, upgrade.copy), serving)
     end
-    local free, working = no_other_works(upgrade)
-    if free then return end
-    ctx:refuse("other compute nodes work with the config database by now, and would lose what they need there; so "
-      .. "nothing is rolled back. Abandon this run", working)
   end
   for _, node in ipairs(upgrade.nodes) do program_steps.protect(node, check) end
 end

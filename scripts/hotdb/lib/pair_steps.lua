@@ -82,6 +82,7 @@ function M.stop_keepalived(ctx, pair, node, options)
         and "the kernel still has " .. table.concat(seen.addresses, ", ") or "it is stopped"
     end,
     run = function() pair:keepalived(node):stop() end,
+    undo_title = "start keepalived",
     undo = not (options and options.keep) and function()
       program_steps.require_way_back(node)
       pair:keepalived(node):start(ACCEPT)
@@ -101,6 +102,7 @@ function M.start_keepalived(ctx, pair, node, options)
       return running, running and "it runs" or "it is stopped"
     end,
     run = function() pair:keepalived(node):start(ACCEPT) end,
+    undo_title = "stop keepalived",
     undo = not (options and options.keep) and function()
       program_steps.require_way_back(node)
       pair:keepalived(node):stop()

@@ -31,17 +31,34 @@ local function stop(one, options)
   M.control(one, "stop", {}, { user = process and process.user, repeatable = options and options.repeatable })
 end
 
--- Programs that a rollback must not touch as they are, by kind and host: functions that raise then.
+-- Programs that a rollback must not touch as they are, by kind and host: lists of functions that raise then.
 local protected = {}
+-- Programs whose stop the plan of a rollback has listed, by the same key.
+local stopped_in_plan = {}
 
---- From now on a rollback calls `check()` before it touches a program, and ends there if that raises. A rollback
---- replays the procedure as far as it had come, so it comes by here, too.
-function M.protect(one, check) protected[one.kind .. " on " .. one.name] = check end
+local function key_of(one) return one.kind .. " on " .. one.name end
+
+--- Whether a process of the program runs at this point of a rollback, or of its plan.
+function M.runs(one) return #one:processes() > 0 and not stopped_in_plan[key_of(one)] end
+
+--- From now on a rollback calls `check()` before each undo of a program, and ends there if that raises. The latest
+--- check comes first. A rollback replays the procedure as far as it had come, so it comes by here, too.
+function M.protect(one, check)
+  protected[key_of(one)] = { check, unpack(protected[key_of(one)] or {}) }
+end
 
 --- Raises if a rollback must not touch a program (`protect`). Call it first in an `undo`.
 function M.require_way_back(one)
-  local check = protected[one.kind .. " on " .. one.name]
-  if check then check() end
+  for _, check in ipairs(protected[key_of(one)] or {}) do check() end
+end
+
+-- The undo of a start or a stop, with the checks and guards of its goal.
+local function undo_of(one, goal, action)
+  return not goal.keep and function()
+    M.require_way_back(one)
+    if goal.may_undo then goal.may_undo() end
+    if goal.around_undo then goal.around_undo(action) else action() end
+  end or nil
 end
 
 local function is_open(one, goal, name) return (one.machine:port_answers(goal.ports[name])) end
@@ -109,7 +126,7 @@ end
 local function start_now(ctx, one, goal)
   await_end_of_stop(one, goal)
   local since, looks = one:log_sizes(), 0
-  if #one:processes() == 0 then
+  if not M.runs(one) then
     M.control(one, "start", goal.arguments, { user = goal.user, repeatable = true })
   end
   ops.wait_until(function()
@@ -128,6 +145,7 @@ end
 ---   step        the step's name; default is "start the compute node on HOST"
 ---   user        who runs the start script; default is the owner of the program's files
 ---   may_undo    called before a rollback stops it again; raises if that must not happen
+---   around_undo called as around_undo(stop) in a rollback, for the guards and hooks that a stop of it needs
 ---   keep        true: a rollback does not touch it
 ---   advice      added to the message of a failed start
 function M.start(ctx, one, goal)
@@ -147,19 +165,19 @@ function M.start(ctx, one, goal)
       return serves, seen
     end,
     run = function() M.control(one, "start", goal.arguments, { user = goal.user }) end,
-    undo = not goal.keep and function()
-      M.require_way_back(one)
-      if goal.may_undo then goal.may_undo() end
+    undo_title = goal.undo_title or "stop the " .. one.title,
+    undo = undo_of(one, goal, function()
       is_undone = true
+      stopped_in_plan[key_of(one)] = ctx.planning
       stop_now(one, goal.ports)
-    end or nil,
+    end),
     timeout = site.times[one.about.start],
   })
 end
 
 --- Stops a program and waits until its process and ports are gone. `goal`: how it serves now (see `serves` and
 --- `start`); a rollback brings it back to that, if `goal.may_undo` does not raise. `goal.step`: the step's name;
---- default is "stop the compute node on HOST". `goal.title`, `impact` and `irreversible` are for the plan page.
+--- default is "stop the compute node on HOST". `title`, `undo_title`, `impact` and `irreversible` are for the page.
 function M.stop(ctx, one, goal)
   -- Step names: stop the compute node on *; stop the management platform on *; stop the backup program on *;
   --   stop the listener on *
@@ -169,11 +187,8 @@ function M.stop(ctx, one, goal)
     irreversible = goal.irreversible,
     done = function() return M.is_stopped(one, goal.ports) end,
     run = function() stop(one) end,
-    undo = not goal.keep and function()
-      M.require_way_back(one)
-      if goal.may_undo then goal.may_undo() end
-      start_now(ctx, one, goal)
-    end or nil,
+    undo_title = goal.undo_title or ("start the %s with its old version"):format(one.title),
+    undo = undo_of(one, goal, function() start_now(ctx, one, goal) end),
     timeout = site.times[one.about.stop],
   })
 end

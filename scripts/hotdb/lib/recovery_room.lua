@@ -81,16 +81,19 @@ local function any_runs(upgrade, nodes)
   return false
 end
 
+-- Returns a boolean and what was seen.
+local function center_serves(upgrade, world)
+  local serving = node_upgrade.serving(world.center, world.before, upgrade.to)
+  return serving ~= nil, serving or "no node of the center serves with the new version"
+end
+
 -- Stops those of the nodes that run. The last room that could serve must not go down: behind that, going on is the way
 -- back to it.
 local function stop_all(ctx, upgrade, world, order, keepalived)
-  local function center_serves()
-    local serving = node_upgrade.serving(world.center, world.before, upgrade.to)
-    return serving ~= nil, serving or "no node of the center serves with the new version"
-  end
+  local function holds() return center_serves(upgrade, world) end
   -- Where all are switched off, the guard has no change to check. They could be started until their folders are moved.
-  if not any_runs(upgrade, order) then ctx:require("the center serves", center_serves) end
-  ctx:guard("the center serves", center_serves, function()
+  if not any_runs(upgrade, order) then ctx:require("the center serves", holds) end
+  ctx:guard("the center serves", holds, function()
     for _, node in ipairs(order) do
       if keepalived.runs[node.name] then pair_steps.stop_keepalived(ctx, keepalived.pair, node) end
       if upgrade.before[node.name].running then
@@ -122,7 +125,8 @@ local function replace_all(ctx, upgrade, world)
 end
 
 --- Upgrades the nodes of the recovery room that do not have the new version. `upgrade`: from `node_upgrade.open`, with
---- its settings. `world`: {center, recovery, before}: the nodes of each room, and their states by name.
+--- its settings. `world`: {center, recovery, before, keeps_center}: the nodes of each room, their states by name, and
+--- whether the center had the new version before this run.
 function M.upgrade(ctx, upgrade, world)
   ctx:step("the recovery room has the tables of the center", {
     done = function() return M.has_tables(world) end,
@@ -140,6 +144,10 @@ function M.upgrade(ctx, upgrade, world)
     program_steps.protect(node, function()
       local idle, seen = check()
       if not idle then ctx:refuse("the recovery room serves clients, so nothing is rolled back there", seen) end
+      -- As in the run, the last room that could serve stays up.
+      if not world.keeps_center or #node:processes() == 0 then return end
+      local serves, state = center_serves(upgrade, world)
+      if not serves then ctx:refuse("the center is down, so the recovery room stays up; start the center", state) end
     end)
   end
   ctx:guard("the recovery room serves nobody", check, function() replace_all(ctx, upgrade, world) end)

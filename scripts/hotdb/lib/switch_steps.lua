@@ -127,7 +127,11 @@ function M.switch(ctx, pair, from, goal, ports, way_on)
     await_switch(ctx, pair, to, world)
     return true
   end, { "procedure.goal", "procedure.failed" })
-  if switched or first_aid(ctx, pair, to, world) then return end
+  if switched or first_aid(ctx, pair, to, world) then
+    ctx:point_of_no_return("switched", ("%s serves clients, and %s would come back as a second primary. Resume the run "
+      .. "to finish it, or abandon it and use hotdb.pair.rebuild"):format(to.name, from.name))
+    return
+  end
   ctx:group("back", function() go_back(ctx, pair, from, goal, world) end)
   ctx:fail(("%s did not take over, and %s serves again; %s"):format(to.name, from.name, way_on))
 end

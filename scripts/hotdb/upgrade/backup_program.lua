@@ -62,6 +62,7 @@ end
 local function upgrade_one(ctx, upgrade, program, before, after)
   backup_tasks.while_none_runs(ctx, { program.machine }, function() program_steps.stop(ctx, program, before) end)
   folder_swap.replace(ctx, program, upgrade.settings[program.name])
+  function after.around_undo(stop) backup_tasks.while_none_runs(ctx, { program.machine }, stop) end
   program_steps.start(ctx, program, after)
 end
 

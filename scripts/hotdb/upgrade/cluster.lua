@@ -1,8 +1,10 @@
 -- opshost run hotdb.upgrade.cluster --inventory FILE --package FILE --sql FILE,... [--downtime]: upgrades a cluster of
 -- three or more compute nodes. Without --downtime one node after the other, the primary last, while the others serve.
+local balancer = require "hotdb.lib.balancer"
 local cluster = require "hotdb.lib.cluster"
 local config_steps = require "hotdb.lib.config_steps"
 local node_upgrade = require "hotdb.lib.node_upgrade"
+local patience = require "hotdb.lib.patience"
 local precondition = require "hotdb.lib.precondition"
 local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
@@ -92,19 +94,7 @@ local function next_node(ctx, upgrade, pending, place)
   end
 end
 
-local function balancer_args(upgrade, node)
-  return { host = node.name, address = node.machine.internal_address, port = upgrade.before[node.name].ports.service }
-end
-
-local function drain(ctx, upgrade, node)
-  local args = balancer_args(upgrade, node)
-  ctx:manual("out of the balancer", {
-    text = ("Have the load balancer send no new connections to %s (%s:%d), and wait until the clients' sessions there "
-      .. "have ended or no longer decrease."):format(args.host, args.address, args.port),
-    answer = "out",
-    hook = "hotdb.balancer.drain",
-    args = args,
-  })
+local function confirm_sessions(ctx, upgrade, node)
   local sessions = ctx:fact("sessions", function()
     return node:manager(upgrade.before[node.name].ports.manager):sessions()
   end)
@@ -112,16 +102,6 @@ local function drain(ctx, upgrade, node)
   ctx:confirm("end sessions", {
     text = ("%s still has %d sessions, %d of them with an active statement or transaction. They will break. Stop the "
       .. "node?"):format(node.name, sessions.count, sessions.running),
-  })
-end
-
-local function restore(ctx, upgrade, node)
-  local args = balancer_args(upgrade, node)
-  ctx:manual("back in the balancer", {
-    text = ("Have the load balancer send connections to %s (%s:%d) again."):format(args.host, args.address, args.port),
-    answer = "back",
-    hook = "hotdb.balancer.restore",
-    args = args,
   })
 end
 
@@ -133,9 +113,37 @@ local function others_serve(upgrade, node)
   return cluster.agree(cluster.look(others, upgrade.before), leaving)
 end
 
+-- The same in a rollback. A member that it has just restarted may still be joining, so members that answer get time to
+-- agree. A node that does not run has no vote to lose, and its undos bring a member back.
+local function may_stop_in_rollback(upgrade, node)
+  if #node:processes() == 0 then return true, node.name .. " does not run" end
+  local _, serve, seen = patience.look(site.times.election, function()
+    local serve, seen = others_serve(upgrade, node)
+    return serve or not cluster.all_answer(cluster.look((without(upgrade, node)), upgrade.before)), serve, seen
+  end)
+  return serve, seen
+end
+
+-- Calls `body`, an undo that takes a node out of service.
+local function guard_undo(ctx, upgrade, node, body)
+  -- A guard checks only before a change, and the body may first ask a person to drain the node.
+  if not ctx.planning then
+    local serve, seen = may_stop_in_rollback(upgrade, node)
+    if not serve then
+      ctx:refuse(("%s is not stopped, because the cluster could lose its majority without it. Repair the other "
+        .. "members, then roll back again. To accept an outage, stop %s yourself first"):format(node.name, node.name),
+        seen)
+    end
+  end
+  ctx:guard("the others serve", function() return may_stop_in_rollback(upgrade, node) end, function()
+    -- The old version starts only with config databases that are in sync.
+    config_steps.while_level(ctx, upgrade.config, body)
+  end)
+end
+
 -- Waits until the others have a primary among them. If they elect none, the old version is started again: nothing has
 -- been replaced yet.
-local function await_election(ctx, upgrade, node)
+local function await_election(ctx, upgrade, node, member)
   local others, leaving = without(upgrade, node)
   local _, failure = ctx:try("election", function()
     ctx:step("the others have a primary", {
@@ -150,25 +158,30 @@ local function await_election(ctx, upgrade, node)
   if not failure then return end
   local goal = node_upgrade.goal_before(upgrade, node, SERVING)
   goal.step = "start the old version again"
+  member:guard_start(goal)
   program_steps.start(ctx, node, goal)
-  restore(ctx, upgrade, node)
+  member:restore()
   ctx:refuse(("without %s the other nodes elect no primary; it runs again with its old version. Remove the "
     .. "cause, abandon this run, and upgrade with --downtime"):format(node.name), failure.message)
 end
 
 local function upgrade_member(ctx, upgrade, node)
-  drain(ctx, upgrade, node)
+  local member = balancer.member(ctx, node, upgrade.before[node.name].ports.service,
+    function(body) guard_undo(ctx, upgrade, node, body) end)
+  local before = node_upgrade.goal_before(upgrade, node, SERVING)
+  local after = node_upgrade.goal_after(upgrade, node, SERVING, "The other members serve")
+  member:drain(before)
+  member:guard_start(after)
+  confirm_sessions(ctx, upgrade, node)
   ctx:guard("the others serve", function() return others_serve(upgrade, node) end, function()
-    program_steps.stop(ctx, node, node_upgrade.goal_before(upgrade, node, SERVING))
+    program_steps.stop(ctx, node, before)
   end)
-  await_election(ctx, upgrade, node)
+  await_election(ctx, upgrade, node, member)
   node_upgrade.replace(ctx, upgrade, node)
-  config_steps.while_level(ctx, upgrade.config, function()
-    program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, SERVING, "The other members serve"))
-  end)
+  config_steps.while_level(ctx, upgrade.config, function() program_steps.start(ctx, node, after) end)
   await_whole(ctx, upgrade, "it is a member again")
   node_upgrade.require_licence(ctx, upgrade, node)
-  restore(ctx, upgrade, node)
+  member:restore()
 end
 
 local function upgrade_in_turn(ctx, upgrade)
@@ -225,8 +238,8 @@ local function run(ctx, p)
     node_upgrade.require_alone(ctx, upgrade, hosts, "stop it first")
   else
     config_steps.check_rule(ctx, upgrade.verdicts, p.allow)
-    upgrade.rollback_in_turn = "A rollback restores the old version on one node after the other. It does not change "
-      .. "the load balancer."
+    upgrade.rollback_in_turn = "A rollback restores the old version on one node after the other. Each leaves the "
+      .. "load balancer meanwhile, and is stopped only while the others serve."
   end
   node_upgrade.confirm(ctx, upgrade, effects(upgrade, primary, p.downtime))
   if p.downtime then upgrade_together(ctx, upgrade, primary) else upgrade_in_turn(ctx, upgrade) end

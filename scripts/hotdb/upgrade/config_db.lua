@@ -67,6 +67,10 @@ local function run(ctx, p)
   end
   local function change()
     local dump = config_steps.back_up(ctx, config, node, from)
+    if keep then
+      ctx:point_of_no_return("SQL beside running nodes", ("the backup %s on %s lacks what the running nodes have "
+        .. "changed since"):format(dump.path, node.name))
+    end
     config_steps.apply(ctx, config, files, dump, { keep = keep, may_restore = may_restore })
     config_steps.await_others(ctx, config)
     ctx:log(("%s has the schema of %s; the dump of before is %s on %s"):format(config.database, p.to, dump.path,

@@ -106,11 +106,12 @@ local function upgrade_one(ctx, upgrade, program, nodes, goal)
   if #connected.clients == 0 then
     ctx:log(("no compute node was connected with the listener on %s (port %d)"):format(program.name, port))
   end
-  ctx:guard("no SQL is under way", function() return becomes_idle(nodes) end, function()
-    program_steps.stop(ctx, program, goal)
-  end)
+  local function while_idle(stop) ctx:guard("no SQL is under way", function() return becomes_idle(nodes) end, stop) end
+  while_idle(function() program_steps.stop(ctx, program, goal) end)
   folder_swap.replace(ctx, program, upgrade.settings[program.name])
-  program_steps.start(ctx, program, program_upgrade.goal_after(upgrade, program, goal))
+  local after = program_upgrade.goal_after(upgrade, program, goal)
+  after.around_undo = while_idle
+  program_steps.start(ctx, program, after)
   ctx:step("the compute nodes are connected again", {
     done = function() return is_connected(program, nodes, port, connected) end,
     run = function() end,

@@ -83,13 +83,19 @@ local function upgrade_backup(ctx, world, upgrade)
   local before = node_upgrade.goal_before(upgrade, backup, WAITING)
   local after = node_upgrade.goal_after(upgrade, backup, WAITING,
     primary.name .. " serves, but the pair has no failover")
-  before.may_undo = switch_steps.only_before_switch(ctx, world.pair, primary)
-  after.may_undo = before.may_undo
-  before.impact = "no failover while this node is stopped"
   -- The primary may have failed since the checks, and then the backup serves.
-  ctx:guard("clients reach " .. primary.name, function()
-    return world.pair:serves(primary, world.address, world.ports[primary.name].service)
-  end, function() program_steps.stop(ctx, backup, before) end)
+  local function while_primary_serves(stop)
+    ctx:guard("clients reach " .. primary.name, function()
+      return world.pair:serves(primary, world.address, world.ports[primary.name].service)
+    end, stop)
+  end
+  program_steps.protect(backup, switch_steps.only_before_switch(ctx, world.pair, primary))
+  -- The old version starts only with config databases that are in sync.
+  function after.around_undo(stop)
+    while_primary_serves(function() config_steps.while_level(ctx, upgrade.config, stop) end)
+  end
+  before.impact = "no failover while this node is stopped"
+  while_primary_serves(function() program_steps.stop(ctx, backup, before) end)
   node_upgrade.replace(ctx, upgrade, backup)
   program_steps.start(ctx, backup, after)
   node_upgrade.require_licence(ctx, upgrade, backup)

@@ -117,6 +117,7 @@ local function run(ctx, p)
   local dump = change_database(ctx, platform, config, before.version, files)
   replace(ctx, platform, upgrade, config, dump)
   local new_goal = program_upgrade.goal_after(upgrade, platform, goal_of(platform, before, {}))
+  function new_goal.around_undo(stop) backup_tasks.while_none_runs(ctx, storage, stop) end
   local started = program_steps.start(ctx, platform, new_goal)
   judge_log(ctx, platform, started.seen)
   end_way_back(ctx, platform, upgrade)

@@ -116,7 +116,7 @@ local function end_way_back(ctx, nodes, world, package, has_sql, way_on)
       if not idle then ctx:refuse("the recovery room serves clients, so the center is not rolled back", seen) end
       local serving = node_upgrade.serving(world.center, world.before, package.version, package)
       if not serving then return end
-      ctx:refuse(("clients are served with version %s, and %s; so the rollback leaves the center as it is. %s"):format(
+      ctx:refuse(("clients are served with version %s, and %s; so nothing is rolled back. %s"):format(
         package.version, has_sql and "the backup of the config database lacks their later changes"
         or "it would end their sessions", way_on), serving)
     end)
@@ -131,9 +131,15 @@ local function run(ctx, p)
   local upgrade = node_upgrade.open(ctx, world.recovery, package, world.before)
   node_upgrade.compare_settings(ctx, upgrade, p)
   confirm(ctx, world, package)
+  world.keeps_center = true
+  for _, node in ipairs(world.center) do
+    world.keeps_center = world.keeps_center and build.matches(world.before[node.name], package)
+  end
   upgrade_center(ctx, world, p)
-  end_way_back(ctx, world.center, world, package, #p.sql > 0, "The recovery room has its old version, and may not "
-    .. "be able to take over. Fix the cause of that room's failure, then resume without --rollback")
+  -- The recovery room is undone first. A refusal only at the center would leave a run that cannot go forward any more.
+  end_way_back(ctx, world.keeps_center and world.center or world.nodes, world, package, #p.sql > 0,
+    "The recovery room may not be able to take over. Fix the cause of that room's failure, then resume without "
+    .. "--rollback")
   local off = switched_off.names(world.recovery, world.before)
   local note = off and "; these are switched off: " .. off or ""
   if #upgrade.pending == 0 then

@@ -12,7 +12,7 @@ same "who serves" "hotdb2 MASTER ON 2.5.4" "$(holder) $(node hotdb2)"
 
 long resume last --rollback
 exits 5 "its rollback"
-holds "it says why" grep -qF 'hotdb1 does not have the virtual address any more, so there is no way back' "$TMPDIR/stderr"
+holds "it says why" grep -qF 'hotdb2 serves clients, and hotdb1 would come back as a second primary' "$TMPDIR/stderr"
 same "who serves after it" "hotdb2 MASTER ON 2.5.4" "$(holder) $(node hotdb2)"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 

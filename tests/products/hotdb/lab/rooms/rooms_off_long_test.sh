@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A site whose recovery room is switched off, first one node of the pair, then both. Its upgrade replaces their folders and
-# starts none of them, nor does a rollback. What was upgraded so starts later.
+# starts none of them. What was upgraded so starts later.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
@@ -58,15 +58,10 @@ procedure run upgrade.rooms "${upgrade[@]}"
 exits 2 "the other node of the recovery room does not start"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 long resume last --rollback
-exits 5 "its rollback, which leaves the center as it is"
-same "the site after it" "hotdb1 MASTER ON 2.5.4
-hotdb2 MASTER OFF 2.5.3
-hotdb3 off 2.5.3" "$(site)"
-long abandon last --reason "the recovery room is repaired"
-exits 0 "the run is abandoned"
+exits 5 "its rollback, while the center serves"
 
-procedure run upgrade.rooms "${upgrade[@]}"
-exits 0 "a new run"
+long resume --yes --in-doubt retry last
+exits 0 "a resume"
 same "the site after it" "hotdb1 MASTER ON 2.5.4
 hotdb2 MASTER OFF 2.5.4
 hotdb3 off 2.5.4" "$(site)"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A site with a single node in the center and a pair in the recovery room. Its upgrade fails in the recovery room, while the
-# center serves with the new version: a rollback brings the old version back in the recovery room alone, because the old
-# config database lacks what clients have defined since. A new run goes on with the recovery room.
+# center serves with the new version: a rollback is refused before its first undo, because the old config database
+# lacks what clients have defined since. A resume finishes the recovery room.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
@@ -27,17 +27,13 @@ same "the center" "MASTER ON 2.5.4" "$(node hotdb1)"
 config_sql hotdb1 'CREATE TABLE defined_since (a INT)'
 long resume last --rollback
 exits 5 "its rollback"
-same "what it says" "opshost: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so the rollback leaves the center as it is. The recovery room has its old version, and may not be able to take over. Fix the cause of that room's failure, then resume without --rollback; seen: \"hotdb1\" [procedure.refused]" \
+same "what it says" "opshost: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so nothing is rolled back. The recovery room may not be able to take over. Fix the cause of that room's failure, then resume without --rollback; seen: \"hotdb1\" [procedure.refused]" \
   "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
-same "the site after it" "hotdb1 MASTER ON 2.5.4
-hotdb2 MASTER OFF 2.5.3
-hotdb3 BACKUP OFF 2.5.3" "$(site)"
+same "the recovery room after it" "MASTER OFF 2.5.4" "$(node hotdb2)"
 same "what clients have defined since" defined_since "$(config_sql hotdb1 'SHOW TABLES LIKE "defined%"')"
-long abandon last --reason "the recovery room is repaired"
-exits 0 "the run is abandoned"
 
-procedure run upgrade.rooms "${upgrade[@]}"
-exits 0 "a new run"
+long resume --yes --in-doubt retry last
+exits 0 "a resume"
 same "the site" "hotdb1 MASTER ON 2.5.4
 hotdb2 MASTER OFF 2.5.4
 hotdb3 BACKUP OFF 2.5.4" "$(site)"
