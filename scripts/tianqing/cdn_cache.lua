@@ -86,6 +86,7 @@ local function change(ctx, world, cdn, before)
   local spec = wanted(before)
   local options = { manager = MANAGER, take_over = owners(ctx, world, spec) }
   ctx:step("keep the cache on the machines", {
+    undo_title = "keep the cache in the pods again",
     impact = "the pods of the CDN are replaced",
     done = function()
       -- A conflict: others have set something else.

@@ -12,6 +12,7 @@ local paths = require "tianqing.lib.paths"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
+local site_hooks = require "shared.site_hooks"
 local verification = require "tianqing.lib.verification"
 local versions = require "tianqing.lib.versions"
 local param = procedure.param
@@ -78,6 +79,7 @@ end
 
 local function keep_list(ctx, world, before)
   ctx:step("keep the list of workloads", {
+    title = "save the list of workloads in " .. kept_list(),
     run = function()
       world.first.ssh:write_file(kept_list(), data.to_json(before), { parents = true, as_user = world.first.root })
     end,
@@ -91,9 +93,31 @@ local function install(ctx, world, earlier, about)
   end) then
     ask_for_second_run(ctx, world)
   end
+  ctx:point_of_no_return("installer", "only snapshots or the vendor can restore the old version. Resume the run, or "
+    .. "abandon it")
   ctx:guard("all nodes take pods", function() return cluster_checks.nodes_take_pods(world) end, function()
     installer.run(ctx, world, about)
   end)
+end
+
+local function updates_on(p)
+  return { text = "In the console let all clients update themselves again.", answer = "on",
+    hook = "tianqing.updates.on", args = { target = p.target } }
+end
+
+-- Clients must not update themselves from a site that an installer has changed in part.
+local function hold_updates(ctx, p, world, earlier)
+  local function undo()
+    if installer.has_begun(world, versions.target) then
+      ctx:refuse("the installer has begun since, so the clients' updates stay off; abandon this run")
+    end
+    site_hooks.manual_in_undo(ctx, "all clients", updates_on(p))
+  end
+  local task = { text = "In the console switch the automatic updates of clients off (update management).",
+    answer = "off", hook = "tianqing.updates.off", args = { target = p.target } }
+  local by_hook = not earlier.begun and site_hooks.step(ctx, "client updates", task,
+    { title = "switch the automatic updates of clients on again", run = undo })
+  if not by_hook then ctx:manual("client updates", task) end
 end
 
 local function give_updates_back(ctx, p)
@@ -101,10 +125,7 @@ local function give_updates_back(ctx, p)
     text = "In the console let some clients update themselves (update management), and check that they work.",
     answer = "they work", hook = "tianqing.updates.some", args = { target = p.target },
   })
-  ctx:manual("all clients", {
-    text = "In the console let all clients update themselves again.",
-    answer = "on", hook = "tianqing.updates.on", args = { target = p.target },
-  })
+  ctx:manual("all clients", updates_on(p))
 end
 
 -- What follows the installer. For `before` and `from` see `verification.run`.
@@ -150,10 +171,7 @@ local function run(ctx, p)
   if earlier.begun then ask_for_second_run(ctx, world) end
   sign(ctx, world, route, found, backup, package)
 
-  ctx:manual("client updates", {
-    text = "In the console switch the automatic updates of clients off (update management).",
-    answer = "off", hook = "tianqing.updates.off", args = { target = p.target },
-  })
+  hold_updates(ctx, p, world, earlier)
   if not earlier.workloads then keep_list(ctx, world, found.before) end
   package_steps.install(ctx, world, versions.target, package)
   if found.leaves_check_out then

@@ -136,6 +136,7 @@ local function run(ctx, p)
       .. "name of the host if that is right."):format(one.name, table.concat(found.names, ", "), found.folder),
     answer = one.name,
   })
+  ctx:point_of_no_return("removal", "the containers and their data are deleted. Resume the run, or abandon it")
   for _, name in ipairs(found.names) do delete_container(ctx, one, name) end
   ctx:step("delete the folder " .. found.folder, {
     done = function()

@@ -83,7 +83,9 @@ local function is_installed(ctx, world, new)
 end
 
 local function install(ctx, world, new, path, before)
+  ctx:point_of_no_return("installation", "only the vendor can restore the old services. Resume the run, or abandon it")
   ctx:step("install the new services", {
+    title = "install the services of " .. new,
     impact = "the clients of this access point have no service during the installation",
     irreversible = "the installation of the new services",
     run = function()

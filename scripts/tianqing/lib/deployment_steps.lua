@@ -37,6 +37,8 @@ function M.set_flag(ctx, workload, name, flag, value)
     end)
   end
   ctx:step(("set -%s of %s"):format(flag, name), {
+    title = ("set -%s of %s to %s"):format(flag, name, value),
+    undo_title = ("set -%s of %s back to %s"):format(flag, name, before or "its default"),
     impact = ("the pods of %s are replaced"):format(name),
     done = function()
       local now = arguments.get(workload:inspect(), flag)

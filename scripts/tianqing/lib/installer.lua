@@ -162,6 +162,8 @@ end
 ---   before               the workloads before
 function M.run(ctx, world, about)
   ctx:step("run the installer", {
+    title = ("run the installer of %s as %s, %s"):format(about.to, about.user,
+      about.backup and "with a backup in " .. about.backup or "without a backup"),
     impact = "console and clients have no service for about an hour",
     irreversible = "the installer's changes; only snapshots or the vendor can restore the old version",
     run = function()

@@ -72,6 +72,7 @@ rmdir "$1"]]
 
 local function upload_part(ctx, world, package, parts, number, count)
   ctx:step(("upload part %d of %d"):format(number + 1, count), {
+    title = ("upload part %d of %d of %s"):format(number + 1, count, package.name),
     run = function()
       local part, size = machine.temp() .. "/part", ops.bytes(site.part_size) / MIB
       machine.run({ "dd", "if=" .. package.path, "of=" .. part, "bs=1M", ("skip=%d"):format(number * size),
@@ -127,6 +128,7 @@ function M.install(ctx, world, version, package, installer)
   end
   local mark = where.folder .. "/.opshost-unpacked"
   ctx:step("unpack the package", {
+    title = ("unpack %s into %s"):format(package.name, where.folder),
     done = function()
       local is_unpacked = (world.first:text(mark) or ""):match("%x*") == package.sha256
       return is_unpacked, is_unpacked and where.folder or "it is not unpacked"

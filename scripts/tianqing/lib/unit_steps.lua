@@ -91,6 +91,7 @@ end
 --- script stops more than the units that are known here, so it runs even if these are stopped.
 function M.stop_by_script(ctx, machine, script, units)
   ctx:step("stop all services", {
+    title = "stop all services with " .. script,
     impact = OUTAGE,
     run = function()
       be_patient(machine, units)

@@ -47,6 +47,7 @@ function M.load(ctx, world, new)
   local images = ctx:fact("images", function() return read(world, path) end, { assume = {} })
   site_access.each(ctx, world.app, function(one)
     ctx:step("load the images", {
+      title = "load the images of " .. new,
       done = function()
         if #images == 0 then return false, "they are in the package" end
         return are_loaded(one, images)

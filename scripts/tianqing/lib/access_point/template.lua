@@ -140,6 +140,7 @@ function M.make(ctx, world, new, current)
       world.first:run({ "rm", "-f", clear }, { repeatable = true })
     end)
     ctx:step("decrypt", {
+      title = "decrypt the template",
       done = function()
         local there = world.first:exists(clear) or result_of(world, where.plan_client) ~= nil
         return there, there and "it is decrypted" or "it is encrypted"
@@ -150,6 +151,7 @@ function M.make(ctx, world, new, current)
       end,
     })
     ctx:step("convert", {
+      title = "convert the template to the new version",
       done = function()
         local result = result_of(world, where.plan_client)
         return result ~= nil, result or "there is no result"
@@ -162,6 +164,7 @@ function M.make(ctx, world, new, current)
   end, { assume = where.plan_client .. "/darwin_update_template_NEW.yaml" })
   local copy = where.saas .. "/" .. result:match("[^/]*$")
   ctx:step("put it beside the services", {
+    title = "copy the new template and darwin-client to " .. where.saas,
     done = function()
       local text = world.first:text(copy)
       if not text then return false, "it is not there" end

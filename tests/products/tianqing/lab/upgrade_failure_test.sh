@@ -40,7 +40,7 @@ long resume --yes --answers answers.json last
 exits 3 "a resume asks before it would start it again"
 long resume last --rollback
 exits 5 "a rollback does not make the old sabre again beside a new one"
-holds "it says why" grep -qF 'the service of the old sabre is not made again: the installer has begun since' "$TMPDIR/stderr"
+holds "it says why" grep -qF 'passed the point of no return "installer": only snapshots or the vendor' "$TMPDIR/stderr"
 long abandon last --reason "begun anew"
 exits 0 "the run is given up"
 for name in darwin-cdn edge2 proxy-pp; do kubectl rollout status "deployment/$name" --timeout 20s >/dev/null; done
