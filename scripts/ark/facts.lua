@@ -1,7 +1,9 @@
 -- opshost run ark.facts tcp://SWARM:4000: shows the state of an Ark site. Exit code 2: a part of it is unknown.
 -- Changes nothing.
+local addresses = require "ark.lib.addresses"
 local ensembles = require "ark.lib.ensembles"
 local ops = require "ops"
+local reachability = require "ark.lib.reachability"
 local report = require "ark.lib.report"
 local survey = require "ark.lib.survey"
 local swarm = require "ark.lib.swarm"
@@ -10,5 +12,7 @@ local endpoint = ops.args[1] or error("where is Swarm? for example: opshost run 
 local engine = swarm.open(endpoint)
 local site = survey.read(engine)
 site.ensembles = ensembles.read(engine, site)
+site.unreachable = reachability.check(engine, site.containers)
+site.disconnected = addresses.disconnected(engine, site.containers)
 print(report.text(site))
 if report.has_unknowns(site) then os.exit(2) end

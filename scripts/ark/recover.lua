@@ -4,6 +4,7 @@ local agendas = require "ark.lib.recovery.agenda"
 local assumptions = require "ark.lib.assumptions"
 local component = require "ark.lib.recovery.component"
 local diagnosis = require "ark.lib.recovery.diagnosis"
+local maintenance = require "ark.lib.recovery.maintenance"
 local ops = require "ops"
 local planned = require "shared.planned"
 local procedure = require "ops.procedure"
@@ -132,17 +133,6 @@ end
 
 -- Looks ---------------------------------------------------------------------------------------------------------------
 
--- Hosts that ark.maintenance.stop took out of the site, as far as this machine knows: {host = run}.
-local function out_for_maintenance(ctx, world)
-  local away = {}
-  for _, machine in ipairs(world.machines) do
-    local stop = ctx:last("ark.maintenance.stop", { target = machine.name })
-    local start = ctx:last("ark.maintenance.start", { target = machine.name })
-    if stop and stop.state == "done" and not (start and start.run > stop.run) then away[machine.name] = stop.run end
-  end
-  return away
-end
-
 -- If none answers, the way from here is broken, and not the site.
 local function require_an_answer(ctx, world, states)
   for _, state in pairs(states) do
@@ -163,10 +153,10 @@ end
 local function look(ctx, world)
   local seen = diagnosis.read(world)
   require_an_answer(ctx, world, seen.states)
-  local findings = {}
-  for _, finding in ipairs(seen.findings) do
+  maintenance.leave_out(world, seen)
+  local findings = seen.findings
+  for _, finding in ipairs(findings) do
     if world.agenda.crashed[finding.host or ""] and finding.fault == "software" then finding.fault = "crash" end
-    if not world.away[finding.host or ""] then findings[#findings + 1] = finding end
   end
   seen.findings = targets.select(findings, world.target)
   seen.unseen, seen.left_alone = targets.unseen(seen.unseen, world.target)
@@ -247,6 +237,8 @@ local function one_round(ctx, world, round)
   agree(ctx, world, seen, round)
   -- A plan changes nothing, so there is nothing new to see after it.
   if round == 1 then world.is_planned = planned.is_plan(ctx, "look at the site again") end
+  -- A plan does not come to the verdict, so it lists here what the run will not repair.
+  for _, text in ipairs(world.is_planned and now and now.left_alone or {}) do ctx:found(text) end
   local has_changed = recover_all(ctx, world, seen.findings, seen.states, round)
   return not world.is_planned and (has_changed or now == nil)
 end
@@ -269,6 +261,17 @@ local function is_there(world)
   return #survey.select(survey.containers(world.swarm), { host = target.host, name = target.container }) > 0
 end
 
+-- What the verdict does not cover.
+local function left_out_text(world, seen)
+  local texts, target = {}, world.target
+  for _, one in ipairs(seen.skipped) do
+    local concerns = not target or not target.container
+      and (not one.host or one.host == target.host and not target.port)
+    if concerns then texts[#texts + 1] = one.seen end
+  end
+  return texts[1] and "left out: " .. table.concat(texts, "; ")
+end
+
 -- Ends the run with what waits for a person, is still broken or could not be looked at. This look is not recorded,
 -- because nothing depends on it.
 local function conclude(ctx, world)
@@ -288,22 +291,16 @@ local function conclude(ctx, world)
     problems[#problems + 1] = (#problems == 0 and "no fault was found in " .. title .. ", but this" or "this")
       .. " could not be checked: " .. unseen
   end
+  local left_out = left_out_text(world, seen)
+  if problems[1] then problems[#problems + 1] = left_out end
   local text = table.concat(problems, "\n")
   if #agenda.left > 0 then error(agenda:failure(text), 0) end
   if text ~= "" then ctx:fail(text) end
-  ctx:log(("%s %s: %d containers were checked"):format(title, is_there(world) and "is healthy"
-    or "no longer exists, and is not needed", seen.count))
+  local verdict = not is_there(world) and "no longer exists, and is not needed"
+    or left_out and "is healthy as far as it was checked" or "is healthy"
+  ctx:log(("%s %s: %d containers were checked%s"):format(title, verdict, seen.count,
+    left_out and "; " .. left_out or ""))
   if world.has_recovered then look_at_butler(ctx, world) end
-end
-
-local function check_maintenance(ctx, world)
-  world.away = ctx:fact("out for maintenance", function() return out_for_maintenance(ctx, world) end)
-  for host, run in pairs(world.away) do
-    if world.target and world.target.host == host then
-      ctx:refuse(("%s is out for maintenance since run %s; ark.maintenance.start brings it back"):format(host, run))
-    end
-    ctx:log(("%s is out for maintenance since run %s: left alone"):format(host, run))
-  end
 end
 
 local function run(ctx, p)
@@ -311,7 +308,7 @@ local function run(ctx, p)
   assumptions:require(ctx, world, { "settings", "recoveries" })
   world.agenda = agendas.new()
   world.target = p.target and ctx:fact("target", function() return targets.find(ctx, world, p.target) end) or nil
-  check_maintenance(ctx, world)
+  maintenance.check(ctx, world)
   while one_round(ctx, world, round) do round = round + 1 end
   if world.is_planned then look_at_butler(ctx, world) else conclude(ctx, world) end
 end

@@ -69,6 +69,11 @@ site.swarm_cert_path = false
 -- Ports that are open while a DRDS node serves.
 site.drds_ports = { 3306, 3406 }
 
+-- Ports that have to answer at the address of each container of a component, such as `["csb-broker"] = { 8086 }`.
+-- Those of databases, DRDS nodes, ZooKeeper and web consoles are known. A container without a known port is pinged.
+-- @type service_ports.* number[]
+site.service_ports = {}
+
 -- systemd units of Docker, and the user that may stop and start them.
 -- @type docker.as_user string?
 site.docker = { service = "docker", socket = "docker.socket", as_user = "root" }
@@ -137,6 +142,8 @@ site.times = {
   database_start = "300s",
   database_stop = "120s",
   database_level = "60s",
+  -- Until a replica that is behind counts as not healthy.
+  in_sync = "10s",
   docker = "120s",
   start = "300s",
   probe = "300s",

@@ -38,6 +38,24 @@ function M.of(engine, container, document)
   return nil
 end
 
+--- Whether a container has lost the network with which it was created. `document`: of `inspect`.
+function M.is_disconnected(document)
+  local mode = document.HostConfig and document.HostConfig.NetworkMode or ""
+  local networks = document.NetworkSettings and document.NetworkSettings.Networks or {}
+  return mode:find(site.vlan) ~= nil and networks[mode] == nil
+end
+
+--- The running containers of the platform that have lost their network. `containers`: from ark.lib.survey.
+function M.disconnected(engine, containers)
+  local list = {}
+  for _, container in ipairs(containers) do
+    local is_suspect = container.running and container.class ~= "base" and container.class ~= "unknown"
+    for network in pairs(container.addresses) do is_suspect = is_suspect and not network:find(site.vlan) end
+    if is_suspect and M.is_disconnected(engine:container(container.id):inspect()) then list[#list + 1] = container end
+  end
+  return list
+end
+
 --- Whether a running container serves at this address, in any of its networks.
 function M.is_at(engine, container, address)
   for _, has in pairs(container.addresses) do

@@ -55,7 +55,7 @@ end
 --- Parses SHOW SLAVE STATUS in vertical form to {from, io, sql, lag, errno, error, connecting, log, position}; nil if
 --- the server does not replicate. `io` and `sql`: whether that thread runs. `lag`: in seconds, nil if the server does
 --- not know it. `log` and `position`: how far it has applied the other server's binary log. The second result is true
---- for an output that is neither empty nor a complete status.
+--- for an output that is neither empty nor a complete status. Only MySQL has `source_uuid`.
 function M.replication(text)
   local fields = {}
   local last
@@ -75,6 +75,7 @@ function M.replication(text)
   local sql_errno, io_errno = tonumber(fields.Last_SQL_Errno) or 0, tonumber(fields.Last_IO_Errno) or 0
   return {
     from = host and (port and host .. ":" .. port or host),
+    source_uuid = known(field(fields, "Master_UUID")),
     io = yes_or_no(io),
     sql = yes_or_no(field(fields, "Slave_SQL_Running")),
     connecting = io == "Connecting",
@@ -91,6 +92,35 @@ function M.written(text)
   local log, position = text:match("File: (%S+)"), text:match("Position: (%d+)%s")
   if log and position then return log, tonumber(position) end
   return nil
+end
+
+-- The client's table: cells separated by tabs, with "\t", "\n" and "\\" for these characters.
+local ESCAPES = { ["\\t"] = "\t", ["\\n"] = "\n", ["\\\\"] = "\\", ["\\0"] = "\0" }
+
+local function cells(line)
+  local list = {}
+  for cell in (line .. "\t"):gmatch("([^\t]*)\t") do list[#list + 1] = cell:gsub("\\.", ESCAPES) end
+  return list
+end
+
+--- Parses what `mysql --batch` prints. The list has `is_unknown` if the text is cut off, is not a table, or is only
+--- one line: the client prints no header without a row.
+function M.rows(text)
+  local rows, columns = {}, nil
+  for line in text:gmatch("([^\n]*)\n") do
+    if not columns then
+      columns = cells(line)
+    else
+      local row = { columns = columns }
+      for index, cell in ipairs(cells(line)) do
+        if not columns[index] then return { is_unknown = true } end
+        row[columns[index]] = cell
+      end
+      rows[#rows + 1] = row
+    end
+  end
+  rows.is_unknown = text ~= "" and (#rows == 0 or text:sub(-1) ~= "\n") or nil
+  return rows
 end
 
 --- The brokers printed by `mqadmin clusterList`: a list of {cluster, name, id, address}. The id "0" is the primary.

@@ -61,14 +61,21 @@ function M.is_well(machine, container, port_label)
   return probed(machine, container, port_label)
 end
 
---- Starts the container, if it does not run. Its probe is checked later, when the containers that it may need run too.
---- `title`: optional, for the plan page.
+--- Starts or unpauses the container, if it does not run. Its probe is checked later, when the containers that it may
+--- need run too. `title`: optional, for the plan page.
 function M.start(ctx, machine, container, title)
+  local runs, state
   ctx:step("start " .. container.name, {
     title = planned_containers.find(machine, container.name) and "start the new container " .. container.name
       or title or nil,
-    done = function() return machine:runs(container.name) end,
-    run = function() planned_containers.handle(machine, container.name):start() end,
+    done = function()
+      runs, state = machine:runs(container.name)
+      return runs, state
+    end,
+    run = function()
+      local handle = planned_containers.handle(machine, container.name)
+      if state == "paused" then handle:unpause() else handle:start() end
+    end,
   })
 end
 

@@ -4,6 +4,8 @@ local container_steps = require "ark.lib.container_steps"
 local guards = require "ark.lib.guards"
 local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
+local pair_evidence = require "ark.lib.pair_evidence"
+local pairs_of_databases = require "ark.lib.pairs"
 local patience = require "ark.lib.patience"
 local site = require "ark.site"
 local snapshot = require "ark.lib.snapshot"
@@ -45,11 +47,24 @@ function M.role_is_known(world, of)
     of.side.error or "it did not answer")
 end
 
+local function server_of(engine, side)
+  return survey.pair_server(engine, { id = side.id, name = side.container, host = side.host, running = true })
+end
+
+-- The side on this machine, through the handle that the machine has cached by its name.
+local function own_server(world, side)
+  return survey.pair_server(world.machine, { id = side.container, name = side.container, running = true })
+end
+
 --- Whether the remaining side can serve the database alone. Waits for a replica that is only behind.
 function M.survivor(world, of)
   local _, holds, seen = patience.look(ops.seconds(site.times.database_level), function()
     local side = of.other and M.look(world.swarm, of.other)
-    local holds, seen = guards.survivor(side, M.server_runs(world.machine, of.side.container))
+    local runs = M.server_runs(world.machine, of.side.container)
+    if side and runs and side.role == "RO" and of.side.role == "RW" and guards.survivor(side, runs, of.side) then
+      pair_evidence.await_sync(side, server_of(world.swarm, of.other), own_server(world, of.side))
+    end
+    local holds, seen = guards.survivor(side, runs, of.side)
     local lag = side and side.replication and side.replication.lag or 0
     return holds or lag == 0, holds, seen
   end)
@@ -177,17 +192,21 @@ local function has_all(replication, partner_engine, partner)
       place(partner), log, position)
 end
 
--- Why one of the two sides lacks changes of the other; nil: both have all.
-local function apart(world, of, other)
-  local here = M.look_here(world, of)
-  for _, one in ipairs { { side = here, partner = other, engine = world.swarm },
-    { side = other, partner = here, engine = world.machine.engine } } do
-    local is_level, seen = level(one.side)
-    if is_level then is_level, seen = has_all(one.side.replication, one.engine, one.partner) end
-    if not is_level then return ("%s is not in sync: %s"):format(place(one.side), seen) end
-  end
-  return nil
+-- Why a side lacks changes of its partner; nil: it has all. `partner`: as it was recorded, with its addresses.
+local function lack_of(side, partner, partner_engine)
+  pair_evidence.identify(side, partner, server_of(partner_engine, partner))
+  local foreign = pairs_of_databases.source_problem(side, partner)
+  if foreign then return place(side) .. " " .. foreign end
+  local is_level, seen = level(side)
+  if is_level then is_level, seen = has_all(side.replication, partner_engine, partner) end
+  return not is_level and ("%s is not in sync: %s"):format(place(side), seen) or nil
 end
+
+--- Why the side on this machine lacks changes of the other; nil: it has all.
+function M.lack(world, of) return lack_of(M.look_here(world, of), of.other, world.swarm) end
+
+-- Why one of the two sides lacks changes of the other; nil: both have all.
+local function apart(world, of, other) return M.lack(world, of) or lack_of(other, of.side, world.machine.engine) end
 
 --- Whether this side may become writable: the other side has to answer and be read-only. `levelled`: both sides were up
 --- to date, and have to be so still.

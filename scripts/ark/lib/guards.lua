@@ -120,12 +120,14 @@ local function place(side) return side.host .. "/" .. side.container end
 
 --- Whether the remaining side can serve a control database alone: it answers, and replication has not failed. While the
 --- other side still runs, it also has to be up to date and connected. Afterwards a missing connection is no error.
-function M.survivor(side, goes_runs)
+--- `goes`: the other side, which has to be its source.
+function M.survivor(side, goes_runs, goes)
   if not side then return false, "the database has no second server" end
   if side.is_unknown or side.error and not side.container_runs then return false, place(side) .. ": " .. side.error end
   if not side.container_runs then return false, place(side) .. ": its container does not run" end
   if not side.server_runs then return false, place(side) .. ": " .. (side.error or "its server does not run") end
-  local problem
+  local problem = pairs_of_databases.source_problem(side, goes)
+  if problem then return false, place(side) .. ": it " .. problem end
   if goes_runs or side.role == "RO" then problem = pairs_of_databases.side_problem(side) end
   local replication = side.replication
   local only_unreached = not goes_runs and replication and replication.connecting

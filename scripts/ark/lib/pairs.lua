@@ -1,4 +1,5 @@
--- Judges the health of a database pair by the state of both sides.
+-- The definition of a healthy database pair, for ark.facts, ark.recover and the guards: both servers answer, exactly
+-- one is writable, and each replicates from the other and is in sync. ark.lib.pair_evidence reads what a status lacks.
 local M = {}
 
 local function name_of(side) return side.container .. " on " .. side.host end
@@ -14,16 +15,43 @@ local function thread_problem(side)
   if not replication.sql then return "has its SQL thread stopped" end
   if not replication.lag then return "does not report its replication lag" end
   if replication.lag > 0 then return ("is %d s behind"):format(replication.lag) end
-  return nil
+  return side.backlog
 end
 
---- The problem of one side; nil: none. A side is {container, host, container_runs, server_runs, role, replication,
---- error}.
-function M.side_problem(side)
+--- Whether a replica has applied its source's binary log up to a position.
+function M.has_applied(replication, log, position)
+  if not replication or not replication.log then return false end
+  if #replication.log ~= #log then return #replication.log > #log end
+  if replication.log ~= log then return replication.log > log end
+  return (replication.position or 0) >= position
+end
+
+local function is_source(replication, partner)
+  if replication.source_uuid and replication.source_uuid == partner.uuid then return true end
+  local host, port = replication.from:match("^(.*):(%d+)$")
+  if port and partner.port and tonumber(port) ~= partner.port then return false end
+  for _, name in ipairs { partner.container, unpack(partner.addresses) } do
+    if name == (host or replication.from) then return true end
+  end
+  return false
+end
+
+--- The problem of a side that replicates from another server than its partner; nil: it does not, or the partner's
+--- address is unknown, as that of a stopped container. `partner`: {container, host, addresses, port, uuid}, or nil.
+function M.source_problem(side, partner)
+  local replication, address = side.replication, partner and partner.addresses and partner.addresses[1]
+  if not (replication and replication.from and address) or is_source(replication, partner) then return nil end
+  return ("replicates from %s, not from its partner %s (%s%s)"):format(replication.from, name_of(partner),
+    address, partner.port and ":" .. partner.port or "")
+end
+
+--- The problem of one side; nil: none. A side is {container, host, addresses, container_runs, server_runs, role,
+--- replication, backlog, error}. `partner`: see M.source_problem.
+function M.side_problem(side, partner)
   if not side.container_runs then return side.error or "its container does not run" end
   if side.error then return side.error end
   if not side.server_runs then return "its server does not run" end
-  return thread_problem(side)
+  return M.source_problem(side, partner) or thread_problem(side)
 end
 
 local function with_role(sides, role)
@@ -50,7 +78,7 @@ end
 
 --- Returns {name, sides, writable, read_only, healthy, problems, layout}. `writable` and `read_only` are the side with
 --- that role; nil if none or both have it. `healthy`: two sides on two hosts, exactly one writable, both replicating
---- and up to date. `layout` is the problem about the hosts of the sides; nil: none.
+--- from each other and up to date. `layout` is the problem about the hosts of the sides; nil: none.
 function M.judge(name, sides)
   local problems = {}
   local function add(problem)
@@ -60,8 +88,8 @@ function M.judge(name, sides)
   add(layout)
   local writable, read_only = with_role(sides, "RW"), with_role(sides, "RO")
   add(role_problem(writable, read_only))
-  for _, side in ipairs(sides) do
-    local problem = M.side_problem(side)
+  for index, side in ipairs(sides) do
+    local problem = M.side_problem(side, #sides == 2 and sides[3 - index] or nil)
     add(problem and name_of(side) .. ": " .. problem)
   end
   return {

@@ -52,6 +52,17 @@ local function not_running(survey)
   return #rows > 1 and M.columns(rows, 4) or nil
 end
 
+local function unreachable(survey)
+  local rows = { { "host", "container", "its network" } }
+  for _, container in ipairs(survey.disconnected or {}) do
+    rows[#rows + 1] = { container.host, container.name, "it is disconnected" }
+  end
+  for _, one in ipairs(survey.unreachable or {}) do
+    rows[#rows + 1] = { one.container.host, one.container.name, one.seen }
+  end
+  return #rows > 1 and M.columns(rows, 3) or nil
+end
+
 local function unknown(survey)
   local rows = { { "host", "container", "why it has no class" } }
   for _, container in ipairs(survey.containers) do
@@ -129,6 +140,7 @@ function M.text(survey)
     hosts(survey), managers(survey), ensembles(survey), databases(survey), brokers(survey),
   }
   parts[#parts + 1] = not_running(survey)
+  parts[#parts + 1] = unreachable(survey)
   parts[#parts + 1] = unknown(survey)
   return (table.concat(parts, "\n\n"):gsub(" +\n", "\n"))
 end

@@ -35,7 +35,7 @@ local function networks(document, container)
 end
 
 --- A container of ark.survey with what only its engine knows: {id, host, name, class, why, component, product, pair,
---- labels, running, status, policy, mounts, address, networks}. `address`: see `of` in ark.lib.addresses.
+--- labels, running, status, policy, mounts, address, networks, is_disconnected}. `address`: see ark.lib.addresses.
 function M.describe(swarm, container)
   local document = swarm:container(container.id):inspect()
   return {
@@ -43,6 +43,7 @@ function M.describe(swarm, container)
     component = container.component, product = container.product, pair = container.pair, labels = container.labels,
     running = container.running, status = container.status, policy = M.policy(document), mounts = mounts(document),
     address = addresses.of(swarm, container, document), networks = networks(document, container),
+    is_disconnected = addresses.is_disconnected(document) or nil,
     is_manager = survey.have_manager({ container }) or nil,
   }
 end

@@ -1,7 +1,9 @@
 -- Reads the state of an Ark site through Swarm's API, which sees the containers of all hosts. Changes nothing.
+local addresses = require "ark.lib.addresses"
 local answers = require "ark.lib.answers"
 local container_class = require "ark.lib.container_class"
 local ops = require "ops"
+local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
 local site = require "ark.site"
 
@@ -80,10 +82,18 @@ function M.client(statement)
   return words
 end
 
+--- The same for a query whose rows `answers.rows` parses.
+function M.batch_client(statement)
+  local command = M.client(statement)
+  table.insert(command, #command - 1, "--batch")
+  return command
+end
+
 -- Behind the output of each command.
 local NEXT = "--- and then ---"
 
-local function quoted(command)
+--- A command as a line for the shell.
+function M.quoted(command)
   local words = {}
   for index, word in ipairs(command) do words[index] = "'" .. word:gsub("'", "'\\''") .. "'" end
   return table.concat(words, " ")
@@ -93,7 +103,7 @@ end
 --- or nil and the problem. One program for all, because an engine takes far longer to start one than these take to run.
 function M.ask_in_turn(engine, container, commands)
   local lines, results = {}, {}
-  for index, command in ipairs(commands) do lines[index] = quoted(command) end
+  for index, command in ipairs(commands) do lines[index] = M.quoted(command) end
   local result, problem = M.ask(engine, container, { "sh", "-c",
     table.concat(lines, (" || exit; echo '%s'; "):format(NEXT)) })
   -- A table of findings has no room for the shell line, and would cut off the cause after it.
@@ -163,20 +173,44 @@ function M.database_side(engine, container, more)
   return side
 end
 
+--- The server in a container ({id, name, host}), for ark.lib.pair_evidence.
+function M.pair_server(engine, container)
+  return {
+    look = function() return M.database_side(engine, container) end,
+    query = function(sql)
+      local result, problem = M.ask(engine, container, M.batch_client(sql))
+      if result and result.exit_code == 0 then return answers.rows(result.stdout) end
+      return nil, problem or answers.unexpected(M.batch_client(sql), result)
+    end,
+  }
+end
+
+-- Where its partner reaches a database: its own addresses, or its host's.
+local function addresses_of(engine, container)
+  local list = {}
+  for _, address in pairs(container.addresses) do list[#list + 1] = address ~= "" and address or nil end
+  table.sort(list)
+  if list[1] or not container.running then return list end
+  return { (ops.try(function() return addresses.of(engine, container) end, GONE)) }
+end
+
+local function judge_pair(engine, name, containers, more)
+  local sides, servers = {}, {}
+  ops.each(containers, {}, function(container, index)
+    sides[index], servers[index] = M.database_side(engine, container, more), M.pair_server(engine, container)
+    sides[index].addresses = addresses_of(engine, container)
+  end)
+  if #sides == 2 then pair_evidence.complete(sides, servers) end
+  return pairs_of_databases.judge(name, sides)
+end
+
 --- All control database pairs in the order of ark.site, judged by ark.lib.pairs. `more`: for M.database_side, by pair.
 function M.databases(engine, containers, more)
-  local found = M.select(containers, { class = "database" })
-  local sides = ops.each(found, {}, function(container)
-    return M.database_side(engine, container, more and more[container.pair])
-  end)
   local pairs_found = {}
-  for _, pair in ipairs(site.databases) do
-    local of_pair = {}
-    for index, container in ipairs(found) do
-      if container.pair == pair.name then of_pair[#of_pair + 1] = sides[index].value end
-    end
-    pairs_found[#pairs_found + 1] = pairs_of_databases.judge(pair.name, of_pair)
-  end
+  ops.each(site.databases, {}, function(pair, index)
+    pairs_found[index] = judge_pair(engine, pair.name, M.select(containers, { class = "database", pair = pair.name }),
+      more and more[pair.name])
+  end)
   return pairs_found
 end
 

@@ -315,6 +315,8 @@ local function run(ctx, p)
   world.decided = decide(ctx, world, p.writable_side, earlier.decided or {})
   ctx:fact("decided", function() return world.decided end)
 
+  ctx:point_of_no_return("stop " .. world.machine.name, ("no rollback starts the containers again. Bring the host back "
+    .. "with ark.maintenance.start --target %s; abandon an unfinished stop first"):format(world.machine.name))
   ctx:group("DRDS", function() drds_steps.drain(ctx, world, earlier.drained) end)
   ctx:group("brokers", function()
     for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do broker_steps.stop(ctx, world, broker) end

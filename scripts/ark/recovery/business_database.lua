@@ -253,6 +253,14 @@ local function show_roles(ctx, world, pair)
   end))
 end
 
+-- Not recorded: after a person has corrected the list, a resume has to see that.
+local function check_listing(ctx, world, pair)
+  local now = look_at_both(world, pair)
+  local writer = now.own == "RW" and pair.own or now.other == "RW" and pair.other
+  local problem = writer and instances.listing_problem(instances.list(world, platform_of(ctx, world)), writer)
+  if problem then ctx:fail(problem) end
+end
+
 local function service_of(now)
   if now.own == "RW" or now.other == "RW" then return "its clients can write" end
   if now.own == "unknown" or now.other == "unknown" then return "it is unknown whether its clients can write" end
@@ -330,5 +338,6 @@ return procedure.define {
         complete(ctx, world, pair, p.fault, before[index], is_back[index])
       end)
     end
+    for _, pair in ipairs(ctx.planning and {} or list) do check_listing(ctx, world, pair) end
   end,
 }

@@ -6,8 +6,11 @@ local container_steps = require "ark.lib.container_steps"
 local database_server = require "ark.lib.recovery.database_server"
 local database_steps = require "ark.lib.database_steps"
 local last_writer = require "ark.lib.recovery.last_writer"
+local ops = require "ops"
+local planned = require "shared.planned"
 local rebuild = require "ark.lib.recovery.rebuild"
 local replication = require "ark.lib.recovery.replication"
+local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.lib.survey"
 local volumes = require "ark.lib.recovery.volumes"
@@ -43,6 +46,8 @@ local function pair_of(ctx, world, container)
   -- In a plan a lost container is not made yet.
   pair.side = pair.side or { container = container.name, host = world.machine.name, id = container.name,
     container_runs = false, server_runs = false }
+  -- A stopped container has its fixed address again after its start.
+  if not (pair.side.addresses or {})[1] then pair.side.addresses = { container.address } end
   if not pair.side.role and pair.other and pair.other.role == "RO" then
     pair.wrote = last_writer.is(world, container, pair.other)
   end
@@ -89,7 +94,7 @@ local function writer(ctx, pair)
 end
 
 -- `of`: the side to open first. A side that was silent when the recovery began may be back, and writable.
-local function open(ctx, world, of, has_partner)
+local function open(ctx, world, of, has_partner, is_early)
   ctx:guard("no other side of " .. of.pair.name .. " writes", function()
     for _, side in ipairs(survey_pair(world, of.pair.name).sides) do
       if side.is_unknown then return false, place(side) .. ": " .. side.error end
@@ -97,9 +102,52 @@ local function open(ctx, world, of, has_partner)
     end
     return true, "none is seen writable"
   end, function()
-    local levelled = has_partner and database_steps.await_level(ctx, world, of)
+    local levelled = has_partner and not is_early and database_steps.await_level(ctx, world, of)
     database_steps.open_for_writing(ctx, world, of, not has_partner, levelled)
   end)
+end
+
+-- Offers to open the primary before its replica is repaired. That loses nothing if the primary has all changes of the
+-- replica. Returns whether it was opened. `why`: what is wrong with the replica.
+local function open_early(ctx, world, of, why)
+  local is_possible = ctx:fact("the primary can be opened", function()
+    if database_steps.look_here(world, of).role == "RW" then return false end
+    -- In a plan it is not started yet.
+    return ctx.planning or database_steps.lack(world, of) == nil
+  end, { if_unrecorded = false })
+  if not is_possible then return false end
+  local answer = ctx:choose("the primary first", {
+    text = ("Nobody can write to %s: its primary %s is read-only, and its replica %s %s. The primary has all changes "
+      .. "of the replica. Make it writable now, without redundancy (open it), or only after the repair (wait)?"):format(
+      of.pair.name, place(of.side), place(of.other), why),
+    choices = { "open it", "wait" },
+    default = "open it",
+  })
+  if answer == "wait" then return false end
+  ctx:guard("the primary has all changes", function()
+    local lack = database_steps.lack(world, of)
+    return lack == nil, lack or "it is in sync"
+  end, function() open(ctx, world, of, true, true) end)
+  ctx:log(("%s is writable again, and has no redundancy until %s is repaired"):format(of.pair.name, place(of.other)))
+  return true
+end
+
+-- Restores the replication of a pair that has no writable side, and opens `of.side`. The outage does not wait for the
+-- replica. `primary`, `replica`: their servers.
+local function restore_and_open(ctx, world, of, primary, replica)
+  replication.restore(ctx, primary, replica)
+  local is_offered, is_open = false, false
+  local function offer(why)
+    if is_offered then return end
+    is_offered, is_open = true, open_early(ctx, world, of, why)
+  end
+  local _, failure = ops.try(function() replication.restore(ctx, replica, primary, offer) end,
+    { "procedure.goal", "procedure.failed" })
+  if failure then
+    offer("does not replicate")
+    error(failure, 0)
+  end
+  if not is_open then open(ctx, world, of, true) end
 end
 
 -- Recovery ------------------------------------------------------------------------------------------------------------
@@ -142,6 +190,9 @@ local function bring_back(ctx, world, pair, container, is_lost)
   local has_partner = pair.other ~= nil and pair.other.server_runs
   local world_of_other = has_partner and worlds.also(ctx, world, pair.other.host)
   local opens_other = writes == "other" and pair.other.role ~= "RW"
+  if pair.side.role ~= "RW" and pair.other and pair.other.role == "RO" then
+    ctx:log(("%s has no writable server: NOBODY CAN WRITE"):format(pair.name))
+  end
   if is_lost then
     rebuild.begin(ctx, world.machine, container.name)
     -- A rebuild takes hours, and there is nothing to get from a side without data.
@@ -152,13 +203,12 @@ local function bring_back(ctx, world, pair, container, is_lost)
   -- Each side is the other's partner.
   local own = database_server.in_container(world, pair.side)
   local other = has_partner and database_server.in_container(world_of_other, pair.other) or nil
+  local opens_own = writes == "own" and pair.side.role ~= "RW"
+  if other and opens_own then return restore_and_open(ctx, world, of, own, other) end
+  if opens_other and not is_lost then return restore_and_open(ctx, world_of_other, of_other, other, own) end
   replication.restore(ctx, own, other)
   if other then replication.restore(ctx, other, own) end
-  if writes == "own" and pair.side.role ~= "RW" then
-    open(ctx, world, of, has_partner)
-  elseif opens_other and not is_lost then
-    open(ctx, world_of_other, of_other, true)
-  end
+  if opens_own then open(ctx, world, of, false) end
 end
 
 -- A container that is gone may have left its data in a volume.
@@ -193,6 +243,14 @@ end
 
 local function recover(ctx, world, container, fault)
   local pair = ctx:fact("pair of " .. container.name, function() return pair_of(ctx, world, container) end)
+  -- A paused server keeps its role. Beside a writable one it is unpaused later, and made read-only at once.
+  if container.status == "paused" and not (pair.other and pair.other.role == "RW") then
+    revival.unpause(ctx, world, container)
+    if planned.is_plan(ctx, "look at " .. pair.name .. " again") then return end
+    pair = ctx:fact(("pair of %s after its pause"):format(container.name), function()
+      return pair_of(ctx, world, container)
+    end)
+  end
   local is_lost = lacks_data(ctx, world, pair, container, fault)
   if is_lost then pair.side.role, pair.healthy = nil, false end
   if pair.healthy then

@@ -66,6 +66,9 @@ settings.overload = { cpu = 30, disk = 30, traffic = 100e6 }
 
 -- How often an applier that stops again and again is repaired, until a person has to look.
 settings.replication_repairs = 5
+-- Before the repair of a duplicate key, the tables of its transaction are copied to this schema, on that server alone.
+-- If they have more than `most`, database support has to repair it.
+settings.saved_tables = { schema = "opshost_saved", most = "2GiB" }
 -- How often a run recovers the same thing that fails or breaks again, until a person has to look.
 settings.attempts = 3
 -- Further columns whose values are not shown, besides those that opshost knows as possible secrets: Lua patterns for

@@ -33,8 +33,9 @@ local function new_handle(machine, one)
       mounts[index] = { Source = source, Destination = target }
     end
     return { Config = { Image = one.image or "image:1", Env = {} }, Mounts = mounts, Args = one.args,
-      HostConfig = { RestartPolicy = { Name = one.policy or "always" } },
-      NetworkSettings = { Networks = { vlan1 = { IPAMConfig = { IPv4Address = one.address } } } } }
+      HostConfig = { RestartPolicy = { Name = one.policy or "always" }, NetworkMode = "vlan1" },
+      NetworkSettings = {
+        Networks = { vlan1 = not one.is_disconnected and { IPAMConfig = { IPv4Address = one.address } } or nil } } }
   end
   function handle.start()
     did("start " .. one.name)

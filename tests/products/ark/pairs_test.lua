@@ -62,6 +62,27 @@ test("what is wrong with one side", function()
   t.equal(problems(side("h1", "RW"), without), { "db on h2: does not report its replication lag" })
 end)
 
+test("a replica has to follow its partner: by address and port, or by the server's UUID", function()
+  local function problem(from, partner, uuid)
+    partner.host, partner.container = "h1", "db"
+    return pairs_of_databases.source_problem(replicating { from = from, source_uuid = uuid }, partner)
+  end
+  t.equal(problem("10.0.0.1:3306", { addresses = { "172.17.0.2", "10.0.0.1" } }), nil)
+  t.equal(problem("10.0.0.11:3306", { addresses = { "10.0.0.1" } }),
+    "replicates from 10.0.0.11:3306, not from its partner db on h1 (10.0.0.1)")
+  t.truthy(problem("10.0.0.1:3702", { addresses = { "10.0.0.1" }, port = 3701 }))
+  t.equal(problem("db.example:3306", { addresses = { "10.0.0.1" }, uuid = "a" }, "a"), nil)
+  t.truthy(problem("db.example:3306", { addresses = { "10.0.0.1" }, uuid = "b" }, "a"))
+  t.equal(#problems(side("h1", "RW", { addresses = { "10.0.0.1" } }), side("h2", "RO")), 1)
+end)
+
+test("positions compare by the number of the log first", function()
+  local function has(log, position) return pairs_of_databases.has_applied({ log = log, position = position },
+    "bin.999999", 50) end
+  t.equal({ has("bin.999999", 50), has("bin.999999", 49), has("bin.999998", 90), has("bin.1000000", 4) },
+    { true, false, false, true })
+end)
+
 test("a side whose role is not known says nothing about the other's", function()
   local dead = side("h1", nil, { server_runs = false })
   t.equal(problems(dead, side("h2", "RO")), { "db on h1: its server does not run" })

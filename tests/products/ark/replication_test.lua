@@ -7,6 +7,14 @@ local DUPLICATE = "Could not execute Write_rows event on table lab.note; Duplica
   .. "Error_code: 1062; handler error HA_ERR_FOUND_DUPP_KEY; the event's master log bin.000001, end_log_pos %d"
 local PARALLEL = "Cannot execute the current event group in the parallel mode."
 
+local function event(kind, ends, info) return { Event_type = kind, End_log_pos = tostring(ends), Info = info } end
+-- By the position of the first one: the refused transaction has two tables, and the next one a third.
+local EVENTS = {
+  ["100"] = { event("Table_map", 120, "table_id: 7 (lab.note)"), event("Write_rows", 150, "table_id: 7") },
+  ["150"] = { event("Table_map", 160, "table_id: 8 (lab.tag)"), event("Xid", 180, "COMMIT /* xid=5 */"),
+    event("Table_map", 200, "table_id: 9 (lab.later)") },
+}
+
 -- A server in the form of ark.recovery.database_server. `on_start(server)` says what happens when replication starts.
 -- `did` gets what it was told.
 local function new_server(options)
@@ -15,6 +23,8 @@ local function new_server(options)
   local state = { io = false, sql = false, log = "bin.000001", position = 100, errno = options.errno,
     error = options.error }
   server.state = state
+  server.tables = { ["lab.note"] = options.size or 1, ["lab.tag"] = 1, ["lab.use"] = 1, ["lab.later"] = 1,
+    ["opshost_saved.1_lab_note"] = 1 }
   local function did(text) server.did[#server.did + 1] = text end
   local function run()
     state.io, state.sql, state.lag, state.errno, state.error = true, true, 0, nil, nil
@@ -26,6 +36,12 @@ local function new_server(options)
   function server.look() return { server_runs = true, role = "RO", replication = state } end
   function server.query(sql)
     if sql:find("MASTER STATUS", 1, true) then return { { File = "bin.000001", Position = "100" } } end
+    if sql:find("BINLOG EVENTS", 1, true) then return EVENTS[sql:match("FROM (%d+)")] or {} end
+    if sql:find("referential_constraints", 1, true) then return { sql:find("'tag'") and { child = "lab.use" } } end
+    if sql:find("information_schema.tables", 1, true) then
+      local size = server.tables[table.concat({ sql:match("'(.-)' AND table_name = '(.-)'") }, ".")]
+      return { size and { size = size } or nil }
+    end
     if sql:find("SHOW KEYS", 1, true) then return { { Column_name = "id" } } end
     if sql:find("SHOW COLUMNS", 1, true) then return { { Field = "id" } } end
     if sql:find("checksum", 1, true) then return { { number = 1, checksum = 2 } } end
@@ -48,6 +64,11 @@ local function new_server(options)
   function server.set(name, value)
     did(("%s = %s"):format(name, value))
     server.variables[name] = tostring(value)
+  end
+  function server.run_unlogged(statements)
+    local copy = statements[#statements]:match(" TO (.*)"):gsub("`", "")
+    did("save " .. copy)
+    server.tables[copy] = 1
   end
   function server.close_gaps() did("close gaps") end
   function server.start_until(log, position)
@@ -105,12 +126,24 @@ local function refuse_row(position)
   end
 end
 
-test("a row that exists already is replaced if confirmed by the operator", function(site)
+test("a row is replaced if confirmed, after a copy of all that its transaction can overwrite", function(site)
   local server = new_server { on_start = refuse_row(150) }
   local said = restore(site, server, new_server { name = "b" }, { { "the refused row", "replace" } }).said
-  t.equal(server.did, { "start", "stop", "slave_parallel_workers = 0", "slave_exec_mode = IDEMPOTENT",
+  t.equal(server.did, { "start", "save opshost_saved.2_lab_note", "save opshost_saved.1_lab_tag",
+    "save opshost_saved.1_lab_use", "stop", "slave_parallel_workers = 0", "slave_exec_mode = IDEMPOTENT",
     "until bin.000001:150", "stop", "slave_parallel_workers = 16", "slave_exec_mode = STRICT", "start" })
   t.equal(said[#said], "log lab.note is equal on both servers")
+end)
+
+test("no row is replaced without a copy", function(site)
+  for why, server in pairs {
+    ["too much for a copy"] = new_server { on_start = refuse_row(150), size = 3e9 },
+    ["was not found in the binary log of b"] = new_server { on_start = refuse_row(900) },
+  } do
+    local asked = restore(site, server, new_server { name = "b" }, { { "have it repaired" } }).asked
+    t.truthy(asked[1]:find(why, 1, true), asked[1])
+    t.equal(server.did, { "start" })
+  end
 end)
 
 test("a row stays as it is if confirmed by the operator, and no setting is changed", function(site)

@@ -5,9 +5,9 @@ local wire = require "products.driver.wire"
 
 -- Functions of fixtures with these names are changes: they need a step, pass the guards, and are not sent by a plan.
 -- All count as repeatable, so this procedure is not for crash tests.
-local CHANGES = { close_gaps = true, create = true, delete = true, make_work_folder = true, put = true, rename = true,
-  restart = true, run = true, set = true, start = true, start_unit = true, start_until = true, stop = true,
-  stop_unit = true, unpause = true, update = true, write_file = true }
+local CHANGES = { close_gaps = true, connect = true, create = true, delete = true, make_work_folder = true, put = true,
+  rename = true, restart = true, run = true, run_unlogged = true, set = true, start = true, start_unit = true,
+  start_until = true, stop = true, stop_unit = true, unpause = true, update = true, write_file = true }
 
 local function run(ctx)
   local shared, setup = {}, nil

@@ -45,12 +45,18 @@ function M.is_chosen(ctx, p)
   local exists = ctx:fact("has the vendor's installer", function()
     return ssh.connect(site_access.host(ctx, inventory.hosts(), p.target)):exists(path) ~= nil
   end, { if_unrecorded = false })
-  return exists and ctx:choose("installer", {
+  local is_vendors = exists and ctx:choose("installer", {
     text = ("%s has Ark's own installer, %s. Run it yourself while opshost checks each step (vendor), or let opshost "
-      .. "install the site in its own way, which is not the vendor's (opshost)?"):format(p.target, path),
+      .. "install the site in its own way, which is not the vendor's (opshost)? With --yes or without a terminal, the "
+      .. "vendor's installer is NOT used."):format(p.target, path),
     choices = { "vendor", "opshost" },
     default = "opshost",
   }) == "vendor"
+  if exists and not is_vendors then
+    ctx:log(("opshost installs the site in its own way, which is not the vendor's. For %s, use --installer vendor")
+      :format(path))
+  end
+  return is_vendors
 end
 
 ---@param ctx any

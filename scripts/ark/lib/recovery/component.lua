@@ -1,7 +1,9 @@
 -- What the procedures of all components have in common: their parameters, the containers they are for, and new
 -- containers in the place of lost ones.
 local assumptions = require "ark.lib.assumptions"
+local connections = require "ark.lib.recovery.connections"
 local kinds = require "ark.lib.recovery.kinds"
+local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
 local other_nodes = require "ark.lib.recovery.other_nodes"
 local procedure = require "ops.procedure"
@@ -138,6 +140,11 @@ local function recover_after_crash(ctx, world, container, about)
 end
 
 local function recover(ctx, world, container, fault, about)
+  if container.is_disconnected and fault ~= "hardware" then
+    connections.reconnect(ctx, world, container)
+    -- Its partners need time to connect again, and a restart for that would only do harm.
+    if container.running then return network_steps.await_gateway(ctx, world, container) end
+  end
   if container.is_gone and not about.takes_lost or fault == "hardware" and about.is_moved then
     replace(ctx, world, container, about)
   elseif fault == "crash" and not container.is_gone then

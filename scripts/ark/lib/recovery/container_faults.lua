@@ -54,8 +54,8 @@ function M.hosts(world, found)
 end
 
 --- Hosts with broken containers may lack the containers' network, for example after a restart that nobody asked for.
-function M.networks(world, containers, found)
-  local suspects = {}
+--- `suspects`: further hosts to check, as a set.
+function M.networks(world, containers, found, suspects)
   for _, finding in ipairs(found.findings) do
     if finding.container and finding.host and world.swarm.answered[finding.host] then suspects[finding.host] = true end
   end
@@ -129,6 +129,8 @@ function M.stopped(world, containers, found)
       if not is_named and snapshot.policy(world.swarm:container(container.id):inspect()) == "no" then
         found:note(("%s on %s is stopped, and its restart policy is \"no\": left alone"):format(container.name,
           container.host))
+        found:skip(("%s on %s, which is stopped with the restart policy \"no\""):format(container.name, container.host),
+          container.host)
         left[#left + 1] = container
       else
         add_stopped(world, found, container)
@@ -187,7 +189,12 @@ function M.lost(world, containers, found, states, listed)
   local lost, problem = run_scripts.lost(world, containers)
   if not lost then
     local control, text = run_scripts.control(world), "the search for missing containers was skipped: " .. problem
-    if control and states[control.name] == "up" then found:miss(text, control.name) else found:note(text) end
+    if control and states[control.name] == "up" then
+      found:miss(text, control.name)
+    else
+      found:note(text)
+      found:skip("the search for missing containers")
+    end
     return {}
   end
   local awaited, all_listed = {}, are_all_listed(world, listed)

@@ -3,6 +3,7 @@ local findings = require "ark.lib.recovery.findings"
 local instances = require "ark.lib.recovery.instances"
 local kinds = require "ark.lib.recovery.kinds"
 local ops = require "ops"
+local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
 local rebuild = require "ark.lib.recovery.rebuild"
 local snapshot = require "ark.lib.snapshot"
@@ -11,14 +12,38 @@ local worlds = require "ark.lib.recovery.world"
 
 local M = {}
 
--- What is to repair of one side of a database; nil: nothing. A side that only waits for its partner, or is behind, is
--- well.
+-- What a recovery can repair of one side of a database; nil: nothing. That does not make it healthy: it may wait for
+-- its partner, be behind, or have another source.
 local function side_problem(side, partner)
   local replication = side.replication
+  if pairs_of_databases.source_problem(side, partner) then return nil end
   if side.server_runs and replication and replication.sql then
     if replication.io or replication.connecting and not (partner and partner.server_runs) then return nil end
   end
   return pairs_of_databases.side_problem(side)
+end
+
+-- Whether a host is out for maintenance, and so a pair may lack its side there. nil: any host.
+local function is_out(world, host)
+  for name in pairs(world.away or {}) do
+    if (host or name) == name and not world.swarm.answered[name] then return true end
+  end
+  return false
+end
+
+-- Reports a side that fails the definition of ark.lib.pairs. `name`, `key`: of its pair, for people and for findings.
+local function distrust(found, side, partner, name, key)
+  local problem = pairs_of_databases.side_problem(side, partner)
+  if not problem then return end
+  local text = ("%s is not healthy: %s on %s: %s"):format(name, side.container, side.host, problem)
+  if pairs_of_databases.source_problem(side, partner) then
+    found:leave(text .. ". It may have rows of another database: have database support rebuild it", side.host, key)
+  elseif side.server_runs and side.replication then
+    found:distrust(text .. ". Check its SHOW PROCESSLIST for locks, and the network between both servers",
+      side.host, key)
+  else
+    found:distrust(text, side.host, key)
+  end
 end
 
 -- Control databases ---------------------------------------------------------------------------------------------------
@@ -48,6 +73,17 @@ local function lacks_data(world, side, container)
     and rebuild.is_gone(worlds.machine(world, side.host), snapshot.describe(world.swarm, container))
 end
 
+-- Reports what keeps a pair from being healthy, whether a repair is known or not. A site may lack a whole pair.
+local function distrust_pair(world, found, pair)
+  if #pair.sides == 0 or #pair.sides == 1 and is_out(world) then return end
+  if pair.layout and not (#pair.sides == 2 and #world.machines == 1) then
+    found:distrust(("%s is not healthy: %s"):format(pair.name, pair.layout), pair.sides[1].host, pair.name)
+  end
+  for index, side in ipairs(pair.sides) do
+    distrust(found, side, #pair.sides == 2 and pair.sides[3 - index] or nil, pair.name, pair.name)
+  end
+end
+
 -- Returns all pairs, as ark.lib.survey has them.
 local function control(world, containers, found)
   local databases = judge(world, containers)
@@ -56,8 +92,13 @@ local function control(world, containers, found)
       found:miss(("the primary of %s, which is on no host that answers"):format(pair.name), pair.sides[1].host,
         pair.name)
     end
+    distrust_pair(world, found, pair)
     for index, side in ipairs(pair.sides) do
-      local problem = side_problem(side, pair.sides[3 - index]) or index == 1 and role_problem(pair.sides)
+      local partner = pair.sides[3 - index]
+      local problem = side_problem(side, partner) or index == 1 and role_problem(pair.sides)
+      if problem and not side.server_runs and partner and partner.role == "RO" then
+        problem = problem .. "; no server is writable"
+      end
       local container = survey.select(containers, { host = side.host, name = side.container })[1]
       if side.is_unknown then
         found:miss(("%s on %s: %s"):format(side.container, side.host, side.error), side.host, pair.name)
@@ -116,7 +157,8 @@ end
 local function look_at_pairs(world, list, states)
   local looks = ops.each(list, {}, function(instance)
     if states[instance.host or ""] ~= "up" then return {} end
-    return { side = instances.server(world, instance).look() }
+    local server = instances.server(world, instance)
+    return { side = server.look(), server = server }
   end)
   local order, by_pair = {}, {}
   for index, instance in ipairs(list) do
@@ -124,8 +166,13 @@ local function look_at_pairs(world, list, states)
       by_pair[instance.pair] = {}
       order[#order + 1] = by_pair[instance.pair]
     end
-    table.insert(by_pair[instance.pair], { instance = instance, side = looks[index].value.side })
+    looks[index].value.instance = instance
+    table.insert(by_pair[instance.pair], looks[index].value)
   end
+  ops.each(order, {}, function(pair)
+    if #pair ~= 2 or not (pair[1].side and pair[2].side) then return end
+    pair_evidence.complete({ pair[1].side, pair[2].side }, { pair[1].server, pair[2].server })
+  end)
   return order
 end
 
@@ -158,6 +205,19 @@ local function successor(pair)
   return found
 end
 
+-- Clients find the primary in the platform's list. ADHA may have switched since that was read, so it is read again.
+local function check_listing(world, found, pair, platform)
+  local writers = {}
+  for _, one in ipairs(pair) do writers[#writers + 1] = one.side and one.side.role == "RW" and one.instance or nil end
+  if #writers ~= 1 then return end
+  local listed = {}
+  for index, one in ipairs(pair) do listed[index] = one.instance end
+  if not instances.listing_problem(listed, writers[1]) then return end
+  platform.listed = nil
+  local problem = instances.listing_problem(instances.list(world, platform), writers[1])
+  if problem then found:leave(problem, writers[1].host, "instance " .. writers[1].pair) end
+end
+
 local function judge_pair(world, found, pair, states)
   for _, one in ipairs(pair) do one.is_lost = one.side ~= nil and is_lost(world, one) end
   local role = role_of_pair(pair, states)
@@ -173,7 +233,11 @@ local function judge_pair(world, found, pair, states)
       add_instance(found, one, problem and problem .. "; " .. role or role, role == NO_WRITER
         and { place = findings.FIRST, partner = partner and partner.instance.host, is_decided_once = true } or nil)
     elseif problem then
-      add_instance(found, one, problem)
+      local has_writer = not role and not one.is_lost
+      add_instance(found, one, problem, has_writer and { place = findings.REDUNDANCY + 0.5 } or nil)
+    elseif side and not (partner and not partner.side and is_out(world, partner.instance.host or "")) then
+      distrust(found, side, partner and partner.side, "the business database " .. one.instance.port,
+        "instance " .. one.instance.pair)
     end
   end
 end
@@ -183,6 +247,7 @@ local function business(world, databases, found, states)
   if not world.hosts[1] or not instances.has_account(world.hosts[1]) then
     found:note("the business databases were not checked: the inventory names no account for them (dbnode_user, "
       .. "dbnode_password)")
+    found:skip("the business databases")
     return true
   end
   local platform, problem = instances.platform(world, databases)
@@ -198,7 +263,10 @@ local function business(world, databases, found, states)
         instance.port), instance.address, "instance " .. instance.pair)
     end
   end
-  for _, pair in ipairs(look_at_pairs(world, list, states)) do judge_pair(world, found, pair, states) end
+  for _, pair in ipairs(look_at_pairs(world, list, states)) do
+    judge_pair(world, found, pair, states)
+    check_listing(world, found, pair, platform)
+  end
   return true
 end
 

@@ -1,4 +1,5 @@
 -- Looks at a whole site for what is broken. Changes nothing.
+local connections = require "ark.lib.recovery.connections"
 local container_faults = require "ark.lib.recovery.container_faults"
 local database_faults = require "ark.lib.recovery.database_faults"
 local findings = require "ark.lib.recovery.findings"
@@ -18,6 +19,7 @@ local LOOKS = {
   { name = "the rebuilds of databases", look = database_faults.rebuilds },
   { name = "the stopped containers", look = container_faults.stopped },
   { name = "the lost containers", look = container_faults.lost },
+  { name = "the addresses of containers", look = connections.look },
   { name = "Swarm's ZooKeeper", look = service_faults.swarm_zookeeper },
   { name = "the databases", look = database_faults.all },
   { name = "the probes", look = service_faults.failing },
@@ -52,7 +54,9 @@ function M.read(world)
   local containers, found = survey.containers(world.swarm), findings.new()
   local states, listed = container_faults.hosts(world, found)
   local values = look_at_all(world, containers, states, listed, found)
-  container_faults.networks(world, containers, found)
+  local hosts, failure = ops.try(function() return connections.unreachable(world, containers, found) end, FAILURES)
+  if failure then found:miss("whether the containers answer at their addresses: " .. failure.message) end
+  container_faults.networks(world, containers, found, hosts or {})
   urgency.set(found, values[database_faults.all], containers)
   local data = found:data()
   data.count, data.awaited, data.states = #containers, values[container_faults.lost] or {}, states

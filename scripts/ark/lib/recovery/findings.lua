@@ -1,8 +1,9 @@
--- Collects what a look at a site finds, as plain data for the journal. Three lists:
+-- Collects what a look at a site finds, as plain data for the journal. Four lists:
 --   findings   what is broken: {host, container, port, pair, procedure, fault, seen, place, is_down, partner,
 --              is_decided_once, is_for_switches}
 --   notes      what a person should know
 --   unseen     what could not be looked at: {host, pair, seen}; with `is_fault`, what is broken and left alone
+--   skipped    what is left out on purpose, for the verdict: {host, seen}
 -- A finding without a container is the host itself, or the business database at `port`. `procedure` recovers it,
 -- without "ark.recovery.", or is "detached" for ark.cleanup_detached; `fault` is "software", "crash" or "hardware". The
 -- sides of a database have the same `pair`. Of a side that is to take over, `partner` is the host of the other one, and
@@ -13,12 +14,12 @@ local M = {}
 local Findings = {}
 Findings.__index = Findings
 
-function M.new() return setmetatable({ findings = {}, notes = {}, unseen = {} }, Findings) end
+function M.new() return setmetatable({ findings = {}, notes = {}, unseen = {}, skipped = {} }, Findings) end
 
 --- Places in the order of recoveries: the switch of a business database that nobody can write to comes first, but for
 --- what makes it possible. A host comes before what runs on it. Data that is lost is rebuilt by people, which may take
---- hours, and so it comes last.
-M.FIRST, M.HOST, M.LAST = -1, 0, 1000
+--- hours, and so it comes last. Before it comes the redundancy of databases that still have a writable side.
+M.FIRST, M.HOST, M.REDUNDANCY, M.LAST = -1, 0, 900, 1000
 
 -- Servers tell an error at length, and its first words are enough to know it.
 local LONGEST = 120
@@ -69,7 +70,7 @@ end
 --- Takes over what another look has found.
 function Findings:take(other)
   for _, finding in ipairs(other.findings) do insert(self, finding) end
-  for _, list in ipairs { "notes", "unseen" } do
+  for _, list in ipairs { "notes", "unseen", "skipped" } do
     for _, one in ipairs(other[list]) do table.insert(self[list], one) end
   end
 end
@@ -86,6 +87,35 @@ function Findings:leave(seen, host, pair)
   self.unseen[#self.unseen + 1] = { host = host, pair = pair, seen = seen, is_fault = true }
 end
 
+--- A pair that is not healthy. It is reported like `leave`, unless another entry about the pair explains that.
+function Findings:distrust(seen, host, pair)
+  self.unseen[#self.unseen + 1] = { host = host, pair = pair, seen = seen, is_fault = true, is_symptom = true }
+end
+
+--- Something that is not checked on purpose. `host`: as for `miss`.
+function Findings:skip(seen, host) self.skipped[#self.skipped + 1] = { host = host, seen = seen } end
+
+--- Whether there is a finding about this container.
+function Findings:has(container)
+  for _, finding in ipairs(self.findings) do
+    if finding.container == container.name and finding.host == container.host then return true end
+  end
+  return false
+end
+
+local function without_symptoms(self)
+  local explained, list = {}, {}
+  for _, entries in ipairs { self.findings, self.unseen } do
+    for _, one in ipairs(entries) do
+      if one.pair and not one.is_symptom then explained[one.pair] = true end
+    end
+  end
+  for _, one in ipairs(self.unseen) do
+    if not (one.is_symptom and explained[one.pair]) then list[#list + 1] = one end
+  end
+  return list
+end
+
 local function comes_first(one, other)
   if one.place ~= other.place then return one.place < other.place end
   local is_down = one.is_down == true
@@ -97,7 +127,7 @@ end
 --- All of it as plain data, the findings in the order of their recovery.
 function Findings:data()
   table.sort(self.findings, comes_first)
-  return { findings = self.findings, notes = self.notes, unseen = self.unseen }
+  return { findings = self.findings, notes = self.notes, unseen = without_symptoms(self), skipped = self.skipped }
 end
 
 return M

@@ -59,6 +59,19 @@ function M.list(world, platform)
   return list
 end
 
+--- Why the platform's list contradicts the instance that is writable; nil: it is the only master of its pair there.
+function M.listing_problem(list, writer)
+  for _, one in ipairs(list) do
+    local is_writer = one.address == writer.address and one.port == writer.port
+    if one.pair == writer.pair and (one.role == "master") ~= is_writer then
+      return ("the business database %s is writable, but the platform lists %s:%d as %s, so clients may use the wrong "
+        .. "server. Correct the roles in the console of DBPaaS"):format(M.name(writer), one.host or one.address,
+        one.port, one.role)
+    end
+  end
+  return nil
+end
+
 --- What ADHA has written since yesterday about instances, the latest first: a list of texts.
 function M.switches(platform, instances)
   local names, lines = {}, {}
@@ -103,6 +116,7 @@ local function replication(status)
   local failure = status.applier_error or status.io_error
   return {
     from = ("%s:%d"):format(status.primary_host, status.primary_port), io = status.io == "running",
+    source_uuid = status.primary_uuid,
     connecting = status.io == "connecting", sql = status.applier == "running", lag = status.lag,
     errno = failure and failure.errno, error = failure and failure.message, log = status.applied.file,
     position = status.applied.position,
@@ -112,11 +126,15 @@ end
 -- Errors that show that no server runs there. All others, such as a full list of connections, do not tell.
 local DOWN = { ["mysql.unreachable"] = true, ["mysql.lost"] = true, ["ssh.channel"] = true }
 
--- In the form of ark.lib.survey, with `is_unknown` if nothing can be said of the server; `container` is the name that
--- messages show.
-local function look(db, instance)
-  local side = { host = instance.host, container = "mysqld " .. instance.port, container_runs = true,
-    server_runs = false }
+-- `container` is the name that messages show.
+local function identity(world, instance)
+  return { host = instance.host, container = "mysqld " .. instance.port, port = instance.port,
+    addresses = { instance.address, worlds.machine(world, instance.host).address, instance.host } }
+end
+
+-- In the form of ark.lib.survey, with `is_unknown` if nothing can be said of the server.
+local function look(db, side)
+  side.container_runs, side.server_runs = true, false
   local row, failure = ops.try(function()
     local row = db:one("SELECT @@global.read_only AS read_only")
     row.replication = replication(db:replica_status())
@@ -138,7 +156,8 @@ function M.server(world, instance)
   local function run(statement) db:execute(statement, nil, { repeatable = true }) end
   return {
     name = M.name(instance),
-    look = function() return look(db, instance) end,
+    side = identity(world, instance),
+    look = function() return look(db, identity(world, instance)) end,
     query = function(sql, timeout) return db:query(sql, nil, { timeout = timeout }) end,
     start = function() db:start_replica() end,
     stop = function() db:stop_replica() end,
@@ -147,6 +166,13 @@ function M.server(world, instance)
       run(("START SLAVE UNTIL MASTER_LOG_FILE = '%s', MASTER_LOG_POS = %d"):format(log, position))
     end,
     close_gaps = function() run(database_server.CLOSE_GAPS) end,
+    run_unlogged = function(statements)
+      db:session(function(session)
+        for _, statement in ipairs { database_server.UNLOGGED, unpack(statements) } do
+          session:execute(statement, nil, { repeatable = true, timeout = settings.times.catch_up })
+        end
+      end)
+    end,
   }
 end
 

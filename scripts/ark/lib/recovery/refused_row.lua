@@ -22,6 +22,7 @@ end
 local function name(text) return "`" .. text:gsub("`", "``") .. "`" end
 
 local function value(text) return "'" .. text:gsub("\\", "\\\\"):gsub("'", "''") .. "'" end
+M.value = value
 
 --- The table's name for SQL.
 function M.table_name(refused)

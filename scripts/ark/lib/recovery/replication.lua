@@ -1,9 +1,12 @@
 -- Steps that make a server replicate from its partner again. Two errors are repaired as the guide has it, with settings
--- that are put back whatever happens. No row is skipped or overwritten unless a person has seen it.
+-- that are put back whatever happens. No row is overwritten without a copy and the consent of a person.
 local database_steps = require "ark.lib.database_steps"
 local ops = require "ops"
+local pair_evidence = require "ark.lib.pair_evidence"
+local pairs_of_databases = require "ark.lib.pairs"
 local patience = require "ark.lib.patience"
 local refused_row = require "ark.lib.recovery.refused_row"
+local saved_tables = require "ark.lib.recovery.saved_tables"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 
@@ -19,22 +22,25 @@ end
 
 local function error_of(replication) return replication.error or "an error without a text" end
 
--- Whether the applier has passed a position of the partner's binary log.
-local function has_applied(replication, log, position)
-  if not replication or not replication.log then return false end
-  if replication.log ~= log then return replication.log > log end
-  return (replication.position or 0) >= position
+local has_applied = pairs_of_databases.has_applied
+
+-- Replication from another server would bring in the rows of another database.
+local function require_source(ctx, server, side, partner)
+  pair_evidence.identify(side, partner.side, partner)
+  local problem = pairs_of_databases.source_problem(side, partner.side)
+  if problem then ctx:fail(("%s %s; have database support rebuild it"):format(server.name, problem)) end
 end
 
--- Starts the threads until both run, or one stops with an error. `alone`: its partner is dead, so the receiver finds
--- nobody.
-local function start(ctx, server, alone)
-  local is_started = false
+-- Starts the threads until both run, or one stops with an error. `partner`: nil if it is dead, so that the receiver
+-- finds nobody.
+local function start(ctx, server, partner)
+  local is_started, alone = false, partner == nil
   ctx:step("replicate in " .. server.name, {
     title = "start replication in " .. server.name .. ", if it is stopped",
     done = function()
       local side = server.look()
       if not side.server_runs then return false, side.error or "its server does not run" end
+      if partner then require_source(ctx, server, side, partner) end
       local both, seen = database_steps.threads(side)
       local replication = side.replication
       if both or alone and replication and replication.sql then return true, seen end
@@ -187,14 +193,16 @@ local function replace_row(ctx, server, refused, mode)
   end)
 end
 
-local function repair_duplicate(ctx, server, partner, refused, rows)
+local function repair_duplicate(ctx, server, partner, refused, rows, tables)
   local answer = ctx:choose("the refused row", {
     text = ("%s stopped at a duplicate key: %s, key %s, value %s, in the event that ends at %s:%d of "
       .. "its source's binary log.\n  %s has: %s\n  %s has: %s\nReplace the first by the second (slave_exec_mode = "
-      .. "%s)? This applies to all rows of that transaction only.%s"):format(server.name, refused.table,
-      refused.key, refused.entry, refused.log, refused.position, server.name, rows.here, partner.name, rows.there,
-      rows.mode, rows.is_writable and (" %s is the primary: clients may have seen its row, and written "
-        .. "it last."):format(server.name) or ""),
+      .. "%s)? That also overwrites other conflicting rows of this transaction, which are not shown.%s%s"):format(
+      server.name, refused.table, refused.key, refused.entry, refused.log, refused.position, server.name, rows.here,
+      partner.name, rows.there, rows.mode,
+      tables[1] and (" So these tables are copied there first: %s."):format(saved_tables.text(tables)) or "",
+      rows.is_writable and (" %s is the primary: clients may have seen its row, and written it last."):format(
+        server.name) or ""),
     choices = { "replace", "leave it" },
     assume = rows.is_writable and "leave it" or "replace",
   })
@@ -202,7 +210,13 @@ local function repair_duplicate(ctx, server, partner, refused, rows)
     ctx:fail(("%s does not replicate, and the choice was to leave the row in %s as it is"):format(server.name,
       refused.table))
   end
-  return replace_row(ctx, server, refused, rows.mode)
+  saved_tables.save(ctx, server, tables)
+  local result = replace_row(ctx, server, refused, rows.mode)
+  if tables[1] then
+    ctx:log(("%s keeps its rows of before the repair: %s. Drop the copies when you no longer need them"):format(
+      server.name, saved_tables.text(tables)))
+  end
+  return result
 end
 
 -- The two sides had other data for a key, so more of the table may differ. Only a table that nobody writes to can be
@@ -253,10 +267,25 @@ local function is_same(state, earlier)
     and state.position == earlier.position
 end
 
+-- The coordinator of MySQL 5.7 leaves the row out of its error, and its workers report it only with the performance
+-- schema. A single thread names it. Returns what that thread has reported last; nil in a plan.
+local function error_of_one_thread(ctx, server, state)
+  local is_stuck_there = ctx:fact("the row is not named", function()
+    return is_same(server.look().replication or {}, state)
+  end, { if_unrecorded = false })
+  if not is_stuck_there then return state.error end
+  return ctx:group("find the row", function() return apply_on_one_thread(ctx, server).seen end)
+end
+
 -- Repairs what stopped the applier. Returns {goes_on, table}: whether to look again, and the table with a replaced row.
 -- A plan has repaired nothing, so the same would follow again.
 local function repair(ctx, server, partner, state, why_not)
   local refused = state.errno == 1062 and partner and refused_row.parse(state.error or "")
+  if refused == nil and partner and not why_not and (state.error or ""):find("^Coordinator stopped") then
+    local text = error_of_one_thread(ctx, server, state)
+    refused = text and refused_row.parse(text)
+    if not refused and text ~= state.error then return { goes_on = text ~= nil } end
+  end
   local rows
   if refused and not why_not then
     refused.log = refused.log or state.log
@@ -266,8 +295,14 @@ local function repair(ctx, server, partner, state, why_not)
       return found or {}
     end)
   end
-  if rows and rows.here then
-    if repair_duplicate(ctx, server, partner, refused, rows).seen == nil then return {} end
+  local saved = rows and rows.here and ctx:fact("tables to save", function()
+    -- The run of an earlier release may have applied the transaction already.
+    if has_applied(server.look().replication, refused.log, refused.position) then return { tables = {} } end
+    return saved_tables.find(server, partner, state, refused)
+  end, { if_unrecorded = { tables = {} } }) or {}
+  why_not = why_not or saved.problem
+  if saved.tables then
+    if repair_duplicate(ctx, server, partner, refused, rows, saved.tables).seen == nil then return {} end
     return { goes_on = true, table = refused.table }
   elseif not why_not and (state.error or ""):find(PARALLEL, 1, true) then
     return { goes_on = apply_on_one_thread(ctx, server).seen ~= nil }
@@ -276,18 +311,33 @@ local function repair(ctx, server, partner, state, why_not)
   return {}
 end
 
---- Makes a server replicate from its partner. `partner`: the other server; nil if it is dead.
-function M.restore(ctx, server, partner)
+-- Why a server is not in sync within a short time; false: it is.
+local function delay_of(server)
+  local _, replication = patience.look(site.times.in_sync, function()
+    local now = server.look().replication or {}
+    return is_stuck(now) or now.lag == 0, now
+  end)
+  if is_stuck(replication) then return ("has stopped at error %d"):format(replication.errno) end
+  return replication.lag ~= 0 and ("is %s s behind"):format(replication.lag or "unknown")
+end
+
+--- Makes a server replicate from its partner. `partner`: the other server; nil if it is dead. `on_delay`: optional,
+--- called as on_delay(why) before a repair or a long wait, and perhaps more than once.
+function M.restore(ctx, server, partner, on_delay)
   local tables, earlier = {}, nil
   for round = 1, settings.replication_repairs + 1 do
     local result = {}
     ctx:group(("replication of %s, %d"):format(server.name, round), function()
-      start(ctx, server, partner == nil)
+      start(ctx, server, partner)
+      local delay = on_delay and not ctx.planning
+        and ctx:fact("delay", function() return delay_of(server) end, { if_unrecorded = false })
+      if delay then on_delay(delay) end
       if partner and not ctx.planning then catch_up(ctx, server, partner) end
       local state = ctx:fact("state", function() return server.look().replication or {} end)
       -- An error also ends the wait, so a plan would list a broken replica as caught up.
       if partner and ctx.planning and not is_stuck(state) then catch_up(ctx, server, partner) end
       if not is_stuck(state) then return end
+      if on_delay then on_delay(("has stopped at error %d"):format(state.errno)) end
       local why_not = is_same(state, earlier) and "it stopped at the same position again after its repair"
         or round > settings.replication_repairs and ("it stopped again after %d repairs"):format(round - 1) or nil
       earlier = state

@@ -77,7 +77,8 @@ function M.await(ctx, world, container, look)
   })
 end
 
-local function unpause(ctx, world, container)
+--- Unpauses a container, if it is paused.
+function M.unpause(ctx, world, container)
   ctx:step("unpause " .. container.name, {
     done = function()
       local state = world.machine:container_state(container.name)
@@ -113,7 +114,7 @@ function M.revive(ctx, world, container, options)
     ctx:fail(("%s has no container %s any more"):format(world.machine.name, container.name))
   end
   if state.is == "paused" then
-    unpause(ctx, world, container)
+    M.unpause(ctx, world, container)
     state = ctx:fact("state of " .. container.name .. " after its pause", function()
       return settled(world, container)
     end)

@@ -93,7 +93,9 @@ end
 function M.drds(world, containers, found)
   ops.each(survey.select(containers, { component = site.components.drds_server, running = true }), {}, function(node)
     local _, address = next(node.addresses)
-    local said = container_faults.failing(world, { node }, found, drds_ports.command(address or "127.0.0.1"))[node.id]
+    -- Without an address of its own it is on its host's network, or disconnected, which another look finds.
+    address = address or worlds.machine(world, node.host).address
+    local said = container_faults.failing(world, { node }, found, drds_ports.command(address))[node.id]
     if said and said.exit_code ~= 0 then
       return found:miss(("the ports of %s: %s"):format(node.name, answers.unexpected(site.commands.connect, said)),
         node.host)

@@ -36,10 +36,22 @@ local function add_survivors(found, databases, containers)
   end
 end
 
+-- The replica of a pair that has a primary may need minutes to catch up, or a person. No outage waits for that.
+local function put_off_redundancy(found, databases)
+  for _, pair in ipairs(databases) do
+    for _, finding in ipairs(pair.writable and found.findings or {}) do
+      local is_primary = finding.container == pair.writable.container and finding.host == pair.writable.host
+      if finding.pair == pair.name and finding.place < findings.LAST and not (is_primary and finding.is_down) then
+        finding.place = findings.REDUNDANCY + finding.place / 1000
+      end
+    end
+  end
+end
+
 -- ADHA switches business databases by itself. The console for a forced switch needs the platform's database, which also
 -- lists them.
 local function is_for_switches(finding)
-  if finding.place <= findings.HOST or finding.place >= findings.LAST then return false end
+  if finding.place <= findings.HOST or finding.place >= findings.REDUNDANCY then return false end
   return finding.pair == settings.platform_database.pair
     or finding.container ~= nil and finding.fault ~= "hardware" and settings.for_switches[finding.procedure] == true
 end
@@ -53,7 +65,10 @@ end
 
 --- Completes what all looks have found. `databases`: from ark.recovery.database_faults; nil: nobody could look at them.
 function M.set(found, databases, containers)
-  if databases then add_survivors(found, databases.pairs, containers) end
+  if databases then
+    add_survivors(found, databases.pairs, containers)
+    put_off_redundancy(found, databases.pairs)
+  end
   if not has_switch(found) and not (databases and databases.lacks_platform) then return end
   local hosts = {}
   for _, finding in ipairs(found.findings) do

@@ -21,6 +21,17 @@ function replies.place_of(call)
   return call.at .. (call.in_group and "" or (', step "%s"'):format(call.part))
 end
 
+--- True for a health check of a built-in library that older recordings and stubs lack. An empty answer passes it.
+---@param call test.Call
+---@return boolean
+local function is_added_check(call)
+  local first = not call.change and call.args[1]
+  for _, argument in ipairs(type(first) == "table" and first or { first }) do
+    if type(argument) == "string" and argument:find("opshost: health check", 1, true) then return true end
+  end
+  return false
+end
+
 --- The call in one line, with its place.
 ---@param call test.Call
 ---@return string
@@ -155,6 +166,9 @@ find = function(site, call, before)
   if defaults[call.call] then return { result = defaults[call.call](call, site) } end
   if model.is_optional(call) then return evaluate(site, call, { stdout = "" }, "the default answer") end
   if call.for_diff then return { result = { mode = "0644" } } end
+  if is_added_check(call) then
+    return evaluate(site, call, call.call == "Database:query" and {} or { stdout = "" }, "the default answer")
+  end
   if call.for_grace then return { result = {} } end
   error(missing_stub(site, call)
     .. (before and "\nWith `applied = true`, an earlier stub must give the lost reply." or ""), 0)

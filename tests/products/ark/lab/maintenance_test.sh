@@ -30,6 +30,7 @@ same "the databases until then" "$(cat databases.before)" "$(database_states)"
 same "programs that were run" "$(sort <<'END'
 sh -c 'dbs' || exit; echo '--- and then ---'; 'my' '3306' '-e' 'SHOW SLAVE STATUS\G'
 my 3306 -e SHOW SLAVE STATUS\G
+my 3306 --batch -e SHOW MASTER STATUS /* opshost: health check */
 my 3306 -N -B -e SELECT @@read_only, @@gtid_binlog_pos, @@gtid_slave_pos; CHECKSUM TABLE lab.note
 pgrep -x mysqld|mariadbd
 cat /proc/net/route

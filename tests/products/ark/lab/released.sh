@@ -30,7 +30,11 @@ cut_at_each_step() {
       head -n "$line" "state/$journal" >"copy/$journal"
       sent=$(changes_of last | wc -l)
       resume ${how:+"$how"} last
-      exits 0 "$*: cut at record $line $how"
+      if [[ $how && $* == *" stop "* ]] && ((sent > 0)); then
+        exits 5 "$*: cut at record $line, a rollback is refused"
+      else
+        exits 0 "$*: cut at record $line $how"
+      fi
       same "its changes" "$sent" "$(changes_of last | wc -l)"
     done
   done

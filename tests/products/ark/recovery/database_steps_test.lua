@@ -18,7 +18,8 @@ local DEAD = { exit_code = 1, stdout = "", stderr = "no server" }
 local function database(server, status)
   local function replication()
     local io = server.connecting and "Connecting" or server.threads and "Yes" or "No"
-    return ("Slave_IO_Running: %s\nSlave_SQL_Running: %s\nSeconds_Behind_Master: %s\nLast_SQL_Errno: %d\n"
+    return (server.source and "Master_Host: " .. server.source .. "\n" or "") .. ("Slave_IO_Running: %s\n"
+      .. "Slave_SQL_Running: %s\nSeconds_Behind_Master: %s\nLast_SQL_Errno: %d\n"
       .. "Last_SQL_Error: %s\nRelay_Master_Log_File: bin.1\nExec_Master_Log_Pos: %d\n"):format(io,
       server.threads and "Yes" or "No", server.connecting and "NULL" or server.lag or "NULL", server.errno or 0,
       server.errno and "Duplicate" or "", server.applied or 100)
@@ -35,13 +36,17 @@ local function database(server, status)
         return server.runs and said("mysql 3306 [" .. server.role .. "]\n--- and then ---\n" .. replication()) or DEAD
       end,
       [WRITTEN] = function() return said(("File: bin.1\nPosition: %d\n"):format(server.written or 100)) end,
+      ["my 3306 --batch -e SHOW MASTER STATUS /* opshost: health check */"] = function()
+        return said(("File\tPosition\nbin.1\t%d\n"):format(server.written or 100))
+      end,
       ["pgrep -x mysqld|mariadbd"] = function() return server.runs and said("12") or DEAD end,
     },
   }
 end
 
 local function side(host, container, role)
-  return { host = host, container = container, id = container, role = role, container_runs = true, server_runs = true }
+  return { host = host, container = container, id = container, role = role, container_runs = true, server_runs = true,
+    addresses = { container .. ".example" } }
 end
 
 -- A world where h1 is the machine; `own` and `other` are databases. Both on h1 where `together`.
@@ -122,6 +127,8 @@ test("whatever breaks between the look and the change holds it back", function(s
     { function(_, other) other.lag = 2 end, "h2/other is not in sync: 2 s behind" },
     { function(_, other) other.threads, other.errno = false, 1062 end,
       "h2/other is not in sync: error 1062: Duplicate" },
+    { function(own) own.source = "10.0.0.9" end,
+      "h1/own replicates from 10.0.0.9, not from its partner other on h2 (other.example)" },
     { function(own) own.lag = 4 end, "h1/own is not in sync: 4 s behind" },
     { function(own) own.threads = false end, "h1/own is not in sync: receiver stopped, applier stopped" },
   } do
@@ -177,6 +184,17 @@ test("the server first, then the container, held back from coming up with Docker
     database { runs = true, role = "RO", threads = true, lag = 0 })
   driver.run(site, { STOP, one, of_pair(), false })
   t.equal(one.machine.did, { "exec own: myadm stop", "policy of own no", "stop own 30" })
+end)
+
+test("a replica with another source, or one that receives nothing and reports no lag, is not a survivor", function(site)
+  for seen, other in pairs { ["it replicates from 10.0.0.9, not"] = { source = "10.0.0.9" },
+    ["it has not applied its primary's changes within 10s"] = { source = "own.example", applied = 90 } } do
+    other.runs, other.role, other.threads, other.lag = true, "RO", true, 0
+    local one = world(database { runs = true, role = "RW", threads = true, lag = 0 }, database(other))
+    local failure = driver.run(site, { STOP, one, of_pair(), false }, { fails = "procedure.guard" })
+    t.truthy(failure.message:find(seen, 1, true), failure.message)
+    t.equal(one.machine.did, {})
+  end
 end)
 
 test("a stop that ended and left the server: its container is not stopped", function(site)

@@ -48,16 +48,20 @@ local BETWEEN = "--- and then ---\n"
 local function server(name, said, address)
   return { name = "task_7_g0_" .. name, status = "running", address = address,
     labels = { ["aliyun.probe.cmd"] = "/check.sh" },
-    answers = { any = function() return said end } }
+    answers = { any = function(words)
+      if words:find("SHOW MASTER STATUS", 1, true) then return "File\tPosition\nbin.1\t10\n" end
+      return words:find("^sh %-c for target") and "" or said
+    end } }
 end
 
 -- A side of a control database that replicates. The platform's own one also says which business databases there are.
 local function side(name, role, more)
   local status = "Slave_IO_Running: Yes\nSlave_SQL_Running: Yes\nSeconds_Behind_Master: 0\n"
+    .. "Relay_Master_Log_File: bin.1\nExec_Master_Log_Pos: 10\n"
   return server(name, ("mysql 3306 [%s]\n%s%s%s"):format(role, BETWEEN, status, more and BETWEEN .. more or ""))
 end
 
-test("a site that is well starts one program in each container", function()
+test("a healthy site starts one program in each container, and one more in primaries and in a client", function()
   local known = '{"doms": ["a.b"], "count": 1}'
   local listed = "#Cluster Name\nc  broker-a  0  10.0.1.33:10911  V3\n"
   local listing = "instance_id\thost_name\tip\tport\trole\n5\telsewhere\t10.0.0.9\t3701\tmaster\n"
@@ -79,17 +83,20 @@ test("a site that is well starts one program in each container", function()
   t.equal({ seen.findings, seen.notes }, { {}, {} })
   t.equal(targets.unseen(seen.unseen), { "the business database 10.0.0.9:3701: the inventory has no such host" })
   for _, of_host in ipairs(containers) do
-    for _, one in ipairs(of_host) do t.equal({ one.name, one.asked }, { one.name, 1 }) end
+    for _, one in ipairs(of_host) do
+      local has_more = one.address or one.name:find("ark_1$") or one.name:find("dbpaas_2$")
+      t.equal({ one.name, one.asked }, { one.name, has_more and 2 or 1 })
+    end
   end
 end)
 
-test("a database whose primary was stopped on purpose is left alone, and is a fault", function()
-  for role, count in pairs { RO = 1, RW = 0 } do
+test("a database server that was stopped on purpose is left alone, and is a fault", function()
+  for role, text in pairs { RO = "ark-metadb has no writable server", RW = "ark-metadb is not healthy" } do
     local stopped = { name = "task_7_g0_ark-metadb_ark_1", status = "exited", policy = "no" }
     local seen = diagnosis.read(fake_site.world(fake_site.machine { name = "h1", containers = { stopped } },
       fake_site.machine { name = "h2", containers = { side("ark-metadb_ark_2", role) } }))
     local _, faults = targets.unseen(seen.unseen)
-    t.equal({ seen.findings, #faults }, { {}, count })
+    t.equal({ seen.findings, #faults, faults[1]:sub(1, #text) }, { {}, 1, text })
   end
 end)
 

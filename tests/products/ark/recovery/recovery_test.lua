@@ -10,12 +10,13 @@ local test = t.test
 
 local PAIR = "task_7_g0_ark-metadb_ark_"
 local REPLICATES = [[
-                   Master_Host: 10.0.1.9
+                   Master_Host: %s
               Slave_IO_Running: %s
              Slave_SQL_Running: %s
          Seconds_Behind_Master: 0
          Relay_Master_Log_File: bin.000001
            Exec_Master_Log_Pos: 10
+                Last_SQL_Errno: %d
 ]]
 
 -- The binary log of a server since its start: who made each change, the partner being 9. The log's own events are no
@@ -34,6 +35,7 @@ local function database(number, server)
   local one = { name = PAIR .. number, status = "running", address = "10.0.1." .. number,
     mounts = { "/data/db:/u01/my3306/data" } }
   one.answers = { any = function(words)
+    if words:find("^sh %-c for target") then return "" end
     if words:find("Uptime", 1, true) then return "Variable_name\tValue\nUptime\t" .. server.uptime .. "\n" end
     if words:find("BINARY LOGS", 1, true) then
       return "Log_name\tFile_size\n" .. (server.before and "bin.1\t136\n" or "") .. "bin.2\t50\n"
@@ -49,7 +51,8 @@ local function database(number, server)
     if words:find("MASTER STATUS", 1, true) then return "File\tPosition\nbin.000001\t10\n" end
     if not server.runs then return { exit_code = 1, stdout = "", stderr = "no server" } end
     local threads = server.replicates and "Yes" or "No"
-    return ("mysql 3306 [%s]\n--- and then ---\n%s"):format(server.role, REPLICATES:format(threads, threads))
+    return ("mysql 3306 [%s]\n--- and then ---\n%s"):format(server.role, REPLICATES:format(
+      server.source or "10.0.1." .. 3 - number, threads, server.errno and "No" or threads, server.errno or 0))
   end }
   function one.on_run(words)
     if words == "myadm start" then server.runs, server.role = true, "RO" end
@@ -124,6 +127,43 @@ test("a container that is gone has not lost its data if that is in a volume", fu
   local world, container, own = pair(5, 1000)
   local run = driver.run(site, { PREPARE_AND_RECOVER, "control_database", world, container, "hardware" })
   t.equal({ run.said[1], own.role }, { ("log the data of %s1 is still on h1, and is used again"):format(PAIR), "RW" })
+end)
+
+test("a primary is opened before its broken replica is repaired, unless the operator wants to wait", function(site)
+  local question = ("replication of %s2, 1/the primary first"):format(PAIR)
+  for answer, role in pairs { ["open it"] = "RW", wait = "RO" } do
+    local world, container, own, other = pair(5, 1000)
+    other.errno = 1032
+    local run = driver.run(site, { RECOVER, "control_database", world, container, "software" }, {
+      answers = { [question] = answer }, questions = { { "have it repaired", "repaired", function()
+        t.equal({ answer, own.role }, { answer, role })
+        other.errno = nil
+      end } } })
+    t.equal({ run.said[1], own.role, other.role },
+      { "log ark-metadb has no writable server: NOBODY CAN WRITE", "RW", "RO" })
+  end
+end)
+
+test("a primary that lacks changes of its replica is not opened early", function(site)
+  local world, container, own, other = pair(5, 1000)
+  own.errno, other.errno = 1032, 1032
+  recover(site, world, container, "software", { "have it repaired" })
+  t.equal({ own.role, other.role }, { "RO", "RO" })
+end)
+
+test("replication from another server is never started, and the primary does not wait for it", function(site)
+  local world, container, own, other = pair(5, 1000)
+  other.source, other.replicates = "10.0.1.77", false
+  driver.run(site, { RECOVER, "control_database", world, container, "software" }, { fails = "procedure.failed" })
+  t.equal({ own.role, other.replicates }, { "RW", false })
+end)
+
+test("a paused server is unpaused, and keeps its role without a question", function(site)
+  local world, container, own = pair(1000, 5)
+  own.runs, own.role, own.replicates, container.status = true, "RW", true, "paused"
+  select(2, next(world.machine.containers)).status = "paused"
+  recover(site, world, container, "software")
+  t.equal(world.machine.did, { "unpause " .. container.name })
 end)
 
 local MARK = ("/var/lib/ark-recovery-rebuilds/%s1"):format(PAIR)
