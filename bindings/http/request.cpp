@@ -57,6 +57,16 @@ void check(const RequestOptions& options) {
 }
 
 /// For a change, which follows no redirect.
+/// Object stores and Apache also send Content-Encoding: gzip for a stored .tar.gz, whose checksum is that of the
+/// compressed bytes.
+bool is_archive(const Url& url, const net::HttpHead& head) {
+  const std::string* header = head.header("Content-Type");
+  const auto type = header == nullptr ? std::string() : lower_case(*header);
+  const auto path = url.target.substr(0, url.target.find('?'));
+  const bool has_name = (path.ends_with(".gz") || path.ends_with(".tgz")) && type.find("json") == std::string::npos;
+  return has_name || type.find("gzip") != std::string::npos;
+}
+
 void warn_of_ignored(const Url& url, const RequestOptions& options) {
   const auto warn = [&url](const std::string& option, const char* why) {
     log(Level::warn, url.origin() + ": `" + option + "` has no effect, because " + why);
@@ -137,8 +147,10 @@ class Exchange {
       auto answer = co_await send_once(lasts);
       const std::string* location = answer->head().header("Location");
       const bool follows = options_.follow && request_.observes && is_redirect(answer->status()) && location != nullptr;
-      if (!follows)
-        co_return std::make_shared<Body>(std::move(answer), options_.decompress && request_.method != "HEAD");
+      if (!follows) {
+        const bool decompress = options_.decompress && request_.method != "HEAD" && !is_archive(url_, answer->head());
+        co_return std::make_shared<Body>(std::move(answer), decompress);
+      }
       if (redirects == kMostRedirects) {
         throw Error("http.redirect", shown(first_) + " redirects more than ten times, last to " +
                                          (net::is_secret(request_.url) ? "***" : describe(Value(*location))))

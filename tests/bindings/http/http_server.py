@@ -67,7 +67,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 piece = b"x" * min(left, 65536)
                 self.wfile.write(piece)
                 left -= len(piece)
-        elif url.path == "/gzip":
+        elif url.path in ("/gzip", "/release.tar.gz"):
             # `members` times a JSON list of `zeros` zeros, or as many bytes; without the last `cut` bytes.
             text = json.dumps([0] * int(query["zeros"])).encode() if "zeros" in query else b"x" * int(query["bytes"])
             packed = gzip.compress(text, mtime=0) * int(query.get("members", 1))

@@ -312,10 +312,11 @@ server_test("gzip is decompressed by every function, also with several members a
   t.equal({ size, largest }, { 8 * 1048576, 65536 })
 end)
 
-server_test("a body stays compressed on request, and if it is only a range", function(base)
+server_test("a body stays compressed on request, and if it is an archive or only a range", function(base)
   local raw = http.get(base .. "/gzip?bytes=5", { decompress = false })
   t.equal({ machine.read({ "gzip", "-d" }, { stdin = raw.body }).stdout, raw.headers["content-encoding"] },
     { "xxxxx", "gzip" })
+  t.equal(http.get(base .. "/release.tar.gz?bytes=5").body, raw.body)
   t.equal(http.get(base .. "/gzip?bytes=5&code=206&cut=3").body, raw.body:sub(1, -4))
 end)
 
