@@ -68,7 +68,7 @@ module.record("DrainOptions", "Options for draining a node", {
     "what to do if the node sends no heartbeat, so that its pods cannot finish terminating. wait: evict them, and wait "
     .. "for its return. leave: evict them and do not wait; those of StatefulSets are not replaced. force: delete them "
     .. "at once, regardless of budgets; only if the machine is off, because otherwise a pod runs twice",
-    default = "refuse" },
+    default = "wait" },
   { "timeout", "duration", "timeout for the whole drain", default = "15m" },
   { "every", "duration", "delay before an eviction is retried after a budget or webhook refused it", default = "5s" },
 })
@@ -212,6 +212,16 @@ module.method("Node", { "drain_preview",
 
 -- The drain -----------------------------------------------------------------------------------------------------------
 
+
+--- The node may only be rebooting, so the default is to wait. An account that may not read the node can still drain it.
+local function warn_if_dead(self)
+  local document = waiting.try(function() return objects.glance(self) end, { "k8s.forbidden" })
+  local death = document and dead_node.describe(document)
+  if not death then return end
+  native.warn(('node %s is dead: %s. The drain waits for its return; if the machine is off, use dead_node = "force",'
+    .. ' or else "leave"'):format(handles.state_of(self).name, death))
+end
+
 local function cordon(self) object_changes.set(self, { spec = { unschedulable = true } }, {}) end
 
 --- The pods to evict. Raises if one of them cannot go; `state` says how the machine is then. `returning`: the
@@ -345,6 +355,7 @@ local function empty(self, options, give_up)
 end
 
 local function drain(self, options)
+  if options.dead_node == "wait" then warn_if_dead(self) end
   local object = handles.state_of(self)
   change.admit(object)
   local going = leaving(self, options, "nothing was changed", {})
@@ -371,7 +382,7 @@ module.method("Node", { "drain",
   waits = true,
   raises = module.raises("k8s.not_evictable", "k8s.budget", "wait.timeout", "k8s.no_context", "k8s.other_cluster"),
   doc = "Cordon it and evict its pods, all at once and as their budgets allow, until they are gone. Refuses to begin "
-    .. "if a pod cannot be evicted, or if the node is dead (see `dead_node`)",
+    .. "if a pod cannot be evicted. For a dead node, see `dead_node`",
   run = drain,
 })
 

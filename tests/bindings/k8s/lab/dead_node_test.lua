@@ -68,15 +68,15 @@ local function with_node(fn)
   end)
 end
 
-test("a drain refuses a dead node and changes nothing; `leave` evicts, and `force` frees a StatefulSet", function()
+test("`refuse` changes nothing on a dead node; `leave` evicts, and `force` frees a StatefulSet", function()
   with_node(function(node, cluster, namespace)
     set_ready(namespace, "Unknown")
-    t.equal({ node:status().dead, node:drain_preview()[1].fate }, { true, "blocked" })
+    t.equal({ node:status().dead, node:drain_preview({ dead_node = "refuse" })[1].fate }, { true, "blocked" })
     local why = ": its node is dead, so it cannot finish terminating"
     t.raises("k8s.not_evictable", ("node %s cannot be drained, and nothing was changed: %s/db-0%s; %s/%s%s. The node "
       .. "is dead: its kubelet has sent no heartbeat since before %s. If the machine is off, use dead_node = "
       .. '"force"; if it may still run, "leave" or "wait"'):format(namespace, namespace, why, namespace,
-      cluster:pods()[2].name, why, SINCE), function() node:drain() end)
+      cluster:pods()[2].name, why, SINCE), function() node:drain { dead_node = "refuse" } end)
     t.equal({ pods_of(namespace), support.stored(namespace, "node", namespace).spec.unschedulable },
       { "db here, web here" })
     local left = support.script(namespace, ('print(#cluster:node(%q):drain { dead_node = "leave" })'):format(namespace))
@@ -125,7 +125,7 @@ test("a node that dies during a drain ends it, and `force` never forces on a liv
     ops.group(function(group)
       group:spawn(function()
         local failure = t.raises("k8s.not_evictable", nil,
-          function() node:drain { every = "100ms", timeout = "30s" } end)
+          function() node:drain { dead_node = "refuse", every = "100ms", timeout = "30s" } end)
         t.truthy(failure.message:find("cannot be drained, and stays cordoned: .*The node is dead"), failure.message)
       end)
       group:spawn(function()
@@ -150,11 +150,13 @@ test("changes of its pods and workloads are accepted, and the waits for them nam
     for _, wait in ipairs {
       function() pod:wait_gone { timeout = "2s" } end,
       function() db:wait_rolled_out { timeout = "300ms" } end,
-      function() node:drain { dead_node = "wait", timeout = "1s" } end,
+      function() node:drain { timeout = "1s" } end,
     } do
       local failure = t.raises("wait.timeout", nil, wait)
       t.truthy(failure.message:find(cause, 1, true), failure.message)
     end
+    local waited = support.script(namespace, ('cluster:node(%q):drain { timeout = "100ms" }'):format(namespace))
+    t.truthy(waited.stderr:find("is dead: .*The drain waits for its return"), waited.stderr)
     t.equal(support.stored(namespace, "pod", "db-0").spec.containers[1].image, "web:1")
   end)
 end)
