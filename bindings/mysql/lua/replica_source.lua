@@ -151,6 +151,14 @@ local function continues_after_own(db, primary, options, history_of_primary)
   if not next(later) then return false end
   local history, reason = history_of_primary()
   local address, lacking = ("%s:%d"):format(primary.host, primary.port), {}
+  -- The replication account often admits only the servers' network. A server that replicates from nowhere and has
+  -- written since is then taken for a former primary.
+  local channels = not history and replication.check_channels(db, { mariadb = true }, options)
+  if channels and not channels[1] then
+    native.warn(("%s: continues after %s, as a former primary. %s could not be queried to confirm that (%s); for a"
+      .. " former replica, pass %q as `position`"):format(tostring(db), rows[1].own, address, reason, rows[1].applied))
+    return true
+  end
   for domain, own in pairs(later) do
     local known = gtid.parse(history or "")[own.origin]
     local shared = known and known[1].last or 0

@@ -12,7 +12,8 @@ local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, rep
 
 module.record("TopologyOptions", "Options for checking a topology", {
   { "max_lag", "integer", "maximum replication lag in seconds", default = 30 },
-  { "allow_filters", "boolean", "true: replication filters are intended, and no problem", default = false },
+  { "allow_filters", "boolean", "true: replication filters are intended. Those that only ignore system schemas are"
+    .. " never a problem", default = false },
   { "timeout", "duration", "timeout of each query", default = "10s" },
 })
 module.record("TopologyMember", "One server of a topology", {
@@ -246,8 +247,21 @@ local function is_fed(member, by_name, visited)
   return false
 end
 
+local SYSTEM_SCHEMAS = { mysql = true, sys = true, information_schema = true, performance_schema = true }
+
+--- False if the filters only ignore system schemas, which is common and drops no data of the applications.
+local function drops_data(filters)
+  for _, filter in ipairs(filters) do
+    local names = filter:match("Ignore_%a+ = (.*)")
+    for name in (names or "?"):gmatch("[^,]+") do
+      if not SYSTEM_SCHEMAS[name:match("^%s*([^.]*)")] then return true end
+    end
+  end
+  return false
+end
+
 local function problems_of_settings(member, members, options, add)
-  if member.filters[1] and not options.allow_filters then
+  if drops_data(member.filters) and not options.allow_filters then
     add("%s: filters what is replicated: %s", member.name, table.concat(member.filters, "; "))
   end
   local semi_sync = member.writable and member.semi_sync

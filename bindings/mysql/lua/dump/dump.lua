@@ -191,12 +191,17 @@ end
 ---@param options table
 ---@return string[]
 local function warnings_of(db, databases, options)
-  local omissions, failure = native.globals.require("ops").try(function()
-    return native.internal("mysql/dump/grants")(db, databases, options.tables, {})
-  end, { "mysql.*" })
+  -- The dump is complete, so a failure of this further connection, also in its tunnel, is only a warning.
+  local is_checked, omissions = native.pcall(native.internal("mysql/dump/grants"), db, databases, options.tables, {})
+  if not is_checked and (native.is_stop(omissions) or not native.is_error(omissions)) then error(omissions, 0) end
+  local failure = not is_checked and omissions or nil
   local warnings = { failure and "the account's grants could not be checked: " .. failure.message or nil }
-  if omissions and omissions[1] then
+  if is_checked and omissions and omissions[1] then
     warnings[1] = "the dump lacks what the account cannot see, if it exists: " .. table.concat(omissions, ", ")
+  end
+  if options.position and options.tables[1] then
+    warnings[#warnings + 1] = "the position is that of the whole server, but the dump has only some tables; a replica"
+      .. " that is seeded from it lacks the others"
   end
   if options.position then warnings[#warnings + 1] = unstable_tables(db, databases, options.tables) end
   return warnings

@@ -141,6 +141,20 @@ test("roles change back and forth although the older binary logs are gone", func
   t.equal(mysql.gtid_compare(primary:gtids().executed, replica:gtids().executed), "equal")
 end)
 
+test("a former primary continues after its own transactions if opshost cannot log in to the new one", function()
+  pair.write_applied()
+  replica:reset_replica()
+  primary:replicate_from(pair.address("REPLICA"))
+  pair.write_applied("REPLICA", "PRIMARY")
+  primary:reset_replica()
+  local before = replica:one("SELECT @@gtid_current_pos AS own, @@gtid_slave_pos AS applied")
+  t.truthy(before.applied ~= "" and before.applied ~= before.own, "it has applied, and written later")
+  local address = pair.address("PRIMARY")
+  address.user = "admitted_only_from_servers"
+  replica:replicate_from(address)
+  t.equal(replica:one("SELECT @@gtid_slave_pos AS applied").applied, before.own)
+end, is_mariadb)
+
 test("a former primary with transactions that the new one lacks", function()
   pair.switch()
   pair.write("PRIMARY")
