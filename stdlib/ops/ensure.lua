@@ -134,8 +134,9 @@ declare_step("absent", "Ensure that a path does not exist; it is kept in the bac
   { { "recursive", "boolean", "true: also a directory that is not empty", default = false } })
 declare_step("line", "Ensure one line of a text of at most 16MiB",
   { PATH, { "line", "string|secret", "without a line break" } }, "60s",
-  { { "match", "string", "a Lua pattern: the last matching line is replaced; with `absent`, all are removed. If `line`"
-    .. " itself does not match, all matching lines but comments are replaced" },
+  { { "match", "string", "a Lua pattern: the last matching line is replaced, and a comment only if no other line"
+    .. " matches; with `absent`, all are removed. If `line` itself does not match, all matching lines but comments are"
+    .. " replaced" },
     { "regex", "string", "like `match`, but a regular expression (PCRE2)" } },
     POSITION, EDIT)
 declare_step("block", "Ensure the lines between two markers", { PATH, { "text", "string|secret", "the lines" } }, "60s",

@@ -45,6 +45,8 @@ function line_match.mistake(pattern, lines, wanted)
   end
   -- Without these signs, both kinds of pattern mean the same.
   regex = pattern:find("[-(){|\\?]") and regex or pattern:find("[:", 1, true) and regex or nil
+  -- An empty alternative, as in "a || b", would match every line, so nobody has meant that reading.
+  if regex and (native.internal("regex").matches(regex, "", { most = 1 }) or {})[1] then regex = nil end
   for number, line in ipairs(lines) do
     if line ~= wanted and dashed ~= pattern and line:find(dashed) then
       return advice(number, 'with a literal "-"', "write " .. native.describe(dashed))

@@ -32,7 +32,9 @@ local function body_of(lines, marks, block)
   for i = marks[1] + 1, marks[2] - 1 do
     if lines[i]:find("%S") and lines[i]:sub(1, #indent) ~= indent then indent = "" end
   end
-  if block[2]:sub(1, #indent) == indent then indent = "" end
+  local first = 2
+  while first < #block - 1 and (not block[first]:find("%S") or block[first]:find("^[#;]")) do first = first + 1 end
+  if block[first]:sub(1, #indent) == indent then indent = "" end
   local body = {}
   for i = 2, #block - 1 do body[i - 1] = block[i] == "" and "" or indent .. block[i] end
   return body

@@ -12,12 +12,13 @@ local step = native.internal("ensure/step")
 ---@param is_there boolean
 ---@return integer[]
 local function to_replace(lines, matching, matches_itself, is_there)
-  if matches_itself then return { matching[#matching] } end
-  -- Replacing only the last one would leave the others in effect, or change one more in each run.
   local active = {}
   for _, number in ipairs(matching) do
     if not lines[number]:find("^%s*[#;]") then active[#active + 1] = number end
   end
+  -- A comment after the line in effect is not the one to replace.
+  if matches_itself then return { active[#active] or matching[#matching] } end
+  -- Replacing only the last one would leave the others in effect, or change one more in each run.
   return (active[1] or is_there) and active or { matching[#matching] }
 end
 

@@ -41,9 +41,13 @@ for pattern in '^(#)?Listen' '^(Port|Listen) ' '^Listen [0-9]{2}' '^(#)?Listen%s
 done
 refuses f 'x\n' "on:line(path, 'y', { regex = '(' })" "is invalid at offset 1: missing closing parenthesis"
 refuses f 'x\n' "on:line(path, 'y', { regex = 'x', match = 'x' })" "give only one of"
+edits f 'Login yes\n#Login no\n' "on:line(path, 'Login no', { match = '^#?Login' })" 'Login no\n#Login no\n'
+edits f 'MAILTO=root\n' "on:line(path, 'backup || true', { match = 'backup || true' })" 'MAILTO=root\nbackup || true\n'
 
 edits f 'a {\n  # BEGIN opshost\n  x\n  # END opshost \n}\n' "on:block(path, 'y\n\nz\n')" \
   'a {\n  # BEGIN opshost\n  y\n\n  z\n  # END opshost \n}\n'
+edits f 'a:\n  # BEGIN opshost\n  x: 1\n  # END opshost\n' "on:block(path, '# note\n  x: 2')" \
+  'a:\n  # BEGIN opshost\n# note\n  x: 2\n  # END opshost\n'
 edits f '\t# BEGIN opshost\nx\n\t# END opshost\n' "on:block(path, 'y')" '\t# BEGIN opshost\ny\n\t# END opshost\n'
 edits f ' # BEGIN opshost\n x\n # END opshost\nb\n' "on:block(path, '', { absent = true })" 'b\n'
 
