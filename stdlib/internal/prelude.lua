@@ -239,10 +239,8 @@ local function load_module(name)
   local library = registry and registry.use(name)
   if library then check_overrides_once() end
   -- A site's own module may hide the library.lua of a built-in library.
-  if library and library.handle and name == library.name .. ".library"
-    and native.find_script(name).file == library.file then
-    return library.handle
-  end
+  local found = library and library.handle and name == library.name .. ".library" and native.find_script(name)
+  if found and found.file == library.file and found.is_built_in == (library.folder == "") then return library.handle end
   local kind, text, chunk_name, origin = native.find_module(name)
   if kind == "binding" then return text end
   if origin ~= "own" then check_overrides_once() end

@@ -44,7 +44,7 @@ return function(folder)
   for _, name in ipairs(names.sorted(sections)) do
     local module = sections[name].module
     local script = module and native.find_script(module)
-    if script and registry.is_copy(module, script.file) then
+    if script and not script.is_built_in and registry.is_copy(module, script.file) then
       copies[#copies + 1], key = module, key .. "\0" .. native.absolute_path(script.file)
     end
   end

@@ -183,11 +183,12 @@ end
 
 --- True if `file` replaces the original of the module.
 ---@param module string
----@param file string
+---@param file string  on disk. A built-in file has a name like that of a file in a folder "scripts"
 ---@return boolean
 function registry.is_copy(module, file)
   local original = registry.original(module)
-  return original ~= nil and native.absolute_path(original.file) ~= native.absolute_path(file)
+  if not original then return false end
+  return original.is_built_in or native.absolute_path(original.file) ~= native.absolute_path(file)
 end
 
 --- The text and chunk name of an original, which becomes a file of the run.
@@ -195,8 +196,8 @@ end
 ---@return string, string
 function registry.read_original(module)
   local original = assert(registry.original(module))
-  if original.is_built_in then return select(2, native.find_built_in(module)) end
-  return native.read_script(original.file) or original.text, "@" .. original.file
+  if original.is_built_in then native.find_built_in(module) else native.read_script(original.file) end
+  return original.text, "@" .. original.file
 end
 
 ---@param module string

@@ -96,7 +96,8 @@ end
 function Search:versions(name)
   if self.modules[name] then return self.modules[name] end
   local script = native.find_script(name)
-  local original = script and registry.is_copy(name, script.file) and registry.original(name)
+  local original = script and not script.is_built_in and registry.is_copy(name, script.file)
+    and registry.original(name)
   local forwarded = script and script.is_built_in and script.text:match('\nreturn require "([^"]+)"')
   local versions = forwarded and self:versions(forwarded)
     or { script and read_module(script), original and read_module(original) or nil }

@@ -126,6 +126,12 @@ cp -r ../upstream/shop .
 refused "two libraries" "there are two libraries with the name shop: $PWD/shop/library.lua and $PWD/$manifest"
 rm -r shop
 
+mkdir -p scripts/hotdb
+echo 'return { root = "/opt/ours" }' >scripts/hotdb/site.lua
+run eval --scripts scripts 'local site = require "hotdb.site" print(site.root, site.owner.user)'
+exits 0 "a copy in a folder that is named like the built-in one"
+prints $'/opt/ours\thotdb'
+
 mkdir tianqing
 echo 'return "ours"' >tianqing/library.lua
 run eval 'print(require "tianqing.library", require("tianqing.site").data)'
