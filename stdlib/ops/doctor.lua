@@ -106,7 +106,7 @@ local function check(self, site, ids)
   for _, item in ipairs(ids or self.list) do
     local one = not ids and item or self.by_id[item] or error(native.new_error("usage.argument",
       ("no assumption of %s has the id %s"):format(self.library, native.describe(item))), 0)
-    for _, row in ipairs(rows_of(one, site)) do
+    for _, row in ipairs(rows_of(one --[[@as table]], site)) do
       rows[#rows + 1] = row
       is_blocked = is_blocked or one.is_prerequisite and row.verdict == "differs"
     end

@@ -61,6 +61,7 @@ local function check_name(name, what)
 end
 
 ---@param directory string
+---@return nil
 local function write_library(directory)
   local text = native.internal("front/text")
   local name, machine = directory:match("[^/]*$"), require "local"
@@ -85,6 +86,7 @@ end
 
 ---@param arguments string[]
 ---@param options { library: boolean? }
+---@return nil
 return function(arguments, options)
   if options.library then return write_library((arguments[1]:gsub("(.)/+$", "%1"))) end
   local stem = arguments[1]:gsub("%.lua$", "")

@@ -185,7 +185,10 @@ function Defined:apply(step)
   self:warn_of_unused_secrets()
   local before = assert(self:of_same_subject(step:remember("state before", self:state_before()), "change"))
   self.definition.apply(self.place, self.name, self.wanted, self.current)
-  if native.is_plan() then return self:plan(step.path, self.wanted) end
+  if native.is_plan() then
+    self:plan(step.path, self.wanted)
+    return
+  end
   local give_up = native.now() + self.definition.timeout
   local reached, missing = self:reaches(self.wanted)
   while not reached and native.now() < give_up do

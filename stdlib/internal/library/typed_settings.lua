@@ -75,6 +75,7 @@ function typed.for_scripts(library, values, given, site_file)
   ---@param own table
   ---@param of_site table
   ---@param prefix string
+  ---@return table
   local function convert(group, own, of_site, prefix)
     local result = {}
     for key, entry in pairs(group) do

@@ -110,7 +110,7 @@ function file.misspelt_keys(site)
     local declared = library and library.definition.hooks or {}
     local hint = library and not declared[key] and native.nearest(key, names.sorted(declared))
     -- Sites have given the hooks in their copies of built-in procedures names of that library.
-    if hint and (library.folder ~= "" or hint ~= "" and not site.hooks[hint:match('"(.*)"')]) then
+    if library and hint and (library.folder ~= "" or hint ~= "" and not site.hooks[hint:match('"(.*)"')]) then
       messages[#messages + 1] = ("%s: the library %s has no hook %q%s"):format(file.path, library.name, key, hint)
     end
   end

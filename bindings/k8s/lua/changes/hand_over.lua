@@ -260,7 +260,7 @@ function hand_over.send(item, before, paths, options)
     local role = role_of(entry, options)
     if role == "own" then own = entry.fieldsV1 end
     if takes_rolling and role ~= "own" then take(entry.fieldsV1 or {}, rolling, 1) end
-    local fields = role == "own" and from_string_data(own) or role == "earlier" and entry.fieldsV1 or {}
+    local fields = role == "own" and from_string_data(own or {}) or role == "earlier" and entry.fieldsV1 or {}
     for _, path in ipairs(paths) do add(taken, take(fields, path, 1) or {}) end
     if next(entry.fieldsV1 or {}) then entries[#entries + 1] = entry end
   end

@@ -119,7 +119,7 @@ local function goal_of(target, name, wanted, options)
         handled.record(frames.current().handler, target.place, name, how.as_user, from.state or "changing")
       end
       has_finished = set(wanted, from, wanted.state and wanted.state ~= from.state
-        and other_units.record(target, own, name, wanted.state == "stopped" and "stop" or "start"))
+        and other_units.record(target, own, name, wanted.state == "stopped" and "stop" or "start")) or false
       if has_finished then own:remember("finished", true) end
     end,
     restore = function(before, from) set(before, from) end,

@@ -127,7 +127,7 @@ local function open(script)
     fail(71, "it was changed by somebody else while the step ran")
   end
   local own, top = accounts.of_call(host, script.options), host.tree:node(change.top)
-  if is_setgid(top) then own.group = top.group end
+  if top and is_setgid(top) then own.group = top.group end
   -- The model has no ACLs, so only a directory below a setgid one inherits its mode.
   if change.mode == "inherit" then change.mode = "2755" end
   change.owner = change.uid == "" and own.owner or accounts.name(host, "users", change.uid)

@@ -97,6 +97,7 @@ function FileNotes:forms(calls)
   for _, call in ipairs(calls) do
     if call.call:find("read_file$") then self:hide_password_file(call.args[1], call.result) end
   end
+  ---@type table[]
   local forms = { self.wanted }
   for i, state in ipairs(self.states) do forms[i + 1] = { state.content } end
   self.scrubbed = forms

@@ -73,7 +73,8 @@ local function count(text, pattern) return select(2, text:gsub(pattern, "")) end
 ---@return test.Place[]
 function file_texts.places(scrubbed, secrets)
   local places = {}
-  for at, name in scrubbed:gmatch("()(hidden%d%d+)") do
+  for position, name in scrubbed:gmatch("()(hidden%d%d+)") do
+    local at = position --[[@as integer]]
     while #name > 8 and not secrets[name] do name = name:sub(1, -2) end
     local secret, stop = secrets[name], scrubbed:byte(at + #name)
     if secret then
