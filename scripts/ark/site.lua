@@ -149,18 +149,4 @@ site.times = {
   probe = "300s",
 }
 
--- Hooks: the operator does the steps at a web console, unless the site's own file `site.lua` (not this one) has a
--- function for them: `return { hooks = { ["ark.drds.scale_down"] = function(args) ... end } }`.
--- These are the hooks, with the fields of `args`:
---   ark.client_node.back_up    save the installer and the image registry           {host}
---   ark.drds.node              return a text with instance, specification and version of a node from the console's
---                              inventory; it is compared when the node is back. "none" for a node that is not there
---                                                                                  {host, container, address}
---   ark.drds.stand_in          add a stand-in node, return its address             {host, node}
---   ark.drds.scale_down        remove a node from its instance                     {host, container, address, node}
---   ark.drds.scale_up          add a node of the same kind again                   {host, container, address, node}
---   ark.drds.release_stand_in  remove the stand-in node                            {stand_in, node}
---   ark.database.switch        make the other side of a control database writable  {pair, from, to}
---   ark.butler.green           return whether the monitoring shows no alarm        {host}
-
 return site

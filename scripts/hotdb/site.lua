@@ -198,14 +198,4 @@ site.times = {
   listener_connected = "2m",
 }
 
--- Hooks: the operator does these steps, unless the site's own file `site.lua` (not this one) has a function for them:
--- `return { hooks = { ["hotdb.balancer.drain"] = function(args) ... end } }`.
--- These are the hooks, with the fields of `args`:
---   hotdb.balancer.drain    send no new connections to a node of a cluster  {host, address, port}
---   hotdb.balancer.restore  send it connections again                       {host, address, port}
---   hotdb.backup.idle       return whether no backup task is unfinished     {host}
---   hotdb.config.check      return whether the configuration check passes   {host}
---   hotdb.settings.edit     copy settings that cannot be written in place   {host, program, old_folder, folder,
---                                                                            settings}
-
 return site

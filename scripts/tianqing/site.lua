@@ -112,13 +112,4 @@ site.times = {
 -- A package is uploaded in parts of this size.
 site.part_size = "2GiB"
 
--- Hooks: the operator does these steps, unless the site's own file `site.lua` (not this one) has a function for them:
--- `return { hooks = { ["tianqing.updates.off"] = function(args) ... end } }`.
--- These are the hooks, with the fields of `args`:
---   tianqing.updates.off     stop automatic updates of the clients            {target}
---   tianqing.updates.some    let some clients update, and look at them        {target}
---   tianqing.updates.on      let all clients update                           {target}
---   tianqing.bm.stop_all     stop all services in the BM platform             {target}
---   tianqing.bm.start_all    start them, and wait until all are well          {target}
-
 return site

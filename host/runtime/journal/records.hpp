@@ -14,16 +14,16 @@
 //             params, uses, targets, who, files,
 //             plan: {name, sha256, document}, the
 //             saved plan that the run is held to;
-//             copy: the machine of a second journal;
-//             fleet: its options, if shards do the
-//             work (fleet/shard_journal.hpp);
-//             setup: script_folders, memory, jit
+//             copy: the machine of a second journal; prompt: true for the changes of `repl` and `eval`;
+//             fleet: its options, if shards do the work (fleet/shard_journal.hpp); libraries: those loaded so far;
+//             setup: script_folders, memory, jit, project, vault_password_file
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
 //             plan, copy, setup, skip_hosts,
-//             skip_steps, ignored_runs
+//             skip_steps, ignored_runs, libraries
 //   copy      state (taken over, given up), who     when this journal becomes the only one (copy/sender.hpp)
 //   file      name, sha256, origin                  for each Lua file loaded after the start
+//   library   name, version, commit, directory      for each library loaded after the start
 //   source    file, version, path | group, host,    a local file that a step sends (stdlib/internal/inputs/sources.lua)
 //             handler, leaves
 //   handled   path                                  a handler with sources has ended without a step of its own

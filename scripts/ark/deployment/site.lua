@@ -165,10 +165,4 @@ site.middleware_parts = {
 -- The account with which the sides of a control database replicate. The installation gives it a random password.
 site.replication_account = "ark_replication"
 
--- The hooks of an installation, with the fields of `args`. The end of ark/site.lua says where hooks are.
---   ark.metadb.initialise  load the SQL files of Aliware 3.0 into the customer's MySQL  {address, port, user, schemas}
---   ark.installer.unpack   put the vendor's installer on the client host                {host, folder}
---   ark.installer.upload   put Panama's two files there                                 {host, folder}
---   ark.installer.STEP     run one menu step: trust, hosts, base, network, middleware   {host, folder, number, task}
-
 return site

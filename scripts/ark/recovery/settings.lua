@@ -120,15 +120,4 @@ settings.times = {
   store = "4h",
 }
 
--- Hooks, besides those in ark.site: functions of the site's own file `site.lua`, with the fields of `args`.
---   ark.host.power_on              switch a host on that does not answer, or off and on  {host, address}
---   ark.swarm.start_zookeeper      start Swarm's ZooKeeper on a host where it is no service  {host, address}
---   ark.drds.release               stop and release the machine of a node that is in no instance
---                                                                                {host, container, address, node}
---   ark.drds.no_anomalies          return whether the DRDS-Manager lists none for a node  {host, container, address}
---   ark.business_database.switch   force a side of a business database to become writable  {instance, from, to}
---   ark.support.rebuild_database   make a database whose data is lost a read-only copy of its partner  {lost, partner}
---   ark.support.repair_replication have replication repaired where the guide cannot  {server, state}
---   ark.support.compare_table      have a table compared that may differ between two servers  {table, server, partner}
-
 return settings
