@@ -12,7 +12,7 @@ local values = native.internal("secrets/values")
 ---@field scrubber test.Scrubber
 ---@field wanted { key: string, [integer]: string }[]  the texts of each key, in order
 ---@field states { content: string, real: string[], is_secret: boolean? }[]  `real`: its checksum and its digest
----@field scrubbed table  `wanted`, then the content of each state in a list of its own
+---@field scrubbed string[][]  the content of each state, in a list of its own
 ---@field digest fun(state: ensure.State): string
 local FileNotes = {}
 FileNotes.__index = FileNotes
@@ -59,7 +59,8 @@ end
 ---@param keep fun(text: string): boolean  false: the recorder has given up
 ---@return test.FileNotes
 function FileNotes.new(scrubber, keep)
-  local self, by_key, noted = setmetatable({ scrubber = scrubber, wanted = {}, states = {} }, FileNotes), {}, {}
+  local self = setmetatable({ scrubber = scrubber, wanted = {}, states = {}, scrubbed = {} }, FileNotes)
+  local by_key, noted = {}, {}
   file_texts.watch(function(key, text, path, old, is_secret)
     if not keep(text) then return text end
     if not by_key[key] then
@@ -97,11 +98,8 @@ function FileNotes:forms(calls)
   for _, call in ipairs(calls) do
     if call.call:find("read_file$") then self:hide_password_file(call.args[1], call.result) end
   end
-  ---@type table[]
-  local forms = { self.wanted }
-  for i, state in ipairs(self.states) do forms[i + 1] = { state.content } end
-  self.scrubbed = forms
-  return forms
+  for i, state in ipairs(self.states) do self.scrubbed[i] = { state.content } end
+  return { self.wanted, self.scrubbed }
 end
 
 --- The real checksums would differ in a replay, and would allow guessing a password.
@@ -111,7 +109,7 @@ function FileNotes:replace_checksums(calls, registered)
   local is_registered, checksums = {}, {}
   for _, name in pairs(registered) do is_registered[name] = "***" end
   for i, state in ipairs(self.states) do
-    local text = self.scrubbed[i + 1][1]
+    local text = self.scrubbed[i][1]
     if text ~= state.content then
       local redacted = text:gsub("hidden%d%d+", is_registered)
       checksums[state.real[1]] = native.sha256(text)
