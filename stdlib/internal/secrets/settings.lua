@@ -147,7 +147,8 @@ local function after_blank(line, before, name, at, secrecy)
     -- "password 7 VALUE" has the kind of encryption first.
     local typed = line:match("^%d%s+()%S", at)
     if typed then first, stop = settings.value_at(line, typed, false) end
-    return first, stop, (is_login or name:find("^%l+%-password$")) and secrecy or math.min(secrecy, POSSIBLE)
+    local is_setting = name:find("^%l+%-password$") or name:find("^%l+%-pass$") and not line:find("%S", stop)
+    return first, stop, (is_login or is_setting) and secrecy or math.min(secrecy, POSSIBLE)
   end
   stop = before_addresses(line, first, stop)
   local value = line:sub(first, stop - 1)

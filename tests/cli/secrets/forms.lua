@@ -23,7 +23,7 @@ forms.named = {
   "user alice on >@@ ~* +get", "db:5432:*:app:@@", "url = mysql://app:@@@db/shop", "dsn = root:@@@tcp(db1)/app",
   "connect scott/@@@prod", "CREATE USER a IDENTIFIED BY '@@';", "Authorization: Bearer @@",
   "0 5 * * * mysqldump -p@@ shop", "curl -u bob:@@ http://web", "redis-cli -h db -a @@ ping", "app --bindpw @@",
-  "rootpwmodpw @@", "# sentinel auth-pass primary @@",
+  "rootpwmodpw @@", "# sentinel auth-pass primary @@", "sentinel sentinel-pass @@",
 }
 
 --- Only the value shows that it is a secret.
