@@ -165,6 +165,7 @@ function Blocks:follow_column(line, add)
   end
   local number, column = 0, self.column
   for first, field, stop in (line .. separator):gmatch("()([^" .. separator .. "]*)()" .. separator) do
+    ---@cast first any
     number = number + 1
     if column and number == column.number and values.is_secret(field, CERTAIN) then add(first, stop) end
     -- "password<TAB>VALUE" is a setting.

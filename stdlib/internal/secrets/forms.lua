@@ -85,6 +85,7 @@ end
 function forms.find_random(line, add)
   local is_public
   for first, word, stop in line:gmatch("()([^%s\"'<>=:,;()%[%]{}]+)=?=?()") do
+    ---@cast first any
     if values.is_random(word) or #word >= 32 and word:find("^%x+$") then
       if is_public == nil then is_public = values.matches_any(line:lower(), PUBLIC) end
       if not is_public then add(first, stop) end

@@ -211,6 +211,7 @@ function settings.find(line, least, add)
   -- Most lines have nothing that could look like a password.
   if least > NONE and not line:find("%a[%d!$%%&*?#^~+]") and not line:find("[%d!$%%&*?#^~+]%a") then least = NONE end
   for from, name in line:gmatch(NAME) do
+    ---@cast from any
     local secrecy = from >= done and math.max(settings.secrecy(name), least) or NONE
     if secrecy > NONE then
       local offset = math.max(from - LONGEST_PREFIX - 1, 0)
