@@ -1,6 +1,7 @@
 -- Finds secrets whose name is in an earlier line: blocks of YAML, sections, continued values, columns of a table.
 local native = ...
 
+local ends = native.internal("secrets/ends")
 local settings = native.internal("secrets/settings")
 local values = native.internal("secrets/values")
 
@@ -18,6 +19,8 @@ local NONE, POSSIBLE, PROBABLE, CERTAIN = values.NONE, values.POSSIBLE, values.P
 --- What the earlier lines say about the next one.
 ---@class secrets.Blocks
 ---@field least integer  the secrecy of every name
+---@field options secrets.Options
+---@field in_list boolean?  a list of secrets has begun beside its name, and is still open
 ---@field is_manifest boolean  the text has a Secret of Kubernetes
 ---@field continued string?  the quote that ends the current value; "\": the previous line is continued
 ---@field marker string?  the line that ends a here-document
@@ -37,9 +40,28 @@ local LABELS = { "^[%s-]*[\"']?[Nn]ame[\"']?%s*[:=]%s*[\"']?([%w_.-]+)", "^%s*<[
 ---@param at integer
 ---@param secrecy integer
 ---@param add secrets.Add
-local function add_value(line, at, secrecy, add)
+function Blocks:add_value(line, at, secrecy, add)
   local first, stop = settings.value_at(line, at, true)
-  if values.is_secret(line:sub(first, stop - 1), secrecy) then add(first, stop) end
+  if not values.is_secret(line:sub(first, stop - 1), secrecy, self.options.is_strict) then return end
+  add(first, stop)
+  if self.options.is_strict and secrecy >= PROBABLE then ends.add_rest(line, "", first, stop, add) end
+end
+
+--- Reports the items of a list. False if the list ends in this line.
+---@param line string
+---@param add secrets.Add
+---@return boolean
+local function add_items(line, add)
+  local at = line:find("[^%s,]")
+  while at and not line:find("^[%]})]", at) do
+    local first, stop = at, line:match("^.[^%s,%]})]*()", at)
+    if line:find("^[\"']", at) then first, stop = settings.value_at(line, at, false) end
+    local after = first > at and stop + 1 or stop
+    local value = line:match("^%s*[:=]>?()", after)
+    if not value then add(first, stop) end
+    at = line:find("[^%s,]", value or after)
+  end
+  return not at
 end
 
 ---@param line string
@@ -55,7 +77,7 @@ end
 ---@param secrecy integer
 ---@param add secrets.Add
 ---@param is_data boolean?  no name is an exception
-local function add_member(line, secrecy, add, is_data)
+function Blocks:add_member(line, secrecy, add, is_data)
   if line:find("^%s*[#;]") then return end
   local name, first, stop = line:match("^%s*<([%w_.:-]+)[^<>]*>()[^<]*()")
   if not name then name, first = line:match("^[%s-]*[\"']?([%w_.][%w_.@-]*)[\"']?%s*[:=]>?%s*()") end
@@ -63,8 +85,8 @@ local function add_member(line, secrecy, add, is_data)
     secrecy = math.min(secrecy, name == "key" and POSSIBLE or settings.secrecy("password_" .. name))
   end
   if not stop then
-    if not line:find("^%s*<") then add_value(line, first or line:match("^%s*%-?%s*()"), secrecy, add) end
-  elseif values.is_secret(line:sub(first, stop - 1), secrecy) then
+    if not line:find("^%s*<") then self:add_value(line, first or line:match("^%s*%-?%s*()"), secrecy, add) end
+  elseif values.is_secret(line:sub(first, stop - 1), secrecy, self.options.is_strict) then
     add(first, stop)
   end
 end
@@ -75,6 +97,11 @@ end
 ---@return boolean
 function Blocks:continue_value(line, add)
   local continued = self.continued
+  if self.in_list then
+    -- Other settings may follow the end of the list.
+    self.in_list = add_items(line, add)
+    return self.in_list
+  end
   if self.marker then
     if line:match("^%s*([%w_]+)") == self.marker then self.marker = nil else add_whole(line, add) end
   elseif continued == "\\" then
@@ -105,7 +132,7 @@ function Blocks:continue_block(line, add)
     add_whole(line, add)
     return true
   elseif not (block.lists_names and line:find("^%s*%- ")) then
-    add_member(line, block.secrecy, add, block.is_data)
+    self:add_member(line, block.secrecy, add, block.is_data)
   end
 end
 
@@ -121,10 +148,13 @@ function Blocks:begin_block(line)
   if not name then return end
   local is_data = self.is_manifest and (name == "data" or name == "stringData")
   local secrecy = is_data and CERTAIN or settings.secrecy(name)
+  if secrecy == POSSIBLE and self.options.is_strict and self.options.is_private then secrecy = PROBABLE end
   if secrecy < PROBABLE then return end
+  self.in_list = values.matches_any(rest, { "^[%[{(].*,%s*$", "^[%[{(].*,%s+[#/]", "^[%[{(]%s*[\"']" })
+    and not values.matches_any(rest, { "^%b[]", "^%b{}", "^%b()" })
   self.marker = rest:match("^<<[<~-]?%s*[\"']?([%w_]+)")
   local is_text = rest:find("^[|>][%d+-]*%s*$") or rest:find("^!%l+ +|")
-  closer = closer or rest:find("^[%[{(]%s*$") and "^%s*[%]})]" or nil
+  closer = closer or (rest:find("^[%[{(]%s*$") or rest:find("^[%[{(]%s+[#/]")) and "^%s*[%]})]" or nil
   if is_text or not self.block and (closer or rest:find("^%s*$") or rest:find("^#")) then
     self.block = { indent = indent, secrecy = secrecy, is_text = is_text and true, closer = closer, is_data = is_data,
       lists_names = name == "secrets" }
@@ -144,7 +174,7 @@ function Blocks:follow_label(line, add)
     if first and line:find("^[|>][+-]?%s*$", first) then
       self.block = { indent = line:find("%S") or 1, secrecy = label, is_text = true }
     elseif first then
-      add_value(line, first, label, add)
+      self:add_value(line, first, label, add)
     end
   end
   self.label = nil
@@ -180,11 +210,11 @@ end
 ---@return boolean
 function Blocks:affects_later_lines(line)
   if self.is_manifest or self.continued or self.marker or self.block or self.section or self.column or self.label
-    or self.in_paragraph then
+    or self.in_paragraph or self.in_list then
     return true
   end
   for name in line:gmatch("[%a\128-\255][%a_.\128-\255-]*") do
-    if settings.secrecy(name) >= PROBABLE then return true end
+    if settings.secrecy(name) >= (self.options.is_private and POSSIBLE or PROBABLE) then return true end
   end
   return false
 end
@@ -198,14 +228,14 @@ function Blocks:read(line, add)
   if section then
     self.section = settings.secrecy(section) >= PROBABLE and PROBABLE or nil
   elseif self.section then
-    add_member(line, self.section, add)
+    self:add_member(line, self.section, add)
   end
   for name, first, stop in (self.is_manifest and line or ""):gmatch("%f[%a](%a+)\\?\"?: *{()[^{}]+()") do
     if name == "data" or name == "stringData" then add(first, stop) end
   end
   local is_comment = line:find("^%s*[#;]")
   local least = not is_comment and (self.in_paragraph and POSSIBLE or self.least) or NONE
-  self.continued = settings.find(line, least, add)
+  self.continued = settings.find(line, least, add, self.options)
   if is_comment then
     self.in_paragraph = self.in_paragraph or line:lower():find("passwords", 1, true) ~= nil
     -- An apostrophe in a comment opens no value.
@@ -214,15 +244,16 @@ function Blocks:read(line, add)
   end
   self.in_paragraph = self.in_paragraph and line:find("%S") ~= nil
   local word = least > NONE and line:match("^[%s-]*()[^%s=:-][^%s=:]*%s*$")
-  if word then add_value(line, word, least, add) end
+  if word then self:add_value(line, word, least, add) end
   self:follow_label(line, add)
   self:follow_column(line, add)
   self:begin_block(line)
 end
 
 ---@param text string
----@param least integer
+---@param options secrets.Options
 ---@return secrets.Blocks
-return function(text, least)
-  return setmetatable({ least = least, is_manifest = text:find("kind\"?: *[\"']?Secret%f[%W]") ~= nil }, Blocks)
+return function(text, options)
+  return setmetatable({ options = options, least = options.is_private and POSSIBLE or NONE,
+    is_manifest = text:find("kind\"?: *[\"']?Secret%f[%W]") ~= nil }, Blocks)
 end

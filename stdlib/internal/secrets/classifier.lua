@@ -4,6 +4,7 @@
 local native = ...
 
 local forms = native.internal("secrets/forms")
+local labels = native.internal("secrets/labels")
 local new_blocks = native.internal("secrets/blocks")
 local settings = native.internal("secrets/settings")
 local values = native.internal("secrets/values")
@@ -14,6 +15,8 @@ local classifier = {}
 
 ---@class secrets.Options
 ---@field is_private boolean?  also values that only look like a password
+---@field is_strict boolean?  in doubt a text is a secret: the rest of a value's line, "$word", a number. Only for texts
+--- that people read, because a script may parse what a recording has
 ---@field random boolean?  also random words without a name
 ---@field lines table<integer, true>?  only the lines with these numbers will be shown; others may keep their secrets
 
@@ -101,7 +104,12 @@ function classifier.find(text, options)
   local ranges, offset, in_certificate = classifier.redacted(text), 0, false
   local function add(first, stop) ranges[#ranges + 1] = { offset + first, offset + stop } end
   forms.find_keys(text, add)
-  local blocks = new_blocks(text, options.is_private and values.POSSIBLE or values.NONE)
+  labels.find(text, function(first, stop, secrecy)
+    if secrecy == values.POSSIBLE and options.is_strict and options.is_private then secrecy = values.CERTAIN end
+    if not values.is_secret(text:sub(first, stop - 1), secrecy, options.is_strict) then return end
+    add(first, options.is_strict and text:match("^[ \t]+#[^\r\n]*()", stop) or stop)
+  end)
+  local blocks = new_blocks(text, options)
   local wanted, number = options.lines, 1
   local last = wanted and table.maxn(wanted) or math.huge
   for first, line, ending in text:gmatch("()([^\n%z]*)([\n%z]?)") do
@@ -126,7 +134,8 @@ end
 ---@return string
 function classifier.mask(text, options)
   local parts, position = {}, 1
-  for _, range in ipairs(classifier.find(text, options)) do
+  local strict = { is_strict = true, is_private = options.is_private, random = options.random, lines = options.lines }
+  for _, range in ipairs(classifier.find(text, strict)) do
     parts[#parts + 1] = text:sub(position, range[1] - 1) .. text:sub(range[1], range[2] - 1):gsub("[^\r\n]+", "***")
     position = range[2]
   end

@@ -4,6 +4,7 @@ local native = ...
 
 local classifier = native.internal("secrets/classifier")
 local diff = native.internal("diff")
+local stored_lines = native.internal("secrets/stored_lines")
 
 --- Of longer texts a journal has only the number of changed lines.
 local LONGEST_KEPT = 256 * 1024
@@ -15,7 +16,7 @@ local file_diff = {}
 
 ---@class secrets.Diffs
 ---@field text string  the unified diff, or why there is none
----@field kept string  for the journal: the changed lines of a public file, otherwise their number
+---@field kept string  for the journal: the changed lines of a public file (see stored_lines.lua), or their number
 ---@field page string?  for the plan page; nil: there is no diff, or this is no plan
 ---@field is_shown boolean?  `text` is a diff
 ---@field is_plain boolean?  the file is public and short, and nothing of its old text is masked
@@ -84,8 +85,8 @@ end
 --- must keep the lines
 ---@return secrets.Diffs
 function file_diff.of(path, old, new, is_private, mask)
-  local script, changed = diff.compare(old, new), 0
-  for _, entry in ipairs(script) do changed = changed + (entry[1] == " " and 0 or 1) end
+  local script, changed, real = diff.compare(old, new), 0, {}
+  for i, entry in ipairs(script) do changed, real[i] = changed + (entry[1] == " " and 0 or 1), entry[2] end
   local count = ("%s: %d line%s changed\n"):format(path, changed, changed == 1 and "" or "s")
   local reason = file_diff.objection(path, old, new, is_private)
   if reason then return { text = path .. ": " .. reason .. "\n", kept = count } end
@@ -95,8 +96,10 @@ function file_diff.of(path, old, new, is_private, mask)
   local function unified(context) return diff.text(script, path, path .. " (new)", context) end
   local is_plain = not is_private and #old <= LONGEST_MASKED_WHOLE
   for _, entry in ipairs(script) do is_plain = is_plain and (entry[1] == "+" or not entry[2]:find("***", 1, true)) end
+  local stored = not is_private and #old + #new <= LONGEST_KEPT and native.keeps_diff()
+    and not native.speaks_of_credentials(path) and stored_lines(script, real)
   return { is_shown = true, is_plain = is_plain, text = unified(is_private and not mask and 0 or CONTEXT),
-    kept = (is_private or #old + #new > LONGEST_KEPT) and count or unified(0),
+    kept = stored and diff.text(stored, path, path .. " (new)", 0) or count,
     page = native.is_plan() and native.internal("plan/located_diff")(script, path) or nil }
 end
 

@@ -1,9 +1,10 @@
 -- Finds the values that follow the name of a secret in one line, in the syntax of any configuration file.
 local native = ...
 
+local ends = native.internal("secrets/ends")
 local values = native.internal("secrets/values")
 
-local NONE, POSSIBLE = values.NONE, values.POSSIBLE
+local NONE, POSSIBLE, PROBABLE, CERTAIN = values.NONE, values.POSSIBLE, values.PROBABLE, values.CERTAIN
 
 local settings = {}
 
@@ -18,6 +19,9 @@ local SETTERS = { env = true, arg = true, set = true, setenv = true, export = tr
   fastcgi_param = true, uwsgi_param = true, proxy_set_header = true, php_value = true, php_admin_value = true }
 --- Attributes and fields whose value is the name of a setting.
 local LABELS = { name = true, key = true, id = true }
+--- Possible names whose value is the secret itself, unless it has one of the forms of IDENTIFIERS.
+local KEY_NAMES = { "key%d*$", "auth$", "%f[%a]pin$", "salt$", "pepper$" }
+local IDENTIFIERS = { "^%l%l?%l?%l?%l?$", "^[%l%d.-]+%.%l+/[%w_.-]+$", "^[%l%d_./-]+%.%l%l%l%l?$" }
 
 local known, count = {}, 0
 
@@ -54,12 +58,13 @@ end
 ---@param line string
 ---@param at integer
 ---@param has_blanks boolean  the value may have several words
+---@param separator string?  between the settings of a connection string or a query
 ---@return integer
-local function unquoted_end(line, at, has_blanks)
+local function unquoted_end(line, at, has_blanks, separator)
   local stop = at
   repeat
     local word, after = line:match(has_blanks and "^(%S*)()" or "^([^%s\"'`<]*)()", stop)
-    local next_setting = word:find("[;&,][%a_][%w_.]*=")
+    local next_setting = separator and word:find(separator .. "[%a_][%w_.]*=")
     if next_setting then return stop + next_setting - 1 end
     local following = line:match("^%s+()%S", after)
     local is_last = not has_blanks or not following or word:find(";$") or line:find("^[#\\]", following)
@@ -74,16 +79,17 @@ end
 ---@param line string
 ---@param at integer
 ---@param has_blanks boolean
+---@param separator string?
 ---@return integer first
 ---@return integer stop
 ---@return string? unclosed
-function settings.value_at(line, at, has_blanks)
+function settings.value_at(line, at, has_blanks, separator)
   at = line:match("^!!%l+ +()", at) or line:match("^&%l[%w_]* +()%S", at) or line:match("^[bru@]()[\"']", at) or at
   local first, stop, unclosed = quoted(line, at)
   local scheme = line:match("^[Bb]earer +()", first or at) or line:match("^[Bb]asic +()", first or at)
   if first then return math.min(scheme or first, stop), stop, unclosed end
   first = scheme or at
-  return first, line:match("^{{.-}}()", first) or unquoted_end(line, first, has_blanks)
+  return first, line:match("^{{.-}}()", first) or unquoted_end(line, first, has_blanks, separator)
 end
 
 --- The start of the value in markup and calls: <password>V<, name="password" value="V", define('PASSWORD', 'V').
@@ -141,7 +147,10 @@ local function after_blank(line, before, name, at, secrecy)
   local begins_line = before:find("^[%s#;!]*$") or word and SETTERS[word:lower()]
   local first, stop = settings.value_at(line, at, begins_line and true or false)
   if line:find("^[\"']", at) then return first, stop, secrecy end
-  if line:find("^[%[{(]", at) and not line:find("^{%u+%d*}%S", at) then return nil, at, NONE end
+  -- PAM has "password [success=1 default=ignore]".
+  local is_word = begins_line and secrecy >= PROBABLE and line:find("^.[^%s\"']", at) and not line:find("^%[%l+=", at)
+    and not (before:find(COMMENT) and line:find("^%S+%s+%S", at))
+  if line:find("^[%[{(]", at) and not is_word and not line:find("^{%u+%d*}%S", at) then return nil, at, NONE end
   if not begins_line then
     local is_login = name:lower() == "password" and (before:find("%f[%a]login%s+%S+%s+$") or before:find("^%s*user"))
     -- "password 7 VALUE" has the kind of encryption first.
@@ -165,39 +174,103 @@ end
 ---@param from integer  the position of the name
 ---@param name string
 ---@param secrecy integer
+---@param is_strict boolean?
 ---@return integer? first
 ---@return integer stop
 ---@return integer secrecy
 ---@return string? unclosed
-local function value_after(line, from, name, secrecy)
+local function value_after(line, from, name, secrecy, is_strict)
   local before, at = line:sub(math.max(from - LONGEST_PREFIX, 1), from - 1), from + #name
   local first, stop = marked_up(line, before, at)
   if first and not stop then first, stop = quoted(line, first) end
   if first then return first, stop or first, secrecy end
   -- The last part of a path is no name, but npm has "//registry/:_authToken=".
-  if before:find("[^/]/$") or before:find("^/$") then return nil, at, NONE end
+  local is_in_path = before:find("[^/]/$") or before:find("^/$")
+  if is_in_path and not (is_strict and line:find("^%s*=", at)) then return nil, at, NONE end
   local separator, value = line:match("^\\?[\"']?%]?%s*([:=?+]?[:=]>?)%s*()", at)
+  if not separator and is_strict and not before:find("<[^>]*$") then separator, value = line:match("^(>)%s*()", at) end
   if not separator then
     value = line:match("^%s+()%S", at)
     if value then return after_blank(line, before, name, value, secrecy) end
     return nil, at, NONE
   end
-  if separator == "==" or separator == "::" or line:find("^://", at) then return nil, at, NONE end
+  local is_operator = (separator == "==" or separator == "::") and not (is_strict and line:find("^==%S", at))
+  if is_operator or line:find("^://", at) then return nil, at, NONE end
   local begins_line = before:find("^[%s#;!/*>+-]*[%w_]* *[$\"'_]?$") or separator == "=" and before:find("^[%a%s;#]*$")
   local unclosed
-  first, stop, unclosed = settings.value_at(line, value, begins_line and true or false)
+  first, stop, unclosed = settings.value_at(line, value, begins_line and true or false,
+    before:find("%?$") and "&" or not begins_line and before:match("[;&,]$") or nil)
   if first == value and line:find("^[%[{]%s*[\"']", first) then
-    -- A list of values. The members of a map have names of their own.
+    if is_strict and secrecy >= PROBABLE then
+      return first + 1, (line:match("^%b{}()", first) or line:match("^%b[]()", first) or #line + 2) - 1, secrecy
+    end
+    local member = line:match("^{%s*.[Vv]alue.%s*:%s*()", first)
+    if member then first, stop = settings.value_at(line, member, false) end
+    if member then return first, stop, secrecy end
+    -- A list of values. The other members of a map have names of their own.
     return line:find("^%[", first) and first + 1 or nil, line:find("]", first, true) or #line + 1, secrecy
   end
+  local is_prose = before:find(COMMENT) or before:find("%a $")
+  if is_strict then is_prose = before:find(COMMENT) and (before:find("%a $") or name:find("^%u%l+$")) end
   local is_sentence = first == value and separator == ":"
-    and (before:find(COMMENT) or before:find("%a $") or line:find("^files ", first) or line:find("^compat ", first))
+    and (is_prose or line:find("^files ", first) or line:find("^compat ", first))
   if line:find("^<<[<~-]?%s*[\"']?%u", value) then return nil, at, NONE end
   if is_sentence and line:find("^%S+%s+%a", first) then
     return first, line:match("^%S+()", first), math.min(secrecy, POSSIBLE)
   end
   -- corosync has a timeout of that name.
-  return first, stop, name == "token" and values.PROBABLE or secrecy, unclosed
+  if name == "token" and line:sub(first, stop - 1):find("^%d%d?%d?00$") then return nil, at, NONE end
+  return first, stop, secrecy, unclosed
+end
+
+--- Reports a value if it may be a secret, together with what may be a part of it.
+---@param line string
+---@param from integer  the position of the name
+---@param name string
+---@param first integer
+---@param stop integer
+---@param level integer
+---@param add secrets.Add
+---@return integer? stop  nil: the value is not masked as that of a secret's name
+local function add_strictly(line, from, name, first, stop, level, add)
+  local value, between = line:sub(first, stop - 1), line:sub(from + #name, first - 1)
+  local before = from <= LONGEST_PREFIX and line:sub(1, from - 1) or line:sub(from - 1, from - 1):match("[\"']") or ""
+  local is_assigned, is_markup = between:find("[=:,]"), between:find(">") and not between:find("=>")
+  if level == POSSIBLE and settings.secrecy(name) == POSSIBLE and (is_assigned or is_markup)
+    and values.matches_any(name:lower(), KEY_NAMES) and not values.matches_any(value, IDENTIFIERS)
+    and not (name:lower() == "key" and before:find("<%a[^>]*%s$"))
+    and not (before:find(COMMENT) and value:find(" ")) then
+    level = PROBABLE
+  end
+  local is_secret = values.is_secret(value, level, true)
+  -- The first word of a password may look like a keyword, a reference or a symbol.
+  local continues = line:find("^[\"']?%w", stop) or not between:find("[\"']$") and not line:find("^%s+#%s", stop)
+    and (value == "" or (values.is_keyword(value) or not value:find("%w")) and not ends.is_clear(line, stop))
+  if not is_secret and level == CERTAIN and is_assigned and not is_markup and continues then
+    stop = ends.latest(line, before, stop)
+    is_secret = values.is_secret(line:sub(first, stop - 1), level, true)
+  end
+  if is_secret then add(first, stop) end
+  if not is_secret or level < PROBABLE then return nil end
+  if is_markup and not line:find("^<[^/!]", stop) then return stop end
+  if between:find("[%[{]$") and line:find("^[%]}]", stop) then return stop end
+  if not is_assigned and line:find("^%s", stop) and before_addresses(line, stop, stop + LONGEST_PREFIX) == stop then
+    return stop
+  end
+  return ends.add_rest(line, before, first, stop, add)
+end
+
+--- In a private file, all that follows a name is masked, except for a switch.
+---@param line string
+---@param at integer  after the name
+---@param add secrets.Add
+---@return integer? stop
+local function add_private(line, at, add)
+  local first = line:match("^[\"']?%]?[%s:=>,]+()%S", at)
+  local word = first and line:match("^[\"']?(%a+)[\"']?[%s;,]*$", first)
+  if not first or word and values.is_keyword(word) or not line:find("[%w\128-\255]", first) then return nil end
+  add(first, #line + 1)
+  return #line + 1
 end
 
 --- Reports the secrets of a line. Returns the quote of a secret that continues in the next line, or "\" for a line
@@ -205,9 +278,10 @@ end
 ---@param line string  without its line break
 ---@param least integer  the secrecy of names that say nothing
 ---@param add secrets.Add
+---@param options secrets.Options
 ---@return string? continued
-function settings.find(line, least, add)
-  local done, continued = 0, nil
+function settings.find(line, least, add, options)
+  local done, continued, is_strict = 0, nil, options.is_strict
   -- Most lines have nothing that could look like a password.
   if least > NONE and not line:find("%a[%d!$%%&*?#^~+]") and not line:find("[%d!$%%&*?#^~+]%a") then least = NONE end
   for from, name in line:gmatch(NAME) do
@@ -216,17 +290,22 @@ function settings.find(line, least, add)
     if secrecy > NONE then
       local offset = math.max(from - LONGEST_PREFIX - 1, 0)
       local part = line:sub(offset + 1, from + #name + LONGEST_SUFFIX)
-      local first, stop, level, unclosed = value_after(part, from - offset, name, secrecy)
-      if first and stop > #part - 2 and offset + #part < #line and values.is_secret(part:sub(first), level) then
-        first, stop, level, unclosed = value_after(line, from, name, secrecy)
+      local first, stop, level, unclosed = value_after(part, from - offset, name, secrecy, is_strict)
+      local is_cut = stop > #part - 2 and offset + #part < #line
+      if first and is_cut and values.is_secret(part:sub(first), level, is_strict) then
+        first, stop, level, unclosed = value_after(line, from, name, secrecy, is_strict)
       else
         first, stop = first and first + offset, stop + offset
       end
-      if first and values.is_secret(line:sub(first, stop - 1), level) then
+      if is_strict then
+        done = first and add_strictly(line, from, name, first, stop, level, add)
+          or options.is_private and settings.secrecy(name) > NONE and add_private(line, from + #name, add)
+          or first and values.is_secret(line:sub(first, stop - 1), level) and stop or done
+      elseif first and values.is_secret(line:sub(first, stop - 1), level) then
         add(first, stop)
         done = stop
       end
-      if first and level >= values.PROBABLE then
+      if first and level >= PROBABLE then
         continued = unclosed or line:find("^\\$", math.max(stop - 1, first)) and "\\" or nil
       end
     end

@@ -14,9 +14,11 @@ files compat
 end
 
 --- Variables, templates, references of ops.secret, and what is masked already.
-local REFERENCES = { "^%${[%w_.]+}$", "^%${[%w_]+:?%?.*}$", "^%${[%w_]+:?%-}$", "^%$+%(.*%)$", "^%$[%u_][%u%d_]*$",
-  "^%$[%l_]+$", "^{{.*}}$", "^<%%=.*%%>$", "^%%s$", "^%%%([%w_]+%)s$", "^%%{[%w_:]+}$", "^env:.", "^file:.",
-  "^command:.", "^hidden%d%d+$", "^%*%*%*" }
+local REFERENCES = { "^%${[%w_.]+}$", "^%${[%w_]+:?%?.*}$", "^%${[%w_]+:?%-}$", "^%$+%(.*%)$",
+  "^{{.*}}$", "^<%%=.*%%>$", "^%%s$", "^%%%([%w_]+%)s$", "^%%{[%w_:]+}$", "^env:.", "^file:.",
+  "^command:.", "^hidden%d%d+$", "^%*%*%*+ %(%l+%)$" }
+--- Usually references, but a password may have these forms too.
+local LIKELY_REFERENCES = { "^%$[%u_][%u%d_]*$", "^%$[%l_]+$", "^%*%*%*+[^%w*]" }
 local ALGORITHMS = { "sha%-?%d", "md5", "aes%-?%d", "25519", "rsa%d", "x509", "base64", "utf8", "tlsv?1", "argon2",
   "pbkdf2", "oauth2", "[hre]s256", "krb5" }
 
@@ -29,6 +31,10 @@ function values.matches_any(text, patterns)
   end
   return false
 end
+
+---@param value string
+---@return boolean
+function values.is_keyword(value) return KEYWORDS[value:lower()] == true end
 
 --- True for a value such as 8, 512M or off.
 ---@param value string
@@ -58,12 +64,20 @@ end
 --- True if the value of a name of that secrecy has to be masked.
 ---@param value string
 ---@param secrecy integer
+---@param is_strict boolean?  see secrets.Options
 ---@return boolean
-function values.is_secret(value, secrecy)
+function values.is_secret(value, secrecy, is_strict)
   if secrecy == values.NONE or not value:find("[%w\128-\255]") and (#value < 6 or value:find("^%*+$")) then
     return false
   end
-  if KEYWORDS[value:lower()] or is_path(value) or values.matches_any(value, REFERENCES) then return false end
+  if KEYWORDS[value:lower()] or values.matches_any(value, REFERENCES) then return false end
+  if is_strict and (secrecy == values.CERTAIN or secrecy == values.PROBABLE and value:find("^%d%d%d+$")) then
+    return true
+  end
+  if is_path(value) then return false end
+  if not (is_strict and secrecy == values.PROBABLE) and values.matches_any(value, LIKELY_REFERENCES) then
+    return false
+  end
   if secrecy == values.POSSIBLE then return looks_like_password(value) end
   return secrecy == values.CERTAIN or not values.is_plain(value)
 end

@@ -4,12 +4,12 @@ local forms = {}
 --- The name or the syntax says that it is a secret, whatever the value.
 forms.named = {
   "password: @@", "password = @@", "PASSWORD=@@", 'db.passwd: "@@"', "export DB_PASS='@@'", "pwd=@@",
-  "requirepass @@", "  auth_pass @@", "bindpw @@", "rootpw\t@@", "psk=@@", "masterauth @@ # of the primary",
+  "requirepass @@", "  auth_pass @@", "bindpw @@", "rootpw\t@@", "psk=@@", "masterauth @@",
   "rocommunity @@ 10.0.0.0/8", "com2sec local localhost @@", "snmp-server community @@ RO",
   "# password = @@", "#requirepass @@", "bind password = @@", "PASSWORD_OF_ADMIN=@@", "bak1Password2: @@",
   "密码=@@", "ENV API_TOKEN @@", "set $db_password @@;", "  - MYSQL_ROOT_PASSWORD=@@", ":password => '@@',",
-  '{"user":"a","token":"@@","port":1}', '{"body":"{\\"psk\\":\\"@@\\"}"}', "{ user: a, password: @@, port: 1 }",
-  "Server=db;Pwd=@@;Database=shop", "host=db password=@@ dbname=shop", "//npm.example/:_authToken=@@",
+  '{"user":"a","token":"@@","port":1}', '{"body":"{\\"psk\\":\\"@@\\"}"}', "{ user: a, password: @@ }",
+  "Server=db;Pwd=@@;", "host=db password=@@", "//npm.example/:_authToken=@@",
   "<password>@@</password>", "<password><![CDATA[@@]]></password>", '<user name="a" password="@@" roles="b"/>',
   '<property name="password">@@</property>', '<add key="apiKey" value="@@"/>',
   "<name>fs.secret</name><value>@@</value>", "<name>db.password</name>\n<value>@@</value>",
@@ -24,6 +24,36 @@ forms.named = {
   "connect scott/@@@prod", "CREATE USER a IDENTIFIED BY '@@';", "Authorization: Bearer @@",
   "0 5 * * * mysqldump -p@@ shop", "curl -u bob:@@ http://web", "redis-cli -h db -a @@ ping", "app --bindpw @@",
   "rootpwmodpw @@", "# sentinel auth-pass primary @@", "sentinel sentinel-pass @@",
+  "ldap_default_authtok = @@", 'Environment="DB_PASSWORD=@@"',
+  "<property><name>db.password</name>\n<description>x</description>\n<value>@@</value></property>",
+  "<property>\n<value>\n@@\n</value>\n<name>db.password</name>\n</property>",
+  '<add key="DbPassword"\n value="@@"/>', '<add value="@@" key="DbPassword"/>',
+  "- value: @@\n  name: DB_PASSWORD\n- value: web\n  name: HOST", "- value: |\n    @@\n  name: DB_PASSWORD",
+  "- name: DB_PASSWORD\n  type: text\n  value: @@", '{"value": "@@", "name": "DB_PASSWORD"}',
+  'env {\n  name = "db_password"\n  type = "text"\n  value = "@@"\n}',
+  'secrets = [ # of the site\n  "@@"\n]',
+}
+
+--- A text, and how it is shown. In doubt, a value reaches to the end of its line or to the enclosing quote or brace.
+forms.doubtful = {
+  { "password: Tr0ub;Vq0=3", "password: ***" }, { "DB_PASSWORD=ab,Vq0=x", "DB_PASSWORD=***" },
+  { "password = abc #Vq0", "password = ***" }, { "masterauth abc # Vq0", "masterauth ***" },
+  { 'password: "abc" # was Vq0', 'password: "***" ***' }, { 'export DB_PASS="a b"Vq0', 'export DB_PASS="***"***' },
+  { 'Environment="DB_PASSWORD=my Vq0" "A=b"', 'Environment="DB_PASSWORD=***" "A=b"' },
+  { 'Environment="DB_PASSWORD=no Vq0"', 'Environment="DB_PASSWORD=***"' },
+  { "{user: app, password: two Vq0}", "{user: app, password: ***}" },
+  { "Server=db;Pwd=a;Vq0=b", "Server=db;Pwd=***" }, { "host=db password=a Vq0=b", "host=db password=***" },
+  { "# password: two Vq0", "# password: ***" }, { "db password: two Vq0", "db password: ***" },
+  { "password: $uperman", "password: ***" }, { "requirepass [Vq0", "requirepass ***" },
+  { "password: ***Vq0", "password: ***" }, { "password==Vq0", "password=***" },
+  { "password = /abc/Vq0", "password = ***" }, { "/srv/app/password=Vq0", "/srv/app/password=***" },
+  { '{"password": {"value": "Vq0"}}', '{"password": {***}}' },
+  { 'secrets = ["a",\n  "b]", "Vq0"]\nport = 1', 'secrets = [***\n  "***", "***"]\nport = 1' },
+  { "- value: abc #Vq0\n  name: DB_PASSWORD", "- value: ***\n  name: DB_PASSWORD" },
+  { "passwords:\n  bob: $uperman #Vq0", "passwords:\n  bob: ***" },
+  { "ADMIN_PASSWORD_PROD=48213", "ADMIN_PASSWORD_PROD=***" }, { "key = batterystaple", "key = ***" },
+  { "password: {{ a }}Vq0", "password: ***" }, { "password> Vq0", "password> ***" }, { "token: 4821", "token: ***" },
+  { '"auth": "dXNlcjpwYXNz"', '"auth": "***"' },
 }
 
 --- Only the value shows that it is a secret.
@@ -39,6 +69,7 @@ forms.harmless = {
   "password_encryption = scram-sha-256", "PASSWORD_FILE=/run/secrets/db", "ssl_certificate_key /etc/ssl/web.key;",
   "proxy_pass http://app;", "key_buffer_size = 16M", "password required pam_unix.so try_first_pass",
   "passwd: files systemd", "PASS_MAX_DAYS 99999", "password: ${DB_PASSWORD}", "password: {{ db_password }}",
+  "key: kubernetes.io/hostname", "password [success=1 default=ignore] pam_unix.so use_authtok", "password: no # x",
   "auth_type PASS", "token: 3000", "# The password is read from the file below", "# Password: the one of the admin",
   "secrets:\n  - db-password\n", "secret:\n  secretName: web-tls", "%admin ALL=(ALL) NOPASSWD: ALL", "PWD=/root",
   "grep -e '-----BEGIN PRIVATE KEY-----' \"$file\"", "root:x:0:0:root:/root:/bin/bash", "Subsystem sftp internal-sftp",

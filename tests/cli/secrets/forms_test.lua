@@ -30,13 +30,19 @@ end)
 t.test("a value with blanks, quotes or symbols is masked whole", function()
   local expected = {}
   for text, value in pairs {
-    ["password = @@"] = "correct horse battery", ["password: @@"] = "a#b;c&d,e)f", ['password: "@@" # x'] = 'a\\"b c',
+    ["password = @@"] = "correct horse battery", ["password: @@"] = "a#b;c&d,e)f", ['password: "@@"'] = 'a\\"b c',
     ["psk: '@@'"] = "it''s", ["auth_pass @@"] = "1111", ["bindpw @@"] = "two words", ["password=@@"] = "пароль",
-    ["password: @@ # x"] = "!@#$%^&*", ["token=@@"] = "${TOKEN:-abc}", ["pass: @@"] = "$ecr3t",
+    ["passwd: @@"] = "!@#$%^&*", ["token=@@"] = "${TOKEN:-abc}", ["pass: @@"] = "$ecr3t",
     ['{"data":{@@},"kind":"Secret","metadata":{"name":"db"}}'] = '"bob":"YQ=="',
   } do
     expected[text:gsub("@@", function() return value end) .. ""] = text:gsub("@@", "***") .. ""
   end
+  t.equal(wrong(expected), {})
+end)
+
+t.test("what may be a part of a secret is masked", function()
+  local expected = {}
+  for _, case in ipairs(forms.doubtful) do expected[case[1] .. "\n"] = case[2] .. "\n" end
   t.equal(wrong(expected), {})
 end)
 
@@ -67,7 +73,8 @@ end)
 
 t.test("the time grows with the length of a line, not with its square", function()
   for _, part in ipairs { "password ", "key=", "<password ", "pass: '", "a", " ", "a/", "token={{", "user a ",
-    "psk=[\"", 'name="pwd" ', "mongo -", "key x ", "-----BEGIN PRIVATE KEY-----", "a:", "@", "key:" } do
+    "psk=[\"", 'name="pwd" ', "mongo -", "key x ", "-----BEGIN PRIVATE KEY-----", "a:", "@", "key:",
+    "<value>", "{value:", "<a value=", 'pwd="a" ', "'pwd=a' " } do
     local function cost(bytes)
       local text, best = part:rep(bytes / #part) .. "@", math.huge
       for _ = 1, 2 do

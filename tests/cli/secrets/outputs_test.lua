@@ -78,6 +78,27 @@ for name, change in pairs(CHANGES) do
   end
 end
 
+--- The page and the journal of a step that replaces the text.
+local function replaced(text, mode)
+  machine.run { "rm", "-rf", "state" }
+  machine.write_file("f", text, { mode = mode })
+  local procedure = procedures.write 'require("ops.ensure").on(ctx, require "local"):file("f", "port 1\\n")'
+  local page = procedures.opshost("plan", "--page", procedure).stdout
+  t.equal(procedures.opshost("run", procedure).exit_code, 0)
+  return page, machine.read({ "sh", "-c", "cat state/runs/*/journal.jsonl" }).stdout
+end
+
+t.test("the journal omits the lines near a word for credentials if nothing there is masked", function()
+  local journal = select(2, replaced("workers 4\n\n\n\n\n\nVq0a\nlogin admin Vq0b\n\n\n\n\n[vault]\na\nb\nc\nd\nVq0c\n"
+    .. "[jobs]\n\n\n\n\nbackup -p Vq0d\n", "0644"))
+  t.equal({ leaks(journal, "Vq0%a"), leaks(journal, "workers 4")[1] }, { {}, "workers 4" })
+end)
+
+t.test("a private file shows no value of a name that may be a secret's", function()
+  local page = replaced("login admin Vq0a\npin=739104\nkeys:\n  - Vq0b\nPasswordAuthentication no\n", "0600")
+  t.equal({ leaks(page, "Vq0%a"), leaks(page, "739104"), #leaks(page, "Authentication no") }, { {}, {}, 1 })
+end)
+
 t.test("in a long file, the name of a secret may be far above the change", function()
   for _, form in ipairs { "passwords:\n%s  last: @@\n", "[passwords]\n%slast = @@\n", 'token = "a\n%s@@"\n',
     "%s- name: DB_PASSWORD\n  value: @@\na: 1\nb: 2\nport: 1\n" } do

@@ -40,9 +40,9 @@ constexpr std::string_view kCertainEndings =
     "password passwd passphrase passcode secret token credential credentials cookie authorization pass pwd pw psk "
     "community masterauth authenticationstring identifiedby passwordhash "
     "apikey accesskey secretkey privatekey authkey sharedkey encryptionkey signingkey licensekey masterkey accountkey "
-    "appkey servicekey keydata secretkeybase 密码 口令 ";
+    "appkey servicekey keydata secretkeybase authtok 密码 口令 ";
 /// Names that only end like a secret's.
-constexpr std::string_view kHarmlessEndings = "bypass compass firstpass nopasswd oldpwd askpass ";
+constexpr std::string_view kHarmlessEndings = "bypass compass firstpass nopasswd oldpwd askpass useauthtok ";
 constexpr std::string_view kHarmlessNames =
     "proxy_pass fastcgi_pass uwsgi_pass scgi_pass grpc_pass memcached_pass ProxyPass PWD ";
 /// Certain in a file, but common in sentences and counters: "pass=3".
