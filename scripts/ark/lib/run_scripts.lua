@@ -31,7 +31,9 @@ function M.parse(text)
   return specs[1]
 end
 
-local function is_password_name(name) return secret.classify(name) == "secret" end
+local function is_password_name(name)
+  return secret.classify(name) == "secret" or secret.classify(name:lower()) == "secret"
+end
 
 -- Adds the word behind an option such as --password, and what follows -p behind a client of MySQL.
 local function add_passwords(found, words)

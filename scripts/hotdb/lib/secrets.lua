@@ -11,7 +11,8 @@ local function is_secret(name)
   for _, pattern in ipairs(site.secret_names) do
     if plain:find(pattern) then return true end
   end
-  return secret.classify(name) == "secret"
+  -- Names from SQL are in upper case, and PWD alone is the shell's working directory.
+  return secret.classify(name) == "secret" or secret.classify(plain) == "secret"
 end
 M.is_secret = is_secret
 

@@ -49,7 +49,7 @@ local function is_secret(column)
   for _, pattern in ipairs(settings.secret_columns) do
     if column:lower():find(pattern) then return true end
   end
-  return secret.classify(column) ~= nil
+  return (secret.classify(column) or secret.classify(column:lower())) ~= nil
 end
 
 local LONGEST = 80
