@@ -63,15 +63,22 @@ local function is_closed(module)
     and not module.text:find("self%[")
 end
 
---- Adds the names that the file may give to functions or fields.
+--- tokens -> the names of `names_in`. Most files of a library require the same modules.
+local known_names = {}
+
+--- The names that the file may give to functions or fields.
 ---@param file check.File
----@param defined table<string, true?>
-local function add_defined(file, defined)
+---@return table<string, true?>
+local function names_in(file)
+  if known_names[file.tokens] then return known_names[file.tokens] end
+  local defined = {}
   for i, token in ipairs(file.tokens) do
     local before = code(file.tokens, i - 3, 3)
     local is_call = before:find("[.:]$") and not before:find("^function ") and code(file.tokens, i + 1, 1):find('[({"]')
     if not is_call and token.text:find("^[%a_][%w_]*$") then defined[token.text] = true end
   end
+  known_names[file.tokens] = defined
+  return defined
 end
 
 local declared_methods
@@ -104,7 +111,9 @@ end
 ---@return { at: string, text: string, is_mistake: boolean? }[]
 function own_modules.findings(file, all)
   local tokens, aliases, anywhere, found = file.tokens, {}, {}, {}
-  for _, each in ipairs(all) do add_defined(each, anywhere) end
+  for _, each in ipairs(all) do
+    for name in pairs(names_in(each)) do anywhere[name] = true end
+  end
   local uses_library = false
   for _, required in ipairs(own_modules.required(tokens)) do
     local module, alias = file.modules[required.module], required.index and tokens[required.index].text
@@ -115,12 +124,10 @@ function own_modules.findings(file, all)
     local owner, separator = code(tokens, i - 2, 2):match("^(%S+) ([.:])$")
     if owner and token.kind == "name" and not anywhere[token.text] then
       local module = code(tokens, i - 3, 1) ~= "." and aliases[owner]
-      local defined = {}
       if module then
-        add_defined(module, defined)
         found[#found + 1] = { at = position(file, token), is_mistake = true,
           text = ("%s has no function %q%s"):format(module.name, token.text,
-            native.nearest(token.text, names.sorted(defined))) }
+            native.nearest(token.text, names.sorted(names_in(module)))) }
       elseif separator == ":" and file ~= all[1] and not uses_library and not methods()[token.text] then
         local hint = native.nearest(token.text, names.sorted(methods()))
         found[#found + 1] = hint ~= "" and { at = position(file, token),

@@ -12,6 +12,8 @@ local is_fine = true
 --- absolute path -> true
 local checked = {}
 local reported = {}
+--- text -> its tokens and the modules that it requires. Most files of a library require the same modules.
+local parsed = {}
 
 --- Reports an error of fn(...), so that the other files are still checked.
 ---@param fn function
@@ -29,14 +31,22 @@ local function reporting(fn, ...)
   reported[line] = true
 end
 
+--- folder and module -> the site's file, or false
+local found = {}
+
 ---@param module string
 ---@param folders string[]
 ---@return table?
 local function find(module, folders)
   for _, folder in ipairs(folders) do
-    native.set_script_folder(folder)
-    local script = native.find_script(module)
-    if script and not script.is_built_in then return script end
+    local key = folder .. "\0" .. module
+    if found[key] == nil then
+      native.set_script_folder(folder)
+      local script = native.find_script(module)
+      found[key] = script ~= nil and not script.is_built_in and script
+      if found[key] then script.is_copy = registry.is_copy(module, script.file) end
+    end
+    if found[key] then return found[key] end
   end
 end
 
@@ -48,17 +58,21 @@ end
 local function with_modules(name, text, folders)
   local files, by_module = { { name = name, text = text } }, {}
   for _, file in ipairs(files) do
-    file.tokens, file.modules = tokens.list(file.text), {}
-    for _, required in ipairs(own_modules.required(file.tokens)) do
+    if not parsed[file.text] then
+      local list = tokens.list(file.text)
+      parsed[file.text] = { tokens = list, required = own_modules.required(list) }
+    end
+    file.tokens, file.modules = parsed[file.text].tokens, {}
+    for _, required in ipairs(parsed[file.text].required) do
       local module = required.module
       local script = not declarations.is_loaded[module] and not by_module[module] and find(module, folders)
       if script then
-        by_module[module] = { name = script.file:gsub("^%./", ""), text = script.text }
+        by_module[module] = { name = script.file:gsub("^%./", ""), text = script.text, is_copy = script.is_copy }
         files[#files + 1] = by_module[module]
       end
       -- A copy also has the functions of its original.
       local own = by_module[module]
-      file.modules[module] = own and not registry.is_copy(module, own.name) and own or nil
+      file.modules[module] = own and not own.is_copy and own or nil
     end
   end
   return files
