@@ -98,7 +98,11 @@ require "support.with_natives"(function(native, case)
       end
     end
     table.sort(names)
-    t.equal(native.internal("help/names")(), names)
+    -- Only the catalog knows the built-in `close` of C++ handles, and loading it would slow Tab down.
+    local function without_close(list)
+      return native.internal("front/text").map(list, function(name) return not name:find(":close$") and name end)
+    end
+    t.equal(without_close(native.internal("help/names")()), without_close(names))
   end)
 
   case("every start of a line can be completed", function()
