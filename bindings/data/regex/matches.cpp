@@ -23,7 +23,8 @@ constexpr std::size_t kMostSteps = 200'000'000;
 template <class T>
 using Owned = std::unique_ptr<T, void (*)(T*)>;
 
-PCRE2_SPTR units_of(const std::string& text) { return static_cast<PCRE2_SPTR>(static_cast<const void*>(text.c_str())); }
+/// PCRE2 takes bytes as unsigned char, which may alias any type.
+PCRE2_SPTR units_of(const std::string& text) { return reinterpret_cast<PCRE2_SPTR>(text.c_str()); }
 
 std::string message_of(int code) {
   std::array<PCRE2_UCHAR, 256> buffer{};

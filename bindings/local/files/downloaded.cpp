@@ -44,7 +44,7 @@ Awaitable<void> divert_download(Call& call, std::string path) {
 }
 
 Awaitable<std::string> read_actual_file(Call& call, std::string path, ReadFileOptions options) {
-  return read_file(call, gate::downloads::actual_path(path), options);
+  co_return co_await read_file(call, gate::downloads::actual_path(path), options);
 }
 
 Awaitable<FileInfo> stat_actual_path(Call& call, std::string path, StatOptions options) {
@@ -60,7 +60,7 @@ Awaitable<std::optional<FileInfo>> find_actual_path(Call& call, std::string path
 }
 
 Awaitable<std::string> actual_checksum(Call& call, std::string path, ChecksumOptions options) {
-  return checksum(call, gate::downloads::actual_path(path), options);
+  co_return co_await checksum(call, gate::downloads::actual_path(path), options);
 }
 
 Awaitable<CommandResult> read_actual_paths(Call& call, Command command, RunOptions options) {
