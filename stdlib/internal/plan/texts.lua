@@ -19,11 +19,12 @@ local by_place = {}
 ---@param path string
 ---@param options table
 ---@return table<string, plan.Text> files
----@return string path  in its shortest form
+---@return string path  in its shortest form, without the "/" at the end that marks the key of a directory
 local function locate(at, path, options)
   local id = type(at) == "table" and (rawget(at, "plan_id") or "local") or tostring(at) .. (options.container or "")
   by_place[id] = by_place[id] or {}
-  return by_place[id], id == "local" and native.absolute_path(path) or path:gsub("/+", "/"):gsub("/%./", "/") .. ""
+  local shortest = id == "local" and native.absolute_path(path) or path:gsub("/+", "/"):gsub("/%./", "/")
+  return by_place[id], (shortest:gsub("/$", ""))
 end
 
 ---@param at any
@@ -85,7 +86,7 @@ function texts.forget(at, argument, options)
   local names = native.internal("front/text").words(line, "[^%s%z'\";<>|&=]+")
   for _, name in ipairs(native.internal("front/text").append(names, { line:match("^[^%c]+$") })) do
     local files, key = locate(at, name, options)
-    key = key:gsub("/$", "") .. "/"
+    key = key .. "/"
     for other in pairs(files) do
       local is_in_archive = files[other].lookup and key:sub(1, #other) == other
       if is_in_archive or (other .. "/"):sub(1, #key) == key then files[other] = nil end

@@ -18,6 +18,7 @@ stands_for zk1:2181 "127.0.0.1:$LAB_ZK_PORT_1"
 stands_for 'opshost bundle' "opshost bundle --program $OPSHOST"
 
 not_run fleets '--on k8s:' "needs Kubernetes with a node that runs pods; tests/cli/fleet/lab tests these options there"
+not_run plan '(one at a time)' "it is a part of a page, not a program; tests/cli/plan tests the order of pages"
 
 one_liner() { run_line one-liners "$1"; }
 # one_liner_on_web1 FRAGMENT: for an example about the services or ports of "this machine".

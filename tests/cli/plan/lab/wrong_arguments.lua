@@ -65,7 +65,7 @@ local CHECKED_BY_TYPES = { "Container:stop", "Container:restart", "Container:del
   -- It only passes the fields of its typed record to Database:execute.
   "Database:replicate_from" }
 
-local WRONG = { "", "a\0b", "a\nb", "relative/..", "/missing/.", "/missing/", "9x", 1.5, true, {}, { {} },
+local WRONG = { "", "a\0b", "a\nb", "relative/..", "/missing/a/.", "/missing/a/", "9x", 1.5, true, {}, { {} },
   { [""] = "a" }, unchanged, ops.secret.hide("9x") }
 
 --- Calls each(copy, position) with every copy of the value in which one part is wrong.
