@@ -47,7 +47,7 @@ local function random_write(uid)
 end
 
 -- Returns "ok" or "refused" for each case. The reference runs this text too; it has no put, which is a write with the
--- mode of the source.
+-- mode of the source (0640). A replaced file keeps its mode, without the rights of others, who cannot read the source.
 local APPLY = [[
 local call, root, cases, source = ...
 local outcomes = {}
@@ -59,7 +59,10 @@ for number, case in ipairs(cases) do
   elseif case.verb == "put" and source then
     ok, failure = pcall(call, "put", source, path, { mode = case.new_mode })
   else
-    local mode = case.new_mode or case.verb == "put" and "0640" or nil
+    local mode = case.new_mode
+    if not mode and case.verb == "put" then
+      mode = case.exists and call("stat", path).mode:gsub(".$", "0") or "0640"
+    end
     ok, failure = pcall(call, "write_file", path, "limit = 2\n", { mode = mode })
   end
   local kind = ok and "ok" or failure.code:match "%.(.*)"
