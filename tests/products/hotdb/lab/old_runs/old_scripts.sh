@@ -58,12 +58,24 @@ rolls_back() {
   done
 }
 
+# A released opshost saves no `inputs`. A plan that has them is refused without the same --scripts.
+remove_inputs_from_plan() {
+  python3 - <<'END'
+import hashlib, json
+plan = json.load(open("plan.json"))
+plan = {key: value for key, value in plan.items() if key not in ("inputs", "sha256")}
+plan["sha256"] = hashlib.sha256(json.dumps(plan, separators=(",", ":"), ensure_ascii=False).encode()).hexdigest()
+json.dump(plan, open("plan.json", "w"))
+END
+}
+
 # follows_old_plan STATE
 follows_old_plan() {
   rm -rf state plan.json
   OPSHOST=${RELEASED_OPSHOST:-$OPSHOST} long plan --scripts old \
     --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json --save plan.json "${upgrade[@]}"
   exits 10 "a plan of the old scripts"
+  remove_inputs_from_plan
   long run --inventory "$LAB_HOTDB_INVENTORY" --yes --answers answers.json --as-planned plan.json "${upgrade[@]}"
   exits 0 "the present scripts follow it"
   same "the site" "$1" "$(state)"
