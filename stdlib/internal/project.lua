@@ -10,7 +10,7 @@ local machine
 ---@field file string  absolute
 ---@field inventory string?  as for --inventory, with commas between the sources
 ---@field scripts string[]
----@field vault_password_file string?  may start with "~/", which means the home of whoever resumes a run
+---@field vault_password_file string?  a leading "~/" is the home directory of the current user
 
 local KEYS = { "inventory", "scripts", "vault_password_file" }
 

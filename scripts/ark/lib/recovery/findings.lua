@@ -1,4 +1,4 @@
--- Collects what a look at a site finds, as plain data for the journal. Four lists:
+-- Collects the results of inspecting a site, as plain data for the journal. Four lists:
 --   findings   what is broken: {host, container, port, pair, procedure, fault, seen, place, is_down, partner,
 --              is_decided_once, is_for_switches}
 --   notes      what a person should know

@@ -27,7 +27,7 @@ watch_nodes() {
       [[ $now == *$host* || $now == *' '* ]] || echo "$host was stopped, and these ran afterwards: $now"
     done
     before=$now
-    sleep 0.3
+    sleep 0.3 # the sampling interval of this observer; nothing waits for it
   done
 }
 # kill_during NUMBER HOST WORDS...: opshost is suspended after that many changes, while the node of HOST is killed.
