@@ -19,12 +19,7 @@ local function thread_problem(side)
 end
 
 --- Whether a replica has applied its source's binary log up to a position.
-function M.has_applied(replication, log, position)
-  if not replication or not replication.log then return false end
-  if #replication.log ~= #log then return #replication.log > #log end
-  if replication.log ~= log then return replication.log > log end
-  return (replication.position or 0) >= position
-end
+M.has_applied = require("shared.replication.state").has_applied
 
 local function is_source(replication, partner)
   if replication.source_uuid and replication.source_uuid == partner.uuid then return true end

@@ -3,6 +3,7 @@
 local database_server = require "ark.lib.recovery.database_server"
 local mysql = require "mysql"
 local ops = require "ops"
+local replication_state = require "shared.replication.state"
 local secret = require "ops.secret"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -110,19 +111,6 @@ end
 --- The name of an instance, for messages and rebuilds.
 function M.name(instance) return ("%s:%d"):format(instance.host, instance.port) end
 
--- The state of replication in the form of ark.lib.answers.
-local function replication(status)
-  if not status then return nil end
-  local failure = status.applier_error or status.io_error
-  return {
-    from = ("%s:%d"):format(status.primary_host, status.primary_port), io = status.io == "running",
-    source_uuid = status.primary_uuid,
-    connecting = status.io == "connecting", sql = status.applier == "running", lag = status.lag,
-    errno = failure and failure.errno, error = failure and failure.message, log = status.applied.file,
-    position = status.applied.position,
-  }
-end
-
 -- Errors that show that no server runs there. All others, such as a full list of connections, do not tell.
 local DOWN = { ["mysql.unreachable"] = true, ["mysql.lost"] = true, ["ssh.channel"] = true }
 
@@ -137,7 +125,7 @@ local function look(db, side)
   side.container_runs, side.server_runs = true, false
   local row, failure = ops.try(function()
     local row = db:one("SELECT @@global.read_only AS read_only")
-    row.replication = replication(db:replica_status())
+    row.replication = replication_state.of(db:replica_status())
     return row
   end, { "mysql.*", "ssh.*" })
   if failure then

@@ -1,12 +1,11 @@
 -- Copies of all tables in which the repair of a duplicate key can overwrite rows. The applier reports only the first
 -- conflict, but the repair applies the whole transaction.
 local ops = require "ops"
-local refused_row = require "ark.lib.recovery.refused_row"
-local settings = require "ark.recovery.settings"
+local refused_row = require "shared.replication.refused_row"
 
 local M = {}
 
----@class ark.SavedTable
+---@class shared.SavedTable
 ---@field table string  "SCHEMA.TABLE"
 ---@field copy string  the same for its copy
 
@@ -29,19 +28,21 @@ end
 ---@param partner any
 ---@param state {log: string, position: integer}
 ---@param refused {log: string, position: integer}
----@return string[]?  nil: the end was not found
-local function tables_in_log(partner, state, refused)
+---@param policy shared.RepairPolicy
+---@return {names: string[], log: string, position: integer}?  with that end; nil: it was not found
+local function tables_in_log(partner, state, refused, policy)
   local names, log, position = {}, state.log, state.position
   for _ = 1, MOST_PAGES do
     local events = partner.query(("SHOW BINLOG EVENTS IN %s FROM %d LIMIT %d"):format(value(log), position, PAGE),
-      settings.times.compare)
+      policy.times.compare)
     if events.is_unknown or not events[1] then return nil end
     for _, event in ipairs(events) do
       local info, ends = tostring(event.Info), tonumber(event.End_log_pos)
       if not ends then return nil end
-      position = math.floor(ends)
+      if ends > 0 then position = math.floor(ends) end
       if event.Event_type == "Table_map" then names[#names + 1] = info:match("^table_id: %d+ %((.*)%)$") end
-      if log == refused.log and position >= refused.position and ends_transaction(event) then return names end
+      local is_reached = refused.position == 0 or log == refused.log and position >= refused.position
+      if is_reached and ends_transaction(event) then return { names = names, log = log, position = position } end
       if event.Event_type == "Rotate" then log, position = info:match("^(.*);pos="), 4 end
     end
   end
@@ -51,8 +52,9 @@ end
 --- Adds the tables whose rows a foreign key changes when a row of these is replaced. Each name appears once.
 ---@param server any
 ---@param queue string[]  is emptied
+---@param policy shared.RepairPolicy
 ---@return string[]
-local function with_children(server, queue)
+local function with_children(server, queue, policy)
   local list, known = {}, {}
   while queue[1] do
     local name = table.remove(queue)
@@ -62,7 +64,7 @@ local function with_children(server, queue)
       for _, row in ipairs(server.query(("SELECT CONCAT(constraint_schema, '.', table_name) AS child FROM "
         .. "information_schema.referential_constraints WHERE unique_constraint_schema = %s AND referenced_table_name = "
         .. "%s AND (delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL'))"):format(
-        value(schema), value(only)), settings.times.compare)) do
+        value(schema), value(only)), policy.times.compare)) do
         queue[#queue + 1] = row.child
       end
     end
@@ -86,45 +88,50 @@ end
 ---@param server any
 ---@param name string
 ---@param taken table<string, true>
+---@param schema string
 ---@return string
-local function free_name(server, name, taken)
+local function free_name(server, name, taken, schema)
   local number = 0
   local copy
   repeat
     number = number + 1
     -- Room for the suffix of an unfinished copy.
-    copy = settings.saved_tables.schema .. "." .. (number .. "_" .. name:gsub("%W", "_")):sub(1, LONGEST_NAME - 4)
+    copy = schema .. "." .. (number .. "_" .. name:gsub("%W", "_")):sub(1, LONGEST_NAME - 4)
   until not taken[copy] and not size_of(server, copy)
   taken[copy] = true
   return copy
 end
 
 --- What has to be saved before the refused transaction is applied, or why that is not possible.
----@param server any  from ark.lib.recovery.database_server
+---@param server any
 ---@param partner any
 ---@param state table  the replication status of `server`
----@param refused table  from ark.lib.recovery.refused_row
----@return {tables: ark.SavedTable[]?, problem: string?}
-function M.find(server, partner, state, refused)
-  local names, failure = ops.try(function() return tables_in_log(partner, state, refused) end,
+---@param refused table  from refused_row.parse
+---@param policy shared.RepairPolicy
+---@return {tables: shared.SavedTable[]?, problem: string?, log: string?, position: integer?}  with its end
+function M.find(server, partner, state, refused, policy)
+  local found, failure = ops.try(function() return tables_in_log(partner, state, refused, policy) end,
     { "docker.exit", "docker.timeout", "mysql.*" })
-  if not names then
+  if not found then
     return { problem = ("the rows that a repair would overwrite cannot be saved, because the transaction was not found "
       .. "in the binary log of %s%s"):format(partner.name, failure and " (" .. failure.message .. ")" or "") }
   end
+  local names, limits = found.names, policy.saved_tables
   names[#names + 1] = refused.table
   local tables, total, taken = {}, 0, {}
-  for _, name in ipairs(with_children(server, names)) do
+  for _, name in ipairs(with_children(server, names, policy)) do
     local size = size_of(server, name)
-    if size then tables[#tables + 1], total = { table = name, copy = free_name(server, name, taken) }, total + size end
+    if size then
+      tables[#tables + 1], total = { table = name, copy = free_name(server, name, taken, limits.schema) }, total + size
+    end
   end
-  if total <= ops.bytes(settings.saved_tables.most) then return { tables = tables } end
+  if total <= ops.bytes(limits.most) then return { tables = tables, log = found.log, position = found.position } end
   return { problem = ("the tables in which a repair could overwrite rows have %s, too much for a copy "
-    .. "(saved_tables.most in ark.recovery.settings is %s)"):format(ops.size_text(total), settings.saved_tables.most) }
+    .. "(%s is %s)"):format(ops.size_text(total), limits.setting, limits.most) }
 end
 
 --- "lab.note as opshost_saved.1_lab_note, ..."
----@param tables ark.SavedTable[]
+---@param tables shared.SavedTable[]
 ---@return string
 function M.text(tables)
   local parts = {}
@@ -135,8 +142,9 @@ end
 --- Makes the copies on this server alone. A copy gets its name only when it is complete, and is never made twice.
 ---@param ctx any
 ---@param server any
----@param tables ark.SavedTable[]
-function M.save(ctx, server, tables)
+---@param tables shared.SavedTable[]
+---@param schema string
+function M.save(ctx, server, tables, schema)
   for _, one in ipairs(tables) do
     local unfinished = quoted(one.copy .. "_new")
     ctx:step(("save %s in %s"):format(one.table, server.name), {
@@ -144,7 +152,7 @@ function M.save(ctx, server, tables)
       done = function() return size_of(server, one.copy) ~= nil, one.copy end,
       run = function()
         server.run_unlogged({
-          "CREATE DATABASE IF NOT EXISTS " .. quoted(settings.saved_tables.schema),
+          "CREATE DATABASE IF NOT EXISTS " .. quoted(schema),
           "DROP TABLE IF EXISTS " .. unfinished,
           ("CREATE TABLE %s AS SELECT * FROM %s"):format(unfinished, quoted(one.table)),
           ("RENAME TABLE %s TO %s"):format(unfinished, quoted(one.copy)),
