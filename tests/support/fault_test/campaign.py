@@ -1,0 +1,51 @@
+"""Runs the seeds of a fault test, and reports them."""
+import os
+import sys
+import tempfile
+import time
+import traceback
+from collections import Counter
+from pathlib import Path
+
+from .trial import Trial, Violation
+
+
+def parse_seeds(text):
+    """"7", "1-50", "3,9-12" """
+    ranges = [[int(end) for end in part.split("-")] for part in text.split(",")]
+    return [seed for ends in ranges for seed in range(ends[0], ends[-1] + 1)]
+
+
+def passes(name, scenario, seed, lengths, counts):
+    began, problem = time.monotonic(), None
+    with tempfile.TemporaryDirectory(prefix="fault-test.") as folder:
+        trial = Trial(seed, Path(folder), lengths, counts)
+        try:
+            scenario(trial)
+        except Violation as violation:
+            problem = f"VIOLATION: {violation}"
+        except Exception:
+            problem = "ERROR of the test:\n" + traceback.format_exc()
+        finally:
+            trial.heal()
+    if problem or os.environ.get("FAULT_TIMELINE"):
+        print("\n".join(trial.timeline))
+    print(f"{'not ok' if problem else 'ok':6} seed {seed}, {name}, {time.monotonic() - began:.1f} s:",
+          "; ".join(trial.faults) or "no fault", flush=True)
+    if problem:
+        print(problem, flush=True)
+    return not problem
+
+
+def main(scenarios):
+    """Takes the seeds from FAULT_SEEDS or the first argument. FAULT_TIMELINE=yes also prints the timeline of a good seed."""
+    seeds = parse_seeds(os.environ.get("FAULT_SEEDS") or sys.argv[1])
+    names, lengths, counts = list(scenarios), {}, Counter()
+    chosen = {seed: names[seed % len(names)] for seed in seeds}
+    for name in dict.fromkeys(chosen.values()):
+        if not passes(name, scenarios[name], 0, lengths.setdefault(name, {}), counts):
+            sys.exit(f"{name} fails without a fault")
+    failed = [seed for seed, name in chosen.items() if not passes(name, scenarios[name], seed, lengths[name], counts)]
+    print(f"{len(seeds)} seeds, {len(failed)} failed" + "".join(f"; {what}: {number}" for what, number in sorted(counts.items())))
+    if failed:
+        sys.exit("to repeat them: FAULT_SEEDS=" + ",".join(map(str, failed)))
