@@ -16,7 +16,7 @@ mysql_options() {
   local home=/opt/mysql/current
   printf '%s\n' basedir=$home lc_messages_dir=$home/share/mysql character_sets_dir=$home/share/mysql/charsets \
     plugin_dir=$home/lib/plugin gtid_mode=ON enforce_gtid_consistency=ON secure_file_priv=NULL character_set_server=utf8mb4 \
-    performance_schema_digests_size=100 performance_schema_events_statements_history_long_size=100 \
+    super_read_only=ON performance_schema_digests_size=100 performance_schema_events_statements_history_long_size=100 \
     performance_schema_events_transactions_history_long_size=100
 }
 

@@ -141,7 +141,7 @@ def make_empty(server):
     if server.is_mariadb:
         server.run("SET GLOBAL gtid_slave_pos = ''")
     restore_variables(server)
-    server.run("SET GLOBAL read_only = ON")
+    server.run("SET GLOBAL read_only = ON" if server.is_mariadb else "SET GLOBAL super_read_only = ON")
 
 
 def attach(server, primary):
