@@ -1,4 +1,5 @@
 -- opshost plan reads.lua FOLDER: calls every function that is declared as reading, and prints its name.
+local call = require "support.call_reads"
 local docker, http, machine, mysql = require "docker", require "http", require "local", require "mysql"
 local ssh, zk = require "ssh", require "zk"
 
@@ -7,22 +8,6 @@ local login = { host = "127.9.0.1", port = tonumber(os.getenv "LAB_SSH_PORT"), c
   key = os.getenv "LAB_SSH_KEY", known_hosts = os.getenv "LAB_SSH_KNOWN_HOSTS", user = "root" }
 local socket, ensemble = "unix://" .. os.getenv "LAB_DOCKER_SOCKET", os.getenv "LAB_ZK_CONNECT"
 local url, direct = "http://127.0.0.1:" .. os.getenv "WEB_PORT" .. "/file", { proxy = "none" }
-
---- Calls the functions of one module or handle. Streams are read up to their first item.
-local function call(owner, object, calls)
-  local results = {}
-  for _, entry in ipairs(calls) do
-    local name, is_module = entry[1], owner:find("^%l") ~= nil
-    if is_module then
-      results[name] = object[name](unpack(entry, 2))
-    else
-      results[name] = object[name](object, unpack(entry, 2))
-    end
-    if type(results[name]) == "function" and not entry.is_endless then results[name]() end
-    print(owner .. (is_module and "." or ":") .. name)
-  end
-  return results
-end
 
 local function file_reads(directory, ...)
   local file = directory .. "/file"

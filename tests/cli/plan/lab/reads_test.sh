@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # A plan calls every function that is declared as reading. This machine and the servers are the same afterwards.
+# k8s and keepalived have the same test in their own labs.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/reads.sh"
 docker() { command docker -H "unix://$LAB_DOCKER_SOCKET" "$@"; }
 sql() { mysql --no-defaults -uroot -S "$LAB_MYSQL_PRIMARY_SOCKET" -Ne "$1"; }
 on_host() { ssh -F none -i "$LAB_SSH_KEY" -o "UserKnownHostsFile=$LAB_SSH_KNOWN_HOSTS" -p "$LAB_SSH_PORT" root@127.9.0.1 "$1"; }
-run types --reference "$TMPDIR/reference"
 mkdir -p work/home work/tmp && cd work
 
 echo local >file
@@ -51,17 +52,10 @@ picture() {
 before=$(picture)
 status=0
 WEB_PORT=$(cat "$TMPDIR/port") HOME=$PWD/home OPSHOST_STATE=$PWD/state timeout "$LIMIT" env TMPDIR="$PWD/tmp" \
-  "$OPSHOST" plan "$OPSHOST_SOURCE/tests/cli/plan/lab/reads.lua" /tmp/reads >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
+  "$OPSHOST" plan --scripts "$OPSHOST_SOURCE/tests" "$OPSHOST_SOURCE/tests/cli/plan/lab/reads.lua" /tmp/reads >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
 exits 10 "the plan"
 same "this machine and the servers" "$before" "$(picture)"
 same "the requests" "GET GET GET GET HEAD POST" "$(grep -o '"[A-Z]*' "$TMPDIR/requests" | tr -d '"' | sort | xargs)"
-# The reads of k8s and keepalived are written in Lua, on top of GET requests and of the reads above.
-# `close` only releases a handle.
-for module in local http ssh docker mysql zk; do
-  awk '/^###+ `/ { name = $0; sub(/^#+ `/, "", name); sub(/[(`].*/, "", name) } /^(Only reads|Reads)/ { print name }' \
-    "$TMPDIR/reference/$module.md"
-done | grep -v ':close$' | sort -u >"$TMPDIR/declared"
-holds "the reference has the reads" test "$(wc -l <"$TMPDIR/declared")" -gt 100
-same "reads that were not called" "" "$(grep -vxFf "$TMPDIR/stdout" "$TMPDIR/declared" || true)"
+all_reads_were_called local http ssh docker mysql zk
 "$OPSHOST" eval "($job):job('reads'):delete()"
 finish

@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# A plan calls every function of keepalived that is declared as reading. Both hosts are the same afterwards.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/reads.sh"
+on_host() {
+  ssh -F none -i "$LAB_KEEPALIVED_SSH_KEY" -o StrictHostKeyChecking=accept-new -o "UserKnownHostsFile=$TMPDIR/known" \
+    -o LogLevel=error "root@$1" "$2"
+}
+
+picture() {
+  local host
+  for host in "$LAB_KEEPALIVED_A" "$LAB_KEEPALIVED_B"; do
+    on_host "$host" "find /etc/keepalived /tmp -type f -printf '%p %i %s %T@\n' | sort; cat /run/keepalived.pid
+      ip -brief -4 address"
+  done
+}
+holds_address() { on_host "$LAB_KEEPALIVED_A" "ip -4 address | grep -qF ' $LAB_KEEPALIVED_VIP/'"; }
+wait_until holds_address
+before=$(picture)
+run plan --scripts "$OPSHOST_SOURCE/tests" "$OPSHOST_SOURCE/tests/bindings/keepalived/lab/reads.lua"
+exits 0 "the plan"
+same "the hosts" "$before" "$(picture)"
+all_reads_were_called keepalived
+finish
