@@ -40,9 +40,12 @@ struct WriteFileOptions {
   std::optional<std::string> owner{};
   std::optional<std::string> group{};
   bool parents = false;
+  std::uint32_t new_file_mode = 0644;  ///< not an option of scripts: see mode_of_new_file
 };
 OPSHOST_RECORD(WriteFileOptions, "Options for writing a file",
-               (mode, "permissions in octal: \"0644\"; default is unchanged, \"0644\" for a new file"),
+               (mode,
+                "permissions in octal; default is unchanged. A new file gets \"0644\", or \"0600\" if it has a secret "
+                "or a private key"),
                (owner, "owner, by name or number; default is unchanged"),
                (group, "group, by name or number; default is unchanged"),
                (parents, "create missing parent directories"))

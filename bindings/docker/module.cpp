@@ -1,4 +1,5 @@
 #include "bindings/common/argument_checks.hpp"
+#include "bindings/common/new_file_mode.hpp"
 #include "bindings/docker/container/create.hpp"
 #include "bindings/docker/container/list.hpp"
 #include "bindings/docker/container/logs.hpp"
@@ -51,6 +52,7 @@ Awaitable<std::optional<std::shared_ptr<T>>> if_found(Call& call, std::shared_pt
 
 Awaitable<void> write_text(Call& call, std::shared_ptr<Container> container, std::string path, net::SecretText content,
                            WriteFileOptions options) {
+  options.new_file_mode = place::mode_of_new_file(content);
   auto writing =
       container->write_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options));
   co_await std::move(writing);

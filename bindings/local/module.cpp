@@ -1,4 +1,5 @@
 #include "bindings/common/argument_checks.hpp"
+#include "bindings/common/new_file_mode.hpp"
 #include "bindings/local/files/downloaded.hpp"
 #include "bindings/local/files/file_work.hpp"
 #include "bindings/local/files/files.hpp"
@@ -16,6 +17,7 @@ using namespace lua;
 
 // Returns nothing: a plan could not know whether the directory existed.
 Awaitable<void> write_text(Call& call, std::string path, net::SecretText content, WriteFileOptions options) {
+  options.new_file_mode = place::mode_of_new_file(content);
   return write_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options));
 }
 

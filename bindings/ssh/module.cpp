@@ -1,4 +1,5 @@
 #include "bindings/common/argument_checks.hpp"
+#include "bindings/common/new_file_mode.hpp"
 #include "bindings/ssh/config/look_up.hpp"
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
@@ -42,8 +43,8 @@ const Raises kAsUser{"ssh.as_user"};
 
 Awaitable<TransferResult> download(Call& call, std::shared_ptr<Connection> connection, std::string path,
                                    std::string local_path, TransferOptions options) {
-  return get_file(call, std::move(connection), std::move(path), gate::downloads::actual_path(local_path),
-                  std::move(options));
+  local_path = gate::downloads::actual_path(local_path);
+  return get_file(call, std::move(connection), std::move(path), std::move(local_path), std::move(options));
 }
 
 void declare_reading(HandleBuilder<Host>& host) {
@@ -69,6 +70,7 @@ void declare_reading(HandleBuilder<Host>& host) {
 
 Awaitable<void> write_text(Call& call, std::shared_ptr<Connection> connection, std::string path,
                            net::SecretText content, WriteFileOptions options) {
+  options.new_file_mode = place::mode_of_new_file(content);
   return write_file(call, std::move(connection), std::move(path), net::take_revealed(std::move(content)),
                     std::move(options));
 }

@@ -376,7 +376,7 @@ Awaitable<void> Container::write_file(Call& call, std::string path, std::string 
   check_path(path);
   co_await refuse_in_memory(call, *this, path);
   TarEntry entry;
-  if (options.mode) entry.mode = place::parse_mode(*options.mode);
+  entry.mode = options.mode ? place::parse_mode(*options.mode) : options.new_file_mode;
   const auto found = co_await follow(call, *this, path);
   if (found.stat && type_of_mode(found.stat->mode) != FileType::file) {
     throw wrong_type(*this, path, "not a regular file");

@@ -21,7 +21,6 @@ namespace opshost::local {
 
 namespace {
 
-constexpr mode_t kModeOfNewFile = 0644;
 constexpr std::size_t kWritePiece = 1U << 20U;
 
 /// Follows links, so that a link is kept and its target is replaced.
@@ -135,7 +134,7 @@ void write_whole(const WritePlan& plan, const StopFlag& flag) {
   if (options.parents) make_directories(parent_of(target), 0755);
   const mode_t mode = options.mode ? place::parse_mode(*options.mode)
                       : exists     ? before.st_mode & 07777U
-                                   : kModeOfNewFile;
+                                   : options.new_file_mode;
 
   Replacement replacement(target, plan.key);
   replacement.write(plan.content, flag);

@@ -241,8 +241,11 @@ Awaitable<void> write_file(Call& call, std::shared_ptr<Connection> connection, s
   const auto client = co_await SftpClient::of(call, *connection, options);
   const auto owner = co_await find_owner(call, client, options.owner, options.group);
   if (options.parents) co_await make_parents(call, client, path);
-  const Replacement::Wanted wanted{
-      .access = options, .mode = mode, .owner = owner, .start = std::string_view(content).substr(0, kPiece)};
+  const Replacement::Wanted wanted{.access = options,
+                                   .mode = mode,
+                                   .new_file_mode = options.new_file_mode,
+                                   .owner = owner,
+                                   .start = std::string_view(content).substr(0, kPiece)};
   const auto replacement = co_await Replacement::begin(call, connection, client, path, wanted);
   RemoteWriter writer(client, path, replacement->temporary());
   const WriteTarget target{replacement->handle(), kPiece};

@@ -17,8 +17,6 @@ namespace {
 
 using namespace sftp;
 
-constexpr std::uint32_t kNewFileMode = 0644;
-
 /// The error if no temporary file can be created beside the target.
 Error unwritable(const SftpClient& client, const std::string& path, const Reply& reply) {
   if (reply.status() == Status::no_such_file) {
@@ -43,7 +41,7 @@ Awaitable<std::unique_ptr<Replacement>> Replacement::begin(Call& call, std::shar
   const auto there = replacement->old_;
   const std::string& key = call.change_key();
   const std::string temporary = temporary_beside(replacement->target_, key.empty() ? random_token() : key);
-  const std::uint32_t usual = there && there->mode ? *there->mode & place::kPermissions : kNewFileMode;
+  const std::uint32_t usual = there && there->mode ? *there->mode & place::kPermissions : wanted.new_file_mode;
   if (wanted.mode || !wanted.original_mode) {
     replacement->mode_ = wanted.mode.value_or(usual);
   } else {

@@ -14,7 +14,8 @@ class Replacement {
  public:
   struct Wanted {
     AccessOptions access{};
-    std::optional<std::uint32_t> mode{};           ///< the script's; default is that of the existing file, or 0644
+    std::optional<std::uint32_t> mode{};           ///< the script's; default is that of the existing file
+    std::uint32_t new_file_mode = 0644;            ///< if there is neither a `mode` nor a file
     std::optional<std::uint32_t> original_mode{};  ///< for a copy: that of its original; see mode_over_existing
     place::Owner owner{};                          ///< default is that of the existing file, or the login
     std::string_view start{};                      ///< the first bytes, which `begin` may write; see `written`

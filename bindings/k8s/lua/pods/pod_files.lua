@@ -64,7 +64,11 @@ module.method("Pod", { "write_file",
   doc = "Replace a file's content: readers see the old or the new content. A link becomes a file. Needs `sh`, `cat` "
     .. "and `head` in the container",
   run = function(self, path, content, options)
-    run(self, "run", { "sh", "-c", WRITE, "sh", path, tostring(#(native.reveal(content) or content)) }, options,
+    local secret = native.reveal(content)
+    local is_private = secret
+      or type(content) == "string" and native.internal("secrets/classifier").has_private_key(content)
+    local script = (is_private and "umask 077\n" or "") .. WRITE
+    run(self, "run", { "sh", "-c", script, "sh", path, tostring(#(secret or content)) }, options,
       { stdin = content ~= "" and content or nil, repeatable = true })
   end,
 })

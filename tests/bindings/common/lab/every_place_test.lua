@@ -53,6 +53,23 @@ test("a secret can be the input, a variable and the content of a file", function
   end)
 end)
 
+test("a new file with a secret or a private key is private; an existing file and a given mode stay", function()
+  local function framed(kind) return ("-----BEGIN %s-----\nQUJDREVG\n-----END %s-----\n"):format(kind, kind) end
+  local private = { ops.secret.hide("every-place-secret"), framed "OPENSSH PRIVATE KEY", framed "PGP PRIVATE KEY BLOCK",
+    framed "CERTIFICATE" .. framed "PRIVATE KEY", framed "OpenVPN Static key V1", "AGE-SECRET-KEY-1QQQQQQ\n",
+    "PuTTY-User-Key-File-3: ssh-ed25519\nPrivate-Lines: 1\nQUJDREVG\nPrivate-MAC: 00\n" }
+  everywhere(function(place, folder)
+    local function mode_after(name, content, options)
+      place.write_file(folder .. "/" .. name, content, options)
+      return place.read({ "stat", "-c", "%a", folder .. "/" .. name }).stdout
+    end
+    for i, content in ipairs(private) do t.equal({ i, mode_after("private" .. i, content) }, { i, "600\n" }) end
+    t.equal(mode_after("public", framed "CERTIFICATE"), "644\n")
+    t.equal(mode_after("public", private[1]), "644\n")
+    t.equal(mode_after("shared", private[1], { mode = "0640" }), "640\n")
+  end)
+end)
+
 test("on a host a secret variable is on no command line, also with sudo, when tracked, and in a job", function()
   local host, secret = ssh_lab.connect(), ops.secret.hide("not-on-a-command-line")
   local show = ops.shell 'cat /proc/[0-9]*/cmdline 2>/dev/null | grep -ac "not-on-a-comman[d]"; echo "$A"; cat'
