@@ -47,7 +47,7 @@ class Trial:
         self.seed, self.folder, self.random = seed, folder, random.Random(seed)
         self.timeline, self.faults = [], []
         self._lengths, self._counts, self._began = lengths, counts, time.monotonic()
-        self._active, self._healing, self._on_event = [], threading.Lock(), None
+        self.active, self._healing, self.on_event = [], threading.Lock(), None
 
     def note(self, text):
         self.timeline.append(f"{self.clock(time.monotonic()):>7} {text}")
@@ -73,15 +73,15 @@ class Trial:
 
     def inject(self, fault):
         self.note(f"FAULT {fault.name}")
-        self._active.append(fault)
+        self.active.append(fault)
         fault.inject()
 
     def heal(self, *faults):
         """Heals these faults, or all. Returns whether one was active."""
         with self._healing:
-            chosen = [fault for fault in reversed(self._active) if not faults or fault in faults]
+            chosen = [fault for fault in reversed(self.active) if not faults or fault in faults]
             for fault in chosen:
-                self._active.remove(fault)
+                self.active.remove(fault)
                 fault.heal()
                 self.note(f"HEALED {fault.name}")
             return bool(chosen)
@@ -92,7 +92,7 @@ class Trial:
 
     def run(self, words, fault=None, on_event=None):
         """Runs a procedure, or resumes one. The fault begins at a random event, while opshost is stopped."""
-        self._on_event = on_event or self._on_event
+        self.on_event = on_event or self.on_event
         procedure = words[1] if words[0] == "run" else words[0]
         if not fault or not self.seed:
             outcome = self._execute(words, lambda *_: None)
@@ -139,7 +139,7 @@ class Trial:
         self.check(not outcome.offered, f"the run is still {outcome.state} after {MOST_COMMANDS} of the commands that it offers")
         return outcome
 
-    def follow(self, outcome, rollback=True, in_doubt=None, fault=None):
+    def follow(self, outcome, rollback=True, in_doubt=None, fault=None, answers=None):
         """Runs one of the offered commands. After a refused rollback it goes forward, as the refusal says."""
         offered = [offer for offer in outcome.offered if offer["action"] != "skip"]
         self.check(offered, f"the run is {outcome.state}, and offers only to skip something")
@@ -149,9 +149,13 @@ class Trial:
         words = shlex.split(offer["command"])[1:]
         if words[0] == "resume":
             words += ["--yes"] + (["--in-doubt", in_doubt] if in_doubt else [])
+        if answers and words[0] == "resume":
+            (self.folder / "answers.json").write_text(json.dumps(answers))
+            words += ["--answers", "answers.json"]
         self.count(offer["action"] + "s")
         followed = self.run(words, fault)
-        self.check(followed.code != ANSWER_NEEDED, "the operator has to answer a question that the servers could answer")
+        self.check(followed.code != ANSWER_NEEDED or not re.search("--(in-doubt|in-try|reopened)", followed.text),
+                   "the operator has to answer a question that the servers could answer")
         return followed if followed.run else self._with_state(followed, outcome.run)
 
     def _heal_in_thread(self, fault, failures):
@@ -214,5 +218,5 @@ class Trial:
             self.note(f"  {event['state']}: {event['path']}")
         elif event["event"] == "change" and event["state"] == "begun":
             self.note(f"    {event['function']} {event.get('subject', '')} {json.dumps(event.get('arguments'))[:120]}")
-        if self._on_event:
-            self._on_event(event)
+        if self.on_event:
+            self.on_event(event)
