@@ -126,7 +126,13 @@ esac
 fact database | head -n 200 | sed 's/^/database /'
 if [ "$position" = seed ]; then
   # A dump of the database mysql has the accounts, and the table in which the server keeps its GTIDs.
-  if fact database | grep -x mysql >/dev/null; then forget="SET sql_log_bin = 0; FLUSH PRIVILEGES; $forget"; fi
+  # Before MySQL 8 it also has the table of events, with their status on the primary.
+  if fact database | grep -x mysql >/dev/null; then
+    case $product:$server in mariadb:* | *:5.*)
+      forget="UPDATE mysql.event SET status = 'SLAVESIDE_DISABLED' WHERE status = 'ENABLED'; $forget"
+    esac
+    forget="SET sql_log_bin = 0; FLUSH PRIVILEGES; $forget"
+  fi
   if [ "$product" = mysql ]; then
     claim=${gtids:+"SET GLOBAL gtid_purged = '$gtids'"}
   else
