@@ -30,12 +30,13 @@ def files_of(host):
 
 
 class Server:
-    """A session of root, over the socket. What it does is not replicated."""
+    """A session of root over the socket, or of admin over TCP. What it does is not replicated."""
 
-    def __init__(self, host):
+    def __init__(self, host, over_tcp=False):
         self.host = host
-        self.connection = pymysql.connect(unix_socket=str(files_of(host) / "run/mysqld/mysqld.sock"), user="root",
-                                          autocommit=True, read_timeout=60, init_command="SET sql_log_bin = 0")
+        login = ({"host": ADDRESSES[host], "user": "admin", "password": "lab-admin"} if over_tcp
+                 else {"unix_socket": str(files_of(host) / "run/mysqld/mysqld.sock"), "user": "root"})
+        self.connection = pymysql.connect(**login, autocommit=True, read_timeout=60, init_command="SET sql_log_bin = 0")
         version = self.value("SELECT VERSION()")
         self.is_mariadb = "MariaDB" in version
         self.is_mysql8 = not self.is_mariadb and not version.startswith("5.")

@@ -5,7 +5,7 @@ import time
 
 import hosts
 
-ANSWER_NEEDED, REFUSED = 3, 5
+FINDINGS, ANSWER_NEEDED, REFUSED = 2, 3, 5
 MOST_COMMANDS = 25
 #: Seconds for which a finding without a command may stay, such as a lag.
 PATIENCE = 60
@@ -18,6 +18,8 @@ class OnCall:
         self.given_up = set()
         #: Faults that are repaired last, because the scenario is about them.
         self.disasters = []
+        #: The commands in the findings of a finished run.
+        self.advised = []
         self.commands, self.answers = 0, None
 
     def repair_hardware(self):
@@ -73,6 +75,8 @@ class OnCall:
         while True:
             outcome = self.finish(self.run(words, fault))
             fault = None if self.trial.faults else fault
+            if outcome.state == "done" and outcome.code == FINDINGS:
+                self.advised = [named for named in outcome.commands() if named[0] == "run" and named[1] != "mysql_ha.status"]
             again = [named for named in outcome.commands() if named[:2] == words[:2] and len(named) > len(words)]
             if outcome.code != REFUSED or not again or again[0][-2:] == ["--to", "NAME"]:
                 return outcome
@@ -84,15 +88,21 @@ class OnCall:
 
     def status(self):
         outcome = self.trial.opshost(["run", "mysql_ha.status", "--json"], quiet=True)
-        self.trial.check(outcome.code in (0, 2), f"the status fails: {outcome.text}")
+        self.trial.check(outcome.code in (0, FINDINGS), f"the status fails: {outcome.text}")
         return json.loads(outcome.stdout.splitlines()[0])
 
     def make_healthy(self):
         """Follows the status until it has no findings and all hardware works."""
         said, since, tried = None, time.monotonic(), None
-        while (findings := self.status()["findings"]) or self.trial.heal():
+        while True:
+            while self.advised:
+                self.repair_hardware()
+                self.carry_out(self.advised.pop(0))
+            findings = self.status()["findings"]
+            if not findings and not self.trial.heal():
+                return
             texts = "; ".join(finding["text"] for finding in findings)
-            if texts != said:
+            if texts and texts != said:
                 self.trial.note("status: " + texts)
                 said = texts
             command = next((finding["command"] for finding in findings[:1] if "command" in finding), None)

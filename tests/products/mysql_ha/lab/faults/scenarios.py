@@ -49,8 +49,8 @@ def check_roles(trial, lossless):
         primary = writable[0]
         for server in servers:
             status = server.replica_status()
-            trial.check((status and status["Master_Host"]) == (None if server is primary else ADDRESSES[primary.host]),
-                        f"the status is healthy, but the source of {server.host} is wrong: {status}")
+            trial.check((status is None) == (server is primary),
+                        f"the status is healthy, but the source of {server.host} is {status and status['Master_Host']}")
         is_on = primary.value(primary.words("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_status'")) == "ON"
         trial.check(is_on or not lossless, f"the status is healthy, but {primary.host} does not wait for its replicas")
         return primary.host

@@ -1,0 +1,148 @@
+"""compare.py OPSHOST [--mha]: the write outage of mysql_ha.switchover from db1 to db2, in a lab with one of the groups `ha*`.
+
+A client tries to write to both servers every millisecond. The outage is the time between the last acknowledgement of db1 and
+the first of db2. The baseline sends the same changes on open connections, with only the reads that they need, and no journal.
+With --mha there is no semi-sync, which MHA does not move, and Debian's MHA is measured too.
+"""
+import multiprocessing
+import os
+import pathlib
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+import pymysql
+
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/ha"))
+import topology  # noqa: E402
+
+ROUNDS, TARGET, TOLERANCE = 7, 1.5, 1.3
+OLD, NEW = topology.ADDRESSES["db1"], topology.ADDRESSES["db2"]
+READ_ONLY = 1290
+
+
+def give_up(problem):
+    print(problem, file=sys.stderr)
+    sys.exit(2)
+
+
+def write(address, step, last, count, first_time, last_time):
+    """In a process of its own. Writes the rows step, 2 * step, ..., and shares what was acknowledged."""
+    connection = pymysql.connect(host=address, user="app", password="lab-app", database="app", autocommit=True)
+    while True:
+        try:
+            connection.query(f"INSERT INTO t VALUES ({last.value + step})")
+            last_time.value = time.monotonic()
+            first_time.value = first_time.value or last_time.value
+            last.value, count.value = last.value + step, count.value + 1
+        except pymysql.MySQLError as error:
+            if error.args[0] != READ_ONLY:
+                return  # its session was ended
+        time.sleep(0.001)
+
+
+class Client:
+    def __init__(self, address, step):
+        self.last, self.count = multiprocessing.RawValue("q"), multiprocessing.RawValue("q")
+        self.first_time, self.last_time = multiprocessing.RawValue("d"), multiprocessing.RawValue("d")
+        self.process = multiprocessing.Process(target=write, daemon=True,
+                                               args=(address, step, self.last, self.count, self.first_time, self.last_time))
+        self.process.start()
+
+
+def until(what, condition):
+    deadline = time.monotonic() + 30
+    while not condition():
+        if time.monotonic() > deadline:
+            give_up("not within 30 s: " + what)
+        time.sleep(0.001)
+
+
+def outage(switch, semi_sync):
+    topology.reset(semi_sync=semi_sync)
+    with topology.Server("db1") as server:
+        server.run("SET sql_log_bin = 1", "CREATE TABLE app.t (id INT PRIMARY KEY)")
+    new, old = Client(NEW, -1), Client(OLD, 1)
+    until("writes on db1", lambda: old.count.value >= 50)
+    switch()
+    until("a write on db2", lambda: new.count.value)
+    for client in old, new:
+        client.process.kill()
+        client.process.join()
+    with topology.Server("db2") as server:
+        if server.value("SELECT COUNT(*) FROM app.t WHERE id > 0") < old.count.value:
+            give_up(f"{switch.__name__} has lost acknowledged writes")
+    return (new.first_time.value - old.last_time.value) * 1000
+
+
+def statements(semi_sync):
+    with topology.Server("db1", over_tcp=True) as old, topology.Server("db2", over_tcp=True) as new:
+        if old.is_mariadb:
+            old.run("SET GLOBAL read_only = ON", "KILL CONNECTION USER root")
+            new.value("SELECT MASTER_GTID_WAIT(%s)", old.value("SELECT @@gtid_binlog_pos"))
+        else:
+            old.run("SET GLOBAL super_read_only = ON")
+            new.value("SELECT WAIT_FOR_EXECUTED_GTID_SET(%s)", old.value("SELECT @@GLOBAL.gtid_executed"))
+        new.run("STOP SLAVE", "RESET SLAVE ALL")
+        if semi_sync:
+            new.run("SET GLOBAL rpl_semi_sync_master_enabled = ON")
+            old.run("SET GLOBAL rpl_semi_sync_master_enabled = OFF")
+        old.run("STOP SLAVE", *["SET GLOBAL gtid_slave_pos = @@gtid_current_pos"] * old.is_mariadb)
+        topology.attach(old, "db2")
+        until("db1 replicates", new.semi_sync_replicas if semi_sync else lambda: old.replica_status()["Master_Log_File"])
+        new.run("SET GLOBAL read_only = OFF")
+
+
+def run(*words, **environment):
+    result = subprocess.run(words, env={**os.environ, **environment}, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    if result.returncode != 0:
+        give_up(f"{words[0]} has ended with {result.returncode}:\n{result.stdout}{result.stderr}")
+
+
+def prepare_mha(work):
+    """Its parser of versions passes too many numbers to sprintf, which is fatal with Debian's Perl. So a copy is corrected."""
+    (work / "MHA").mkdir()
+    source = pathlib.Path("/usr/share/perl5/MHA/NodeUtil.pm").read_text()
+    (work / "MHA/NodeUtil.pm").write_text(source.replace("sub parse_mysql_version(", "no warnings 'redundant';\n"
+                                                         "sub parse_mysql_version(", 1))
+    (work / "mha.cnf").write_text(
+        f"[server default]\nuser=admin\npassword=lab-admin\nrepl_user=repl\nrepl_password=lab-repl\nmanager_workdir={work}\n"
+        + "".join(f"[server{name}]\nhostname={address}\n" for name, address in topology.ADDRESSES.items()))
+
+
+def measure(work, program, with_mha):
+    semi_sync = not with_mha
+    (work / "site.lua").write_text('return { settings = { mysql_ha = { lossless = %s, replication = { password = '
+                                   '"env:LAB_HA_REPLICATION_PASSWORD" } } } }' % str(semi_sync).lower())
+
+    def opshost():
+        run(program, "run", "--scripts", work, "--inventory", os.environ["LAB_HA_INVENTORY"], "mysql_ha.switchover", "--to", "db2",
+            OPSHOST_STATE=str(work / "state"))
+
+    def baseline():
+        statements(semi_sync)
+
+    def mha():
+        run("masterha_master_switch", f"--conf={work}/mha.cnf", "--master_state=alive", f"--new_master_host={NEW}",
+            "--orig_master_is_new_slave", "--interactive=0", "--running_updates_limit=10", "--running_seconds_limit=60",
+            PERL5LIB=str(work))
+
+    sides = [opshost, baseline] + [mha] * with_mha
+    if with_mha:
+        prepare_mha(work)
+    rounds = [[outage(side, semi_sync) for side in sides] for _ in range(ROUNDS)]
+    ours, bare, *theirs = [statistics.median(times) for times in zip(*rounds)]
+    spread = sorted(times[0] for times in rounds)
+    name = f"{os.environ['LAB_HA_PRODUCT']} {os.environ['LAB_HA_VERSION']}, {'semi-sync' if semi_sync else 'asynchronous'}"
+    missed = ours > bare * TARGET * TOLERANCE
+    print(f"write outage, {name:27} {ours:6.1f} ms ({spread[0]:.0f} to {spread[-1]:.0f}); the statements {bare:.1f} ms:"
+          f" {ours / bare:.2f} x, target {TARGET} x" + "".join(f"; MHA {time:.1f} ms: {ours / time:.2f} x" for time in theirs)
+          + f"; load {os.getloadavg()[0]:.1f}" + ("  MISSED" if missed else ""), flush=True)
+    return missed
+
+
+with tempfile.TemporaryDirectory() as folder:
+    sys.exit(measure(pathlib.Path(folder), sys.argv[1], "--mha" in sys.argv))
