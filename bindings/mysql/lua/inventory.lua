@@ -4,7 +4,7 @@ local native = ...
 local inventory_host = native.internal("inventory_host")
 
 inventory_host.bindings.mysql = {
-  variables = { "port", "user", "database", "tls", "charset", "defaults_file" },
+  variables = { "port", "user", "database", "tls", "charset", "defaults_file", "get_server_public_key" },
   look = function(host)
     return "server " .. native.globals.require("mysql").connect({ host = host }):one("SELECT VERSION() AS v").v
   end,

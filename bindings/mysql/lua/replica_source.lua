@@ -8,12 +8,29 @@ local route = native.internal("mysql/route")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
+-- The field, its type, its option of CHANGE MASTER, and its column of SHOW SLAVE STATUS.
+local SETTINGS = {
+  { "tls", "boolean", "SSL", "Master_SSL_Allowed" },
+  { "verify", "boolean", "SSL_VERIFY_SERVER_CERT", "Master_SSL_Verify_Server_Cert" },
+  { "ca", "string", "SSL_CA", "Master_SSL_CA_File" }, { "capath", "string", "SSL_CAPATH", "Master_SSL_CA_Path" },
+  { "cert", "string", "SSL_CERT", "Master_SSL_Cert" }, { "key", "string", "SSL_KEY", "Master_SSL_Key" },
+  { "crl", "string", "SSL_CRL", "Master_SSL_Crl" }, { "crlpath", "string", "SSL_CRLPATH", "Master_SSL_Crlpath" },
+  { "cipher", "string", "SSL_CIPHER", "Master_SSL_Cipher" },
+  { "tls_version", "string", "TLS_VERSION", "Master_TLS_Version" },
+  { "connect_retry", "integer", "CONNECT_RETRY", "Connect_Retry" },
+  { "retry_count", "integer", "RETRY_COUNT", "Master_Retry_Count" },
+  { "heartbeat", "number", "HEARTBEAT_PERIOD", "Slave_heartbeat_period" },
+}
+local fields = {}
+for i, one in ipairs(SETTINGS) do fields[i] = { one[1], one[2], "MASTER_" .. one[3] } end
+module.record("ReplicaSettings", "TLS and retries of a replica's connection; the files are on its host", fields)
 module.record("Primary", "The address and account that a replica uses for its primary", {
   { "host", "string", "name or address", required = true },
   { "port", "integer", "its port", default = 3306 },
   { "user", "string", "the replication account", required = true },
   { "password", "secret", "its password", required = true },
   { "tls", "boolean", "whether to encrypt the connection; default: the replica's setting" },
+  { "settings", "ReplicaSettings", "further options, as replica_settings returns them; `tls` has priority" },
 })
 local DISCARD = { "discard_relay_log", "boolean", "true: delete transactions that were received and not applied",
   default = false }
@@ -198,18 +215,55 @@ end
 
 ---@param server table
 ---@param primary table
----@return string
+---@return string sql
+---@return any[] values
 local function change_statement(server, primary)
+  local values = { primary.host, primary.port, primary.user, primary.password }
   local sql = "CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?, "
     .. (server.mariadb and "MASTER_USE_GTID = slave_pos" or "MASTER_AUTO_POSITION = 1")
   if primary.tls ~= nil then sql = sql .. ", MASTER_SSL = " .. (primary.tls and 1 or 0) end
+  for _, one in ipairs(primary.settings and SETTINGS or {}) do
+    local value = primary.settings[one[1]]
+    if type(value) == "string" then
+      sql, values[#values + 1] = ("%s, MASTER_%s = ?"):format(sql, one[3]), value
+    elseif value ~= nil and (one[1] ~= "tls" or primary.tls == nil) then
+      sql = ("%s, MASTER_%s = %.14g"):format(sql, one[3], value == true and 1 or value or 0)
+    end
+  end
   -- caching_sha2_password needs the key on a connection without TLS.
   if not server.mariadb and server.number >= 80004 then sql = sql .. ", GET_MASTER_PUBLIC_KEY = 1" end
   if not server.mariadb and server.number >= 80023 then
     sql = sql:gsub("MASTER TO", "REPLICATION SOURCE TO"):gsub("MASTER_", "SOURCE_")
   end
-  return sql
+  return sql, values
 end
+
+replication.add_method { "replica_settings",
+  params = { { "options", "CallOptions?", "how long to wait" } },
+  returns = "ReplicaSettings?", returns_doc = "nil: the server has no default channel",
+  waits = true, raises = { "mysql.access", "mysql.unreachable" },
+  doc = "Query the TLS options and retries of a replica's connection. reset_replica forgets them, and a former primary "
+    .. "has none; pass them to replicate_from. Only MariaDB reports the heartbeat",
+  run = function(db, options)
+    local sql = replication.status_statement(replication.server_of(db, options))
+    for _, row in ipairs(db:query(sql, nil, replication.limit(options))) do
+      local columns, settings = {}, {}
+      for name, value in pairs(row) do columns[name:gsub("^Source_", "Master_")] = value end
+      for _, one in ipairs(SETTINGS) do
+        local value = columns[one[4]]
+        if value ~= nil and value ~= "" then
+          settings[one[1]] = one[2] == "boolean" and value == "Yes"
+          if one[2] ~= "boolean" then settings[one[1]] = one[2] == "string" and value or tonumber(value) end
+        end
+      end
+      -- Some versions of MariaDB show the CA in the columns of the revocation lists.
+      if settings.crl == settings.ca then settings.crl = nil end
+      if settings.crlpath == settings.capath then settings.crlpath = nil end
+      if (columns.Channel_Name or columns.Connection_name or "") == "" then return settings end
+    end
+    return nil
+  end,
+}
 
 replication.add_method { "replicate_from",
   params = { { "primary", "Primary", "address and account" },
@@ -246,7 +300,7 @@ replication.add_method { "replicate_from",
     end)
     if options.position then send("SET GLOBAL gtid_slave_pos = ?", { options.position }) end
     if after_own then send("SET GLOBAL gtid_slave_pos = @@gtid_current_pos") end
-    send(change_statement(server, primary), { primary.host, primary.port, primary.user, primary.password })
+    send(change_statement(server, primary))
     db:start_replica { timeout = options.timeout, discard_relay_log = true }
   end,
 }

@@ -193,4 +193,4 @@ local function is_state_unknown() return native.is_plan() and native.planned_cha
 
 return { add_method = add_method, channels = channels, check = check, check_channels = check_channels,
   is_state_unknown = is_state_unknown, limit = limit, pick = pick, quoted = quoted, server_of = server_of,
-  says_replica = says_replica, thread_statement = thread_statement }
+  says_replica = says_replica, status_statement = status_statement, thread_statement = thread_statement }

@@ -63,7 +63,9 @@ local WITHOUT_ARGUMENTS = { "Container:start", "Container:pause", "Container:unp
 local CHECKED_BY_TYPES = { "Container:stop", "Container:restart", "Container:delete", "Image:delete", "Job:stop",
   "Database:set_read_only", "Database:transaction", "Database:reset_replica",
   -- It only passes the fields of its typed record to Database:execute.
-  "Database:replicate_from" }
+  "Database:replicate_from",
+  -- A plan and a run make the same queries, and mysqlbinlog gets only their results.
+  "mysql.dump_transactions" }
 
 local WRONG = { "", "a\0b", "a\nb", "relative/..", "/missing/a/.", "/missing/a/", "9x", 1.5, true, {}, { {} },
   { [""] = "a" }, unchanged, ops.secret.hide("9x") }

@@ -1,0 +1,88 @@
+-- mysql.dump_transactions
+local native = ...
+
+local client = native.internal("mysql/dump/client")
+local gtid = native.internal("mysql/gtid")
+local replication = native.internal("mysql/replication")
+
+local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
+local refuse_plain = native.hidden("mysql")["Database:refuse_plain"]
+
+-- Arguments: FILE, then those of mysqlbinlog. Variable: preferred.
+local SCRIPT = [[
+client=$(command -v "$preferred" || command -v mysqlbinlog) || exit 69
+file=$1 part=$1.part
+shift
+[ ! -d "$file" ] || { echo "$file is a directory" >&2; exit 73; }
+trap 'rm -f "$part"' EXIT
+rm -f "$part"
+read_by_client "$@" >"$part"
+sync "$part"
+mv -f "$part" "$file"
+]]
+
+module.record("DumpTransactionsOptions", "How to save transactions", {
+  { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
+  { "timeout", "duration", "timeout of mysqlbinlog", default = "1h" },
+})
+
+--- Finds where the transactions begin, from the newest binary log backwards.
+---@param db table
+---@param wanted string
+---@param had string? MariaDB: the earlier GTIDs of the same servers, which `wanted` does not mean
+---@return {file: string, position: integer}
+local function find_start(db, wanted, had)
+  local logs, missing, start = db:query("SHOW BINARY LOGS"), wanted, nil
+  local origins = gtid.parse(wanted)
+  for i = #logs, 1, -1 do
+    local file, first, before = logs[i].Log_name, nil, ""
+    for event in db:rows("SHOW BINLOG EVENTS IN " .. replication.quoted(file)) do
+      local kind, info = event.Event_type, event.Info or ""
+      if kind == "Previous_gtids" or kind == "Gtid_list" then before = info:gsub("[%[%]]", "") end
+      local id = not first and kind:find("^Gtid")
+        and (info:match("GTID_NEXT= '(.*)'") or info:match("GTID (%d+%-%d+%-%d+)"))
+      if id and gtid.subtract(id, wanted) == "" and (not had or gtid.subtract(id, had) ~= "") then first = event.Pos end
+    end
+    start = first and { file = file, position = first } or start
+    -- What earlier logs have of the wanted ones.
+    missing = had and gtid.subtract(gtid.filter(before, function(origin) return origins[origin] ~= nil end), had)
+      or gtid.subtract(wanted, gtid.subtract(wanted, before))
+    if missing == "" then break end
+  end
+  if missing ~= "" or not start then
+    client.fail(db, "mysql.dump", ("the binary logs do not have %s"):format(missing ~= "" and missing or wanted))
+  end
+  return start --[[@as table]]
+end
+
+return module.fn { "dump_transactions",
+  params = {
+    { "db", "Database", "the server" },
+    { "path", "string", "the file to write; an existing one is replaced when the new one is complete" },
+    { "others", "string", "the GTIDs of another server, as Database:gtids returns them" },
+    { "options", "DumpTransactionsOptions?", "certificates and timeout" },
+  },
+  says = "save transactions from the binary log to {path}",
+  effect = "change", repeatable = true, touches = "the dump", waits = true, timeout = "1h",
+  raises = { "mysql.dump", "mysql.bad_gtid", "mysql.no_client", "mysql.timeout" },
+  doc = "Save the transactions that a server has and `others` lacks, as mysqlbinlog prints them with the values of "
+    .. "their rows. For MariaDB the file has everything from the first of them on. If the connection has a `via`, the "
+    .. "file is on that machine",
+  run = function(db, path, others, options)
+    refuse_plain(db, "dump_transactions")
+    local mariadb = replication.server_of(db, {}).mariadb
+    local wanted = gtid.subtract(db:gtids().executed, others)
+    if wanted == "" then client.fail(db, "mysql.dump", "the server has no transactions besides `others`") end
+    local start = find_start(db, wanted, mariadb and others or nil)
+    local arguments = { "--read-from-remote-server", "--to-last-log", "--verbose",
+      "--start-position=" .. start.position }
+    arguments[#arguments + 1] = not mariadb and "--include-gtids=" .. wanted or nil
+    arguments[#arguments + 1] = start.file
+    local result = client.run(db, { program = "mysqlbinlog", script = SCRIPT, before = { path }, after = arguments,
+      repeatable = true, variables = { preferred = mariadb and "mariadb-binlog" or "mysqlbinlog" } }, options)
+    if native.is_plan() or result.exit_code == 0 then return end
+    local failure = client.failure_of(result)
+    client.fail(db, "mysql.dump", "mysqlbinlog " .. client.how_it_ended(result) .. ": " .. failure.message,
+      { detail = failure })
+  end,
+}
