@@ -72,9 +72,10 @@ end
 ---@param library string
 ---@return string
 local function related_pages(library)
-  local links = { ("[guide](../../%s.md), [assumptions](../assumptions/%s.md)"):format(library, library) }
+  local guide = library == "mysql_ha" and "mysql" or library
+  local links = { ("[guide](../../%s.md), [assumptions](../assumptions/%s.md)"):format(guide, library) }
   for _, file in ipairs(machine.list(directory .. "/settings")) do
-    if file.name:match("^%w+") == library then
+    if file.name:match("^[%w_]+") == library then
       links[#links + 1] = ("[settings of %s](../settings/%s)"):format(file.name:sub(1, -4), file.name)
     end
   end
@@ -104,7 +105,7 @@ write_page("commands.md", command_page())
 local libraries = {}
 for _, script in ipairs(data.from_json(output("scripts", "--json"))) do
   if script.kind == "procedure" and script.path == "built in" then
-    local library = script.name:match("^%w+")
+    local library = script.name:match("^[%w_]+")
     libraries[library] = libraries[library] or {}
     table.insert(libraries[library], script.name)
   end

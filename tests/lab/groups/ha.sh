@@ -89,7 +89,7 @@ write_inventory() {
     echo '[mysql]'
     for host in "${HA_HOSTS[@]}"; do echo "$host address=$HA_NET.1${host#db}"; done
     printf '%s\n' '[mysql:vars]' user=root "key=$HA_DIR/key" "known_hosts=$HA_DIR/known_hosts" mysql_user=admin \
-      "mysql_password=file:$HA_DIR/admin-password"
+      "mysql_password=file:$HA_DIR/admin-password" mysql_get_server_public_key=true
   } >"$HA_DIR/inventory.ini"
 }
 

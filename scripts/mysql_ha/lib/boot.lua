@@ -1,0 +1,59 @@
+-- Checks that a server would start read-only.
+local list = require "ops.list"
+
+local boot = {}
+
+--- A shell function that prints the ids of the server processes which listen on the port $2.
+boot.FIND_SERVER = [[
+servers() {
+  for inode in $(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null |
+    awk -v port="$(printf ':%04X$' "$2")" '$2 ~ port && $4 == "0A" { print $10 }'); do
+    for comm in $(grep -lxE 'mysqld|mariadbd' /proc/[0-9]*/comm 2>/dev/null); do
+      ! ls -l "${comm%comm}fd" 2>/dev/null | grep -qF "socket:[$inode]" || basename "${comm%/comm}"
+    done
+  done | sort -u
+}
+]]
+
+-- Prints the read_only options of the service $1: those of its files, and then those of its command line.
+local OPTIONS = boot.FIND_SERVER .. [[
+pid=$(servers "$@" | head -n 1) PATH=$PATH:/usr/sbin:/usr/libexec
+if [ -n "$pid" ]; then line=$(tr '\0' ' ' <"/proc/$pid/cmdline")
+elif [ -d /run/systemd/system ]; then
+  line=$(systemctl show -p ExecStart -- "$1" | sed -n 's/.*argv\[\]=\([^;]*\);.*/\1/p')
+else line=$(command -v mysqld || command -v mariadbd); fi
+set -f
+set -- $line
+case ${1##*/} in mysqld | mariadbd) ;; *) echo "the service runs \"$1\", not mysqld or mariadbd" >&2; exit 1 ;; esac
+case $2 in --no-defaults) ;; --defaults-*) "$1" "$2" --print-defaults ;; *) "$1" --print-defaults ;; esac |
+  tr ' ' '\n' | grep -i 'read.only'
+printf '%s\n' "$@" | grep -i 'read.only'
+exit 0]]
+
+--- Needs ssh. The server may be down.
+---@param server mysql_ha.Server
+---@return boolean?  nil: unknown
+---@return string seen
+function boot.is_read_only(server)
+  local result = server:host():read({ "sh", "-c", OPTIONS, "sh", server.service, tostring(server.own_port) },
+    { accept = "any" })
+  if result.exit_code ~= 0 then return nil, result.stderr:match("[^\n]*") end
+  local is_on = {}
+  for option, value in result.stdout:lower():gsub("_", "-"):gmatch("%-%-([%w-]+)=?(%S*)") do
+    local name, is_negated = option:gsub("^loose%-", ""):gsub("^skip%-", "")
+    is_on[name] = is_negated == 0 and not list.contains({ "0", "off", "false" }, value)
+  end
+  if is_on["read-only"] or is_on["super-read-only"] then return true, "its options have read_only" end
+  return false, "its options lack read_only"
+end
+
+--- What SET PERSIST has stored overrides the option files. Needs only SQL.
+---@param server mysql_ha.Server
+---@return boolean
+function boot.persists_writable(server)
+  if server:is_mariadb() or server.version:find("^5%.") then return false end
+  return server:value("(SELECT COUNT(*) FROM performance_schema.persisted_variables WHERE VARIABLE_NAME = 'read_only' "
+    .. "AND VARIABLE_VALUE IN ('OFF', '0'))") > 0
+end
+
+return boot

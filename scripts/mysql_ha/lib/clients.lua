@@ -1,0 +1,63 @@
+-- Sends the clients to a new primary: by keepalived, by the site's hook, or both.
+local keepalived, ops, ssh = require "keepalived", require "ops", require "ssh"
+local library = require "mysql_ha.library"
+
+local clients = {}
+
+---@param servers mysql_ha.Server[]
+---@return any
+local function cluster_of(servers)
+  local hosts = {}
+  for _, server in ipairs(servers) do
+    local host = ssh.connect { host = server.name, as_user = "root" }
+    if ops.try(function() return host:exists("/etc/keepalived/keepalived.conf") end, { "ssh.*" }) then
+      hosts[server.name] = host
+    end
+  end
+  return keepalived.cluster(hosts)
+end
+
+--- Whether the address can move to that server.
+---@param group mysql_ha.Group
+---@param new mysql_ha.Server
+---@return boolean
+---@return string seen
+function clients.can_move(group, new)
+  if not library.settings.keepalived then return true, "without keepalived" end
+  local cluster = cluster_of(group.servers)
+  local node = rawget(cluster, new.name)
+  if not node then return false, new.name .. " has no ssh or no /etc/keepalived/keepalived.conf" end
+  return node:status().running, ("the address is on %s"):format(cluster:find_holder() or "no host")
+end
+
+--- A step that calls a hook of the site.
+---@param ctx any
+---@param name string  without "mysql_ha."
+---@param args table
+---@return boolean  false: the site has no such hook
+function clients.hook(ctx, name, args)
+  local hook = library:hook("mysql_ha." .. name)
+  if not hook then return false end
+  ctx:step("hook " .. name, { repeatable = true, run = function()
+    if hook(args) == false then ctx:fail(("the hook mysql_ha.%s returned false"):format(name)) end
+  end })
+  return true
+end
+
+---@param ctx any
+---@param group mysql_ha.Group
+---@param old mysql_ha.Server
+---@param new mysql_ha.Server
+function clients.move(ctx, group, old, new)
+  if library.settings.keepalived then
+    ctx:step("move the address", { repeatable = true, title = "move the keepalived address to " .. new.name,
+      run = function() cluster_of(group.servers):switch(new.name) end })
+  end
+  local is_moved = clients.hook(ctx, "move_clients",
+    { old = old.name, new = new.name, address = new.address, port = new.port })
+  if not is_moved and not library.settings.keepalived then
+    ctx:log(("Clients have to write to %s:%d now; the site has no hook that moves them."):format(new.address, new.port))
+  end
+end
+
+return clients

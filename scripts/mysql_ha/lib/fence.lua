@@ -1,0 +1,117 @@
+-- Keeps a failed primary from acknowledging writes, even if it thaws or its host reboots.
+local ops, service, ssh = require "ops", require "ops.service", require "ssh"
+local boot, clients = require "mysql_ha.lib.boot", require "mysql_ha.lib.clients"
+local settings = require("mysql_ha.library").settings
+
+local fence = {}
+
+-- The scripts get the service and the port. A clean shutdown would wait for a frozen server, and would acknowledge the
+-- commits that wait for a replica. Unlike `systemctl mask`, the drop-in also works for a unit whose file is in /etc.
+local FILES = 'set -e; block=/etc/systemd/system/${1%.service}.service.d/opshost-fence.conf script=/etc/init.d/$1\n'
+local KILL = boot.FIND_SERVER .. FILES .. [[
+if [ -d /run/systemd/system ]; then
+  systemctl cat -- "$1" >/dev/null
+  mkdir -p "${block%/*}"
+  printf '%s\n' '# mysql_ha.rejoin removes this fence.' '[Unit]' 'AssertPathExists=!/' >"$block"
+  sync "$block" "${block%/*}"
+  systemctl daemon-reload
+  ! systemctl is-active --quiet -- "$1" || systemctl kill --signal=KILL -- "$1"
+  exec systemctl stop -- "$1"
+fi
+for pid in $(servers "$@"); do
+  parent=$(awk '/^PPid:/ { print $2 }' "/proc/$pid/status")
+  ! grep -qaE '(mysqld_|mariadbd-)safe' "/proc/$parent/cmdline" || kill -KILL "$parent"
+  kill -KILL "$pid"
+done
+while [ -n "$(servers "$@")" ]; do sleep 0.1; done
+for _ in 1 2 3 4 5 6 7 8 9 10; do
+  if [ ! -x "$script" ] || ! "$script" status >/dev/null; then chmod a-x "$script"; exec sync "$script"; fi
+  sleep 0.2
+done
+echo "$1 still runs, and not on the port $2" >&2
+exit 1]]
+local START = FILES .. [[
+if [ ! -d /run/systemd/system ]; then chmod a+x "$script"; exec service "$1" start; fi
+rm -f "$block"
+systemctl daemon-reload
+! systemctl is-failed --quiet -- "$1" || systemctl reset-failed -- "$1"
+systemctl start -- "$1"]]
+
+---@param server mysql_ha.Server
+---@param script string
+---@param timeout number
+local function run(server, script, timeout)
+  server:host():run({ "sh", "-c", script, "sh", server.service, tostring(server.own_port) }, { timeout = timeout })
+end
+
+---@param server mysql_ha.Server
+---@return table
+local function hook_arguments(server) return { server = server.name, address = server.address, port = server.port } end
+
+--- Steps that fence a server: by the site's hook, else by ssh, else by the operator.
+---@param ctx any
+---@param server mysql_ha.Server
+function fence.raise(ctx, server)
+  if not clients.hook(ctx, "fence", hook_arguments(server)) then
+    local is_killed, failure
+    if server.service then
+      is_killed, failure = ctx:try("fence by ssh", function()
+        ctx:step("kill", {
+          title = ("kill %s on %s, and keep it from starting"):format(server.service, server.name), repeatable = true,
+          run = function()
+            run(server, KILL, settings.times.statement)
+            if settings.keepalived then service.stop(server:host(), "keepalived") end
+          end,
+        })
+        return true
+      end, { "ssh.*", "service.*" })
+    end
+    if not is_killed then
+      ctx:manual("fence", { answer = "fenced", text = ("%sPower off %s, or kill its server with SIGKILL. It must not "
+        .. "continue later, as a frozen or disconnected server would.")
+        :format(failure and failure.message .. ". " or "", server.name) })
+    end
+  end
+  ctx:wait(server.name .. " takes no writes", function()
+    local is_writable = ops.try(function() return server:is_writable() end, { "mysql.*" })
+    return not is_writable, is_writable and server.name .. " is still writable" or "it is down or read-only"
+  end, { timeout = settings.times.attach })
+end
+
+--- Steps that start a server which does not answer, also a fenced one.
+---@param ctx any
+---@param server mysql_ha.Server
+function fence.lift(ctx, server)
+  if ctx:fact(server.name .. " answers", function() return (server:answers()) end) then return end
+  if not clients.hook(ctx, "unfence", hook_arguments(server)) then
+    ctx:require(server.name .. " can start read-only", function()
+      if not server.service then
+        return server:answers(), "it does not answer, and opshost has no ssh to it. Start it with --read-only, then "
+          .. "run this command again"
+      end
+      if not server:host():alive() then return false, "its host is down. Boot it, then run this command again" end
+      local is_read_only, seen = boot.is_read_only(server)
+      return is_read_only == true or server:answers(),
+        seen .. ". Add read_only to its option file, or start it yourself with --read-only; then run this command again"
+    end)
+    if server.service then
+      ctx:step("start " .. server.name, { repeatable = true, title = "lift the fence, and start " .. server.service,
+        run = function() run(server, START, settings.times.start) end })
+    end
+  end
+  ctx:wait(server.name .. " has started", function() return server:answers() end,
+    { timeout = settings.times.start, every = "200ms" })
+end
+
+--- A step that starts keepalived again on a former primary. Call it when the server is a replica.
+---@param ctx any
+---@param server mysql_ha.Server
+function fence.restore_keepalived(ctx, server)
+  if not settings.keepalived then return end
+  local host = ssh.connect { host = server.name, as_user = "root" }
+  ctx:step("start keepalived", { repeatable = true, run = function()
+    if host:exists("/etc/keepalived/keepalived.conf") then service.start(host, "keepalived") end
+  end })
+end
+
+return fence

@@ -1,0 +1,185 @@
+-- The servers of one replication group, and their roles.
+local inventory, list, mysql, ops = require "ops.inventory", require "ops.list", require "mysql", require "ops"
+local param, ssh, zk = require("ops.procedure").param, require "ssh", require "zk"
+local settings = require("mysql_ha.library").settings
+
+local DEFAULT = "@mysql"
+
+local group = {
+  PARAM = param.hosts { default = { DEFAULT }, doc = "the primary and all its replicas" },
+  -- `local` and `http` are also for the site's hooks.
+  USES = { mysql = "change", ssh = "change", zk = "change", http = "change", ["local"] = "change" },
+  --- The errors of a server that is down, slow or broken.
+  FAILURES = { "mysql.*", "wait.timeout", "deadline.exceeded", "procedure.goal", "procedure.failed" },
+}
+
+---@class mysql_ha.Server
+---@field name string  in the inventory
+---@field db mysql.Database
+---@field address string  as the other servers reach it
+---@field port integer
+---@field own_port integer  where it listens
+---@field service string?  nil: ssh is not used
+---@field connection any
+---@field version string?
+local Server = {}
+Server.__index = Server
+
+---@return any  an ssh connection, as root
+function Server:host()
+  if not self.service then
+    error(("this needs ssh to %s: name its service in settings.mysql_ha.service"):format(self.name), 0)
+  end
+  self.connection = self.connection or ssh.connect { host = self.name, as_user = "root" }
+  return self.connection
+end
+
+--- The value of an SQL expression.
+---@param expression string
+---@return any
+function Server:value(expression)
+  return self.db:one("SELECT " .. expression .. " AS value", nil, { timeout = settings.times.query }).value
+end
+
+---@return boolean
+---@return string seen
+function Server:answers()
+  local _, failure = ops.try(function() return self:value "1" end, { "mysql.*" })
+  return not failure, failure and failure.message or self.name .. " answers"
+end
+
+---@return boolean
+function Server:is_writable()
+  local read_only = tostring(self:value "@@GLOBAL.read_only")
+  return read_only == "0" or read_only == "OFF"
+end
+
+---@return boolean
+function Server:is_mariadb()
+  self.version = self.version or self:value "VERSION()"
+  return self.version:find("MariaDB", 1, true) ~= nil
+end
+
+--- The GTIDs that it has written or applied.
+---@return string
+function Server:executed()
+  return mysql.gtid_union(self:value(self:is_mariadb()
+    and "CONCAT(@@GLOBAL.gtid_binlog_state, ',', @@GLOBAL.gtid_slave_pos)" or "@@GLOBAL.gtid_executed"), "")
+end
+
+---@class mysql_ha.Group
+---@field names string[]
+---@field servers mysql_ha.Server[]
+local Group = {}
+Group.__index = Group
+
+---@param names string[]  hosts of the inventory
+---@return mysql_ha.Group
+function group.open(names)
+  return setmetatable({ names = names, servers = list.map(names, function(name)
+    local host = inventory.host(name)
+    return setmetatable({
+      name = name, service = host.vars.mysql_service or settings.service,
+      address = host.vars.mysql_replication_address or host.address,
+      port = tonumber(host.vars.mysql_replication_port or host.vars.mysql_port or 3306),
+      own_port = tonumber(host.vars.mysql_port or 3306),
+      db = mysql.connect { host = host, connect_timeout = settings.times.query, timeout = settings.times.statement },
+    }, Server)
+  end) }, Group)
+end
+
+---@param selection string
+---@return string[]
+local function names_of(selection) return list.map(inventory.hosts(selection), function(host) return host.name end) end
+
+--- For a plain script, which takes `--servers SELECTION` and at most one flag.
+---@param arguments string[]
+---@param flag string?
+---@return mysql_ha.Group
+function group.of_arguments(arguments, flag)
+  local rest = table.concat(list.filter(arguments, function(word) return word ~= flag end), " ")
+  local selection = rest == "" and DEFAULT or rest:match("^%-%-servers[ =](%S+)$")
+  if not selection then
+    error(("unknown arguments %q; use [--servers HOSTS]%s"):format(rest, flag and " [" .. flag .. "]" or ""), 0)
+  end
+  local names = names_of(selection)
+  if #names == 0 then error(selection .. " selects no host; name the servers with --servers", 0) end
+  return group.open(names)
+end
+
+---@param name string
+---@return mysql_ha.Server
+function Group:get(name)
+  return list.filter(self.servers, function(server) return server.name == name end)[1]
+    or error(("%s is not one of the servers: %s"):format(name, table.concat(self.names, ", ")), 0)
+end
+
+---@param ... string
+---@return mysql_ha.Server[]  all servers without these
+function Group:others(...)
+  local names = { ... }
+  return list.filter(self.servers, function(server) return not list.contains(names, server.name) end)
+end
+
+--- The command line of a procedure for these servers.
+---@param words string  such as "rejoin --target db1"
+---@return string
+function Group:command(words)
+  local names = table.concat(self.names, ",")
+  local usual = ops.try(function() return names_of(DEFAULT) end, { "inventory.*" }) or {}
+  return "opshost run mysql_ha." .. words .. (table.concat(usual, ",") == names and "" or " --servers " .. names)
+end
+
+--- Calls fn under the ZooKeeper lock, if the site has one.
+---@param fn function
+---@return any
+function Group:locked(fn)
+  if not settings.zookeeper then return fn() end
+  return zk.connect { hosts = settings.zookeeper }:lock(settings.lock, { timeout = "2m" }, fn)
+end
+
+--- The name of the server that a replica's status points to; nil: it is none of the group.
+---@param status mysql.ReplicaStatus
+---@return string?
+function Group:source_of(status)
+  for _, server in ipairs(self.servers) do
+    if server.address == status.primary_host and server.port == status.primary_port then return server.name end
+  end
+  return nil
+end
+
+--- The server at the top of most replicas. That is the last primary, even if it is dead or has restarted read-only.
+---@param survey table
+---@return string?  nil: there is no single one
+local function root_of(survey)
+  local below, root, most = {}, nil, 0
+  for _, member in ipairs(survey.members) do
+    local top, passed = member, {}
+    while top and top.source and not passed[top] do passed[top], top = true, survey.by_name[top.source] end
+    if top and top ~= member and not top.source then below[top.name] = (below[top.name] or 0) + 1 end
+  end
+  for name, count in pairs(below) do
+    if count >= most then root, most = count > most and name or nil, count end
+  end
+  return root
+end
+
+--- The result of mysql.topology, with `by_name`, `primary` (the only writable server) and `root`. A replica also has
+--- `status` and `source`.
+---@return table
+function Group:survey()
+  local databases = {}
+  for _, server in ipairs(self.servers) do databases[server.name] = server.db end
+  local seen = mysql.topology(databases, { max_lag = settings.max_lag, timeout = settings.times.query })
+  local survey = { members = seen.members, writable = seen.writable, problems = seen.problems, by_name = {} }
+  for _, member in ipairs(survey.members) do
+    member.status = member.replicas and member.replicas[1]
+    member.source = member.status and (self:source_of(member.status) or member.replicates_from)
+    survey.by_name[member.name] = member
+  end
+  survey.primary = #survey.writable == 1 and survey.writable[1] or nil
+  survey.root = root_of(survey) or survey.primary
+  return survey
+end
+
+return group

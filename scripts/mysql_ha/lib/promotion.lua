@@ -1,0 +1,148 @@
+-- What a switchover and a failover have in common: a replica becomes the primary.
+local ops, writes = require "ops", require "mysql_ha.lib.writes"
+local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
+local clients = require "mysql_ha.lib.clients"
+local settings = require("mysql_ha.library").settings
+
+local promotion = {}
+
+local SYSTEM = { mysql = true, sys = true, information_schema = true, performance_schema = true }
+
+--- The first filter of a member that drops data of applications.
+---@param member table
+---@return string?
+function promotion.filter_of(member)
+  for _, filter in ipairs(member.filters) do
+    for name in (filter:match("Ignore_%a+ = (.*)") or "?"):gmatch("[^,]+") do
+      if not SYSTEM[name:match("^%s*([^.]*)")] then return filter end
+    end
+  end
+  return nil
+end
+
+--- Why a member of a survey must not become the primary; nil: it may.
+---@param member table
+---@return string?
+function promotion.obstacle(member)
+  local filter = promotion.filter_of(member)
+  if filter then return ("%s has the filter %s"):format(member.name, filter) end
+  if member.status and member.status.delay > 0 then return member.name .. " is a delayed replica" end
+  return nil
+end
+
+---@class mysql_ha.Promotion: mysql_ha.How
+---@field old string
+---@field new string
+---@field replicas string[]  the future replicas of `new`
+
+-- True once this process has prepared the new primary. After a resume, any server may have restarted since.
+local is_prepared = setmetatable({}, { __mode = "k" })
+
+---@param new mysql_ha.Server
+---@param roles mysql_ha.Promotion
+---@return boolean  true: semi-sync was switched, so the replicas have to connect again
+local function detach(new, roles)
+  if new.db:replica_status() then new.db:reset_replica() end
+  return semi_sync.set(new, roles.semi_sync or { source_enabled = "OFF" })
+end
+
+--- Attaches replicas in their order, until commits would be acknowledged. One is always attached, so that the topology
+--- shows the new primary even if that dies next.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Promotion
+local function attach_enough(ctx, group, roles)
+  local new, poll = group:get(roles.new), { timeout = settings.times.attach, every = "2ms" }
+  local reconnects = not ctx.planning and detach(new, roles)
+  local missing = roles.semi_sync and tonumber(semi_sync.read(new).source_wait_for_replica_count) or 1
+  local last_failure
+  for _, name in ipairs(roles.replicas) do
+    local server = group:get(name)
+    local counts, failure = ops.try(function()
+      if reconnects or not replication.follows(server, new) then replication.follow(group, server, new, roles) end
+      if ctx.planning then return true end
+      ops.wait_until(function() return replication.follows(server, new) end, poll)
+      return not roles.semi_sync or semi_sync.read(server).replica_enabled == "ON"
+    end, { "mysql.*", "wait.timeout" })
+    missing, last_failure = missing - (counts and 1 or 0), failure or last_failure
+    if missing == 0 then break end
+  end
+  if missing > 0 and last_failure then error(last_failure, 0) end
+  if roles.semi_sync and not ctx.planning then
+    ops.wait_until(function() return semi_sync.has_replicas(new) end, poll)
+  end
+  is_prepared[roles] = true
+end
+
+--- Steps that turn the replication around. The new primary stays read-only.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Promotion
+---@param undo function?  of both steps
+function promotion.prepare(ctx, group, roles, undo)
+  ctx:step("detach", { repeatable = true, undo = undo,
+    title = "stop replicating" .. (roles.semi_sync and ", and switch semi-sync on" or ""),
+    run = function() detach(group:get(roles.new), roles) end })
+  ctx:step("attach a replica", { repeatable = true, undo = undo, title = "replicate from " .. roles.new,
+    run = function() attach_enough(ctx, group, roles) end })
+end
+
+--- Steps that allow writes on the prepared primary, and move the clients and the other replicas.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Promotion
+---@param lacks fun(): string  the transactions that the new primary has to have, and does not
+function promotion.finish(ctx, group, roles, lacks)
+  local new = group:get(roles.new)
+  ctx:step("allow writes", {
+    title = "allow writes", repeatable = true, every = "10ms",
+    done = function() return new:is_writable() end,
+    run = function()
+      if not ctx.planning then
+        promotion.require_alone(ctx, group, new)
+        local lacking = lacks()
+        if lacking ~= "" then ctx:fail(promotion.way_out(group, ("%s lacks %s"):format(new.name, lacking))) end
+        if not is_prepared[roles] then attach_enough(ctx, group, roles) end
+      end
+      new.db:set_read_only(false)
+    end,
+  })
+  clients.move(ctx, group, group:get(roles.old), new)
+  -- A plan would list the first replica again.
+  replication.attach_all(ctx, group, { unpack(roles.replicas, ctx.planning and 2 or 1) }, new, roles)
+end
+
+--- The message of a run that a resume cannot finish.
+---@param group mysql_ha.Group
+---@param reason string
+---@return string
+function promotion.way_out(group, reason)
+  return ("%s. End this run with `opshost abandon last --reason outdated`; then `%s` names the next command")
+    :format(reason, group:command "status")
+end
+
+--- Reads the roles again, just before a server gets writes.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param server mysql_ha.Server
+function promotion.require_alone(ctx, group, server)
+  local is_alone, seen = writes.are_stopped_elsewhere(group, server)
+  if not is_alone then ctx:fail(promotion.way_out(group, server.name .. " stays read-only, because " .. seen)) end
+end
+
+--- Calls fn, and adds the way out to the failure of a server.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param fn function
+---@return any  its result
+function promotion.with_advice(ctx, group, fn)
+  local result, failure = ops.try(fn, { "mysql.*", "wait.timeout", "procedure.goal", "group.failed" })
+  if failure then
+    ctx:fail(("%s. When the server works again, continue with `opshost resume last`. If it is lost, end this run with "
+      .. "`opshost abandon last --reason lost`; then `%s` names the next command"):format(failure.message,
+      group:command "status"))
+  end
+  return result
+end
+
+return promotion

@@ -1,0 +1,84 @@
+-- The state of a group as data, and as a tree. At the prompt: require("mysql_ha.lib.report").show "@mysql"
+local data, list, ops = require "data", require "ops.list", require "ops"
+local findings, groups = require "mysql_ha.lib.findings", require "mysql_ha.lib.group"
+local writes = require "mysql_ha.lib.writes"
+
+local report = {}
+
+---@param group mysql_ha.Group
+---@return table
+function report.read(group)
+  local survey = group:survey()
+  local found = findings.of(group, survey)
+  local servers = list.map(survey.members, function(member)
+    local status = member.status or {}
+    return { name = member.name, reachable = member.reachable, error = member.error and member.error.message,
+      version = member.version, writable = member.writable, source = member.source, io = status.io,
+      applier = status.applier, lag = status.lag, executed = member.executed, semi_sync = member.semi_sync,
+      errant = member.errant ~= "" and member.errant or nil,
+      blockers = data.list(member.writable
+        and ops.try(function() return writes.blockers(group:get(member.name)) end, { "mysql.*" }) or {}) }
+  end)
+  return { primary = survey.primary, writable = data.list(survey.writable), healthy = #found == 0,
+    servers = servers, findings = data.list(found) }
+end
+
+---@param server table
+---@return string
+local function describe(server)
+  if not server.reachable then return "cannot be queried" end
+  local state, words = server.semi_sync or {}, { server.writable and "writable" or "read-only" }
+  ---@param text string|false|nil
+  local function add(text) words[#words + 1] = text or nil end
+  add(server.version:match("^[%d.]+%-MariaDB") or server.version:match("^[%d.]+"))
+  add(server.lag and ("lag %d s"):format(server.lag))
+  add(server.io and server.io ~= "running" and "I/O thread " .. server.io)
+  add(server.applier and server.applier ~= "running" and "applier " .. server.applier)
+  add(state.primary_enabled and (state.primary_active
+    and ("semi-sync: waits for %d of %d"):format(state.required, state.replicas) or "semi-sync: fallen back"))
+  add(state.replica_active and server.io == "running" and "acknowledges")
+  add(server.errant and "errant " .. server.errant)
+  return table.concat(words, ", ")
+end
+
+---@param state table  of report.read
+---@return string
+function report.text(state)
+  local lines, is_drawn, is_known = {}, {}, {}
+  ---@param server table
+  ---@param branch string  before its name
+  ---@param indent string  before the lines below it
+  local function draw(server, branch, indent)
+    is_drawn[server] = true
+    lines[#lines + 1] = ("%s%s  %s%s"):format(branch, server.name, describe(server),
+      branch == "" and server.source and ", replicates from " .. server.source or "")
+    local below = list.filter(state.servers, function(one) return one.source == server.name and not is_drawn[one] end)
+    for _, session in ipairs(server.blockers or {}) do
+      lines[#lines + 1] = ("%s%s  session %s of %s has been writing for %s s: %s"):format(indent,
+        below[1] and "│" or " ", session.id, session.user, session.seconds, session.statement or "idle")
+    end
+    for i, one in ipairs(below) do
+      draw(one, indent .. (i < #below and "├─ " or "└─ "), indent .. (i < #below and "│  " or "   "))
+    end
+  end
+  for _, server in ipairs(state.servers) do is_known[server.name] = true end
+  for _, server in ipairs(state.servers) do
+    if not is_known[server.source or ""] then draw(server, "", "") end
+  end
+  for _, server in ipairs(state.servers) do  -- the members of a ring
+    if not is_drawn[server] then draw(server, "", "") end
+  end
+  lines[#lines + 1] = ""
+  if state.healthy then lines[#lines + 1] = "Healthy." end
+  for _, finding in ipairs(state.findings) do lines[#lines + 1] = "- " .. findings.sentence(finding) end
+  -- A server's control characters must not reach the terminal.
+  for i, line in ipairs(lines) do lines[i] = line:gsub("%c", " "):gsub("\194[\128-\159]", " ") end
+  return table.concat(lines, "\n")
+end
+
+---@param selection string?  hosts of the inventory; default: "@mysql"
+function report.show(selection)
+  print(report.text(report.read(groups.of_arguments(selection and { "--servers", selection } or {}))))
+end
+
+return report

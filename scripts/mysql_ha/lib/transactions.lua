@@ -1,0 +1,41 @@
+-- Compares the transactions of two servers.
+local mysql = require "mysql"
+
+local transactions = {}
+
+---@param set string
+---@param domain string
+---@return number  the highest sequence number of MariaDB in that domain
+local function last_in(set, domain)
+  local last = 0
+  for number in ("," .. set):gmatch("," .. domain .. "%-%d+%-(%d+)") do last = math.max(last, tonumber(number) or 0) end
+  return last
+end
+
+--- What a server has and another one lacks; empty: nothing. A MariaDB that was seeded from a dump does not know the
+--- servers that wrote before that. Their GTIDs do not count if both histories continue after them.
+---@param set string  the GTIDs of the server
+---@param id string  its server_id; what it wrote itself always counts
+---@param other string
+---@return string
+function transactions.lacking(set, id, other)
+  local lacking = {}
+  for part in mysql.gtid_subtract(set, other):gmatch("[^,]+") do
+    local domain, origin, number = part:match("^(%d+)%-(%d+)%-(%d+)$")
+    local is_before_seed = domain and origin ~= id and not ("," .. other):find(("," .. domain .. "-%s-"):format(origin),
+      1, true) and tonumber(number) < math.min(last_in(set, domain), last_in(other, domain))
+    if not is_before_seed then lacking[#lacking + 1] = part end
+  end
+  return table.concat(lacking, ",")
+end
+
+--- The same for two servers, with the relay log of the first. That one is read first, so the other may be writing.
+---@param server mysql_ha.Server
+---@param other mysql_ha.Server
+---@return string
+function transactions.extra(server, other)
+  local received = server.db:gtids().received
+  return transactions.lacking(received, tostring(server:value "@@server_id"), other:executed())
+end
+
+return transactions

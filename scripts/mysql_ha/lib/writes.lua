@@ -1,0 +1,101 @@
+-- Stops and allows writes. Both last until the server restarts: a server always boots read-only.
+local list, ops = require "ops.list", require "ops"
+local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
+local transactions = require "mysql_ha.lib.transactions"
+local settings = require("mysql_ha.library").settings
+
+local writes = {}
+
+-- Bit 33 is READ_ONLY ADMIN, which an account may also have through roles.
+local BYPASSING = [[
+WITH RECURSIVE holder AS (
+  SELECT User FROM mysql.global_priv WHERE CAST(JSON_VALUE(Priv, '$.access') AS UNSIGNED) & (1 << 33)
+  UNION SELECT m.User FROM mysql.roles_mapping m JOIN holder ON m.Role = holder.User)
+SELECT DISTINCT User AS name FROM mysql.global_priv JOIN holder USING (User)
+WHERE JSON_VALUE(Priv, '$.is_role') IS NULL AND User <> SUBSTRING_INDEX(CURRENT_USER(), '@', 1) ORDER BY 1]]
+
+--- The other accounts that can write to a read-only server. MySQL has none, because of super_read_only.
+---@param server mysql_ha.Server
+---@return string[]
+function writes.bypassing(server)
+  return server:is_mariadb() and list.map(server.db:query(BYPASSING), function(row) return row.name end) or {}
+end
+
+local BLOCKERS = [=[
+SELECT p.ID AS id, p.USER AS user, LEFT(p.INFO, 80) AS statement,
+  GREATEST(IF(p.INFO IS NULL, 0, p.TIME), COALESCE(TIMESTAMPDIFF(SECOND, t.trx_started, NOW()), 0)) AS seconds
+FROM information_schema.PROCESSLIST p LEFT JOIN information_schema.INNODB_TRX t ON t.trx_mysql_thread_id = p.ID
+WHERE p.USER <> 'system user' AND (t.trx_rows_modified > 0 OR LOWER(CONVERT(p.INFO USING latin1))
+  REGEXP '^[[:space:]]*(insert|update|delete|replace|load|alter|create|drop|truncate|rename|optimize|commit)')
+HAVING seconds >= ? ORDER BY seconds DESC]=]
+
+--- Long writes. read_only would wait for them or make them fail, and the replicas would need as long to apply them.
+---@param server mysql_ha.Server
+---@return { id: integer, user: string, seconds: integer, statement: string? }[]
+function writes.blockers(server)
+  return list.map(server.db:query(BLOCKERS, { math.max(settings.max_lag, 1) }), function(row)
+    return { id = row.id, user = row.user, seconds = row.seconds, statement = row.statement }
+  end)
+end
+
+--- Makes a server read-only, stops its events, and ends the sessions that could still write.
+---@param server mysql_ha.Server
+---@param timeout number?  for the wait behind running writes
+function writes.stop(server, timeout)
+  if server:value "@@GLOBAL.event_scheduler" == "ON" then server.db:set_global("event_scheduler", "OFF") end
+  server.db:set_read_only(true, { timeout = timeout })
+  for _, name in ipairs(writes.bypassing(server)) do
+    if name ~= settings.replication.user then
+      server.db:execute(("KILL CONNECTION USER `%s`"):format((name:gsub("`", "``"))), nil, { repeatable = true })
+    end
+  end
+end
+
+--- Reads the roles again: no other server that answers may be writable.
+---@param group mysql_ha.Group
+---@param server mysql_ha.Server
+---@return boolean
+---@return string seen
+function writes.are_stopped_elsewhere(group, server)
+  for _, other in ipairs(ops.each(group:others(server.name), { on_error = "collect" }, function(one)
+    return one:is_writable()
+  end)) do
+    if other.value then return false, other.item.name .. " is writable" end
+  end
+  return true, "no other server is writable"
+end
+
+--- Takes back writes.stop, on a primary that has no successor.
+---@param server mysql_ha.Server
+---@param values table<string, string>?  its former semi-sync
+---@param scheduler string  its former event_scheduler
+function writes.resume(server, values, scheduler)
+  if server.db:replica_status() then server.db:reset_replica { discard_relay_log = true } end
+  if values then semi_sync.set(server, values) end
+  -- The statement of a killed opshost may still wait for a lock, and would take effect later.
+  for _, row in ipairs(server.db:query("SELECT ID AS id FROM information_schema.PROCESSLIST WHERE INFO LIKE "
+    .. "'SET GLOBAL %read_only = ON'")) do
+    ops.try(function() return server.db:execute("KILL QUERY " .. row.id, nil, { repeatable = true }) end,
+      { "mysql.statement" })
+  end
+  server.db:set_read_only(false)
+  if scheduler == "ON" then server.db:set_global("event_scheduler", "ON") end
+end
+
+--- Makes a read-only server the writable primary, unless another one is writable or has more transactions.
+---@param group mysql_ha.Group
+---@param server mysql_ha.Server
+function writes.open(group, server)
+  local is_alone, seen = writes.are_stopped_elsewhere(group, server)
+  if not is_alone then error(("%s stays read-only, because %s"):format(server.name, seen), 0) end
+  for _, other in ipairs(group:others(server.name)) do
+    local extra = other:answers() and transactions.extra(other, server) or ""
+    if extra ~= "" then error(("%s stays read-only: it lacks %s of %s"):format(server.name, extra, other.name), 0) end
+  end
+  if server.db:replica_status() then server.db:reset_replica() end
+  local values = semi_sync.of_primary(server) or semi_sync.declared()
+  if values then replication.acknowledge(group, server, values) end
+  server.db:set_read_only(false)
+end
+
+return writes

@@ -1,0 +1,36 @@
+local library, param = require "ops.library", require("ops.procedure").param
+
+return library.define {
+  summary = "Operate a MySQL or MariaDB primary and its replicas", version = "0.2.0",
+  settings = {
+    replication = {
+      user = param.string { default = "repl", doc = "the account with which replicas log in" },
+      password = param.string { default = "env:MYSQL_REPLICATION_PASSWORD",
+        doc = "where its password is: env:NAME, file:PATH or command:PROGRAM" },
+      check_login = param.boolean { default = true,
+        doc = "false: do not try that login first, because the account admits only the servers" },
+    },
+    lossless = param.boolean { default = false,
+      doc = "true: every primary has to run lossless semi-sync; only then can a failover promise no loss" },
+    service = param.string { optional = true,
+      doc = "the systemd unit or init script (host variable: mysql_service); without one, ssh is not used" },
+    keepalived = param.boolean { default = false, doc = "true: clients use an address that keepalived moves" },
+    zookeeper = param.string { optional = true, doc = "ZooKeeper servers for a lock among several operators" },
+    lock = param.string { default = "/locks/mysql_ha", doc = "the node of that lock" },
+    max_lag = param.integer { default = 5, doc = "seconds of lag, or of an open write, that forbid a switchover" },
+    times = {
+      query = param.duration { default = "5s", doc = "after this time a silent server counts as unreachable" },
+      statement = param.duration { default = "30s", doc = "how long any other statement may take" },
+      attach = param.duration { default = "30s", doc = "how long a replica may take to connect to its primary" },
+      apply = param.duration { default = "10m", doc = "how long a replica may take to apply its backlog" },
+      start = param.duration { default = "5m", doc = "how long a server may take to start" },
+    },
+  },
+  -- A resume may call a hook again. A hook fails if it raises or returns false.
+  hooks = {
+    ["mysql_ha.fence"] = "kill a failed primary, and keep it from starting {server, address, port}",
+    ["mysql_ha.unfence"] = "allow a fenced server to start, and start it {server, address, port}",
+    ["mysql_ha.move_clients"] = "send the clients to the new primary {old, new, address, port}",
+  },
+  assumptions = "mysql_ha.lib.assumptions",
+}

@@ -1,0 +1,149 @@
+-- opshost plan mysql_ha.switchover --to db2
+-- Writes fail for a moment, and no acknowledged write is lost. Until the promotion, every failure reopens the old
+-- primary. After it, the way back is another switchover.
+local ops, procedure = require "ops", require "ops.procedure"
+local assumptions, candidates = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.candidates"
+local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.events"
+local groups, promotion = require "mysql_ha.lib.group", require "mysql_ha.lib.promotion"
+local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
+local transactions, writes = require "mysql_ha.lib.transactions", require "mysql_ha.lib.writes"
+local param = procedure.param
+
+---@class mysql_ha.Switchover: mysql_ha.Promotion  The first of its replicas is the old primary.
+---@field events string[]
+---@field scheduler string
+
+--- Checks everything that can be checked while the old primary still takes writes.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param p table
+---@return mysql_ha.Switchover
+local function check(ctx, group, p)
+  assumptions:require(ctx, group, { "supported", "identity", "health", "gtid", "login", "long writes", "persisted" })
+  local roles = ctx:fact("roles", function()
+    local chosen = candidates.for_switchover(ctx, group, p)
+    local old = group:get(chosen.old)
+    chosen.semi_sync, chosen.channel = semi_sync.of_primary(old), replication.settings(group:get(chosen.new))
+    chosen.events, chosen.scheduler = events.enabled(old), old:value "@@GLOBAL.event_scheduler"
+    return chosen
+  end)
+  ctx:require("the clients can move", function() return clients.can_move(group, group:get(roles.new)) end)
+  return roles
+end
+
+--- Only for the time before the promotion. The replicas come back afterwards, because one of them may hang.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Switchover
+local function reopen(ctx, group, roles)
+  local old = group:get(roles.old)
+  promotion.require_alone(ctx, group, old)
+  writes.resume(old, roles.semi_sync, roles.scheduler)
+end
+
+--- The outage, up to the promotion.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Switchover
+---@param limit number  seconds
+local function hand_over(ctx, group, roles, limit)
+  local old, new = group:get(roles.old), group:get(roles.new)
+  ctx:step("stop writes", {
+    title = "stop writes and events", repeatable = true,
+    impact = ("writes fail until the promotion; after %s the switchover is given up"):format(ops.duration_text(limit)),
+    run = function()
+      promotion.require_alone(ctx, group, old)
+      writes.stop(old, limit)
+    end,
+    undo = function()
+      reopen(ctx, group, roles)
+      for _, name in ipairs { new.name, unpack(roles.replicas, 2) } do
+        if not replication.follows(group:get(name), old) then replication.follow(group, group:get(name), old, roles) end
+      end
+    end,
+  })
+  ctx:wait(new.name .. " has all transactions", function()
+    local extra = transactions.extra(old, new)
+    return extra == "", "it lacks " .. (extra == "" and "none" or extra)
+  end, { timeout = limit, every = "2ms" })
+  promotion.prepare(ctx, group, roles, function() end)  -- the undo above takes these back too
+  ctx:require("the old primary has stood still", function()
+    if ctx.planning then return true end
+    local extra = transactions.extra(old, new)
+    return extra == "" and not old:is_writable(), extra == "" and "no new transactions" or "it has written " .. extra
+  end)
+end
+
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Switchover
+local function promote(ctx, group, roles)
+  local old, new = group:get(roles.old), group:get(roles.new)
+  ctx:point_of_no_return("promotion", new.name .. " may have taken writes; the way back is another switchover")
+  promotion.finish(ctx, group, roles, function()
+    -- The old primary may have died since it stood still.
+    return ops.try(function() return transactions.extra(old, new) end, { "mysql.*" }) or ""
+  end)
+  events.move(ctx, new, roles.events, roles.scheduler == "ON")
+end
+
+--- Reopens the old primary by forward steps, which also works in the middle of another procedure.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Switchover
+---@param p table
+---@param failure table
+local function give_up(ctx, group, roles, p, failure)
+  local is_reopened_now = false
+  ctx:step("reopen", { repeatable = true, undo = function() end, run = function()
+    reopen(ctx, group, roles)
+    is_reopened_now = true
+  end })
+  replication.attach_all(ctx, group, { roles.new, unpack(roles.replicas, 2) }, group:get(roles.old), roles)
+  local text = ("the switchover was given up, and %s takes writes again: %s"):format(roles.old, failure.message)
+  if not p.resumable then
+    ctx:found(("%s. Try again with `%s`"):format(text, group:command("switchover --to " .. roles.new)))
+  elseif is_reopened_now then  -- a resume passes here, and begins the next attempt
+    ctx:fail(text .. ". Try again with `opshost resume last`")
+  end
+end
+
+---@param ctx any
+---@param group mysql_ha.Group
+---@param p table
+---@return { old: string, new: string }?  nil: it was given up
+local function attempt(ctx, group, p)
+  local roles = check(ctx, group, p)
+  local _, failure = ctx:try("outage", function()
+    ops.deadline(p.max_outage, function() hand_over(ctx, group, roles, p.max_outage) end)
+  end, { "procedure.require", unpack(groups.FAILURES) })
+  return promotion.with_advice(ctx, group, function()
+    if failure then return give_up(ctx, group, roles, p, failure) end
+    promote(ctx, group, roles)
+    return { old = roles.old, new = roles.new }
+  end)
+end
+
+return procedure.define {
+  summary = "Make a replica the primary, without losing a write", api = 1,
+  forbid_skips = "two servers could accept writes",
+  params = {
+    servers = groups.PARAM,
+    to = param.string { optional = true, doc = "the new primary; default: the suitable replica with the least lag" },
+    max_outage = param.duration { default = "10s", doc = "after this time without writes, the old primary reopens" },
+    allow_older = param.boolean { default = false, doc = "the old primary may have an older version, in an upgrade" },
+    resumable = param.boolean { default = false, doc = "if it is given up, fail, so that a resume tries again" },
+  },
+  uses = groups.USES,
+  run = function(ctx, p)
+    local group = groups.open(p.servers)
+    return group:locked(function()
+      local result, number = attempt(ctx, group, p), 1
+      while not result and p.resumable do
+        number = number + 1
+        result = ctx:group("attempt " .. number, function() return attempt(ctx, group, p) end)
+      end
+      return result
+    end)
+  end,
+}
