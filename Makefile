@@ -1,6 +1,7 @@
 # The front door. Everything is built below build/, one folder a preset (CMakePresets.json).
 #   make            the release build: build/release/opshost
 #   make try        shows in seconds what opshost does, on this machine alone; no root
+#   make try-mysql  a switchover and a failover of three MariaDB servers on this machine; no root
 #   make install    installs it below PREFIX (/usr/local), or in DESTDIR for a package of your own
 #   make test       for any user: every test that needs no real server, and the quick lints
 #   make test-lab   as root: the tests with real servers and whole sites; AddressSanitizer
@@ -20,14 +21,17 @@ export JOBS PACKAGES
 PREFIX ?= /usr/local
 ARCH ?= amd64
 
-.PHONY: release try install package dev test test-lab test-long ci-full lint format generate bench static demo clean \
-  packages-build packages-test packages-lint packages-bench packages-full packages-package
+.PHONY: release try try-mysql install package dev test test-lab test-long ci-full lint format generate bench static demo clean \
+  packages-build packages-test packages-lint packages-bench packages-full packages-package packages-try-mysql
 
 release: packages-build
 	tools/build release opshost
 
 try: packages-build
 	@tools/try
+
+try-mysql: packages-try-mysql
+	@tools/try-mysql
 
 # Some shells leave the ~ of PREFIX=~/tools to us. For all users, whatever the umask of whoever installs.
 install: release
@@ -79,12 +83,14 @@ clean:
 	rm -rf build
 
 ifeq ($(PACKAGES),no)
-packages-build packages-test packages-lint packages-bench packages-full packages-package: ;
+packages-build packages-test packages-lint packages-bench packages-full packages-package packages-try-mysql: ;
 else
 packages-build:
 	@tools/install-packages packages.txt:build
+packages-try-mysql:
+	@tools/install-packages packages.txt:build packages.txt:try-mysql
 packages-test:
-	@tools/install-packages packages.txt:build packages.txt:test
+	@tools/install-packages packages.txt:build packages.txt:test packages.txt:try-mysql
 packages-lint: packages-test
 	@tools/install-packages packages.txt:lint
 packages-bench: packages-test
