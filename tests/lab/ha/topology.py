@@ -85,14 +85,22 @@ def ignoring(code, function, *arguments):
             raise
 
 
+def enable_service(host):
+    """Also lifts a fence."""
+    (files_of(host) / "etc/init.d/mysql").chmod(0o755)
+    for level in "2345":
+        folder = files_of(host) / f"etc/rc{level}.d"
+        for link in list(folder.glob("[SK]??mysql")):
+            link.unlink()
+        (folder / "S01mysql").symlink_to("../init.d/mysql")
+
+
 def started(host):
     """A session, after starting the host and its service if necessary."""
     frozen = files_of(host).parent.parent / "servers" / host / "frozen"
     if frozen.exists():
         subprocess.run([os.environ["LAB_COMMAND"], "thaw", host], check=True)
-    if not list(files_of(host).glob("etc/rc2.d/S??mysql")):
-        for link in files_of(host).glob("etc/rc[2-5].d/K??mysql"):
-            link.rename(link.with_name("S01mysql"))
+    enable_service(host)
     try:
         return Server(host)
     except pymysql.OperationalError:

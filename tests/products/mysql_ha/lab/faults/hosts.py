@@ -3,7 +3,7 @@ import os
 import subprocess
 
 from fault_test import Fault, faults
-from topology import ADDRESSES, files_of
+from topology import ADDRESSES
 
 OPSHOST_ADDRESS = "10.93.0.1"
 
@@ -54,10 +54,3 @@ def random_fault(random, hosts):
                            cut(host, random.choice(others(host))), cut(host, OPSHOST_ADDRESS, *others(host))])
     fault.lasts = random.random() < 0.25
     return fault
-
-
-def remove_fences():
-    """A failed seed may leave one."""
-    for host in ADDRESSES:
-        for file in files_of(host).glob("etc/**/*opshost*"):
-            file.unlink()

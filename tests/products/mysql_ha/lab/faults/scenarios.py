@@ -31,7 +31,6 @@ def write_project(trial, **variant):
 
 
 def prepare_servers(lossless, has_event):
-    hosts.remove_fences()
     topology.reset(semi_sync=lossless)
     with Server("db1") as primary:
         primary.run("SET sql_log_bin = 1", "CREATE TABLE app.writes (id BIGINT PRIMARY KEY, server CHAR(3))")
