@@ -59,7 +59,7 @@ install_server() {
 
 start_hosts() {
   local host
-  rm -f "$HA_DIR"/variables-*
+  rm -f "$HA_DIR"/{variables-*,unfinished-*}
   for host in "${HA_HOSTS[@]}"; do
     install_server "$host"
     boot_host "$host"

@@ -45,7 +45,7 @@ def main(scenarios):
     for name in dict.fromkeys(chosen.values()):
         if not passes(name, scenarios[name], 0, lengths.setdefault(name, {}), counts):
             sys.exit(f"{name} fails without a fault")
-    failed = [seed for seed, name in chosen.items() if not passes(name, scenarios[name], seed, lengths[name], counts)]
+    failed = [seed for seed, name in chosen.items() if seed and not passes(name, scenarios[name], seed, lengths[name], counts)]
     print(f"{len(seeds)} seeds, {len(failed)} failed" + "".join(f"; {what}: {number}" for what, number in sorted(counts.items())))
     if failed:
         sys.exit("to repeat them: FAULT_SEEDS=" + ",".join(map(str, failed)))

@@ -4,7 +4,7 @@ import socket
 import time
 
 import pymysql
-from fault_test import Ledger, Writer
+from fault_test import Ledger, Violation, Writer
 from topology import ADDRESSES
 
 #: Not opshost's address, so a server that opshost cannot reach still has clients.
@@ -74,16 +74,20 @@ class Application(contextlib.ExitStack):
     def last_write_elsewhere(self, server):
         return next((write for write in reversed(self.ledger.acknowledged) if write.server != server), None)
 
-    def check_one_writer(self, trial, given_up):
-        """Two servers that acknowledge writes do not have each other's. `given_up`: servers whose loss the operator accepted.
+    def check_one_history(self, trial, given_up):
+        """A server that acknowledges a write must have those that others have acknowledged before.
 
-        Their successor may lack their writes. But they must not acknowledge any more once it has begun.
+        `given_up` are servers whose last writes the operator has given up. Their successor may lack them, but they must not
+        acknowledge any more once it has begun.
         """
         writes = {write.number: write for write in self.ledger.acknowledged}
         for server, number, earlier in self.forks:
-            trial.check(earlier.server in given_up and server not in given_up,
-                        f"two servers acknowledged writes: {server} acknowledged {number} at {trial.clock(writes[number].ended)}"
-                        f" without {earlier.number}, which {earlier.server} had acknowledged at {trial.clock(earlier.ended)}")
+            if earlier.server in given_up and server not in given_up or number not in writes:
+                continue
+            was_replaced = any(write.server == server and write.ended < earlier.began for write in writes.values())
+            raise Violation(f"{'two servers acknowledged writes' if was_replaced else 'an acknowledged write was lost'}:"
+                            f" {server} acknowledged {number} at {trial.clock(writes[number].ended)} without {earlier.number},"
+                            f" which {earlier.server} had acknowledged at {trial.clock(earlier.ended)}")
 
     def check_nothing_lost(self, trial, present, given_up):
         missing = self.ledger.missing(present)

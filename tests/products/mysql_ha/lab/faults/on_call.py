@@ -5,7 +5,7 @@ import time
 
 import hosts
 
-FINDINGS, ANSWER_NEEDED, REFUSED = 2, 3, 5
+SCRIPT_ERROR, FINDINGS, ANSWER_NEEDED, REFUSED = 1, 2, 3, 5
 MOST_COMMANDS = 25
 #: Seconds for which a finding without a command may stay, such as a lag.
 PATIENCE = 60
@@ -36,6 +36,7 @@ class OnCall:
         words = [self.last_primary() if (before, word) == ("--old", "NAME") else word for before, word in zip(["", *words], words)]
         old = self.last_primary()
         outcome = self.trial.run([*words, "--yes"], fault)
+        self.trial.check(outcome.code != SCRIPT_ERROR, "a printed command ends with an error of usage or of the script")
         if outcome.code != REFUSED:
             self.trial.count(words[1].removeprefix("mysql_ha."))
             if "--accept-loss" in words:

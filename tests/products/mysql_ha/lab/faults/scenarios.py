@@ -13,11 +13,13 @@ from pathlib import Path
 import hosts
 import topology
 from clients import Application
-from fault_test import Fault, main
+from fault_test import Fault, faults, main
 from on_call import OnCall
-from topology import ADDRESSES, Server
+from topology import ADDRESSES, Server, files_of
 
 NAMES = list(ADDRESSES)
+#: A failed seed may leave anything, such as half of a rebuild.
+UNFINISHED = Path(os.environ["LAB_HA_DIR"], "unfinished-seed")
 
 
 def write_project(trial, **variant):
@@ -31,6 +33,13 @@ def write_project(trial, **variant):
 
 
 def prepare_servers(lossless, has_event):
+    if UNFINISHED.exists():
+        faults.lab("mend")
+    UNFINISHED.touch()
+    for name in NAMES:
+        # What a rebuild keeps beside the data directory would fill the disk.
+        for kept in files_of(name).glob("var/lib/mysql?*"):
+            shutil.rmtree(kept)
     topology.reset(semi_sync=lossless)
     with Server("db1") as primary:
         primary.run("SET sql_log_bin = 1", "CREATE TABLE app.writes (id BIGINT PRIMARY KEY, server CHAR(3))")
@@ -79,11 +88,12 @@ def incident(trial, lossless=True, has_power_switch=False, has_event=False):
             yield on_call
             on_call.make_healthy()
         finally:
-            application.check_one_writer(trial, on_call.given_up)
+            application.check_one_history(trial, on_call.given_up)
         application.ledger.await_write()
         primary = check_roles(trial, lossless)
-    application.check_one_writer(trial, on_call.given_up)
+    application.check_one_history(trial, on_call.given_up)
     application.check_nothing_lost(trial, [row[0] for row in equal_rows(trial, primary)], on_call.given_up)
+    UNFINISHED.unlink()
     # With one acknowledging replica, only a fault of a replica is a reason to warn.
     is_plain = lossless and all(fault.startswith("kill opshost") for fault in trial.faults)
     trial.check(not (is_plain and on_call.given_up), "the failover needed --accept-loss, although both replicas were healthy")
@@ -111,7 +121,9 @@ def fail_over(on_call, *words):
     if outcome.state == "done":
         # The old primary thaws, reboots or reconnects, and its clients are still there.
         trial.heal(*on_call.disasters)
-        on_call.application.ledger.await_write()
+        for _ in range(10):
+            on_call.application.ledger.await_write()
+        on_call.application.check_one_history(trial, on_call.given_up)
 
 
 def switchover(trial):
@@ -157,12 +169,16 @@ def backlog(trial):
             timers[-1].start()
 
     with incident(trial, has_power_switch=trial.random.random() < 0.5) as on_call:
+        behind = hosts.cut("db3", ADDRESSES["db1"])
+        if trial.seed == 0 or trial.random.random() < 0.5:
+            trial.inject(behind)
         locks = Fault("block the appliers", lock, unlock)
         trial.inject(locks)
         on_call.disasters.append(locks)
         for _ in range(20):
             on_call.application.ledger.await_write()
         strike(on_call, hosts.crash("db1"))
+        trial.heal(behind)
         trial.on_event = on_event
         fail_over(on_call)
 
@@ -170,9 +186,9 @@ def backlog(trial):
 def partition(trial):
     """The replicas lose a primary that still has its clients. Without semi-sync, only the fence stops its writes."""
     random = trial.random
-    is_hidden = trial.seed > 0 and random.random() < 0.5
-    with incident(trial, lossless=trial.seed > 0 and random.random() < 0.5,
-                  has_power_switch=random.random() < 0.5) as on_call:
+    # Without a fault, it is the case in which nothing else protects.
+    is_hidden, is_async, has_power_switch = (trial.seed == 0 or random.random() < 0.5 for _ in range(3))
+    with incident(trial, lossless=not is_async, has_power_switch=has_power_switch) as on_call:
         strike(on_call, hosts.cut("db1", *hosts.others("db1"), *[hosts.OPSHOST_ADDRESS] * is_hidden))
         fail_over(on_call, "--old", "db1")
 
