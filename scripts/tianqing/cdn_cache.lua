@@ -100,21 +100,18 @@ local function change(ctx, world, cdn, before)
 end
 
 local function check_places(ctx, cdn, name)
-  ctx:step("each pod has a machine of its own", {
-    done = function()
-      local nodes = {}
-      for _, pod in ipairs(cdn:pods()) do
-        -- Evicted pods are listed for weeks.
-        if pod.phase ~= "Failed" and pod.phase ~= "Succeeded" then
-          local node = pod.node or "no machine"
-          if nodes[node] then return false, ("%s has two pods of %s"):format(node, name) end
-          nodes[node] = true
-        end
+  ctx:wait("each pod has a machine of its own", function()
+    local nodes = {}
+    for _, pod in ipairs(cdn:pods()) do
+      -- Evicted pods are listed for weeks.
+      if pod.phase ~= "Failed" and pod.phase ~= "Succeeded" then
+        local node = pod.node or "no machine"
+        if nodes[node] then return false, ("%s has two pods of %s"):format(node, name) end
+        nodes[node] = true
       end
-      return true, "one on each"
-    end,
-    run = function() end,
-  })
+    end
+    return true, "one on each"
+  end)
 end
 
 local function run(ctx, p)

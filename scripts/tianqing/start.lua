@@ -77,11 +77,8 @@ local function start_level(ctx, world, level, before)
 end
 
 local function await_cluster(ctx, world, before)
-  ctx:step("the cluster is as before", {
-    done = function() return levels.cluster_is_as_before(world, before) end,
-    run = function() end,
-    timeout = site.times.rollout, every = "5s",
-  })
+  ctx:wait("the cluster is as before", function() return levels.cluster_is_as_before(world, before) end,
+    { timeout = site.times.rollout, every = "5s" })
   -- At first the API server knows nodes and pods as they were when it stopped.
   ctx:step("the cluster stays as before", {
     run = function() end,

@@ -172,13 +172,10 @@ local function run(ctx, p)
   stop_level(ctx, world, levels.app, before, way)
   bm_steps.stop(ctx, world, before)
   stop_level(ctx, world, levels.data, before, way)
-  ctx:step("nothing was started again", {
-    done = function()
-      local holds, seen = nothing_runs(world, before)
-      return holds, holds and seen or seen .. "; stop it by hand, then resume"
-    end,
-    run = function() end,
-  })
+  ctx:wait("nothing was started again", function()
+    local holds, seen = nothing_runs(world, before)
+    return holds, holds and seen or seen .. "; stop it by hand, then resume"
+  end)
   tell_what_is_left(ctx, world)
 end
 

@@ -76,7 +76,7 @@ local function short_message(failure, journal)
   local step
   for _, record in ipairs(journal) do step = record.k == "attempt" and record.path or step end
   return (root_cause(failure).message
-    :gsub(" waited %S+ for its `%a+` to be true;", " waited;")
+    :gsub(" waited %S+ for its `%a+` to be true;", " waited;"):gsub(" waited %S+ for its condition;", " waited;")
     :gsub(" was confirmed, but %S+ later its `done` is still false;", " waited;")
     :gsub("local%.run%(.*%); seen", function() return step .. "; seen" end)
     :gsub('"; nothing was .*', '"'):gsub('"; nothing that .*', '"'):gsub('seen: "(.*)"$', "seen: %1"))

@@ -117,11 +117,8 @@ local function run(ctx, p)
   local list = ctx:fact("packages", function() return read_packages(ctx, machine, p) end)
   check_room(ctx, machine, p.root, list)
   for _, package in ipairs(list) do unpack_package(ctx, machine, p.root, package) end
-  ctx:step("the registry has all images", {
-    done = function() return has_all(machine, p.root, "http://127.0.0.1:" .. p.port) end,
-    run = function() end,
-    timeout = site.times.registry,
-  })
+  ctx:wait("the registry has all images", function() return has_all(machine, p.root, "http://127.0.0.1:" .. p.port) end,
+    { timeout = site.times.registry })
 end
 
 return procedure.define {

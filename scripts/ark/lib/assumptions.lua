@@ -1,11 +1,21 @@
 -- What the library assumes about an Ark site. The checks take a world of ark.recovery.world or ark.site_access. If it
 -- has a `machine`, only that host is checked.
-local assumptions = require "shared.assumptions"
-local containers = require "ark.lib.checks.containers"
-local hosts = require "ark.lib.checks.hosts"
+local doctor = require "ops.doctor"
 local settings = require "ark.lib.checks.settings"
 
-return assumptions.declare("ark", {
+-- Loads a module when one of its functions is called: these checks need most of the library, and few procedures do.
+local function on_demand(name)
+  return setmetatable({}, { __index = function(_, field)
+    return function(...) return require(name)[field](...) end
+  end })
+end
+local containers, hosts = on_demand "ark.lib.checks.containers", on_demand "ark.lib.checks.hosts"
+
+local function running(class)
+  return function(world) return containers.running(class)(world) end
+end
+
+return doctor.declare("ark", {
   { id = "settings", check = settings.check,
     text = "Both database orders name each control database once, and each class in `classes` exists.",
     source = "maintenance guide 2.3.2, 3.4", setting = "ark.site" },
@@ -42,13 +52,13 @@ return assumptions.declare("ark", {
   { id = "database pairs", check = containers.database_pairs,
     text = "Each control database is two containers.",
     source = "maintenance guide 2.3.2", setting = "databases in ark.site" },
-  { id = "database tools", subjects = containers.running "database", check = containers.database_tools,
+  { id = "database tools", subjects = running "database", check = containers.database_tools,
     text = "`dbs`, `my`, `myadm` and `pgrep` are programs in each control database's container.",
     source = "maintenance guide 2.3.2, 3.4", setting = "commands in ark.site" },
-  { id = "database output", subjects = containers.running "database", check = containers.database_output,
+  { id = "database output", subjects = running "database", check = containers.database_output,
     text = "`dbs` prints [RW] or [RO] as read_only says, `my 3306` takes -e and --batch, and pgrep finds the server.",
     source = "fault recovery guide 4.2 has the marks; the rest is a guess", setting = "commands in ark.site" },
-  { id = "database data", subjects = containers.running "database", check = containers.database_data,
+  { id = "database data", subjects = running "database", check = containers.database_data,
     text = "A control database has its data below /u01/my3306/data.",
     source = "a guess", setting = "database_data in ark.recovery.settings" },
   { id = "database restart", needs_change = "it needs a restart of a database",
@@ -57,17 +67,17 @@ return assumptions.declare("ark", {
   { id = "business databases", check = containers.business_databases,
     text = "The platform lists the business databases, and the inventory has their hosts and an account.",
     source = "fault recovery guide 4.1", setting = "dbnode_user, dbnode_password in the inventory" },
-  { id = "broker list", subjects = containers.running "broker", check = containers.broker_list,
+  { id = "broker list", subjects = running "broker", check = containers.broker_list,
     text = "`mqadmin clusterList` in a name server lists each broker under the address of its container or host.",
     source = "fault recovery guide 3.2; the source of RocketMQ 3.x", setting = "commands.brokers in ark.site" },
-  { id = "broker role", subjects = containers.running "broker", check = containers.broker_role,
+  { id = "broker role", subjects = running "broker", check = containers.broker_role,
     text = "ZooKeeper has each broker's group, and a JSON object that maps its address to a brokerId.",
     source = "fault recovery guide 3.2; the shape of the JSON is a guess",
     setting = "broker_names, broker_states in ark.recovery.settings" },
   { id = "broker stop", needs_change = "it needs a stop of a broker",
     text = "A broker writes its messages to disk within 60 s of SIGTERM.",
     source = "maintenance guide 2.3.3", setting = "times.broker_grace in ark.site" },
-  { id = "DRDS ports", subjects = containers.running "drds_server", check = containers.drds_ports,
+  { id = "DRDS ports", subjects = running "drds_server", check = containers.drds_ports,
     text = "A middleware container on another host can test the ports of a DRDS node.",
     source = "fault recovery guide 1.3", setting = "drds_ports, commands.connect in ark.site" },
   { id = "domains", check = containers.domains,

@@ -59,17 +59,13 @@ end
 --- Waits until every name server lists a broker. Only waits: a broker registers with each in turn, and a restart would
 --- not speed that up.
 function M.await_registration(ctx, world, container)
-  ctx:step("registration of " .. container.name, {
-    done = function()
-      local entry, is_known = M.entry_of(world, container)
-      if not entry then
-        return false, is_known and "no name server lists " .. container.address or "no name server can be queried"
-      end
-      return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
-    end,
-    run = function() end,
-    timeout = site.times.start,
-  })
+  ctx:wait("registration of " .. container.name, function()
+    local entry, is_known = M.entry_of(world, container)
+    if not entry then
+      return false, is_known and "no name server lists " .. container.address or "no name server can be queried"
+    end
+    return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
+  end, { timeout = site.times.start })
 end
 
 --- Done when its probe succeeds and every name server lists it.

@@ -1,5 +1,6 @@
 -- Determines the class of a container: part of the base, control database, broker, DRDS server, other middleware, or
 -- unknown. The operator has to decide about unknown ones.
+local ops = require "ops"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 
@@ -132,9 +133,7 @@ end
 
 local function has_recovery(component)
   for _, entry in ipairs(settings.recoveries) do
-    for _, known in ipairs(entry.components or {}) do
-      if known == component then return true end
-    end
+    if component and ops.list.contains(entry.components or {}, component) then return true end
   end
   return false
 end

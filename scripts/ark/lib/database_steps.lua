@@ -226,15 +226,10 @@ end
 --- Waits until both sides are up to date, so that neither lacks changes of the other when this one becomes writable.
 --- Returns false in a plan, which does not wait.
 function M.await_level(ctx, world, of)
-  local result = ctx:step("both sides of " .. of.pair.name .. " are level", {
-    title = "wait until primary and replica of " .. of.pair.name .. " are in sync",
-    done = function()
-      local problem = apart(world, of, M.look(world.swarm, of.other))
-      return problem == nil, problem or "both apply all that they receive"
-    end,
-    run = function() end,
-    timeout = site.times.database_start,
-  })
+  local result = ctx:wait("both sides of " .. of.pair.name .. " are level", function()
+    local problem = apart(world, of, M.look(world.swarm, of.other))
+    return problem == nil, problem or "both apply all that they receive"
+  end, { title = "primary and replica of " .. of.pair.name .. " are in sync", timeout = site.times.database_start })
   return result.seen ~= nil
 end
 

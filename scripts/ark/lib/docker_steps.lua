@@ -50,22 +50,18 @@ end
 
 -- With live-restore, containers survive the daemon, and nothing would stop them any more.
 local function await_end_of_containers(ctx, world)
-  ctx:step("no container outlives " .. site.docker.service, {
-    done = function()
-      local left = {}
-      for _, shim in ipairs(world.machine:shims()) do
-        local known = shim.id and survey.select(world.before.containers, { id = shim.id })[1]
-        left[#left + 1] = ("%s (process %s)"):format(known and known.name or shim.id or "one without an id", shim.pid)
-      end
-      if #left == 0 then return true, "no process of a container is left" end
-      table.sort(left)
-      -- A plan sees all containers of the machine here.
-      local more = #left > 5 and (" and %d more"):format(#left - 5) or ""
-      return false, "these still run without Docker: " .. table.concat(left, ", ", 1, math.min(#left, 5)) .. more
-    end,
-    run = function() end,
-    timeout = site.times.grace,
-  })
+  ctx:wait("no container outlives " .. site.docker.service, function()
+    local left = {}
+    for _, shim in ipairs(world.machine:shims()) do
+      local known = shim.id and survey.select(world.before.containers, { id = shim.id })[1]
+      left[#left + 1] = ("%s (process %s)"):format(known and known.name or shim.id or "one without an id", shim.pid)
+    end
+    if #left == 0 then return true, "no process of a container is left" end
+    table.sort(left)
+    -- A plan sees all containers of the machine here.
+    local more = #left > 5 and (" and %d more"):format(#left - 5) or ""
+    return false, "these still run without Docker: " .. table.concat(left, ", ", 1, math.min(#left, 5)) .. more
+  end, { timeout = site.times.grace })
 end
 
 --- Whether stopping Docker also stops the excluded containers. With live-restore it does not.

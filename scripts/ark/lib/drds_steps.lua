@@ -3,6 +3,7 @@
 local addresses = require "ark.lib.addresses"
 local container_steps = require "ark.lib.container_steps"
 local drds_ports = require "ark.lib.drds_ports"
+local ops = require "ops"
 local site = require "ark.site"
 local site_hooks = require "ark.lib.site_hooks"
 local snapshot = require "ark.lib.snapshot"
@@ -37,8 +38,7 @@ end
 
 local function arguments(world, node, more)
   local args = { host = world.machine.name, container = node.container, address = node.address, node = node.node }
-  for name, value in pairs(more or {}) do args[name] = value end
-  return args
+  return ops.table.merge(args, more or {})
 end
 
 -- Recorded as a fact, because the nodes are removed next.

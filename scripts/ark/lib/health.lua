@@ -8,12 +8,7 @@ local survey = require "ark.lib.survey"
 
 local M = {}
 
-local function is_empty(command)
-  for _, empty in ipairs(site.empty_probes) do
-    if command == empty then return true end
-  end
-  return false
-end
+local function is_empty(command) return ops.list.contains(site.empty_probes, command) end
 
 -- Days from 1970 to a date of the Gregorian calendar. The year starts in March here, so that a leap day is its last
 -- day.
@@ -81,16 +76,14 @@ end
 -- The state by the site's own checks, and what the first bad one saw; nil: none applies. A check that raises an error
 -- gives "unknown", so that a broken check restarts nothing.
 local function site_state(engine, container, checks)
-  local names, state = {}, nil
-  for name in pairs(checks) do names[#names + 1] = name end
-  table.sort(names)
+  local state
   local about = { name = container.name, host = container.host, labels = container.labels,
     component = container.component, product = container.product }
   -- A handle may cost a request, and most checks apply to few containers.
   setmetatable(about, { __index = function(_, key)
     return key == "handle" and engine:container(container.id) or nil
   end })
-  for _, name in ipairs(names) do
+  for _, name in ipairs(ops.table.keys(checks)) do
     local ok, healthy, seen = pcall(checks[name], about)
     local prefix = ("the site's check %q "):format(name)
     if not ok then return "unknown", prefix .. "raised an error: " .. tostring(healthy) end

@@ -76,12 +76,8 @@ end
 
 --- Waits until a container reaches its gateway.
 function M.await_gateway(ctx, world, container)
-  ctx:step("look at the network", {
-    title = "wait until " .. container.name .. " reaches its gateway",
-    done = function() return M.reaches_gateway(world.machine, container) end,
-    run = function() end,
-    timeout = site.times.start,
-  })
+  ctx:wait("look at the network", function() return M.reaches_gateway(world.machine, container) end,
+    { title = container.name .. " reaches its gateway", timeout = site.times.start })
 end
 
 --- Starts a container. If it is the test container (`world.witness`), it has to reach its gateway before anything else

@@ -2,7 +2,6 @@
 -- restore. Plain data, because it is stored in the journal.
 local addresses = require "ark.lib.addresses"
 local answers = require "ark.lib.answers"
-local ensembles = require "ark.lib.ensembles"
 local ops = require "ops"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -88,7 +87,7 @@ function M.take(swarm, machine)
   return {
     node = node, machine = of_machine(machine), primary_manager = answers.primary_manager(swarm:info()),
     containers = containers, databases = found.databases, brokers = found.brokers.brokers, managers = found.managers,
-    ensembles = ensembles.read(swarm, found), drds = nodes_of_drds(found.containers),
+    ensembles = require("ark.lib.ensembles").read(swarm, found), drds = nodes_of_drds(found.containers),
   }
 end
 

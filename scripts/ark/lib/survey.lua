@@ -3,8 +3,6 @@ local addresses = require "ark.lib.addresses"
 local answers = require "ark.lib.answers"
 local container_class = require "ark.lib.container_class"
 local ops = require "ops"
-local pair_evidence = require "ark.lib.pair_evidence"
-local pairs_of_databases = require "ark.lib.pairs"
 local site = require "ark.site"
 
 local M = {}
@@ -200,8 +198,9 @@ local function judge_pair(engine, name, containers, more)
     sides[index], servers[index] = M.database_side(engine, container, more), M.pair_server(engine, container)
     sides[index].addresses = addresses_of(engine, container)
   end)
-  if #sides == 2 then pair_evidence.complete(sides, servers) end
-  return pairs_of_databases.judge(name, sides)
+  -- Loaded here, because the recoveries of other components use this module too.
+  if #sides == 2 then require("ark.lib.pair_evidence").complete(sides, servers) end
+  return require("ark.lib.pairs").judge(name, sides)
 end
 
 --- All control database pairs in the order of ark.site, judged by ark.lib.pairs. `more`: for M.database_side, by pair.

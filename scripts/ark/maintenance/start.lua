@@ -161,10 +161,7 @@ local function put_policies_back(ctx, world)
   end
 end
 
--- A step without a change: it only waits.
-local function await(ctx, name, done)
-  ctx:step(name, { done = done, run = function() end, timeout = site.times.start, every = "2s" })
-end
+local function await(ctx, name, done) ctx:wait(name, done, { timeout = site.times.start, every = "2s" }) end
 
 local function compare(ctx, world)
   put_policies_back(ctx, world)

@@ -287,10 +287,9 @@ end
 
 local function stop_docker(ctx, world)
   -- With live-restore a container survives the daemon.
-  ctx:step("wait until no container runs", {
-    done = function() return docker_steps.nothing_runs(world.machine, world.excluded) end,
-    run = function() end,
-  })
+  ctx:wait("wait until no container runs", function()
+    return docker_steps.nothing_runs(world.machine, world.excluded)
+  end, { title = "no container runs" })
   for _, user in ipairs(docker_steps.users_of_docker(world.machine)) do
     ctx:log(user .. " runs on " .. world.machine.name .. " and may start Docker again: stop it before power-off")
   end

@@ -110,12 +110,8 @@ local function correct_owner(ctx, world, container)
 end
 
 local function after(ctx, world, container)
-  ctx:step("the group is whole", {
-    title = "wait until the broker group has all members",
-    done = broker_group.watch(world, container.address),
-    run = function() end,
-    timeout = site.times.start,
-  })
+  ctx:wait("the group is whole", broker_group.watch(world, container.address),
+    { title = "the broker group has all members", timeout = site.times.start })
 end
 
 return component.define {

@@ -137,15 +137,10 @@ end
 -- ADHA needs up to a minute.
 local function await_writer(ctx, world, pair)
   local _, late = ctx:try("automatic switch", function()
-    ctx:step("a side of " .. named(pair.own) .. " is writable", {
-      title = "wait until " .. named(pair.own) .. " has a primary",
-      done = function()
-        local now = look_at_both(world, pair)
-        return now.own == "RW" or now.other == "RW", now.seen
-      end,
-      run = function() end,
-      timeout = settings.times.switch,
-    })
+    ctx:wait("a side of " .. named(pair.own) .. " is writable", function()
+      local now = look_at_both(world, pair)
+      return now.own == "RW" or now.other == "RW", now.seen
+    end, { title = named(pair.own) .. " has a primary", timeout = settings.times.switch })
   end, { "procedure.goal" })
   if late then force_switch(ctx, world, pair) end
 end
@@ -214,7 +209,7 @@ end
 -- One that comes back writable beside its successor must not be written to. The successor itself is never shut.
 local function fence(ctx, world, pair, server)
   ctx:step("only one side of " .. server.name .. " is writable", {
-    title = "wait until " .. server.name .. " has only one primary",
+    title = "make " .. server.name .. " read-only, because its partner is the primary",
     done = function()
       local now = look_at_both(world, pair)
       return now.own ~= "RW" or now.other ~= "RW", now.seen

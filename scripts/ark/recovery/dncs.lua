@@ -50,17 +50,13 @@ local function restore_domains(ctx, world)
   if not state.missing then return end
   ctx:log(("no node of DNCS knows %s any more: the registrators of all hosts register again"):format(state.missing))
   ctx:group("registrators", function() restart_registrators(ctx, world) end)
-  ctx:step("all nodes know the domains", {
-    done = function()
-      local read = domains.read(world, survey.containers(world.swarm))
-      if read.silent[1] then return false, read.silent[1].name .. " prints no list of domains" end
-      local complete = not read.missing and #read.behind == 0
-      return complete, complete and read.count .. " domains" or read.missing and "no node knows " .. read.missing
-        or read.behind[1].node.name .. " does not know " .. read.behind[1].domain
-    end,
-    run = function() end,
-    timeout = site.times.start,
-  })
+  ctx:wait("all nodes know the domains", function()
+    local read = domains.read(world, survey.containers(world.swarm))
+    if read.silent[1] then return false, read.silent[1].name .. " prints no list of domains" end
+    local complete = not read.missing and #read.behind == 0
+    return complete, complete and read.count .. " domains" or read.missing and "no node knows " .. read.missing
+      or read.behind[1].node.name .. " does not know " .. read.behind[1].domain
+  end, { timeout = site.times.start })
 end
 
 return component.define {

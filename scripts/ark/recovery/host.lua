@@ -57,14 +57,10 @@ end
 -- Waits for what the next steps read. In a plan the value is unknown unless it answers already, and so the plan says
 -- that it ends here.
 local function await_answer(ctx, name, answers, timeout)
-  local result = ctx:step(name .. " answers", {
-    done = function()
-      local reached = answers()
-      return reached, reached and "it answers" or "it does not answer", reached
-    end,
-    run = function() end,
-    timeout = timeout,
-  })
+  local result = ctx:wait(name .. " answers", function()
+    local reached = answers()
+    return reached, reached and "it answers" or "it does not answer", reached
+  end, { timeout = timeout })
   if result.value ~= true then ctx:fail(name .. " does not answer") end
 end
 

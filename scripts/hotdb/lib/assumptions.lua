@@ -1,9 +1,9 @@
 -- What the library assumes about a HotDB site. The checks take a list of `hotdb.lib.program`.
-local assumptions = require "shared.assumptions"
 local backup_tasks = require "hotdb.lib.backup_tasks"
 local config_db = require "hotdb.lib.config_db"
 local config_steps = require "hotdb.lib.config_steps"
 local connections = require "hotdb.lib.connections"
+local doctor = require "ops.doctor"
 local keepalived_form = require "hotdb.lib.keepalived_form"
 local licences = require "hotdb.lib.licence"
 local ops = require "ops"
@@ -179,7 +179,7 @@ local function check_keepalived(node)
   return #problems == 0, #problems == 0 and site.keepalived_conf or table.concat(problems, "; ")
 end
 
-return assumptions.declare("hotdb", {
+return doctor.declare("hotdb", {
   { id = "timeouts", text = 'Each timeout is a duration, such as "20m".', source = "this library",
     setting = "times in hotdb.site", check = check_times },
   { id = "root", text = "The login is root, or may run any command with sudo.", source = "handbook",

@@ -1,6 +1,7 @@
 -- Carries a site's settings over to a new version. Each setting has up to three values: the default of the old version,
 -- the live one, and the default of the new version. The new version's file is the base: its comments, order and new
 -- settings stay, and single values are set in it. Never compare the files of two nodes with each other.
+local ops = require "ops"
 local packages = require "hotdb.lib.package"
 local secrets = require "hotdb.lib.secrets"
 local settings_file = require "hotdb.lib.settings_file"
@@ -21,10 +22,7 @@ end
 
 local function has(keys, key)
   if type(keys) ~= "table" then return keys == true end
-  for _, one in ipairs(keys) do
-    if one == key then return true end
-  end
-  return false
+  return ops.list.contains(keys, key)
 end
 
 -- Whose a setting is: "site", whose value always stays; "tuned", whose value stays if the site changed it; nil: the

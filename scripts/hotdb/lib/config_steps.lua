@@ -231,12 +231,9 @@ end
 --- Waits until the other config databases have what was changed.
 function M.await_others(ctx, target)
   if #target.db.names == 1 then return end
-  ctx:step("the config databases are level", {
-    title = "wait until the config databases are in sync",
-    done = function() return target.db:has_tables(target.db:fingerprint(target.name)) end,
-    run = function() end,
-    timeout = site.times.config_db_level,
-  })
+  ctx:wait("the config databases are level", function()
+    return target.db:has_tables(target.db:fingerprint(target.name))
+  end, { title = "the config databases are in sync", timeout = site.times.config_db_level })
 end
 
 return M

@@ -17,12 +17,6 @@ local function tar(words)
   return nil, failure.detail.stderr:match("[^\n]+") or failure.message
 end
 
-local function lines(text)
-  local list = {}
-  for line in text:gmatch("[^\n]+") do list[#list + 1] = line end
-  return list
-end
-
 -- The third column of "tar -tv" is the size.
 local function unpacked_size(path)
   local total = 0
@@ -41,7 +35,7 @@ function M.open(path)
   local listed, problem = tar({ "tar", "-tf", path })
   if not listed then return nil, ("%s cannot be read to its end (%s); get the package again"):format(path, problem) end
   local package
-  package, problem = packages.read(path, lines(listed))
+  package, problem = packages.read(path, ops.text.lines(listed))
   if not package then return nil, problem end
   package.path, package.name = path, path:match("[^/]*$")
   package.size, package.unpacked_size = machine.stat(path).size, unpacked_size(path)

@@ -113,34 +113,27 @@ end
 --- Waits until the host of a node has the virtual address alone, and the service port answers there. `address` and
 --- `port` are the clients'.
 function M.await_service(ctx, pair, node, address, port)
-  ctx:step(("clients reach %s at %s"):format(node.name, address), {
-    done = function() return pair:serves(node, address, port) end,
-    run = function() end,
-    timeout = time_to_serve(),
-  })
+  ctx:wait(("clients reach %s at %s"):format(node.name, address), function()
+    return pair:serves(node, address, port)
+  end, { timeout = time_to_serve() })
 end
 
 --- Waits until the pair has no problem and could switch. `known`: problems that it had before, which do not count.
 function M.await_well(ctx, pair, primary, ports, known)
   local had = {}
   for _, problem in ipairs(known or {}) do had[problem] = true end
-  ctx:step("the pair is well", {
-    title = "wait until the pair is healthy",
-    done = function()
-      -- In a plan the roles are not swapped yet, and each setting of both nodes would be listed as a problem.
-      if pair:has_address(pair:partner(primary)) then
-        return false, pair:partner(primary).name .. " has the virtual address"
-      end
-      local problems = {}
-      for _, problem in ipairs(pair:problems(primary, ports)) do
-        if not had[problem] then problems[#problems + 1] = problem end
-      end
-      return #problems == 0, #problems == 0 and primary.name .. " serves, and " .. pair:partner(primary).name
-        .. " can take over" or joined(problems)
-    end,
-    run = function() end,
-    timeout = site.times.switch,
-  })
+  ctx:wait("the pair is well", function()
+    -- In a plan the roles are not swapped yet, and each setting of both nodes would be listed as a problem.
+    if pair:has_address(pair:partner(primary)) then
+      return false, pair:partner(primary).name .. " has the virtual address"
+    end
+    local problems = {}
+    for _, problem in ipairs(pair:problems(primary, ports)) do
+      if not had[problem] then problems[#problems + 1] = problem end
+    end
+    return #problems == 0, #problems == 0 and primary.name .. " serves, and " .. pair:partner(primary).name
+      .. " can take over" or joined(problems)
+  end, { title = "the pair is healthy", timeout = site.times.switch })
 end
 
 -- Rebuild -------------------------------------------------------------------------------------------------------------

@@ -64,14 +64,10 @@ local function in_order(upgrade, holder)
 end
 
 local function await_address(ctx, pair)
-  ctx:step("one host has the virtual address again", {
-    done = function()
-      local holder, failure = ops.try(function() return pair:holder() end, { "keepalived.*" })
-      return holder ~= nil, holder and holder.name or failure and failure.message or "no host has it"
-    end,
-    run = function() end,
-    timeout = site.times.switch,
-  })
+  ctx:wait("one host has the virtual address again", function()
+    local holder, failure = ops.try(function() return pair:holder() end, { "keepalived.*" })
+    return holder ~= nil, holder and holder.name or failure and failure.message or "no host has it"
+  end, { timeout = site.times.switch })
 end
 
 local function any_runs(upgrade, nodes)
@@ -128,11 +124,8 @@ end
 --- its settings. `world`: {center, recovery, before, keeps_center}: the nodes of each room, their states by name, and
 --- whether the center had the new version before this run.
 function M.upgrade(ctx, upgrade, world)
-  ctx:step("the recovery room has the tables of the center", {
-    done = function() return M.has_tables(world) end,
-    run = function() end,
-    timeout = site.times.config_db_level,
-  })
+  ctx:wait("the recovery room has the tables of the center", function() return M.has_tables(world) end,
+    { timeout = site.times.config_db_level })
   local off = switched_off.names(upgrade.pending, upgrade.before)
   node_upgrade.confirm(ctx, upgrade,
     "nothing: this room serves no clients. Until it has the new version, it may not be "

@@ -35,19 +35,15 @@ end
 -- keepalived runs at its arrival has failed, or the node still waits for its storage.
 local function await_switch(ctx, pair, to, world)
   local port, arrived = world.ports[to.name].service, nil
-  ctx:step(("clients reach %s at %s"):format(to.name, world.address), {
-    done = function()
-      local serves, seen = pair:serves(to, world.address, port)
-      if serves or not pair:has_address(to) then return serves, seen end
-      arrived = arrived or ops.now()
-      if ops.now() - arrived > ops.seconds(site.times.online) then
-        ctx:fail(to.name .. " has the address and does not serve", seen)
-      end
-      return serves, seen
-    end,
-    run = function() end,
-    timeout = site.times.switch,
-  })
+  ctx:wait(("clients reach %s at %s"):format(to.name, world.address), function()
+    local serves, seen = pair:serves(to, world.address, port)
+    if serves or not pair:has_address(to) then return serves, seen end
+    arrived = arrived or ops.now()
+    if ops.now() - arrived > ops.seconds(site.times.online) then
+      ctx:fail(to.name .. " has the address and does not serve", seen)
+    end
+    return serves, seen
+  end, { timeout = site.times.switch })
 end
 
 -- Opens the service port where the address is and the command of keepalived has failed. Nobody is asked, because nobody

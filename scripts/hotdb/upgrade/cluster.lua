@@ -35,21 +35,17 @@ end
 
 -- Waits until all members see each other and one primary.
 local function await_whole(ctx, upgrade, name)
-  ctx:step(name, {
-    done = function()
-      local agree, seen = cluster.agree(cluster.look(upgrade.nodes, upgrade.before))
-      if not agree then return agree, seen end
-      for _, node in ipairs(upgrade.nodes) do
-        local port = upgrade.before[node.name].ports.service
-        if not node.machine:port_answers(port) then
-          return false, ("the service port %d of %s does not answer"):format(port, node.name)
-        end
+  ctx:wait(name, function()
+    local agree, seen = cluster.agree(cluster.look(upgrade.nodes, upgrade.before))
+    if not agree then return agree, seen end
+    for _, node in ipairs(upgrade.nodes) do
+      local port = upgrade.before[node.name].ports.service
+      if not node.machine:port_answers(port) then
+        return false, ("the service port %d of %s does not answer"):format(port, node.name)
       end
-      return agree, seen
-    end,
-    run = function() end,
-    timeout = site.times.election,
-  })
+    end
+    return agree, seen
+  end, { timeout = site.times.election })
 end
 
 -- With downtime -------------------------------------------------------------------------------------------------------
@@ -146,14 +142,10 @@ end
 local function await_election(ctx, upgrade, node, member)
   local others, leaving = without(upgrade, node)
   local _, failure = ctx:try("election", function()
-    ctx:step("the others have a primary", {
-      done = function()
-        local agree, seen, primary = cluster.agree(cluster.look(others, upgrade.before), leaving)
-        return agree and primary ~= node.name, seen
-      end,
-      run = function() end,
-      timeout = site.times.election,
-    })
+    ctx:wait("the others have a primary", function()
+      local agree, seen, primary = cluster.agree(cluster.look(others, upgrade.before), leaving)
+      return agree and primary ~= node.name, seen
+    end, { timeout = site.times.election })
   end, { "procedure.goal" })
   if not failure then return end
   local goal = node_upgrade.goal_before(upgrade, node, SERVING)

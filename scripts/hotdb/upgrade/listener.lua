@@ -112,11 +112,8 @@ local function upgrade_one(ctx, upgrade, program, nodes, goal)
   local after = program_upgrade.goal_after(upgrade, program, goal)
   after.around_undo = while_idle
   program_steps.start(ctx, program, after)
-  ctx:step("the compute nodes are connected again", {
-    done = function() return is_connected(program, nodes, port, connected) end,
-    run = function() end,
-    timeout = site.times.listener_connected,
-  })
+  ctx:wait("the compute nodes are connected again", function() return is_connected(program, nodes, port, connected) end,
+    { timeout = site.times.listener_connected })
 end
 
 local function run(ctx, p)

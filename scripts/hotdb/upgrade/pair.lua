@@ -3,6 +3,7 @@
 -- swapped after it.
 local config_steps = require "hotdb.lib.config_steps"
 local node_upgrade = require "hotdb.lib.node_upgrade"
+local ops = require "ops"
 local pair_steps = require "hotdb.lib.pair_steps"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.lib.program_steps"
@@ -11,12 +12,7 @@ local param = procedure.param
 
 local SERVING, WAITING = program_steps.SERVING, program_steps.WAITING
 
-local function is_pending(upgrade, node)
-  for _, one in ipairs(upgrade.pending) do
-    if one == node then return true end
-  end
-  return false
-end
+local function is_pending(upgrade, node) return ops.list.contains(upgrade.pending, node) end
 
 -- With downtime -------------------------------------------------------------------------------------------------------
 

@@ -74,19 +74,14 @@ end
 local function catch_up(ctx, policy, server, partner)
   local goal
   local _, late = ctx:try("catch up", function()
-    ctx:step(server.name .. " has caught up", {
-      title = "wait until " .. server.name .. " is in sync",
-      done = function()
-        local replication = server.look().replication
-        if not replication then return true, "it does not replicate" end
-        if is_stuck(replication) then return true, "no: replication stopped with " .. error_of(replication) end
-        goal = goal or partner.query(partner.log_status or "SHOW MASTER STATUS")[1] or {}
-        return replication.lag == 0 and (not goal.File or has_applied(replication, goal.File, tonumber(goal.Position))),
-          (replication.lag or "unknown") .. " s behind"
-      end,
-      run = function() end,
-      timeout = policy.times.catch_up,
-    })
+    ctx:wait(server.name .. " has caught up", function()
+      local replication = server.look().replication
+      if not replication then return true, "it does not replicate" end
+      if is_stuck(replication) then return true, "no: replication stopped with " .. error_of(replication) end
+      goal = goal or partner.query(partner.log_status or "SHOW MASTER STATUS")[1] or {}
+      return replication.lag == 0 and (not goal.File or has_applied(replication, goal.File, tonumber(goal.Position))),
+        (replication.lag or "unknown") .. " s behind"
+    end, { title = server.name .. " is in sync", timeout = policy.times.catch_up })
   end, { "procedure.goal" })
   if late then ctx:log(("%s replicates, and is still behind: %s"):format(server.name, late.message)) end
 end

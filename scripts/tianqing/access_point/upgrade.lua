@@ -94,14 +94,10 @@ local function install(ctx, world, new, path, before)
     end,
     timeout = site.times.install,
   })
-  ctx:step("all services run", {
-    done = function()
-      local broken = workloads.broken(before, workloads.read(world.cluster))
-      return #broken == 0, #broken == 0 and "none has broken" or table.concat(broken, "; ")
-    end,
-    run = function() end,
-    timeout = site.times.rollout, every = "5s",
-  })
+  ctx:wait("all services run", function()
+    local broken = workloads.broken(before, workloads.read(world.cluster))
+    return #broken == 0, #broken == 0 and "none has broken" or table.concat(broken, "; ")
+  end, { timeout = site.times.rollout, every = "5s" })
 end
 
 local function run(ctx, p)

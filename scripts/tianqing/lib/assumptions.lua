@@ -1,5 +1,5 @@
 -- What the library assumes about a Tianqing site. The checks take the world of tianqing.lib.site_access.
-local assumptions = require "shared.assumptions"
+local doctor = require "ops.doctor"
 local etcd = require "tianqing.lib.etcd"
 local installed = require "tianqing.lib.installed"
 local installer = require "tianqing.lib.installer"
@@ -63,7 +63,7 @@ local function check_units(machine, world)
   return true, #found > 0 and table.concat(found, ", ") or "none is expected"
 end
 
-return assumptions.declare("tianqing", {
+return doctor.declare("tianqing", {
   { id = "root", text = "The login is root, or may run any command with sudo.", source = "guide 4.2",
     setting = "user or ssh_as_user_password in the inventory", subjects = all_machines,
     check = function(machine)

@@ -90,16 +90,10 @@ end
 
 --- Waits until the site is well. `before`: the workloads before. `from`: the old version; nil: it is not known.
 function M.run(ctx, world, before, from)
-  ctx:step("all workloads have the new version", {
-    done = function() return look_at_workloads(world, before, from) end,
-    run = function() end,
-    timeout = site.times.rollout, every = "5s",
-  })
-  ctx:step("the console answers", {
-    done = function() return M.look_at_page(world) end,
-    run = function() end,
-    timeout = site.times.start, every = "5s",
-  })
+  ctx:wait("all workloads have the new version", function() return look_at_workloads(world, before, from) end,
+    { timeout = site.times.rollout, every = "5s" })
+  ctx:wait("the console answers", function() return M.look_at_page(world) end,
+    { timeout = site.times.start, every = "5s" })
   ask_for_version(ctx, world, before)
 end
 

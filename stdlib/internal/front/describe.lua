@@ -36,12 +36,28 @@ local function parameters(params)
   end))
 end
 
+--- Adds the modules that are required inside of functions, which loading the procedure has not run.
+---@param files { name: string?, text: string }[]
+local function add_unloaded(files)
+  local known = {}
+  for _, file in ipairs(files) do known[file.text] = true end
+  for _, file in ipairs(files) do
+    for _, name in ipairs(native.internal("source/tokens").required(file.text)) do
+      local script = not native.globals.package.loaded[name] and native.find_script(name)
+      if script and not known[script.text] and not text.starts(script.file, "stdlib/") then
+        files[#files + 1], known[script.text] = { name = script.file, text = script.text }, true
+      end
+    end
+  end
+end
+
 ---@param about table  of procedure/main.lua
 ---@param files { name: string?, text: string }[]  the procedure's own file has no name
 ---@param as_json boolean
 ---@return string
 return function(about, files, as_json)
   local lines, documents = {}, {}
+  add_unloaded(files)
   for _, file in ipairs(files) do
     for i, call in ipairs(native.internal("source/named_calls")(file.text)) do
       if i == 1 then lines[#lines + 1] = "in " .. (file.name or "its text") .. "\n" end

@@ -38,17 +38,11 @@ end
 function M.await(ctx, world)
   local machines = {}
   for index, host in ipairs(world.hosts) do machines[index] = world.of[host.name] end
-  ctx:step("the site is well", {
-    title = "wait until the site is healthy",
-    done = function()
-      local problems, failure = ops.try(function() return look(engines.open(machines)) end, { "docker.*", "zk.*" })
-      if failure then return false, failure.message end
-      return #problems == 0, #problems == 0 and #machines .. " hosts" or table.concat(problems, "; ")
-    end,
-    run = function() end,
-    timeout = settings.times.acceptance,
-    every = "5s",
-  })
+  ctx:wait("the site is well", function()
+    local problems, failure = ops.try(function() return look(engines.open(machines)) end, { "docker.*", "zk.*" })
+    if failure then return false, failure.message end
+    return #problems == 0, #problems == 0 and #machines .. " hosts" or table.concat(problems, "; ")
+  end, { title = "the site is healthy", timeout = settings.times.acceptance, every = "5s" })
 end
 
 return M

@@ -73,22 +73,18 @@ end
 
 local function await_swarm(ctx, world)
   local endpoint = ("tcp://%s:%d"):format(world.client.address, site.swarm_port)
-  ctx:step("Swarm has all hosts", {
-    done = function()
-      local info, problem = swarm_info(world)
-      if not info then return false, problem end
-      local healthy = {}
-      for address, status in info:gmatch(": (%S+):" .. settings.engine.port .. "\n.-Status: (%a+)") do
-        healthy[address] = status == "Healthy"
-      end
-      for _, host in ipairs(world.hosts) do
-        if not healthy[host.address] then return false, host.name .. " is not healthy there" end
-      end
-      return true, endpoint
-    end,
-    run = function() end,
-    timeout = settings.times.swarm,
-  })
+  ctx:wait("Swarm has all hosts", function()
+    local info, problem = swarm_info(world)
+    if not info then return false, problem end
+    local healthy = {}
+    for address, status in info:gmatch(": (%S+):" .. settings.engine.port .. "\n.-Status: (%a+)") do
+      healthy[address] = status == "Healthy"
+    end
+    for _, host in ipairs(world.hosts) do
+      if not healthy[host.address] then return false, host.name .. " is not healthy there" end
+    end
+    return true, endpoint
+  end, { timeout = settings.times.swarm })
 end
 
 --- Whether the base runs on a host, and what it lacks.

@@ -126,16 +126,11 @@ end
 
 -- A site that was there before has its databases as its operators left them.
 local function await_well(ctx, world, pair)
-  ctx:step("it is well", {
-    title = "wait until " .. pair.name .. " is healthy",
-    done = function()
-      local judged = pairs_of_databases.judge(pair.name, look(world, pair))
-      return judged.healthy, judged.healthy and "both servers replicate"
-        or table.concat(judged.problems, "; ") .. "; ark.recover repairs it"
-    end,
-    run = function() end,
-    timeout = site.times.database_level,
-  })
+  ctx:wait("it is well", function()
+    local judged = pairs_of_databases.judge(pair.name, look(world, pair))
+    return judged.healthy, judged.healthy and "both servers replicate"
+      or table.concat(judged.problems, "; ") .. "; ark.recover repairs it"
+  end, { title = pair.name .. " is healthy", timeout = site.times.database_level })
 end
 
 -- Whether the data of a side is that of a pair in use. Only a running server tells: the container may have been

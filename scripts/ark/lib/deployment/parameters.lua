@@ -132,7 +132,7 @@ local function check(parameter, file, taken)
   end
   taken[property.name] = true
   row.key, row.line = property.name, property.line
-  local value = property.value:match("^%s*(.-)%s*$")
+  local value = ops.text.trim(property.value)
   if value == "" then
     if not parameter.optional then row.problem = "it has no value" end
     return row

@@ -108,8 +108,8 @@ local function guide(ctx, world, number)
     hook = "ark.installer." .. step.name,
     args = { host = world.client.name, folder = world.folder, number = number, task = world.task },
   })
-  ctx:step("check the result", { done = function() return step.check(world) end, run = function() end,
-    timeout = settings.times.acceptance, every = "3s" })
+  ctx:wait("check the result", function() return step.check(world) end,
+    { timeout = settings.times.acceptance, every = "3s" })
 end
 
 ---@param ctx any

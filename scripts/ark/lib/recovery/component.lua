@@ -1,18 +1,12 @@
--- What the procedures of all components have in common: their parameters, the containers they are for, and new
--- containers in the place of lost ones.
+-- What the procedures of all components have in common: their parameters, the containers they are for, and the
+-- choice between a restart and a new container.
 local assumptions = require "ark.lib.assumptions"
-local connections = require "ark.lib.recovery.connections"
 local kinds = require "ark.lib.recovery.kinds"
-local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
-local other_nodes = require "ark.lib.recovery.other_nodes"
 local procedure = require "ops.procedure"
-local remake = require "ark.lib.recovery.remake"
 local run_scripts = require "ark.lib.run_scripts"
-local settings = require "ark.recovery.settings"
 local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
-local volumes = require "ark.lib.recovery.volumes"
 local worlds = require "ark.lib.recovery.world"
 local param = procedure.param
 
@@ -24,8 +18,6 @@ M.USES = { docker = "destroy", ssh = "change", mysql = "change", zk = "observe",
 
 M.FAULTS = { "software", "crash", "hardware" }
 M.FAULT_DOC = "what broke: the software, the host, or its disk with the data"
-
--- Containers ----------------------------------------------------------------------------------------------------------
 
 -- Lost containers that belong to this host. One whose script names no host belongs where a person says.
 local function lost_here(ctx, world, containers, wanted)
@@ -82,73 +74,17 @@ local function find(ctx, world, name, wanted, may_lack)
   return list
 end
 
--- New containers ------------------------------------------------------------------------------------------------------
-
--- The data of a lost node is on the others only while they are well. New nodes without data that make a quorum would
--- even have the last one drop its data. What is in a volume is not lost.
-local function require_others(ctx, world, container)
-  if not settings.replicated[container.component] then return end
-  local bad = ctx:fact("other nodes that are not well", function()
-    return volumes.has_data(world.machine, container) and {} or other_nodes.unwell(world, container)
-  end)
-  if #bad > 0 then
-    ctx:fail(("%s is not recreated while %s is unhealthy: together they may have the only copy of some data")
-      :format(container.name, table.concat(bad, ", ")))
-  end
-end
-
--- A new container with the same name and address, and what could be saved of the data.
-local function replace(ctx, world, container, about)
-  if not about.can_be_remade then
-    ctx:fail(("%s has no container %s, and the guide has no procedure that makes one"):format(world.machine.name,
-      container.name))
-  end
-  container.mounts = ctx:fact("its volumes", function() return remake.volumes(ctx, world, container) end)
-  require_others(ctx, world, container)
-  local kept = remake.make(ctx, world, container, about.grace or world.grace, {
-    prepare = about.prepare and function() return about.prepare(ctx, world, container) end,
-    restore = about.restore and function(...) about.restore(ctx, world, container, ...) end,
-  })
-  about.recover(ctx, world, container, "hardware")
-  if about.after then about.after(ctx, world, container) end
-  remake.discard(ctx, world, container, kept)
-end
-
--- What a container raises that does not come back, although its engine answers.
-local NOT_WELL = { "procedure.goal", "procedure.failed", "docker.server", "docker.conflict" }
-
--- After a crash a container may be damaged.
-local function recover_after_crash(ctx, world, container, about)
-  local _, failure = ctx:try("as it is", function() about.recover(ctx, world, container, "crash") end, NOT_WELL)
-  if not failure then return end
-  if not about.can_be_remade or container.class == "database" then ctx:fail(failure.message) end
-  local differs = ctx:fact("differences from its run script", function()
-    local text, problem = ops.try(function() return remake.differences(ctx, world, container) end,
-      { "procedure.failed" })
-    return text or { problem = problem.message }
-  end)
-  if type(differs) == "table" then ctx:fail(("%s\n%s"):format(failure.message, differs.problem)) end
-  local answer = ctx:choose("make it anew", {
-    text = ("%s on %s does not recover: %s\nRecreate it from its run script? The old one is kept beside it.%s")
-      :format(container.name, world.machine.name, failure.message, differs == "" and ""
-      or " It differs from the script: " .. differs .. "."),
-    choices = { "make it anew", "leave it" },
-    assume = "leave it",
-  })
-  if answer == "leave it" then ctx:fail(failure.message) end
-  ctx:group("new container", function() replace(ctx, world, container, about) end)
-end
-
+-- Only some faults need these modules, so they are loaded in their branches.
 local function recover(ctx, world, container, fault, about)
   if container.is_disconnected and fault ~= "hardware" then
-    connections.reconnect(ctx, world, container)
+    require("ark.lib.recovery.connections").reconnect(ctx, world, container)
     -- Its partners need time to connect again, and a restart for that would only do harm.
-    if container.running then return network_steps.await_gateway(ctx, world, container) end
+    if container.running then return require("ark.lib.network_steps").await_gateway(ctx, world, container) end
   end
   if container.is_gone and not about.takes_lost or fault == "hardware" and about.is_moved then
-    replace(ctx, world, container, about)
+    require("ark.lib.recovery.replacement").replace(ctx, world, container, about)
   elseif fault == "crash" and not container.is_gone then
-    recover_after_crash(ctx, world, container, about)
+    require("ark.lib.recovery.replacement").recover_after_crash(ctx, world, container, about)
   else
     about.recover(ctx, world, container, fault)
   end

@@ -61,20 +61,15 @@ end
 --- Waits until a container is well. Gives up early if it has ended. `look`: see M.revive.
 function M.await(ctx, world, container, look)
   local looks = 0
-  ctx:step(container.name .. " is well", {
-    title = "wait until " .. container.name .. " is healthy",
-    done = function()
-      local state = (look or M.look)(world, container)
-      looks = state.is == "stopped" and looks + 1 or 0
-      if looks > MOST_LOOKS then
-        ctx:fail(("%s on %s was started and has ended again; `docker logs` there says why"):format(container.name,
-          world.machine.name), why_ended(world, container))
-      end
-      return state.is == "well", state.seen
-    end,
-    run = function() end,
-    timeout = site.times.start,
-  })
+  ctx:wait(container.name .. " is well", function()
+    local state = (look or M.look)(world, container)
+    looks = state.is == "stopped" and looks + 1 or 0
+    if looks > MOST_LOOKS then
+      ctx:fail(("%s on %s was started and has ended again; `docker logs` there says why"):format(container.name,
+        world.machine.name), why_ended(world, container))
+    end
+    return state.is == "well", state.seen
+  end, { title = container.name .. " is healthy", timeout = site.times.start })
 end
 
 --- Unpauses a container, if it is paused.
