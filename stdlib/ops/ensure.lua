@@ -39,6 +39,8 @@ for _, entry in ipairs {
     "correct the content or its template, then resume" },
   { "archive", "the archive is damaged or unsafe; nothing was unpacked",
     "build or download the archive again, then resume" },
+  { "checksum", "a download has another SHA-256 than the step expects; the target is unchanged",
+    "compare `sha256` with the checksum that the publisher gives, and check the URL; then plan, run or resume again" },
   { "no_space", "the file system of the path or of its backup is full", "free some space on the target, then resume" },
   { "changed", "somebody else has changed what the step manages; it was left as it is",
     "review that change, then resume. For a rollback, first revert that change or restore the previous state by hand;"
@@ -71,6 +73,14 @@ local POSITION = {
   { "after", "string", "a Lua pattern: insert after the last matching line; default: at the end" },
   { "before", "string", "a Lua pattern: insert before the first matching line" },
 }
+local REQUEST = {
+  { "headers", "table<string, string|secret>", "headers of the request" },
+  { "user", "string", "user name for Basic authentication" },
+  { "password", "secret", "its password" },
+  { "token", "secret", "a Bearer token" },
+  { "proxy", "string|secret", 'a URL, or "none"; default: the environment of the machine that downloads' },
+  { "ca_file", "string", "PEM file of trusted CA certificates, on the machine that downloads; default: the system's" },
+}
 local PATH = { "path", "string", "the path on the target" }
 local SOURCE = { "source", "string", "a file of this machine" }
 local NAME = { "name", "string", "its name" }
@@ -86,6 +96,8 @@ local EXAMPLES = {
   block = [[on:block("/etc/hosts", "192.0.2.11 web1\n192.0.2.12 web2\n")]],
   setting = [[on:setting("/etc/my.cnf", "mysqld.max_connections", 500)]],
   archive = [[on:archive("shop-1.1.tar.gz", "/opt/shop/1.1")]],
+  download = [[on:download("https://shop.example/agent-1.1", "/opt/agent", { mode = "0755",
+  sha256 = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08" })]],
   user = [[on:user("shop", { system = true, shell = "/usr/sbin/nologin" })]],
   group = [[on:group("dba", { gid = 2000 })]],
   package = [[on:package({ "nginx", "curl" }, { update = true })]],
@@ -109,7 +121,7 @@ local function declare_step(kind, doc, params, timeout, ...)
   fields[#fields + 1] = { "name", "string", "the step's name; default: its kind, its subject and the target" }
   fields[#fields + 1] = { "timeout", "duration", "timeout of each command or wait", default = timeout }
   module.record(record, "Options of Ensure:" .. kind, fields)
-  params[#params + 1] = { "options", record .. "?", "options of the step" }
+  params[#params + 1] = { "options", record .. (kind == "download" and "" or "?"), "options of the step" }
   handle.method { kind, params = params, doc = doc, returns = "any", returns_doc = "a StepResult, with `changed`",
     effect = "change", repeatable = true, waits = true, touches = "the target", example = EXAMPLES[kind],
     raises = { "ensure.refused", "ensure.failed", "ensure.changed", "ensure.no_space" },
@@ -152,8 +164,20 @@ declare_step("setting", "Ensure one value of an INI, YAML, JSON, XML, properties
 declare_step("archive",
   "Unpack a tar archive into a new or empty directory, completely or not at all. Deleted members are added"
   .. " again, and edited ones stay. `owner` and `group` apply to all members. Needs GNU tar on this machine",
-  { SOURCE, PATH }, "10m",
-  { { "strip", "integer", "leading components to remove from each name", default = 0 } }, MODE, OWNER)
+  { { "source", "string", "a file of this machine; or a URL, which this machine downloads as for `download`" }, PATH },
+  "10m", {
+    { "strip", "integer", "leading components to remove from each name", default = 0 },
+    { "sha256", "string", "the checksum of a URL's content; required with a URL" },
+    { "remote", "boolean", "true: `source` is a file on the target, which then needs GNU tar", default = false },
+  }, MODE, OWNER, REQUEST)
+declare_step("download",
+  "Ensure that a file has the content of a URL. This machine downloads it once for all targets, also in a plan, so they"
+  .. ' need no internet access; `uses` needs http = "observe". At most 64MiB for a container or pod',
+  { { "url", "string|secret", "http or https" }, PATH }, "10m", {
+    { "sha256", "string", "the checksum of the content; a file that has it is not downloaded again", required = true },
+    { "direct", "boolean", "true: the target downloads it with curl or wget; a plan cannot verify the checksum",
+      default = false },
+  }, REQUEST, FILE)
 declare_step("user", "Ensure an account. An undo removes a new one, but never its home directory", { NAME }, "60s", {
   { "uid", "integer", "its number" },
   { "group", "string", "its primary group; default for a new user: a group with its name" },
@@ -170,8 +194,14 @@ declare_step("group", "Ensure a group of accounts", { NAME }, "60s", {
 })
 declare_step("package",
   "Ensure packages with apt, dnf or yum. An undo removes new ones with their new dependencies, and"
-  .. " keeps their configuration and data", { { "names", "any", "a name or a list of names, without versions" } },
+  .. " keeps their configuration and data. With `version` or files, the step upgrades or downgrades. It saves the"
+  .. " replaced packages on the target first, and an undo installs them again. Holds and edited configuration stay",
+  { { "names", "any", "a name or a list of names; or .deb or .rpm files of this machine" } },
   "10m", {
+  { "version", "string", 'the exact version of all of them: "1:10.11.6-1". With dnf, epoch and release are optional' },
+  { "remote", "boolean", "true: the files are on the target", default = false },
+  { "restart", "boolean", "false: the packages' scripts neither start, stop nor restart services; but those of a new"
+    .. " package stop them in an undo", default = true },
   { "absent", "boolean", "true: remove them; refused if other packages need them", default = false },
   { "update", "boolean", "true: refresh the package lists before an installation", default = false },
 })

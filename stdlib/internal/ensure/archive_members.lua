@@ -1,9 +1,10 @@
--- The content of a directory that a step unpacks, read from the archive on this machine.
+-- The content of a directory that a step unpacks, read from the archive.
 local native = ...
 
-local Target = native.internal("ensure/target")
+local scripts = native.internal("ensure/archive_scripts")
+local source = native.internal("ensure/source")
 local states = native.internal("ensure/states")
-local with_local_reads = native.internal("with_local_reads")
+local Target = native.internal("ensure/target")
 
 ---@class ensure.Members
 ---@field entries table<string, table>  by the path below the directory, which begins with "/"
@@ -13,11 +14,6 @@ local with_local_reads = native.internal("with_local_reads")
 ---@field timeout number
 local Members = {}
 Members.__index = Members
-
--- Arguments: the archive, the member, which of the members with this name, and the program that gets its content.
-local EXTRACT = [[
-tar --force-local --no-wildcards --no-unquote --no-recursion --occurrence="$3" -xOf "$1" -- "$2" | "$4"
-]]
 
 local TYPES = { ["-"] = "file", d = "directory", l = "link" }
 local ESCAPES = { a = "\a", b = "\b", f = "\f", n = "\n", r = "\r", t = "\t", v = "\v", ["?"] = "?" }
@@ -90,11 +86,10 @@ end
 ---@param entry table  of a file
 function Members:read(entry)
   if entry.detail then return end
-  local here, is_small = Target.new(native.globals.require("local"), {}), entry.size <= states.SMALL
-  -- The action "list" lets a test read the real archive (test/site/replies.lua).
-  local output = with_local_reads(here.read, here, { script = EXTRACT, what = "read " .. self.file.path,
-    args = { "list", self.file.path, entry.name, tostring(entry.occurrence), is_small and "cat" or "sha256sum" },
-    touches = self.file.path, timeout = self.timeout })
+  local here, is_small = self.file.host or Target.new(native.globals.require("local"), {}), entry.size <= states.SMALL
+  local output = source.examine(self.file, { script = scripts.EXTRACT, what = "read " .. self.file.path,
+    args = { "tar member", entry.name, tostring(entry.occurrence), is_small and "cat" or "sha256sum" },
+    timeout = self.timeout })
   if is_small and #output ~= entry.size then
     here:fail("ensure.archive", "read " .. self.file.path, ('tar did not extract the member "%s"'):format(entry.name))
   end

@@ -5,6 +5,21 @@ local path_scripts = native.internal("ensure/path_scripts")
 
 local scripts = {}
 
+--- Argument: the archive. Prints tar's option letter for the compression, and the members. Needs GNU tar.
+scripts.LIST = [[
+case $(od -An -tx1 -N3 "$1") in
+  *"1f 8b"*) echo z;; *"42 5a 68") echo j;; *"fd 37 7a") echo J;;
+  *"50 4b 03"|*"28 b5 2f") fail 73 "zip and zstd are not supported; use tar, alone or with gzip, bzip2 or xz";;
+  *) echo;;
+esac
+tar --force-local --numeric-owner --quoting-style=c -tvRPf "$1" || exit 73
+]]
+
+--- Arguments: the archive, the member, which of the members with this name, and the program that gets its content.
+scripts.EXTRACT = [[
+tar --force-local --no-wildcards --no-unquote --no-recursion --occurrence="$3" -xOf "$1" -- "$2" | "$4"
+]]
+
 -- Reads names such as ./bin/shop, and prints those that the directory $1 lacks. A member does not count if a link or a
 -- file has replaced one of its directories, or if the marker says that `absent` has removed it.
 local MISSING = [[

@@ -30,19 +30,20 @@ end
 ---@param target ensure.Target
 ---@param path string
 ---@param options table
----@param make fun(state: ensure.State, refuse: fun(reason: string)): ensure.Wanted
----@param limit integer?
+---@param make fun(state: ensure.State, refuse: fun(reason: string), step: ensure.Step?): ensure.Wanted
+---@param own { limit: integer?, what: string?, script: string? }?  parts of the ensure.PathSpec
 ---@return ensure.Goal
-function content.goal(target, path, options, make, limit)
+function content.goal(target, path, options, make, own)
+  own = own or {}
   if options.validate and not table.concat(options.validate, " "):find("%s", 1, true) then
     target:fail("usage.argument", "write " .. path, '`validate` needs "%s" for the new file: { "visudo", "-cf", "%s" }')
   end
   local has_warned = false
-  return path_goal(target, path, options, { what = "write " .. path, script = scripts.FILE, follow = true,
-    limit = limit or states.SMALL,
-    want = function(state, refuse)
+  return path_goal(target, path, options, { what = own.what or "write " .. path, follow = true,
+    script = own.script or scripts.FILE, limit = own.limit or states.SMALL,
+    want = function(state, refuse, _, step)
       if state.type ~= "file" and state.type ~= "absent" then refuse("it is " .. states.text(state)) end
-      local wanted = make(state, refuse)
+      local wanted = make(state, refuse, step)
       wanted.needs_privacy = not options.mode and wanted.detail ~= state.detail and (wanted.is_secret
         or wanted.content and native.internal("secrets/classifier").has_private_key(wanted.content))
       if wanted.needs_privacy and tonumber(state.mode or 0) % 10 >= 4 and not has_warned then
@@ -71,7 +72,7 @@ function content.edit_goal(target, path, options, is_secret, edit)
     local text = state.content or ""
     if text:find("\0", 1, true) then refuse("it contains NUL bytes, so it is binary or UTF-16; convert it to UTF-8") end
     return content.of(edit(text, refuse), is_secret)
-  end, LARGEST_EDIT)
+  end, { limit = LARGEST_EDIT })
   local undo, is_undone = goal.undo, goal.is_undone
   ---@cast undo function
   ---@cast is_undone function

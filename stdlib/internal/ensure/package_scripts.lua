@@ -41,7 +41,7 @@ add() {
 }
 simulate() { add -s "$@"; }
 transaction() {
-  awk '/^[^ ]/ { kind = /^The following NEW/ ? "new" : /will be upgraded:$/ ? "upgrade" : ""; next }
+  awk '/^[^ ]/ { kind = /^The following NEW/ ? "new" : /will be (upgraded|DOWNGRADED):$/ ? "upgrade" : ""; next }
     kind { for (i = 1; i <= NF; i++) { sub(/:.*/, "", $i); print kind, $i } }'
 }
 can_drop() { dpkg --no-act --log=/dev/null --remove "$@" >/dev/null; }
@@ -118,6 +118,25 @@ is_provided() { has_provider "$1" && ! is_real "$1"; }
 missing() { for name; do is_installed "$name" || is_provided "$name" || echo "$name"; done; }
 ids() { echo "$all" | named "$@" | cut -d' ' -f1; }
 marks_of() { [ $# = 0 ] || marks "$@"; }
+# Runs a command of the manager. With $no_restart, the scripts of packages cannot start or stop services: systemctl
+# ignores them, and so does invoke-rc.d. The policy for the latter applies only to processes with OPSHOST_NO_RESTART,
+# so it does no harm if a crash leaves it behind.
+guarded() {
+  if [ -z "${no_restart-}" ]; then "$@"; return; fi
+  policy=/usr/sbin/policy-rc.d guarded_code=0
+  if [ -d /run/systemd/system ]; then
+    [ -z "$(SYSTEMD_OFFLINE=1 systemctl show -p Version 2>/dev/null)" ] || fail 74 "restart = false needs systemd 237"
+  elif has invoke-rc.d && ! grep -qs OPSHOST_NO_RESTART $policy; then
+    { [ ! -e $policy ] || cp -a $policy $policy.kept; } && printf '%s\n' '#!/bin/sh' \
+      '[ -z "$OPSHOST_NO_RESTART" ] || exit 101' "[ ! -x $policy.kept ] || exec $policy.kept \"\$@\"" >$policy.new &&
+      chmod 755 $policy.new && mv $policy.new $policy || return
+  fi
+  (export SYSTEMD_OFFLINE=1 NEEDRESTART_SUSPEND=1 OPSHOST_NO_RESTART=1; "$@") || guarded_code=$?
+  if [ -d /run/systemd/system ]; then systemctl daemon-reload
+  elif ! grep -qs OPSHOST_NO_RESTART $policy; then :
+  elif [ -e $policy.kept ]; then mv $policy.kept $policy; else rm $policy; fi
+  return $guarded_code
+}
 reason() { grep -vE '^(Reading |Building |Get:|Fetched |Last metadata|NOTE: |removing )' | tail -n 20; }
 ]]
 
@@ -126,6 +145,21 @@ local OWN = [[
 in_output() { { transaction <output; sed -n 's/^removing /gone /p' output; } | sed -n "s/^$1 //p"; }
 own() { if [ -e output ]; then named $(in_output "$1"); else cat; fi; }
 ]]
+
+local ACCOUNT = [[
+account() {
+  [ -s open ] || return 0
+  list >now; only_in now open | own new >>added; only_in open now | own gone >>removed
+  [ ! -e output ] || grep -vxFf open now | own upgrade | cut -d: -f1 >>upgraded
+  rm open
+}
+]]
+scripts.MANAGER, scripts.OWN, scripts.ACCOUNT = MANAGER, OWN, ACCOUNT
+
+---@param may_restart boolean  the scripts of packages may start and stop services
+---@param script string
+---@return string
+function scripts.with_restart(may_restart, script) return (may_restart and "" or "no_restart=yes\n") .. script end
 
 --- Arguments: names. Prints the user's id, their lines of `list`, "provided NAME" for virtual packages, and `marks`.
 scripts.READ = MANAGER .. [[
@@ -151,14 +185,8 @@ fi
 ]]
 
 --- Arguments: "install", "update" or "remove", then names.
-scripts.CHANGE = MANAGER .. OWN .. backups.OPEN .. [[
+scripts.CHANGE = MANAGER .. OWN .. backups.OPEN .. ACCOUNT .. [[
 umask 022; cd "$backup"; exec >&2
-account() {
-  [ -s open ] || return 0
-  list >now; only_in now open | own new >>added; only_in open now | own gone >>removed
-  [ ! -e output ] || grep -vxFf open now | own upgrade | cut -d: -f1 >>upgraded
-  rm open
-}
 account
 action=$1 quiet=1; shift
 : >output; list >now; mv now open; trap account EXIT; all=$(cat open)
@@ -166,12 +194,12 @@ if [ "$action" = update ]; then refresh; fi
 if [ "$action" = remove ]; then
   set -- $(ids "$@"); marks_of "$@" >>marks
   for id; do echo "removing $id" >>output; done
-  [ $# = 0 ] || (cd /; drop "$@" 9>&-)
+  [ $# = 0 ] || (cd /; guarded drop "$@" 9>&-)
 else
   automatic=$(marks_of $(ids "$@") | sed -n 's/^auto //p')
   for id in $automatic; do echo "auto $id" >>marks; done
   set -- $(missing "$@")
-  [ $# = 0 ] || (cd /; add "$@" 9>&-) >>output 2>&1 || { reason <output; exit 1; }
+  [ $# = 0 ] || (cd /; guarded add "$@" 9>&-) >>output 2>&1 || { reason <output; exit 1; }
   [ -z "$automatic" ] || (cd /; mark manual $automatic 9>&-)
 fi
 ]]
@@ -218,7 +246,7 @@ set -- $(cut -d' ' -f1 "$1/added")
 --- Arguments: "remove", "install", "auto" or "hold", then the packages.
 scripts.RESTORE = MANAGER .. [[
 exec >&2; umask 022; action=$1; shift
-case $action in remove) drop "$@";; install) add "$@";; *) mark "$action" "$@";; esac
+case $action in remove) drop "$@";; install) guarded add "$@";; *) mark "$action" "$@";; esac
 ]]
 
 return scripts

@@ -2,14 +2,15 @@
 local native = ...
 
 local backups = native.internal("ensure/backups")
-local model = native.internal("ensure/model")
 local probe = native.internal("ensure/probe")
-local scripts = native.internal("ensure/path_scripts")
 local states = native.internal("ensure/states")
 local undo = native.internal("ensure/path_undo")
+local upload = native.internal("ensure/upload")
 
 ---@class ensure.Wanted: ensure.State
 ---@field source ensure.Source?  the local file to send, instead of `content`
+---@field stdin string?  for a script that gets the content by itself
+---@field url string?  from which it does so
 ---@field needs_privacy boolean?  the content is a secret, or has a private key
 ---@field keeps_attributes boolean?  the script cannot change them
 ---@field is_incomplete boolean?  the path has this state, but lacks a part of its content
@@ -100,16 +101,10 @@ end
 local function supply(target, wanted, backup, timeout)
   local source = wanted.source
   if wanted.type == "link" then return wanted.detail, "" end
-  if not source or source.content then return "", source and source.content or wanted.content or "" end
-  if target.kind == "local" then return source.path, "" end
+  if not source or source.content then return "", source and source.content or wanted.stdin or wanted.content or "" end
+  if upload.is_in_reach(target, source) then return source.path, "" end
   if target.kind ~= "Host" then return "", native.internal("ensure/source").content(source) end
-  target:change { script = scripts.PREPARE_UPLOAD, args = { "prepare" }, stdin = backup .. "\n",
-    what = "create a directory for the upload", touches = "/var/lib/opshost-backups", note = { is_transfer = true } }
-  local upload = (native.is_plan() and "/" or "") .. backup .. "/upload"
-  target.place:put(source.path, upload, { as_user = target.options.as_user, timeout = timeout })
-  model.count_change()
-  native.internal("plan/notes").describe_change { is_transfer = true }
-  return upload, ""
+  return upload.file(target, source, backup, "upload", timeout), ""
 end
 
 ---@param target ensure.Target

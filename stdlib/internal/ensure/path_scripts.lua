@@ -179,7 +179,7 @@ receive() {
 ]]
 
 --- A copy of the old file has its ACL, label and extended attributes. The arguments after "validate" are a command.
-scripts.FILE = scripts.FORWARD .. [[
+local FILE = [[
 open_stage
 # A write and a chown drop the capabilities of a file, so neither is done without need.
 detail= capabilities=
@@ -210,6 +210,21 @@ if [ -n "$capabilities" ] && [ -z "$(getcap "$path")" ]; then
   printf '%s\n' "a new content or owner has removed the capabilities of $capabilities; set them again with setcap"
 fi
 ]]
+scripts.FILE = scripts.FORWARD .. FILE
+
+--- Reads the URL from stdin, then options for curl's --config. Both stay out of the process list if curl is there.
+scripts.DOWNLOAD = scripts.FORWARD .. [[
+receive() {
+  IFS= read -r url; config=$(cat)
+  if has curl; then printf '%s\n' "$config" | curl -q -gfsSL --connect-timeout 10 -K - >"$1" || exit 1
+  elif ! has wget; then fail 74 "the target has neither curl nor wget; leave out \`direct\`"
+  elif [ "$(printf '%s\n' "$config" | wc -l)" -gt 1 ]; then
+    fail 74 "a login, headers, \`proxy\` and \`ca_file\` need curl on the target; or leave out \`direct\`"
+  else said=$(wget -T 60 -O - "$url" 2>&1 >"$1") || fail 1 "wget: $(printf '%s\n' "$said" | tail -n 2)"; fi
+  got=$(sha256sum <"$1")
+  [ "${got%% *}" = "$sum" ] || fail 76 "its $(wc -c <"$1") bytes have the SHA-256 ${got%% *}, not $sum"
+}
+]] .. FILE
 
 scripts.LINK = scripts.FORWARD .. [[
 open_stage; ln -s -- "$input" "$new"; own "$new"
@@ -243,8 +258,6 @@ fi
 if find_marker && ! grep -qxF -- "$member" "$marker"; then note "$member" >>"$marker"; fi
 mv "$path" "$new"; flush "${path%/*}/"
 ]]
-
-scripts.PREPARE_UPLOAD = backups.OPEN
 
 scripts.BACKWARD = CHANGE .. [[
 before=$expected

@@ -105,7 +105,7 @@ local function is_digest_complete(spec, now)
 end
 
 --- The exit codes with which a script refuses, always before its change. After any other it may have made the change.
-local REFUSALS = { [71] = true, [72] = true, [73] = true, [74] = true }
+local REFUSALS = { [71] = true, [72] = true, [73] = true, [74] = true, [76] = true }
 
 --- For a backup without `before`. False only if the path has its previous state, or the step has not changed it.
 ---@param step ensure.Step

@@ -13,6 +13,8 @@ local machine = native.globals.require("local")
 ---@field mode string?
 ---@field modified number?  nil: a planned change writes the file
 ---@field content string?  nil: the file is large
+---@field url string?  it is a download, in a directory that only this user can read
+---@field host ensure.Target?  the file is on this target instead
 
 local source = {}
 
@@ -25,6 +27,7 @@ local function resolve(path)
   if file ~= "-" and not file:find("^/") then file = select(3, native.find_module(file)):sub(2) end
   return native.absolute_path((file:match("^.*/") or "") .. path)
 end
+source.resolve = resolve
 
 --- path, size and time of a large file -> its checksum. The target verifies what it receives.
 local checksums = {}
@@ -51,6 +54,20 @@ function source.open(path)
   return file
 end
 
+--- As `open`, with a refusal that names the step's work.
+---@param target ensure.Target
+---@param path string
+---@param what string
+---@return ensure.Source
+function source.open_file(target, path, what)
+  local ok, file = native.pcall(source.open, path)
+  if not ok and native.is_error(file) and file.code == "local.not_found" then
+    target:fail("ensure.refused", what, resolve(path) .. " is missing on this machine")
+  end
+  if not ok then error(file, 0) end
+  return file
+end
+
 ---@param file ensure.Source
 ---@return string
 function source.content(file)
@@ -59,6 +76,40 @@ function source.content(file)
     frames.fail("ensure.refused", file.path .. " is larger than 64MiB, the limit for templates, containers and pods")
   end
   return with_local_reads(machine.read_file, file.path)
+end
+
+--- A file on the target itself. In a plan it may be the result of an earlier step.
+---@param target ensure.Target
+---@param path string
+---@param what string
+---@param timeout number
+---@return ensure.Source  without `sha256`, if only the run will know the file
+---@return ensure.Source?  the same content where it can be read now; nil: nowhere
+function source.on_target(target, path, what, timeout)
+  if path:find("%c") then target:fail("usage.argument", (what:gsub("%c", "?")), "the path has a control character") end
+  local found = native.internal("ensure/probe").path(target, path, { follow = true, timeout = timeout })
+  local state = found.state --[[@as ensure.Wanted]]
+  if state.type ~= "file" and not found.is_uncertain then
+    target:fail("ensure.refused", what, ("%s is %s"):format(path, state.type == "absent" and "missing on the target"
+      or states.text(state)))
+  end
+  local file = { path = found.path, sha256 = state.type == "file" and state.detail or nil, host = target }
+  return file, file.sha256 and (state.stamp and file or state.source) or nil
+end
+
+--- Runs a script that reads the file, on the machine that has it. The script gets the path as $1.
+---@param file ensure.Source
+---@param command ensure.Command  with the action and the further arguments as `args`
+---@return string
+function source.examine(file, command)
+  table.insert(command.args, 2, file.path)
+  if file.host then
+    command.touches = native.internal("ensure/model").read_path(file.path)
+    return file.host:read(command)
+  end
+  local here = native.internal("ensure/target").new(machine, {})
+  command.touches = file.path
+  return with_local_reads(here.read, here, command)
 end
 
 return source

@@ -1,17 +1,9 @@
--- Checks a tar archive on this machine, so that a plan refuses a bad one and no target receives it.
+-- Checks a tar archive where it is, so that a plan refuses a bad one and no target receives it.
 local native = ...
 
+local scripts = native.internal("ensure/archive_scripts")
+local source = native.internal("ensure/source")
 local Target = native.internal("ensure/target")
-local with_local_reads = native.internal("with_local_reads")
-
-local LIST = [[
-case $(od -An -tx1 -N3 "$1") in
-  *"1f 8b"*) echo z;; *"42 5a 68") echo j;; *"fd 37 7a") echo J;;
-  *"50 4b 03"|*"28 b5 2f") fail 73 "zip and zstd are not supported; use tar, alone or with gzip, bzip2 or xz";;
-  *) echo;;
-esac
-tar --force-local --numeric-owner --quoting-style=c -tvRPf "$1" || exit 73
-]]
 
 --- The components of a member's name; nil: it leads outside.
 ---@param name string
@@ -66,9 +58,9 @@ local checked = {}
 return function(file, strip, timeout)
   local key = file.sha256 .. strip
   if checked[key] then return checked[key][1], checked[key][2] end
-  local here, what = Target.new(native.globals.require("local"), {}), "unpack " .. file.path
-  local listing = with_local_reads(here.read, here,
-    { script = LIST, args = { "list", file.path }, what = what, touches = file.path, timeout = timeout })
+  local here, what = file.host or Target.new(native.globals.require("local"), {}), "unpack " .. (file.url or file.path)
+  local listing = source.examine(file,
+    { script = scripts.LIST, args = { "tar members" }, what = what, timeout = timeout })
   local problem = problem_of(listing, strip)
   if problem then here:fail("ensure.archive", what, problem) end
   checked[key] = { listing:match("^%a?"), native.internal("ensure/archive_members")(file, listing, strip, timeout) }

@@ -39,7 +39,7 @@ denied() { [ ! -e "$1" ] && case $(ls -Ld -- "$1" 2>&1) in *": Permission denied
 
 --- exit code of a script -> error code
 local CODES = { [71] = "ensure.changed", [72] = "ensure.invalid", [73] = "ensure.archive", [74] = "ensure.refused",
-  [75] = "ensure.no_backup" }
+  [75] = "ensure.no_backup", [76] = "ensure.checksum" }
 
 ---@param at any
 ---@param options table

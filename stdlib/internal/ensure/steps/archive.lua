@@ -2,10 +2,12 @@
 local native = ...
 
 local check_tar = native.internal("ensure/tar_check")
+local fetch = native.internal("ensure/fetch")
 local model = native.internal("ensure/model")
 local path_goal = native.internal("ensure/path")
 local resource = native.internal("ensure/resource")
 local scripts = native.internal("ensure/archive_scripts")
+local source = native.internal("ensure/source")
 local source_step = native.internal("ensure/source_step")
 local states = native.internal("ensure/states")
 
@@ -43,7 +45,13 @@ end
 ---@param options table
 ---@return table
 return function(target, from, path, options)
+  local url = fetch.is_url(from) and from
+  if url then from = fetch.shown(url) end
   local what = ("unpack %s into %s"):format(from, path)
+  local sha256 = url and fetch.check(target, what, url, options.sha256)
+  if url and options.remote or options.sha256 and not url then
+    target:fail("usage.argument", what, "`sha256` is only for a URL, and `remote` only for a path")
+  end
   if options.strip < 0 then target:fail("usage.argument", what, "`strip` must not be negative") end
   local step, open = source_step(from, false)
   local has_warned = false
@@ -62,19 +70,34 @@ return function(target, from, path, options)
   return step(target, "archive " .. path, options, path_goal(target, path, options, {
     what = what, script = scripts.UNPACK, undo_script = scripts.REMOVE, follow = true,
     want = function(state, refuse, found, own)
-      local file = open()
+      local file, readable
+      if options.remote then
+        file, readable = source.on_target(target, from, what, options.timeout)
+      else
+        file = url and fetch.file(url, sha256, options, own) or open()
+        readable = file
+      end
+      local is_unknown = not file.sha256
+      file.sha256 = file.sha256 or tostring(native.unknown("checksum of " .. from))
       local marker = file.sha256 .. " " .. options.strip
       local is_there = state.holds == marker
-      if state.type ~= "absent" and state.holds ~= "empty" and not is_there then
+      if state.type ~= "absent" and state.holds ~= "empty" and not is_there and not (is_unknown and state.holds) then
         refuse((state.type ~= "directory" and "it is " .. states.text(state)
           or state.holds and "it has the content of another archive" or "it is not empty")
           .. "; use a new directory, or remove this one first")
       end
-      local compression, members = check_tar(file, options.strip, options.timeout)
+      local function arguments(compression)
+        return { "source=" .. file.sha256, "strip=" .. options.strip, "tar=-xpo" .. compression .. "f" }
+      end
+      if not readable then
+        return { type = "directory", holds = marker, source = file, unmodelled = path,
+          args = arguments(tostring(native.unknown("compression of " .. from))) }
+      end
+      local compression, members = check_tar(readable, options.strip, options.timeout)
       local is_repair = is_there and needs_repair(state, found, own, members)
       if found.own_uid == "0" and (is_repair or not is_there) then check_privileges(members, options, refuse) end
       return { type = "directory", holds = marker, source = file, members = not is_there and members or state.members,
         keeps_attributes = is_there, is_incomplete = is_repair, unmodelled = is_repair and path or nil,
-        args = { "source=" .. file.sha256, "strip=" .. options.strip, "tar=-xpo" .. compression .. "f" } }
+        args = arguments(compression) }
     end }))
 end

@@ -138,7 +138,7 @@ end
 calls.put = function(host, from, path, options)
   local source, backup = host.local_file(from), host.backups[Tree.parent(path)]
   if backup then
-    backup.upload = source.content
+    host.uploads[path] = source.content
   else
     calls.write_file(host, path, source.content, setmetatable(options or {}, { __index = { mode = source.mode } }))
   end

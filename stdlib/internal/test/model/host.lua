@@ -5,6 +5,7 @@ local declared_in = native.internal("test/seam/declared")
 local disk = native.internal("test/disk")
 local file_calls = native.internal("test/model/file_calls")
 local path_scripts = native.internal("test/model/path_scripts")
+local source_scripts = native.internal("test/model/source_scripts")
 local stubs = native.internal("test/site/stubs")
 local system_scripts = native.internal("test/model/system_scripts")
 local Tree = native.internal("test/model/tree")
@@ -16,6 +17,9 @@ local values = native.internal("test/values")
 ---@field tree test.Tree
 ---@field backups table<string, table> of ready steps; they are not among the files
 ---@field stamps table<string, integer> how often ready steps have replaced a path
+---@field removed_versions table<string, string|true> what an undo installs again
+---@field new_versions table<string, table<string, string>> by backup: what its step has installed
+---@field uploads table<string, string> the files in backups, by path
 ---@field ids table<string, integer>
 ---@field last_id integer
 ---@field temps integer
@@ -25,7 +29,8 @@ local model = {}
 
 --- The tables of a host, with the type of their values.
 local TABLES = { files = "string", links = "string", directories = "boolean", attributes = "table", services = "string",
-  enabled = "boolean", restarts = "number", users = "table", groups = "table", packages = "boolean", sysctl = "string" }
+  enabled = "boolean", restarts = "number", users = "table", groups = "table", packages = "boolean",
+  sysctl = "string" }
 local OTHERS = { reboots = "number", on_service = "function", on_package = "function", on_reboot = "function" }
 local FIELDS = { attributes = "mode, owner, group, modified", users = "uid, group, groups, comment, home, shell",
   groups = "gid" }
@@ -46,6 +51,7 @@ function model.new(site, state)
   for name in pairs(TABLES) do state[name] = {} end
   state.reboots = 0
   return { site = site, state = state, backups = {}, stamps = {}, ids = {}, last_id = 60000, temps = 0,
+    removed_versions = {}, new_versions = {}, uploads = {},
     tree = Tree.new(state, state.name == "local" and site.test.folder or "/home/login"),
     local_file = function(path)
       path = disk.resolve(site.test.folder, path)
@@ -63,7 +69,8 @@ function model.check(host)
       or refuse(("it has no field %q%s"):format(name, native.nearest(tostring(name), values.sorted_keys(TABLES))))
     if type(value) ~= wanted then refuse(("`%s` must be a %s"):format(name, wanted)) end
     for key, item in pairs(TABLES[name] and value or {}) do
-      if type(key) ~= "string" or type(item) ~= TABLES[name] or name == "services" and not UNITS[item] then
+      local has_type = type(item) == TABLES[name] or name == "packages" and type(item) == "string"
+      if type(key) ~= "string" or not has_type or name == "services" and not UNITS[item] then
         refuse(("%s[%s] is %s; expected a name with %s"):format(name, values.literal(key), native.describe(item),
           name == "services" and '"running", "stopped", "failed" or "changing"' or "a " .. TABLES[name]))
       end
@@ -140,7 +147,7 @@ local function script_for(verb, argv)
   if not path_scripts[verb] or type(argv) ~= "table" then return nil end
   if argv[1] == "ops.ensure" then
     local action = argv[2] == "backup" and not argv[4] and "pending" or argv[2]
-    return path_scripts[verb][action] or system_scripts[verb][action], 3
+    return path_scripts[verb][action] or system_scripts[verb][action] or source_scripts[verb][action], 3
   end
   if argv[1] == "systemctl" and argv[#argv - 1] == "--"
     and (VERBS[argv[2]] or argv[2] == CRASHES or argv[2] == SOURCE or argv[2] == "reset-failed"
@@ -186,14 +193,16 @@ end
 ---@param host test.Host
 ---@param call test.Call
 ---@param run function see test.Script
+---@param get function see test.Script
 ---@return any
-function model.answer(host, call, run)
+function model.answer(host, call, run, get)
   host.tree:refresh()
   local method, arguments = stubs.method(call), stubs.arguments(call)
   local script, first = script_for(method, arguments[1])
   local ok, result = native.pcall(function()
     if script then
-      return { stdout = script({ host = host, options = arguments[2] or {}, run = run }, unpack(arguments[1], first)) }
+      local context = { host = host, options = arguments[2] or {}, run = run, get = get }
+      return { stdout = script(context, unpack(arguments[1], first)) }
     end
     if arguments[1] == "" then error({ refusal = "usage.argument", message = "the path is empty" }, 0) end
     if method == "delete_path" then file_calls.stat(host, arguments[1], { follow = false }) end

@@ -10,6 +10,7 @@ local values = native.internal("test/values")
 ---@field host test.Host
 ---@field options table of the command
 ---@field run fun(argv: string[], content: string): table runs a command of the user
+---@field get fun(url: string): string?, string? the body from the stub of http.chunks; or nil and the error
 
 ---@type table<string, table<string, fun(script: test.Script, ...: string): string?>>
 local scripts = { read = {}, run = {} }
@@ -139,7 +140,9 @@ end
 ---@param change table
 ---@return string
 local function content_of(host, change)
-  return change.input == "" and change.stdin or change.backup.upload or host.local_file(change.input).content
+  if change.input == "" then return change.stdin end
+  local own = host.tree:node(change.input)
+  return host.uploads[change.input] or own and own.content or host.local_file(change.input).content
 end
 
 ---@param host test.Host
@@ -165,7 +168,17 @@ end
 
 scripts.run.file = function(script, _, ...)
   local change, words = open(script), { ... }
-  local content = content_of(script.host, change)
+  local content, old = content_of(script.host, change), script.host.tree:node(change.path)
+  local url = native.sha256(content) ~= change.sum and content:match("^(%S+)\nurl = ")
+  if old and old.content and native.sha256(old.content) == change.sum then
+    content = old.content
+  elseif url then
+    local body, failure = script.get(url)
+    content = body or fail(1, failure or "") or ""
+    if native.sha256(content) ~= change.sum then
+      fail(76, ("its %d bytes have the SHA-256 %s, not %s"):format(#content, native.sha256(content), change.sum))
+    end
+  end
   repeat
     local word = table.remove(words, 1)
   until not word or word == "validate"

@@ -88,10 +88,13 @@ scripts.run.packages = function(script, action, ...)
   host.backups[name] = before
   for _, package in ipairs { ... } do
     if before[package] == nil then before[package] = host.state.packages[package] or false end
-    host.state.packages[package] = action ~= "remove" or nil
+    local version = host.state.packages[package] or host.removed_versions[package]
+    host.removed_versions[package] = version
+    host.state.packages[package] = action ~= "remove" and (version or true) or nil
     if host.state.on_package then host.state.on_package(package, action ~= "remove") end
   end
 end
+scripts.run["packages, no restart"] = scripts.run.packages
 
 -- The model has no dependencies between packages, units or kernel parameters, and no oneshot units.
 for _, probe in ipairs { "transaction", "other units", "oneshot", "coupled parameters" } do
@@ -102,7 +105,7 @@ end
 scripts.read.pending = function(script, name)
   local before, text = script.host.backups[name], ""
   for _, package in ipairs(values.sorted_keys(before or {})) do
-    if before[package] ~= (script.host.state.packages[package] or false) then
+    if (not before[package]) ~= (not script.host.state.packages[package]) then
       text = text .. (before[package] and "+" or "-") .. package .. "\n"
     end
   end

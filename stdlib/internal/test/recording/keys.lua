@@ -80,6 +80,7 @@ function keys.of(call, arguments, epoch)
       end
     end)
     :gsub("%f[%d](%d%d%d%d%d%d%d%d%d%d)%f[%D]%.?%d*", function(number) return take(tonumber(number)) end)
+    :gsub('"[^"]*/opshost%-download%-%w+/', '"<download>/')
     :gsub("( change )%d+>", "%1>")
   -- bindings/keepalived/lua/look.lua passes the program's path once it has seen it, so not at the start of a resume.
   if key:find('"sh","-s"', 1, true)

@@ -77,15 +77,18 @@ end
 local function read_own_file(site, call)
   local arguments = stubs.arguments(call)
   local argv = arguments[1]
-  local lists_archive = call.call == "local.read" and argv[4] == "ops.ensure" and argv[6] == "list"
-  if not lists_archive and not functions.FILE_READS[call.call] then return nil end
-  local path = disk.resolve(site.test.folder, lists_archive and argv[7] or arguments[1])
+  if call.call == "local.temp" and (argv or {}).prefix == "opshost-download-" then
+    return { result = disk.real[call.call](argv) }
+  end
+  local is_script = call.call == "local.read" and argv[4] == "ops.ensure"
+  if not is_script and not functions.FILE_READS[call.call] then return nil end
+  local path = disk.resolve(site.test.folder, is_script and argv[7] or arguments[1])
   local modelled = site.hosts["local"] and site.hosts["local"].tree:node(path)
   if modelled and modelled.type == "file" then
     path = disk.scratch() .. path:match("/[^/]*$")
     native.create_file(path, modelled.content)
   end
-  if lists_archive then argv[7] = path else arguments[1] = path end
+  if is_script then argv[7] = path else arguments[1] = path end
   local ok, result = pcall(disk.real[call.call], unpack(arguments, 1, arguments.n))
   return ok and { result = codec.encode(result, describe.other) }
     or { error = codec.encode_error(result, describe.other) }
@@ -158,7 +161,14 @@ find = function(site, call, before)
         local result = find(site, setmetatable(inner, { __index = call })).result or { exit_code = 1 }
         return result["$partial"] or result
       end
-      return evaluate(site, call, while_answering(call, model.answer, host, call, run), "the host model")
+      local get = function(url)
+        local got = find(site, setmetatable({ call = "http.chunks", module = "http", on = "http", alias = false,
+          args = { url }, change = false }, { __index = call }))
+        local chunks = {}
+        for i, item in ipairs(got.result and got.result["$stream"] or {}) do chunks[i] = codec.decode(item.result) end
+        return got.result and table.concat(chunks), got.error and got.error.message
+      end
+      return evaluate(site, call, while_answering(call, model.answer, host, call, run, get), "the host model")
     end
   end
   reply = site.replay and site.replay:answer(call, site.now)

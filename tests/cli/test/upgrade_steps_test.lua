@@ -1,0 +1,72 @@
+-- The ready steps for versions and downloads on the model of a host.
+local machine = require "local"
+local procedures = require "procedures"
+local t = require "ops.test"
+
+local function write(steps) return procedures.write('local on = require("ops.ensure").on(ctx, host)\n' .. steps) end
+local function sha256(text) return machine.read({ "sha256sum" }, { stdin = text }).stdout:sub(1, 64) end
+
+local upgrade = write 'on:package({ "shop", "shop-tools" }, { version = "2.0", restart = false, update = true })'
+t.failure_test("an upgrade is rolled back to the old version", function(site)
+  local host = site:host "web1"
+  host.packages.shop = "1.0"
+  site:run(upgrade)
+  site:reconnect()
+  site:rollback()
+  t.equal(host.packages, { shop = "1.0" })
+end)
+
+t.test("a rollback stops at a version that somebody else has installed", function(site)
+  local host, seen = site:host "web1", {}
+  host.packages.shop = "1.0"
+  host.on_package = function(name, _, version) seen[name] = version end
+  site:run(upgrade)
+  t.equal(seen, { shop = "2.0", ["shop-tools"] = "2.0" })
+  host.packages.shop = "3.0"
+  site:rollback { fails = "ensure.changed" }
+end)
+
+local ARCHIVE = t.archive { ["shop-2/conf"] = "port = 1\n", ["shop-2/data"] = ("x"):rep(1100000) }
+local function serve(site)
+  site:at("http"):allow("chunks", "https://mirror/shop.tar", { ARCHIVE:sub(1, 99), ARCHIVE:sub(100) })
+end
+
+t.test("an archive is unpacked from a URL, and from a file that either machine has downloaded", function(site)
+  local host = site:host "web1"
+  serve(site)
+  local procedure = write(([[
+    on:archive("https://mirror/shop.tar", "/opt/a", { sha256 = "SUM", strip = 1 })
+    on:download("https://mirror/shop.tar", "/opt/b.tar", { sha256 = "SUM" })
+    on:archive("/opt/b.tar", "/opt/b", { remote = true, strip = 1 })
+    on:download("https://mirror/shop.tar", "/opt/c.tar", { sha256 = "SUM", direct = true })
+    on:archive("/opt/c.tar", "/opt/c", { remote = true, strip = 1 })]]):gsub("SUM", sha256(ARCHIVE)))
+  site:plan(procedure)
+  site:run(procedure)
+  for _, name in ipairs { "a", "b", "c" } do t.equal(host.files["/opt/" .. name .. "/conf"], "port = 1\n") end
+  site:rollback()
+  t.equal(host.files, {})
+end)
+
+t.test("a wrong checksum changes nothing", function(site)
+  local host = site:host "web1"
+  serve(site)
+  for _, direct in ipairs { false, true } do
+    site:run(write(('on:download("https://mirror/shop.tar", "/opt/a", { sha256 = %q, direct = %s })')
+      :format(sha256 "", direct)), { fails = "ensure.checksum" })
+  end
+  t.equal(host.files, {})
+end)
+
+t.test("a package file brings its name and version", function(site)
+  local host, deb = site:host "web1", machine.read({ "sh", "-ec", [[
+    cd "$(mktemp -d)"; mkdir -m 755 p p/DEBIAN
+    printf 'Package: shop\nVersion: 1:2.0\nArchitecture: all\n' >p/DEBIAN/control
+    dpkg-deb --nocheck -b p p.deb >&2; cat p.deb]] }).stdout
+  host.files["/tmp/shop.deb"] = deb
+  machine.write_file("shop.deb", deb)
+  for _, step in ipairs { 'on:package "shop.deb"', 'on:package("/tmp/shop.deb", { remote = true })' } do
+    host.packages.shop = "1.0"
+    site:run(write(step))
+    t.equal(host.packages, { shop = "1:2.0" })
+  end
+end)
