@@ -88,6 +88,7 @@ local NAME = { "name", "string", "its name" }
 local EXAMPLES = {
   file = [[on:file("/etc/motd", "Managed by opshost\n", { mode = "0644" })]],
   copy = [[on:copy("files/backup.sh", "/opt/backup.sh", { mode = "0755" })]],
+  tree = [[on:tree("files/nginx", "/etc/nginx", { delete = true, keep = { "conf.d/site.conf" } })]],
   template = [[on:template("shop.conf.j2", "/etc/shop.conf", { vars = { port = 8080 } })]],
   directory = [[on:directory("/opt/shop", { mode = "0750" })]],
   link = [[on:link("/opt/shop/current", "/opt/shop/1.1")]],
@@ -96,8 +97,8 @@ local EXAMPLES = {
   block = [[on:block("/etc/hosts", "192.0.2.11 web1\n192.0.2.12 web2\n")]],
   setting = [[on:setting("/etc/my.cnf", "mysqld.max_connections", 500)]],
   archive = [[on:archive("shop-1.1.tar.gz", "/opt/shop/1.1")]],
-  download = [[on:download("https://shop.example/agent-1.1", "/opt/agent", { mode = "0755",
-  sha256 = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08" })]],
+  download = [[on:download("https://shop.example/agent", "/opt/agent", { sha256 = ]]
+    .. [["9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08" })]],
   user = [[on:user("shop", { system = true, shell = "/usr/sbin/nologin" })]],
   group = [[on:group("dba", { gid = 2000 })]],
   package = [[on:package({ "nginx", "curl" }, { update = true })]],
@@ -132,6 +133,17 @@ declare_step("file", "Ensure a file's content and attributes", { PATH, { "conten
   "60s", FILE)
 declare_step("copy", "Ensure that a file equals a local one; at most 64MiB for a container or pod", { SOURCE, PATH },
   "10m", FILE)
+declare_step("tree",
+  "Ensure that a directory has the files, links and directories of a local one. It needs one probe and, for up to 16MiB"
+  .. " of small files, one change. The target needs tar",
+  { { "source", "string", "a directory of this machine, with at most 100,000 entries" }, PATH }, "10m", {
+    { "delete", "boolean", "true: remove all other entries; they are kept in the backup", default = false },
+    { "keep", "string[]", "paths below the directory that `delete` leaves alone, with their content" },
+    { "mode", "string", 'of all files; default: unchanged, or "0644" for a new one and "0600" for a private key.'
+      .. " A file is executable if its source is" },
+    { "directory_mode", "string", 'of all directories; default: unchanged, or "0755" for a new one' },
+    { "sensitive", "boolean", "true: no names and diffs are shown or recorded", default = false },
+  }, OWNER)
 declare_step("template", "Ensure that a file equals a rendered Jinja template (ops.template)", { SOURCE, PATH }, "60s",
   { { "vars", "any", "variables; a host of the inventory also has its own" },
     { "dict_order", '"sorted"|"written"', 'the order of the inventory\'s dicts; "written" is Ansible\'s',

@@ -39,7 +39,7 @@ function content.goal(target, path, options, make, own)
     target:fail("usage.argument", "write " .. path, '`validate` needs "%s" for the new file: { "visudo", "-cf", "%s" }')
   end
   local has_warned = false
-  return path_goal(target, path, options, { what = own.what or "write " .. path, follow = true,
+  return path_goal(target, path, options, { what = own.what or ("write " .. path), follow = true,
     script = own.script or scripts.FILE, limit = own.limit or states.SMALL,
     want = function(state, refuse, _, step)
       if state.type ~= "file" and state.type ~= "absent" then refuse("it is " .. states.text(state)) end

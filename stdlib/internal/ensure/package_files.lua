@@ -65,8 +65,8 @@ function package_files.parse(kind, header)
     local function field(key) return ("\n" .. header):match("\n" .. key .. ": *(%S+)") or "" end
     name, version = field("Package") .. ":" .. field("Architecture"), field("Version")
   end
-  if name and name:find("^%w[%w_.+-]*:[%w_-]+$") and version:find("^%w[%w_.+:~^-]*$") then return name, version end
-  return nil
+  if not name or not version or not name:find("^%w[%w_.+-]*:[%w_-]+$") then return nil end
+  return version:find("^%w[%w_.+:~^-]*$") and name, version
 end
 
 --- SHA-256 -> header
@@ -82,7 +82,7 @@ function package_files.open(target, path, options)
   if options.remote then
     file, readable = source.on_target(target, path, what, options.timeout)
   else
-    file = source.open_file(target, path, what)
+    file = source.open_for(target, path, what)
     readable = file
   end
   if not readable then return { name = path, file = file, kind = kind } end

@@ -147,6 +147,7 @@ check() {
   fail 71 "it was changed by somebody else while the step ran"
 }
 ]]
+scripts.CHANGE = CHANGE
 
 scripts.FORWARD = CHANGE .. [[
 # save COPY AFTER...: makes the backup with the command COPY, and checks that the path is still as it was probed.

@@ -35,6 +35,7 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field new_gid string?  the group that a new file gets
 ---@field is_setgid boolean?  for an absent path: the directory above it has this bit
 ---@field has_acl boolean?  or an ACL
+---@field more string?  the output of an extended probe after its first NUL
 ---@field is_uncertain boolean?  a planned change may create the path
 
 ---@class ensure.ProbeOptions
@@ -43,6 +44,7 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field owner string?
 ---@field group string?
 ---@field timeout number?
+---@field extend fun(command: ensure.Command)?  changes the command into one that reads more
 
 local probe = {}
 
@@ -79,14 +81,17 @@ end
 ---@param touches string?
 ---@return ensure.Probe
 local function read(target, path, options, touches)
-  local output = target:read { script = scripts.PROBE, what = "read " .. path, touches = touches,
+  local command = { script = scripts.PROBE, what = "read " .. path, touches = touches,
     timeout = options.timeout,
     args = { "probe", path, options.follow and "follow" or "", tostring(options.limit or 0), options.owner or "",
       options.group or "" } }
+  if options.extend then options.extend(command) end
+  local output, more = target:read(command), nil
+  if options.extend then output, more = output:match("^(%Z*)%z(.*)$") end
   local real, top, uid, gid, own_uid, kind, info, rest =
     output:match("^([^\n]+)\n([^\n]*)\n(%d*)\n(%d*)\n(%d+)\n(%l+) ([^\n]*)\n()")
   if not real then target:fail("ensure.failed", "read " .. path, "the output of `id` or `stat` has an unknown form") end
-  return { path = real, top = top, uid = uid:match(".+"), gid = gid:match(".+"), own_uid = own_uid,
+  return { path = real, top = top, uid = uid:match(".+"), gid = gid:match(".+"), own_uid = own_uid, more = more,
     is_setgid = kind == "absent" and output:find("^setgid\n", rest) ~= nil,
     has_acl = kind == "absent" and output:find("acl\n", rest) ~= nil,
     new_gid = kind == "absent" and info or nil, state = parse_state(kind, info, output:sub(rest)) }
@@ -236,6 +241,19 @@ function probe.path(target, path, options, depth)
   found.uid = user and user.uid or found.uid or (user or not model.is_complete()) and options.owner or nil
   found.gid = group and group.gid or found.gid or (group or not model.is_complete()) and options.group or nil
   return found
+end
+
+--- The state of a resolved path after the planned changes.
+---@param target ensure.Target
+---@param path string
+---@param state ensure.State  its present one
+---@param timeout number?
+---@return ensure.State
+function probe.planned_state(target, path, state, timeout)
+  if not native.is_plan() then return state end
+  local found = { path = path, state = state, top = probe.parent(path) }
+  apply_parents(target, found, timeout)
+  return model.of(target).paths[path] or found.state
 end
 
 --- Lets links, `edit` and the diff of `write_file` see the members of a planned archive.

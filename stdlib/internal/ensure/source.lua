@@ -33,8 +33,9 @@ source.resolve = resolve
 local checksums = {}
 
 ---@param path string
+---@param may_be_tree boolean?  a directory is read as an ensure.TreeSource
 ---@return ensure.Source
-function source.open(path)
+function source.open(path, may_be_tree)
   path = resolve(path)
   local planned = native.is_plan() and native.internal("plan/texts")
   if planned and planned.find(machine, path, {}) then
@@ -42,6 +43,10 @@ function source.open(path)
     return { path = path, size = #content, content = content, sha256 = native.sha256(content) }
   end
   local info = with_local_reads(machine.stat, path)
+  if info.type == "directory" and may_be_tree then return native.internal("ensure/tree_source").open(path) end
+  if info.type == "directory" then
+    frames.fail("ensure.refused", ("the source %s is a directory; the step `tree` copies directories"):format(path))
+  end
   local file = { path = path, size = info.size, mode = info.mode, modified = info.modified }
   if info.size <= states.SMALL then
     file.content = with_local_reads(machine.read_file, path)
@@ -58,13 +63,15 @@ end
 ---@param target ensure.Target
 ---@param path string
 ---@param what string
+---@param is_tree boolean?
 ---@return ensure.Source
-function source.open_file(target, path, what)
-  local ok, file = native.pcall(source.open, path)
+function source.open_for(target, path, what, is_tree)
+  local ok, file = native.pcall(source.open, path, is_tree)
   if not ok and native.is_error(file) and file.code == "local.not_found" then
     target:fail("ensure.refused", what, resolve(path) .. " is missing on this machine")
   end
   if not ok then error(file, 0) end
+  if is_tree and not file.entries then target:fail("ensure.refused", what, "the source is a file; use `copy`") end
   return file
 end
 

@@ -41,20 +41,21 @@ end
 
 ---@param from string
 ---@param can_replace boolean  the step can apply one version of the source over another
+---@param is_tree boolean?
 ---@return function step  as ensure/step.lua, for one goal
----@return fun(): ensure.Source open  for the goal
-return function(from, can_replace)
+---@return fun(target: ensure.Target?, what: string?): any open  for the goal
+return function(from, can_replace, is_tree)
   local handler, use, file = frames.current().handler, {}, nil
   -- A `replace` hook collects its steps as a handler without a path.
   while handler and not handler.path do handler = handler.outer end
   if handler and can_replace then use.handler, handler.has_sources = handler.path, true end
-  local function open()
-    file = source.open(from)
+  local function open(target, what)
+    file = is_tree and source.open_for(target, from, what, true) or source.open(from)
     return file
   end
   return function(target, name, given, goal)
     note_when_used(goal, function()
-      use.leaves = use.handler and goal.outcome().state.content
+      use.leaves = use.handler and goal.outcome and goal.outcome().state.content
       if file then sources.note(file, use) end
       -- The goal lives until the run ends, for its undo.
       file = nil

@@ -76,8 +76,10 @@ function states.note(path, old, new, diff)
     action = old.type == "directory" and old.holds ~= "empty" and "with everything in it"
   elseif new.type == "link" then
     action = (old.type == "link" and old.detail or "link") .. " -> " .. new.detail
-  elseif new.url or source and source.host then
-    action = new.url and "download " .. new.url or "unpack " .. source.path
+  elseif new.url then
+    action = "download " .. new.url
+  elseif source and source.host then
+    action = "unpack " .. source.path
   elseif source then
     local unit = source.size < 10 * 1024 and 1 or source.size < 10 * 2 ^ 20 and 1024 or 2 ^ 20
     action = ("%s %s (%s)"):format(new.type ~= "file" and "unpack" or source.url and "download" or "copy",

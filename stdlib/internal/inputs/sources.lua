@@ -56,7 +56,7 @@ function sources.version(file, by_time) return by_time and ("modified %.6f"):for
 ---@param path string  absolute
 ---@return ensure.Source?
 function sources.read(path)
-  local ok, result = native.pcall(native.internal("ensure/source").open, path)
+  local ok, result = native.pcall(native.internal("ensure/source").open, path, true)
   if ok then return result end
   if native.is_stop(result) or not native.is_error(result) then error(result, 0) end
   if result.code ~= "local.not_found" then native.warn("cannot check a source for edits: " .. result.message) end

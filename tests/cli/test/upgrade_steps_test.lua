@@ -1,4 +1,4 @@
--- The ready steps for versions and downloads on the model of a host.
+-- The ready steps that deploy and upgrade, on the models.
 local machine = require "local"
 local procedures = require "procedures"
 local t = require "ops.test"
@@ -69,4 +69,19 @@ t.test("a package file brings its name and version", function(site)
     site:run(write(step))
     t.equal(host.packages, { shop = "1:2.0" })
   end
+end)
+
+machine.mkdir("site/conf.d", { parents = true })
+machine.write_file("site/conf.d/new", "new\n")
+machine.write_file("site/large", ("x"):rep(1100000))
+local tree = write 'on:tree("site", "/etc/shop", { delete = true }) on:line("/etc/shop/conf.d/new", "more")'
+t.crash_test("a tree is rolled back with what it has removed", function(site)
+  local host = site:host "web1"
+  host.files = { ["/etc/shop/large"] = "old\n", ["/etc/shop/old/file"] = "old\n" }
+  local before = host:snapshot()
+  site:run(tree)
+  site:resume()
+  t.equal(host.files, { ["/etc/shop/large"] = ("x"):rep(1100000), ["/etc/shop/conf.d/new"] = "new\nmore\n" })
+  site:rollback()
+  t.equal(host:snapshot(), before)
 end)

@@ -103,6 +103,7 @@ t.test("the examples of the ready steps in the reference", function(site)
   host.files = { ["/etc/default/shop"] = "RELEASE=0.9\n", ["/etc/hosts"] = "", ["/etc/my.cnf"] = "[mysqld]\n",
     ["/opt/shop/0.9/shop"] = "old", ["/run/reboot-required"] = "" }
   host.services.nginx, host.sysctl["vm.swappiness"] = "stopped", "60"
+  site:at("http"):on("chunks", "https://shop.example/agent", { "test" })
   site:run { "ready_steps.lua" }
   t.equal({ host.files["/etc/shop.conf"], host.files["/etc/default/shop"], host.services.nginx, host.reboots },
     { "port 8080\n", "RELEASE=1.1\n", "running", 1 })

@@ -10,11 +10,13 @@ lua_blocks() { awk '/^```/ { inside = $0 == "```lua"; next } inside' "$@"; }
 
 for page in "$docs"/bindings/*.md; do lua_blocks "$page" >"$(basename "$page" .md)_guide.lua"; done
 cat >ready_steps.lua <<LUA
-return require("ops.procedure").define { summary = "Examples", api = 1, uses = { ssh = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Examples", api = 1, uses = { ssh = "change", http = "observe" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, require("ssh").connect { host = "web1", as_user = "root" })
   $(grep '^on:' "$docs/reference/ops.ensure.md")
 end }
 LUA
+mkdir -p files/nginx
+echo "events {}" >files/nginx/nginx.conf
 cp "$OPSHOST_SOURCE/tests/project/manual/bindings.lua" bindings_test.lua
 same "the guides without stubs" "data local" "$(for file in *_guide.lua; do
   grep -q "^guide(\"${file%_guide.lua}\"" bindings_test.lua || echo "${file%_guide.lua}"
@@ -30,7 +32,7 @@ prints $'80\tweb2\n{"ports":[80,443]}\nweb:\n  replicas: 4  # peak\n\n[mysqld]\n
 
 # Each block becomes blocks/PAGE_LINE.lua, after the variables that fragments take for granted.
 mkdir blocks
-prelude='local ctx, on, host, z, site; local t, ssh, http = require "ops.test", require "ssh", require "http"; '
+prelude='local ctx, on, host, z, site, p; local t, ssh, http = require "ops.test", require "ssh", require "http"; '
 prelude+='local ensure, service = require "ops.ensure", require "ops.service"'
 for page in "$docs"/*.md; do
   awk -v base="blocks/$(basename "$page" .md)" -v prelude="$prelude" '
@@ -47,7 +49,7 @@ run run blocks/templates_*
 exits 0 "templates.md"
 prints $'server web1:80;\nserver web2:80;'
 
-mkdir files templates
+mkdir templates
 echo 'dba ALL=(mysql) ALL' >files/dba
 echo 'port {{ 8000 + 80 }}' >templates/shop.conf.j2
 mapfile -t fragments < <(printf '%s\n' blocks/writing-procedures_* | sort -V)
@@ -70,6 +72,18 @@ echo "local t = require 'ops.test' return function(site) $(tail -n +2 "$(grep -l
 cp "$OPSHOST_SOURCE/tests/project/manual/fragments.lua" fragments_test.lua
 holds "writing-procedures.md, and the stubs of testing.md" "$OPSHOST" test fragments_test.lua
 
+cat >deployment.lua <<LUA
+$prelude
+return require("ops.procedure").define { summary = "Examples", api = 1,
+  uses = { ssh = "change", http = "observe", docker = "destroy", k8s = "destroy" }, run = function(ctx)
+    local host = ssh.connect { host = "web1" }
+    on, p = ensure.on(ctx, host), require "params"
+    $(tail -qn +2 blocks/deployment-steps_*)
+  end }
+LUA
+cp "$OPSHOST_SOURCE/tests/project/manual/deployment.lua" deployment_test.lua
+holds "deployment-steps.md" "$OPSHOST" test --real deployment_test.lua
+
 # The repository has the recording of a run of this procedure, but not of its plan.
 cp -r "$OPSHOST_SOURCE/examples/libraries/ark" .
 mv ark/stop.rec ark/north.rec
@@ -85,5 +99,5 @@ done
 # lab/machines/etcd_library_test.sh runs the site.lua of writing-a-library.md.
 # tutorial_test.sh runs the tutorial, and cli/site/guide_long_test.sh customising.md. The libraries' hooks need a whole site.
 same "blocks that no test runs" "" "$(grep -LE 'raise_limit|webctl|north\.rec' blocks/* |
-  grep -vE '/(templates|writing-procedures|writing-a-library|tutorial|customising|ark|hotdb|mysql|tianqing)[_-]')"
+  grep -vE '/(templates|deployment-steps|writing-procedures|writing-a-library|tutorial|customising|ark|hotdb|mysql|tianqing)[_-]')"
 finish

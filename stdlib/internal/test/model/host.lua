@@ -9,6 +9,7 @@ local source_scripts = native.internal("test/model/source_scripts")
 local stubs = native.internal("test/site/stubs")
 local system_scripts = native.internal("test/model/system_scripts")
 local Tree = native.internal("test/model/tree")
+local tree_scripts = native.internal("test/model/tree_scripts")
 local values = native.internal("test/values")
 
 ---@class test.Host
@@ -147,7 +148,8 @@ local function script_for(verb, argv)
   if not path_scripts[verb] or type(argv) ~= "table" then return nil end
   if argv[1] == "ops.ensure" then
     local action = argv[2] == "backup" and not argv[4] and "pending" or argv[2]
-    return path_scripts[verb][action] or system_scripts[verb][action] or source_scripts[verb][action], 3
+    return path_scripts[verb][action] or system_scripts[verb][action] or source_scripts[verb][action]
+      or tree_scripts[verb][action], 3
   end
   if argv[1] == "systemctl" and argv[#argv - 1] == "--"
     and (VERBS[argv[2]] or argv[2] == CRASHES or argv[2] == SOURCE or argv[2] == "reset-failed"

@@ -168,10 +168,10 @@ end
 
 scripts.run.file = function(script, _, ...)
   local change, words = open(script), { ... }
-  local content, old = content_of(script.host, change), script.host.tree:node(change.path)
+  local content, old = content_of(script.host, change), (script.host.tree:node(change.path) or {}).content or ""
   local url = native.sha256(content) ~= change.sum and content:match("^(%S+)\nurl = ")
-  if old and old.content and native.sha256(old.content) == change.sum then
-    content = old.content
+  if native.sha256(old) == change.sum then
+    content = old
   elseif url then
     local body, failure = script.get(url)
     content = body or fail(1, failure or "") or ""

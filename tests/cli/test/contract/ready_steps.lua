@@ -18,6 +18,9 @@ return observe.procedure(function(ctx, place, call, at)
     { "link", at .. "/a", "b", {} }, { "file", at .. "/x", "", { owner = "no-such-user" } },
     { "directory", at .. "/team", { mode = "2775" } }, { "directory", at .. "/team/own", {} },
     { "file", at .. "/team/x", "", {} }, { "link", at .. "/team/x", "own", { replace = true } },
+    { "tree", "release", at .. "/team/copy", {} }, { "tree", "release", at .. "/team/copy", { mode = "0600" } },
+    { "tree", "release", at .. "/a", { delete = true, keep = { "conf.ini" } } }, { "tree", "release", at .. "/a", {} },
+    { "tree", "release/bin", at .. "/a", { delete = true, keep = { "conf.ini" } } },
     { "absent", at .. "/releases/1/bin/shop", {} }, { "archive", "release.tar", at .. "/releases/1", {} },
   } do
     step[#step].name = step[1] .. " " .. i
