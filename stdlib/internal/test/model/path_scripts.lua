@@ -170,7 +170,7 @@ scripts.run.file = function(script, _, ...)
   local change, words = open(script), { ... }
   local content, old = content_of(script.host, change), (script.host.tree:node(change.path) or {}).content or ""
   local url = native.sha256(content) ~= change.sum and content:match("^(%S+)\nurl = ")
-  if native.sha256(old) == change.sum then
+  if change.expected:sub(-64) == change.sum then
     content = old
   elseif url then
     local body, failure = script.get(url)
