@@ -1,9 +1,11 @@
 -- Makes the replica of a MySQL or MariaDB pair its primary, and moves the keepalived address there. Writes fail for a
--- few seconds, and no acknowledged write is lost. A rollback switches back, with the rows that were written since.
+-- few seconds, and no acknowledged write is lost. A rollback switches back, with the rows that were written since;
+-- that needs both servers.
 --   REPLICATION_PASSWORD=... opshost plan --inventory hosts mysql_switchover.lua --old db1 --new db2 --zk zk1,zk2,zk3
 --
 -- The pair needs GTIDs and binary logs, and `nopreempt` in keepalived.conf. Applications must not have a privilege that
--- overrides read_only. Configure both servers to start read-only: this procedure does not edit my.cnf.
+-- overrides read_only. Configure both servers to start read-only: this procedure does not edit my.cnf. It refuses
+-- events, semi-sync and further replicas; `opshost help mysql_ha` has a switchover that moves them.
 local inventory, procedure, secret = require "ops.inventory", require "ops.procedure", require "ops.secret"
 local keepalived, mysql, ssh, zk = require "keepalived", require "mysql", require "ssh", require "zk"
 local param = procedure.param
@@ -19,6 +21,14 @@ local function replicates(db)
   if not status then return false, "no primary" end
   return status.io == "running" and status.applier == "running", status.io_error or status.applier_error or status.io
 end
+
+-- What this switch would leave behind on the old primary, or would wait for with writes stopped.
+local OBSTACLES = [[
+SELECT CONCAT('the event ', EVENT_NAME) AS what FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'
+UNION SELECT CONCAT(COUNT(*), ' replicas') FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'
+  HAVING COUNT(*) > 1
+UNION SELECT CONCAT('a long write of the session ', trx_mysql_thread_id) FROM information_schema.INNODB_TRX
+  WHERE trx_rows_modified > 0 AND trx_started < NOW() - INTERVAL 5 SECOND]]
 
 return procedure.define {
   summary = "Switch a MySQL pair and its virtual address to the replica", api = 1,
@@ -36,18 +46,34 @@ return procedure.define {
     local old, new = mysql.connect { host = p.old }, mysql.connect { host = p.new }
     local hosts = { [p.old] = ssh.connect { host = p.old }, [p.new] = ssh.connect { host = p.new } }
     local pair = keepalived.cluster(hosts, { as_user = "root" })
+    local settings  -- of the replica's connection: TLS and retries
     local function follow(db, name)
       local primary = inventory.host(name)
       db:replicate_from { host = primary.address, port = tonumber(primary.vars.mysql_port or 3306), user = p.account,
-        password = password }
+        password = password, settings = settings }
     end
 
     zk.connect { hosts = p.zk }:lock(p.lock, { timeout = "2m" }, function()
       ctx:require("replication is healthy", function()
         local seen = mysql.topology({ [p.old] = old, [p.new] = new }, { max_lag = 5 })
+        for _, member in ipairs(seen.members) do
+          if member.semi_sync and member.semi_sync.primary_enabled then return false, "it uses semi-sync" end
+        end
         return #seen.problems == 0 and seen.writable[1] == p.old, { writable = seen.writable, problems = seen.problems }
       end)
       ctx:require("the primary has the address", function() return pair:find_holder() == p.old, pair:find_holder() end)
+      settings = ctx:fact("replica settings", function() return new:replica_settings() end, { if_unrecorded = {} })
+      ctx:require("nothing else needs the old primary", function()
+        local obstacle = old:query(OBSTACLES)[1]
+        return not obstacle, obstacle and obstacle.what
+      end)
+      -- The switch erases the replica's working password, and a rollback needs this one too.
+      ctx:require("the replication account can log in", function()
+        for _, name in ipairs { p.old, p.new } do
+          mysql.connect({ host = name, user = p.account, password = password }):query("SELECT 1")
+        end
+        return true
+      end)
       ctx:step("stop writes", {
         done = function() return is_read_only(old) end,
         run = function() old:set_read_only(true) end,
