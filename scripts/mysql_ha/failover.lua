@@ -45,6 +45,7 @@ local function choose(ctx, group, found, p)
   end
   return { old = found.old, new = chosen.name, received = chosen.received,
     replicas = list.filter(found.survivors, function(name) return name ~= chosen.name end),
+    acknowledgements = found.has_semi_sync and chosen.semi_sync.required or 1,
     channel = replication.settings(group:get(chosen.name)),
     semi_sync = found.has_semi_sync and { source_enabled = "ON" } or nil }
 end

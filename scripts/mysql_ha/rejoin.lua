@@ -96,6 +96,7 @@ local function join(ctx, group, target, primary, directory)
       run = function() replication.acknowledge(group, primary, { source_enabled = "ON" }) end })
   end
   fence.restore_keepalived(ctx, target)
+  ctx:log(("%s replicates from %s, and has caught up."):format(target.name, primary.name))
 end
 
 return procedure.define {

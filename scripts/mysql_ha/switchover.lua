@@ -10,6 +10,7 @@ local transactions, writes = require "mysql_ha.lib.transactions", require "mysql
 local param = procedure.param
 
 ---@class mysql_ha.Switchover: mysql_ha.Promotion  The first of its replicas is the old primary.
+---@field id string  the server_id of the old primary
 ---@field events string[]
 ---@field scheduler string
 
@@ -24,11 +25,20 @@ local function check(ctx, group, p)
     local chosen = candidates.for_switchover(ctx, group, p)
     local old = group:get(chosen.old)
     chosen.semi_sync, chosen.channel = semi_sync.of_primary(old), replication.settings(group:get(chosen.new))
+    chosen.acknowledgements = tonumber((chosen.semi_sync or {}).source_wait_for_replica_count) or 1
+    chosen.id = tostring(old:value "@@server_id")
     chosen.events, chosen.scheduler = events.enabled(old), old:value "@@GLOBAL.event_scheduler"
     return chosen
   end)
   ctx:require("the clients can move", function() return clients.can_move(group, group:get(roles.new)) end)
   return roles
+end
+
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Switchover
+---@return string  what the old primary has and the new one lacks
+local function lacks(group, roles)
+  return transactions.lacking(group:get(roles.old):executed(), roles.id, group:get(roles.new):executed())
 end
 
 --- Only for the time before the promotion. The replicas come back afterwards, because one of them may hang.
@@ -63,14 +73,15 @@ local function hand_over(ctx, group, roles, limit)
     end,
   })
   ctx:wait(new.name .. " has all transactions", function()
-    local extra = transactions.extra(old, new)
+    local extra = lacks(group, roles)
     return extra == "", "it lacks " .. (extra == "" and "none" or extra)
-  end, { timeout = limit, every = "2ms" })
+  end, { timeout = limit, every = "1ms" })
   promotion.prepare(ctx, group, roles, function() end)  -- the undo above takes these back too
   ctx:require("the old primary has stood still", function()
     if ctx.planning then return true end
-    local extra = transactions.extra(old, new)
-    return extra == "" and not old:is_writable(), extra == "" and "no new transactions" or "it has written " .. extra
+    if old:is_writable() then return false, "it is writable again" end
+    local extra = lacks(group, roles)
+    return extra == "", extra == "" and "no new transactions" or "it has written " .. extra
   end)
 end
 
@@ -78,13 +89,20 @@ end
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.Switchover
 local function promote(ctx, group, roles)
-  local old, new = group:get(roles.old), group:get(roles.new)
+  local new = group:get(roles.new)
   ctx:point_of_no_return("promotion", new.name .. " may have taken writes; the way back is another switchover")
   promotion.finish(ctx, group, roles, function()
     -- The old primary may have died since it stood still.
-    return ops.try(function() return transactions.extra(old, new) end, { "mysql.*" }) or ""
+    return ops.try(function() return lacks(group, roles) end, { "mysql.*" }) or ""
   end)
   events.move(ctx, new, roles.events, roles.scheduler == "ON")
+  local errant = ctx.planning and "" or ctx:fact("errant transactions", function()
+    return group:survey().by_name[roles.old].errant or ""
+  end)
+  if errant ~= "" then
+    ctx:found(("%s has written %s after the switchover. Save that with `%s`"):format(roles.old, errant,
+      group:command("rejoin --target " .. roles.old)))
+  end
 end
 
 --- Reopens the old primary by forward steps, which also works in the middle of another procedure.

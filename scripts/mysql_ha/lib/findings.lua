@@ -80,6 +80,8 @@ local function of_a_replica(survey, member, add)
     add(name, ("the %s of %s is %s%s"):format(thread == "io" and "I/O thread" or thread, name, status[thread],
       failure and ": " .. failure.message or ""),
       failure and LOG_IS_GONE[failure.errno] and "rebuild --target " .. name or "repair")
+  elseif member.semi_sync and member.semi_sync.primary_active and member.semi_sync.replicas == 0 then
+    add(name, ("the applier of %s waits for semi-sync replicas of its own"):format(name), rejoin)
   elseif (status.lag or 0) > settings.max_lag + status.delay then
     add(name, ("%s is %d s behind"):format(name, status.lag))
   end

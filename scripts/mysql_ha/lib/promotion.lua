@@ -33,16 +33,18 @@ end
 ---@class mysql_ha.Promotion: mysql_ha.How
 ---@field old string
 ---@field new string
+---@field acknowledgements integer  how many replicas a commit waits for; 1 without semi-sync
 ---@field replicas string[]  the future replicas of `new`
 
--- True once this process has prepared the new primary. After a resume, any server may have restarted since.
-local is_prepared = setmetatable({}, { __mode = "k" })
+-- What this process has done for each promotion: "detached" or "prepared". It is not read again, to keep the outage
+-- short. After a resume it is, because any server may have restarted since.
+local progress = setmetatable({}, { __mode = "k" })
 
 ---@param new mysql_ha.Server
 ---@param roles mysql_ha.Promotion
 ---@return boolean  true: semi-sync was switched, so the replicas have to connect again
 local function detach(new, roles)
-  if new.db:replica_status() then new.db:reset_replica() end
+  new.db:reset_replica()
   return semi_sync.set(new, roles.semi_sync or { source_enabled = "OFF" })
 end
 
@@ -52,26 +54,31 @@ end
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.Promotion
 local function attach_enough(ctx, group, roles)
-  local new, poll = group:get(roles.new), { timeout = settings.times.attach, every = "2ms" }
-  local reconnects = not ctx.planning and detach(new, roles)
-  local missing = roles.semi_sync and tonumber(semi_sync.read(new).source_wait_for_replica_count) or 1
-  local last_failure
+  local new, poll = group:get(roles.new), { timeout = settings.times.attach, every = "1ms" }
+  local are_new = progress[roles] == "detached" or detach(new, roles)
+  local missing, last_failure = roles.acknowledgements, nil
   for _, name in ipairs(roles.replicas) do
     local server = group:get(name)
     local counts, failure = ops.try(function()
-      if reconnects or not replication.follows(server, new) then replication.follow(group, server, new, roles) end
+      if are_new or not replication.follows(server, new) then replication.follow(group, server, new, roles) end
       if ctx.planning then return true end
-      ops.wait_until(function() return replication.follows(server, new) end, poll)
-      return not roles.semi_sync or semi_sync.read(server).replica_enabled == "ON"
+      if roles.semi_sync and not settings.lossless and semi_sync.read(server).replica_enabled ~= "ON" then
+        return false
+      end
+      ops.wait_until(function()
+        if roles.semi_sync and missing == 1 then return semi_sync.has_replicas(new, roles.acknowledgements) end
+        return replication.follows(server, new)
+      end, poll)
+      return true
     end, { "mysql.*", "wait.timeout" })
     missing, last_failure = missing - (counts and 1 or 0), failure or last_failure
     if missing == 0 then break end
   end
   if missing > 0 and last_failure then error(last_failure, 0) end
-  if roles.semi_sync and not ctx.planning then
-    ops.wait_until(function() return semi_sync.has_replicas(new) end, poll)
+  if missing > 0 and roles.semi_sync then
+    ctx:fail(promotion.way_out(group, "too few replicas would acknowledge the writes of " .. new.name))
   end
-  is_prepared[roles] = true
+  progress[roles] = "prepared"
 end
 
 --- Steps that turn the replication around. The new primary stays read-only.
@@ -82,7 +89,10 @@ end
 function promotion.prepare(ctx, group, roles, undo)
   ctx:step("detach", { repeatable = true, undo = undo,
     title = "stop replicating" .. (roles.semi_sync and ", and switch semi-sync on" or ""),
-    run = function() detach(group:get(roles.new), roles) end })
+    run = function()
+      detach(group:get(roles.new), roles)
+      progress[roles] = "detached"
+    end })
   ctx:step("attach a replica", { repeatable = true, undo = undo, title = "replicate from " .. roles.new,
     run = function() attach_enough(ctx, group, roles) end })
 end
@@ -102,14 +112,25 @@ function promotion.finish(ctx, group, roles, lacks)
         promotion.require_alone(ctx, group, new)
         local lacking = lacks()
         if lacking ~= "" then ctx:fail(promotion.way_out(group, ("%s lacks %s"):format(new.name, lacking))) end
-        if not is_prepared[roles] then attach_enough(ctx, group, roles) end
+        if progress[roles] ~= "prepared" then attach_enough(ctx, group, roles) end
       end
       new.db:set_read_only(false)
     end,
   })
+  ctx:log(("%s is the primary now."):format(new.name))
   clients.move(ctx, group, group:get(roles.old), new)
+  if roles.semi_sync and roles.replicas[1] == roles.old then
+    -- Not during the outage, because MySQL takes up to a second for it. The next step reports a failure.
+    ctx:try("demote", function()
+      ctx:step("switch semi-sync off", { title = "switch semi-sync off", repeatable = true, run = function()
+        local old = group:get(roles.old)
+        if ctx.planning or not old:is_writable() then semi_sync.set(old, { source_enabled = "OFF" }) end
+      end })
+    end, { "mysql.*" })
+  end
   -- A plan would list the first replica again.
-  replication.attach_all(ctx, group, { unpack(roles.replicas, ctx.planning and 2 or 1) }, new, roles)
+  replication.attach_all(ctx, group, { unpack(roles.replicas, ctx.planning and 2 or 1) }, new,
+    { channel = roles.channel, semi_sync = roles.semi_sync })
 end
 
 --- The message of a run that a resume cannot finish.
@@ -138,6 +159,9 @@ end
 function promotion.with_advice(ctx, group, fn)
   local result, failure = ops.try(fn, { "mysql.*", "wait.timeout", "procedure.goal", "group.failed" })
   if failure then
+    for _, item in ipairs(failure.code == "group.failed" and failure.detail.items or {}) do
+      if item.error and not item.code:find("^mysql%.") and item.code ~= "wait.timeout" then error(failure, 0) end
+    end
     ctx:fail(("%s. When the server works again, continue with `opshost resume last`. If it is lost, end this run with "
       .. "`opshost abandon last --reason lost`; then `%s` names the next command"):format(failure.message,
       group:command "status"))

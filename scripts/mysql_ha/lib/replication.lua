@@ -10,6 +10,7 @@ local replication = {}
 ---@class mysql_ha.How  How a future primary is replicated. Without it, the servers' present state decides.
 ---@field channel table?  the settings for a server that is no replica yet
 ---@field semi_sync table<string, string>?  the primary's variables; nil: asynchronous
+---@field old string?  the former primary, whose semi-sync the caller switches off
 
 local password
 
@@ -95,7 +96,7 @@ function replication.follow(group, server, primary, how)
   local acknowledges = how.semi_sync ~= nil
   -- A replica of a `lossless` site acknowledges exactly if its primary waits; a failover relies on that.
   local sets_replica = settings.lossless or acknowledges and not own
-  semi_sync.set(server, { source_enabled = "OFF",
+  semi_sync.set(server, { source_enabled = server.name ~= how.old and "OFF" or nil,
     replica_enabled = sets_replica and (acknowledges and "ON" or "OFF") or nil })
   server.db:replicate_from({ host = primary.address, port = primary.port, user = account.user,
     password = account.password, settings = own or how.channel or replication.usual_settings(group) },
@@ -110,8 +111,8 @@ function replication.acknowledge(group, primary, values)
   local was_off = semi_sync.set(primary, values)
   if not was_off and semi_sync.has_replicas(primary) then return end
   -- Both sides agree on semi-sync only when the replica connects.
-  ops.each(group:others(primary.name), { on_error = "collect" }, function(server)
-    local status = server.db:replica_status { timeout = settings.times.query }
+  ops.each(group:others(primary.name), {}, function(server)
+    local status = server:answers() and server.db:replica_status()
     if not status or group:source_of(status) ~= primary.name or status.applier ~= "running" then return end
     local changed = settings.lossless and semi_sync.set(server, { replica_enabled = "ON" })
     if not was_off and not changed and status.io == "running" then return end
@@ -131,7 +132,10 @@ end
 function replication.attach(ctx, group, server, primary, how)
   ctx:step("replicate from " .. primary.name, {
     title = "replicate from " .. primary.name, repeatable = true, timeout = settings.times.attach, every = "50ms",
-    done = function() return replication.follows(server, primary) end,
+    done = function()
+      if server:is_writable() or semi_sync.of_primary(server) then return false, server.name .. " acts as a primary" end
+      return replication.follows(server, primary)
+    end,
     run = function() replication.follow(group, server, primary, how) end,
   })
 end

@@ -51,11 +51,15 @@ end
 
 --- Whether as many replicas are connected as a commit waits for.
 ---@param primary mysql_ha.Server
+---@param required integer?  default: what the server says
 ---@return boolean
 ---@return string seen
-function semi_sync.has_replicas(primary)
-  local required = tonumber(semi_sync.read(primary).source_wait_for_replica_count) or 1
-  local connected = tonumber(semi_sync.read(primary, "STATUS").source_clients) or 0
+function semi_sync.has_replicas(primary, required)
+  required = required or tonumber(semi_sync.read(primary).source_wait_for_replica_count) or 1
+  local status = semi_sync.read(primary, "STATUS")
+  -- MySQL also counts the replicas while semi-sync is off, as it is after a restart.
+  if settings.lossless and status.source_status ~= "ON" then return false, "semi-sync is off on " .. primary.name end
+  local connected = tonumber(status.source_clients) or 0
   return connected >= required, ("%d of %d acknowledging replicas on %s"):format(connected, required, primary.name)
 end
 

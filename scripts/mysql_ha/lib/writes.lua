@@ -42,9 +42,10 @@ end
 ---@param server mysql_ha.Server
 ---@param timeout number?  for the wait behind running writes
 function writes.stop(server, timeout)
+  local accounts = writes.bypassing(server)
   if server:value "@@GLOBAL.event_scheduler" == "ON" then server.db:set_global("event_scheduler", "OFF") end
   server.db:set_read_only(true, { timeout = timeout })
-  for _, name in ipairs(writes.bypassing(server)) do
+  for _, name in ipairs(accounts) do
     if name ~= settings.replication.user then
       server.db:execute(("KILL CONNECTION USER `%s`"):format((name:gsub("`", "``"))), nil, { repeatable = true })
     end
@@ -57,8 +58,8 @@ end
 ---@return boolean
 ---@return string seen
 function writes.are_stopped_elsewhere(group, server)
-  for _, other in ipairs(ops.each(group:others(server.name), { on_error = "collect" }, function(one)
-    return one:is_writable()
+  for _, other in ipairs(ops.each(group:others(server.name), {}, function(one)
+    return (ops.try(function() return one:is_writable() end, { "mysql.*" }))
   end)) do
     if other.value then return false, other.item.name .. " is writable" end
   end
