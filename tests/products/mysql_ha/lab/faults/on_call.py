@@ -8,7 +8,7 @@ import hosts
 SCRIPT_ERROR, FINDINGS, ANSWER_NEEDED, REFUSED = 1, 2, 3, 5
 MOST_COMMANDS = 25
 #: Seconds for which a finding without a command may stay, such as a lag.
-PATIENCE = 60
+PATIENCE = 30
 
 
 class OnCall:

@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import shutil
+import subprocess
 import sys
 import threading
 from pathlib import Path
@@ -13,7 +14,7 @@ from pathlib import Path
 import hosts
 import topology
 from clients import Application
-from fault_test import Fault, faults, main
+from fault_test import Fault, Violation, faults, main
 from on_call import OnCall
 from topology import ADDRESSES, Server, files_of
 
@@ -76,6 +77,15 @@ def equal_rows(trial, primary):
         return trial.wait("equal data on all servers", rows_if_equal, 30)[0]
 
 
+def describe_servers(trial):
+    for name in NAMES:
+        sessions = subprocess.run(["timeout", "3", os.environ["LAB_HA_SQL"], name, "SELECT user, time, state, LEFT(info, 100)"
+                                   " FROM information_schema.processlist WHERE command <> 'Sleep' ORDER BY time DESC LIMIT 10"],
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout.splitlines()
+        log = (files_of(name) / "var/log/mysql/error.log").read_text(errors="replace").splitlines()[-8:]
+        trial.note(f"{name} at the end:" + "".join("\n          | " + line for line in sessions + log))
+
+
 @contextlib.contextmanager
 def incident(trial, lossless=True, has_power_switch=False, has_event=False):
     """Yields the operator while clients write. Afterwards the operator makes the servers healthy, and everything is checked."""
@@ -87,9 +97,11 @@ def incident(trial, lossless=True, has_power_switch=False, has_event=False):
         try:
             yield on_call
             on_call.make_healthy()
-        finally:
+            application.ledger.await_write()
+        except Violation:
+            describe_servers(trial)
             application.check_one_history(trial, on_call.given_up)
-        application.ledger.await_write()
+            raise
         primary = check_roles(trial, lossless)
     application.check_one_history(trial, on_call.given_up)
     application.check_nothing_lost(trial, [row[0] for row in equal_rows(trial, primary)], on_call.given_up)
