@@ -89,7 +89,6 @@ def statements(semi_sync):
         new.run("STOP SLAVE", "RESET SLAVE ALL")
         if semi_sync:
             new.run("SET GLOBAL rpl_semi_sync_master_enabled = ON")
-            old.run("SET GLOBAL rpl_semi_sync_master_enabled = OFF")
         old.run("STOP SLAVE", *["SET GLOBAL gtid_slave_pos = @@gtid_current_pos"] * old.is_mariadb)
         topology.attach(old, "db2")
         until("db1 replicates", new.semi_sync_replicas if semi_sync else lambda: old.replica_status()["Master_Log_File"])
