@@ -37,10 +37,13 @@ def passes(name, scenario, seed, lengths, counts):
     return not problem
 
 
-def main(scenarios):
-    """Takes the seeds from FAULT_SEEDS or the first argument. FAULT_TIMELINE=yes also prints the timeline of a good seed."""
+def main(scenarios, turns=None):
+    """Takes the seeds from FAULT_SEEDS or the first argument. FAULT_TIMELINE=yes also prints the timeline of a good seed.
+
+    Seeds take the names in `turns` one after the other; by default each scenario once.
+    """
     seeds = parse_seeds(os.environ.get("FAULT_SEEDS") or sys.argv[1])
-    names, lengths, counts = list(scenarios), {}, Counter()
+    names, lengths, counts = turns or list(scenarios), {}, Counter()
     chosen = {seed: names[seed % len(names)] for seed in seeds}
     for name in dict.fromkeys(chosen.values()):
         if not passes(name, scenarios[name], 0, lengths.setdefault(name, {}), counts):

@@ -6,7 +6,7 @@ import time
 import hosts
 
 SCRIPT_ERROR, FINDINGS, ANSWER_NEEDED, REFUSED = 1, 2, 3, 5
-MOST_COMMANDS = 25
+MOST_COMMANDS = 16
 #: Seconds for which a finding without a command may stay, such as a lag.
 PATIENCE = 30
 
@@ -76,6 +76,11 @@ class OnCall:
         while True:
             outcome = self.finish(self.run(words, fault))
             fault = None if self.trial.faults else fault
+            if outcome.code == ANSWER_NEEDED and "Power off" in outcome.text and "--answers" not in words:
+                self.power_off(outcome)
+                (self.trial.folder / "answers.json").write_text(json.dumps(self.answers))
+                words = [*words, "--answers", "answers.json"]
+                continue
             if outcome.state == "done" and outcome.code == FINDINGS:
                 self.advised = [named for named in outcome.commands() if named[0] == "run" and named[1] != "mysql_ha.status"]
             again = [named for named in outcome.commands() if named[:2] == words[:2] and len(named) > len(words)]

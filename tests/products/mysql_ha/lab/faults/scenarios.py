@@ -216,5 +216,6 @@ def rejoin(trial):
         expect_done(trial, on_call.carry_out(words, hosts.random_fault(random, ["db1", *NAMES])))
 
 
-SCENARIOS = {scenario.__name__: scenario for scenario in (partition, switchover, failover, rejoin, backlog)}
-main({name: SCENARIOS[name] for name in sys.argv[2:] or SCENARIOS})
+# A partition nearly always ends with a rebuild, which takes long.
+TURNS = "partition switchover failover rejoin switchover backlog switchover failover rejoin switchover".split()
+main({scenario.__name__: scenario for scenario in (switchover, failover, backlog, partition, rejoin)}, sys.argv[2:] or TURNS)
