@@ -6,7 +6,7 @@ import re
 ROOT = pathlib.Path(os.environ["OPSHOST_SOURCE"])
 INTERNALS = {"adding-a-binding", "architecture", "performance", "recordings"}
 # Their commands need a whole site of the product. tests/products runs the procedures, and links.py checks the flags.
-LIBRARIES = ("ark", "hotdb", "mysql", "tianqing")
+LIBRARIES = ("ark", "hotdb", "mysql", "tianqing", "zookeeper")
 FENCED = re.compile(r"^```(\w*)\n(.*?)^```$", re.M | re.S)
 
 

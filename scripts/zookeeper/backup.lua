@@ -1,0 +1,121 @@
+-- opshost run zookeeper.backup --to backups/monday
+local data, list, machine = require "data", require "ops.list", require "local"
+local procedure = require "ops.procedure"
+local files, format = require "zookeeper.lib.files", require "zookeeper.lib.format"
+local group, health = require "zookeeper.lib.group", require "zookeeper.lib.health"
+local layout = require "zookeeper.lib.layout"
+local param = procedure.param
+
+-- Reads lines "LENGTH NAME". It cuts off the preallocated or torn end of each log, and deletes unused copies.
+local TRIM = [[
+set -eu
+while read -r length name; do
+  if [ "$length" = 0 ]; then rm -f -- "$name"; else truncate -s "$length" -- "$name" && sync -- "$name"; fi
+done]]
+
+--- A voter that is in sync. Observers need not write a log, and the leader has enough to do.
+---@param ctx any
+---@param ensemble zookeeper.Group
+---@param wanted string?
+---@return string
+local function choose_source(ctx, ensemble, wanted)
+  local survey, best, best_rank = health.survey(ensemble), nil, 0
+  local votes, seen = health.votes(ensemble, survey)
+  for _, member in ipairs(wanted and { ensemble:named(ctx, wanted) } or ensemble.members) do
+    if votes >= health.majority(ensemble) and member.layout.is_voter and not survey.by_name[member.name].problem then
+      local rank = (files.list(member, "snapshot")[1] and 3 or 1) + (member.name == survey.leader and 0 or 1)
+      if rank > best_rank then best, best_rank = member.name, rank end
+    end
+  end
+  return best or ctx:refuse("a backup needs a voter that is in sync with a quorum", seen)
+end
+
+--- Copies the newest complete snapshot and the logs after it, and verifies them.
+---@param ctx any
+---@param ensemble zookeeper.Group
+---@param member zookeeper.Member
+---@param directory string
+---@param taken integer  the time at which the backup began
+---@return { lengths: string, manifest: string }
+local function copy(ctx, ensemble, member, directory, taken)
+  local function fail(problem)
+    ctx:fail(("the files of %s make no complete backup: %s. If a resume fails again, back up another member"
+      .. " with --from, and run `%s`"):format(member.name, problem,
+      ensemble:command("rebuild --target " .. member.name)))
+  end
+  local function fetch(file)
+    local path = directory .. "/" .. file.name
+    -- The server keeps writing, so the checksums inside the file count.
+    local size = member.host:get(file.path, path, { mode = "0600", checksum = false }).size
+    return { name = file.name, path = path, size = size }
+  end
+  local snapshots, start, kept = files.list(member, "snapshot"), health.zxid("0"), {}
+  for i = #snapshots, 1, -1 do
+    local copied = fetch(snapshots[i])
+    local problem = format.snapshot_problem(copied.path)
+    if not problem then
+      start, kept[1] = snapshots[i].zxid, { name = copied.name, size = copied.size }
+      break
+    end
+    -- The server may be writing the newest one.
+    if i < #snapshots or i == 1 then fail(copied.name .. " " .. problem) end
+  end
+
+  -- A snapshot also has parts of later transactions, so the logs must reach beyond its end.
+  local state, logs = health.state_of(member), {}
+  if state.problem then fail("it " .. state.problem) end
+  for _, log in ipairs(files.list(member, "log")) do
+    if log.zxid <= start then logs = {} end
+    logs[#logs + 1] = log
+  end
+  if not kept[1] and not (logs[1] and list.contains({ "log.1", "log.100000001" }, logs[1].name)) then
+    fail("it has no snapshot, and its logs do not begin with the first transaction")
+  end
+  logs = list.map(logs, fetch)
+  local last, lengths, problem = format.check_logs(logs, start)
+  if problem then fail(problem) end
+  if last < state.zxid and not health.begins_epoch(state.zxid) then
+    fail(("they end at %s, but the server has applied %s"):format(health.zxid_text(last), health.zxid_text(state.zxid)))
+  end
+
+  for _, log in ipairs(logs) do
+    if lengths[log.name] > 0 then kept[#kept + 1] = { name = log.name, size = lengths[log.name] } end
+  end
+  for _, file in ipairs(kept) do lengths[file.name] = file.size end
+  local copies = list.filter(machine.list(directory), function(file) return file.name:find("^%l+%.%x+[.%l]*$") end)
+  local lines = list.map(copies, function(file) return ("%d %s\n"):format(lengths[file.name] or 0, file.name) end)
+  return {
+    lengths = table.concat(lines),
+    manifest = data.to_json { format = 1, taken = taken, servers = group.names(ensemble.members), from = member.name,
+      version = state.version, start = start, zxid = last, files = kept },
+  }
+end
+
+return procedure.define {
+  summary = "Copy a snapshot and its logs to this machine, and verify them", api = 1,
+  params = {
+    servers = group.PARAM,
+    to = param.path { doc = "a new or empty directory of this machine" },
+    from = param.string { optional = true, doc = "the member to copy; default: a follower" },
+  },
+  uses = { ssh = "observe", zk = "observe", ["local"] = "change" },
+  run = function(ctx, p)
+    ctx:require("the directory is new or empty", function()
+      return not machine.exists(p.to) or #machine.list(p.to) == 0, p.to
+    end)
+    local ensemble = layout.require(ctx, group.open(p.servers))
+    local member = ensemble:named(ctx, ctx:fact("source", function() return choose_source(ctx, ensemble, p.from) end))
+    local taken = ctx:fact("time", function() return os.time() end)
+
+    ctx:step("copy", { repeatable = true,
+      title = ("copy the newest snapshot and the logs of %s to %s, and verify them"):format(member.name, p.to),
+      run = function()
+        local made = machine.run { "install", "-d", "-m", "0700", "--", p.to }
+        -- A plan downloads nothing. The result of a planned command is unknown, as these two values are then.
+        local copied = ctx.planning and { lengths = made.stdout, manifest = made.stdout }
+          or copy(ctx, ensemble, member, p.to, taken)
+        machine.run({ "sh", "-c", TRIM }, { cwd = p.to, stdin = copied.lengths, timeout = "1h" })
+        machine.write_file(p.to .. "/backup.json", copied.manifest, { mode = "0600" })
+      end })
+  end,
+}

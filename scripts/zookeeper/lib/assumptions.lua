@@ -1,0 +1,89 @@
+-- What the library assumes about an ensemble.
+local doctor, list, ops, service = require "ops.doctor", require "ops.list", require "ops", require "ops.service"
+local version, zk = require "ops.version", require "zk"
+local files, findings = require "zookeeper.lib.files", require "zookeeper.lib.findings"
+local health = require "zookeeper.lib.health"
+local settings = require("zookeeper.library").settings
+
+---@class zookeeper.Site
+---@field group zookeeper.Group
+---@field problem string?  of its layout
+---@field configs table<string, zookeeper.Config>
+---@field survey zookeeper.Survey
+
+---@param site zookeeper.Site
+---@return zookeeper.Member[]
+local function members(site) return site.group.members end
+
+---@param site zookeeper.Site
+---@return zookeeper.Member[]
+local function readable(site)
+  return list.filter(site.group.members, function(member) return not member.layout.error end)
+end
+
+--- A read through a session, which "srvr" does not prove. The procedures themselves open none.
+---@param member zookeeper.Member
+---@param site zookeeper.Site
+---@return boolean
+---@return string seen
+local function accepts_sessions(member, site)
+  local config = site.configs[member.name]
+  if config.sessionRequireClientSASLAuth == "true" or config["enforce.auth.enabled"] == "true" then
+    return true, "not tried: it requires a login such as SASL, which opshost lacks. The procedures need no session"
+  end
+  local client = zk.connect { hosts = member:endpoint(), via = member.is_behind_jump_host and member.host or nil,
+    connect_timeout = settings.times.query, fresh = true }
+  local _, failure = ops.try(function()
+    ops.deadline(2 * settings.times.query, function() client:exists("/") end)
+  end, { "zk.*", "deadline.exceeded" })
+  client:close()
+  if not failure then return true, "yes" end
+  return false, failure.message .. ". If it requires SASL, ignore this: the procedures need no session"
+end
+
+return doctor.declare("zookeeper", {
+  { id = "files", text = "opshost can read zoo.cfg of each member, over ssh as root.",
+    setting = "settings.zookeeper.config", subjects = members,
+    check = function(member) return not member.layout.error, member.layout.error or member.config end },
+  { id = "supported", setting = "--servers",
+    text = "The hosts are all members of one ensemble. It decides by majority, and has client ports without TLS.",
+    check = function(site) return not site.problem, site.problem or site.group.voters .. " voters" end },
+  { id = "sync", text = 'Each member answers the four-letter command "srvr", and is in sync with the leader.',
+    setting = "settings.zookeeper.port", subjects = members, check = function(member, site)
+      local state = site.survey.by_name[member.name]
+      return not state.problem, state.problem or state.mode
+    end },
+  { id = "quorum", text = "The ensemble keeps its quorum without any one member.", check = function(site)
+    local votes, seen = health.votes(site.group, site.survey)
+    return votes > health.majority(site.group), seen
+  end },
+  { id = "version", text = "Each member runs a version from 3.4 to 3.9.", subjects = members,
+    check = function(member, site)
+    local running = site.survey.by_name[member.name].version
+    return running and version.fits(running, ">= 3.4, < 3.10"), running or "it does not serve"
+  end },
+  { id = "service", text = "A service of the host runs each member.", setting = "settings.zookeeper.service",
+    subjects = readable, check = function(member)
+      local status = service.status(member.host, member.service)
+      if status.state ~= "running" then return false, status.seen end
+      if not member:process() then return false, "no process of the host listens on port " .. member.port end
+      return true, member.service
+    end },
+  { id = "settings", text = "All members have the same settings, except for addresses, paths and key stores.",
+    check = function(site)
+      local differences = findings.differences(site.configs)
+      return differences[1] == nil, differences[1] and table.concat(differences, "; ") or "equal"
+    end },
+  { id = "durable", text = "Each member writes a transaction to disk before it acknowledges it.",
+    setting = "forceSync in zoo.cfg", subjects = readable, check = function(member, site)
+      local value = site.configs[member.name].forceSync
+      return value ~= "no", value and "forceSync=" .. value or "zoo.cfg does not switch it off"
+    end },
+  { id = "space", text = "Each data directory has free space.", setting = "settings.zookeeper.min_free",
+    subjects = readable, check = function(member)
+      local free = files.free(member)
+      return free ~= nil and free >= settings.min_free, free and ("%d MiB"):format(free / 2 ^ 20) or "it does not exist"
+    end },
+  { id = "session", text = "Each member accepts a client, unless it requires SASL.", subjects = readable,
+    check = accepts_sessions },
+})

@@ -1,0 +1,166 @@
+-- The data files of a member: the directories version-2 in dataDir (snapshots, epochs) and in dataLogDir (logs).
+local list, ops, service = require "ops.list", require "ops", require "ops.service"
+local health = require "zookeeper.lib.health"
+local settings = require("zookeeper.library").settings
+
+---@class zookeeper.File
+---@field name string
+---@field path string
+---@field size integer
+---@field zxid string  of a log: its first transaction; of a snapshot: the last one before it began
+
+local files = {}
+
+-- Arguments: port in hex, user, id, name of the directory for old files, then the directories, dataDir last. Each
+-- script only renames within a directory, and can be repeated.
+local PRELUDE = [[
+set -eu
+port=$1 user=$2 id=$3 old=$4
+shift 4
+if grep -Eqs ":$port [0-9A-F:]+ 0A " /proc/net/tcp /proc/net/tcp6; then
+  echo "the service is stopped, but a server still listens on its client port; stop that process" >&2
+  exit 1
+fi
+clear_out() {
+  [ -d "$dir/version-2" ] || return 0
+  kept=$dir/$old/version-2 number=1
+  while [ -e "$kept" ]; do number=$((number + 1)) kept=$dir/$old/version-2.$number; done
+  [ "$number" = 1 ] || ! rmdir "$dir/version-2" 2>/dev/null || return 0
+  mv "$dir/version-2" "$kept"
+}
+adopt() {
+  chown -R "$(stat -c %u:%g "$dir/$old/version-2")" "$1"
+  chmod "$(stat -c %a "$dir/$old/version-2")" "$1"
+}
+]]
+local SET_ASIDE = PRELUDE .. [[
+for dir; do
+  [ -d "$dir" ] || install -d -o "$user" -m 0750 "$dir"
+  [ -d "$dir/version-2" ] || install -d -o "$(stat -Lc %u "$dir")" -g "$(stat -Lc %g "$dir")" -m 0750 "$dir/version-2"
+  mkdir -p -m 0700 "$dir/$old"
+  clear_out
+  mkdir "$dir/version-2"
+  adopt "$dir/version-2"
+done
+grep -qs '^ *[0-9]' "$dir/myid" || [ -z "$id" ] || { echo "$id" >"$dir/myid" && chmod 0644 "$dir/myid"; }
+sync
+touch "$dir/$old/complete"
+]]
+local PUT_BACK = PRELUDE .. [[
+for dir; do
+  if [ -d "$dir/$old/version-2" ]; then
+    clear_out
+    mv "$dir/$old/version-2" "$dir/version-2"
+  fi
+  rm -f "$dir/$old/complete"
+  [ ! -d "$dir/$old" ] || [ -n "$(ls -A "$dir/$old")" ] || rmdir "$dir/$old"
+done
+sync
+]]
+local INSTALL = PRELUDE .. [[
+for dir; do
+  [ -d "$dir/$old.incoming" ] || continue
+  adopt "$dir/$old.incoming"
+  clear_out
+  mv "$dir/$old.incoming" "$dir/version-2"
+done
+sync
+]]
+
+--- Its one or two directories, dataDir last.
+---@param member zookeeper.Member
+---@return string[]
+function files.directories(member)
+  local own = member.layout
+  return own.log_dir == own.data_dir and { own.data_dir } or { own.log_dir, own.data_dir }
+end
+
+--- Its snapshots or logs, the oldest first.
+---@param member zookeeper.Member
+---@param kind "snapshot"|"log"
+---@return zookeeper.File[]
+function files.list(member, kind)
+  local directory = (kind == "log" and member.layout.log_dir or member.layout.data_dir) .. "/version-2"
+  local found = {}
+  for _, file in ipairs(ops.try(function() return member.host:list(directory) end, { "ssh.not_found" }) or {}) do
+    local digits = file.name:match("^" .. kind .. "%.(%x+)$") or file.name:match("^" .. kind .. "%.(%x+)%.%l+$")
+    if digits then
+      found[#found + 1] = { name = file.name, path = directory .. "/" .. file.name, size = file.size,
+        zxid = health.zxid(digits) }
+    end
+  end
+  table.sort(found, function(one, other) return one.zxid < other.zxid end)
+  return found
+end
+
+---@param member zookeeper.Member
+---@return boolean
+function files.has_log(member) return files.list(member, "log")[1] ~= nil end
+
+--- The free bytes of the fuller one of its directories; nil: they do not exist.
+---@param member zookeeper.Member
+---@return integer?
+function files.free(member)
+  local least
+  local shown = member.host:read({ "df", "-Pk", "--", unpack(files.directories(member)) }, { accept = { 0, 1 } }).stdout
+  for free in shown:gmatch("(%d+) +%d+%% ") do least = math.min(least or math.huge, tonumber(free) * 1024) end
+  return least
+end
+
+--- Chooses the name of the directory for old files, the same on all these members.
+---@param ctx any
+---@param members zookeeper.Member[]
+---@return string
+function files.name_for_old(ctx, members)
+  return ctx:fact("directory for old files", function()
+    local highest = 0
+    for _, member in ipairs(members) do
+      for _, directory in ipairs(files.directories(member)) do
+        local device = member.host:read({ "stat", "-c", "%d %F", "--", directory .. "/.", directory .. "/version-2" },
+          { accept = { 0, 1 }, env = { LC_ALL = "C" } }).stdout
+        local outer, inner = device:match("^(.-)\n(.-)\n")
+        if inner and inner ~= outer then
+          ctx:refuse(("%s/version-2 on %s is a link or a mount point, so it cannot be moved aside in one step."
+            .. " Point dataDir and dataLogDir to the directories that contain it"):format(directory, member.name))
+        end
+        for _, file in ipairs(device ~= "" and member.host:list(directory) or {}) do
+          highest = math.max(highest, tonumber(file.name:match("^opshost%-old%-(%d+)")) or 0)
+        end
+      end
+    end
+    return "opshost-old-" .. highest + 1
+  end)
+end
+
+--- Stops the service first, because a reboot may have started it since an earlier step.
+---@param member zookeeper.Member
+---@param script string
+---@param old string
+local function while_stopped(member, script, old)
+  service.stop(member.host, member.service, { timeout = settings.times.start })
+  member.host:run({ "sh", "-c", script, "sh", ("%04X"):format(member.port), settings.user, member.layout.id or "", old,
+    unpack(files.directories(member)) }, { timeout = settings.times.start })
+end
+
+--- A step that leaves the member stopped, with its id and without data.
+---@param ctx any
+---@param member zookeeper.Member
+---@param old string  from name_for_old
+---@param keeps_new boolean?  true: a rollback does not move the old files back
+function files.set_aside(ctx, member, old, keeps_new)
+  local places = table.concat(list.map(files.directories(member), function(one) return one .. "/" .. old end), " and ")
+  ctx:step("move the data aside", {
+    title = "with the service stopped, move the data to " .. places, undo_title = "move the data back from " .. places,
+    repeatable = true, impact = "none",
+    done = function() return member.host:exists(member.layout.data_dir .. "/" .. old .. "/complete") ~= nil end,
+    run = function() while_stopped(member, SET_ASIDE, old) end,
+    undo = not keeps_new and function() while_stopped(member, PUT_BACK, old) end or nil,
+  })
+end
+
+--- Makes the directories OLD.incoming the member's data. The undo of set_aside also takes this back.
+---@param member zookeeper.Member
+---@param old string
+function files.install(member, old) while_stopped(member, INSTALL, old) end
+
+return files

@@ -1,0 +1,182 @@
+-- opshost plan zookeeper.restore --from backups/monday
+local data, ensure, list, machine = require "data", require "ops.ensure", require "ops.list", require "local"
+local ops, procedure, service = require "ops", require "ops.procedure", require "ops.service"
+local files, format = require "zookeeper.lib.files", require "zookeeper.lib.format"
+local group, health = require "zookeeper.lib.group", require "zookeeper.lib.health"
+local layout = require "zookeeper.lib.layout"
+local param, settings = procedure.param, require("zookeeper.library").settings
+
+-- The restored ensemble continues this many epochs after the last known one. So a fenced member cannot win an election
+-- with its old data, and clients that have seen lost transactions are accepted again.
+local EPOCH_MARGIN = 1000
+
+--- Reads backup.json, and verifies the files again.
+---@param ctx any
+---@param directory string
+---@return table
+local function verified(ctx, directory)
+  local function refuse(problem)
+    ctx:refuse(("%s is no usable backup: %s. Name another one"):format(directory, problem))
+  end
+  if not machine.exists(directory .. "/backup.json") then refuse("it lacks backup.json, which a backup writes last") end
+  local backup, logs = data.from_json(machine.read_file(directory .. "/backup.json")), {}
+  if backup.format ~= 1 then refuse("this opshost does not know its format") end
+  for _, file in ipairs(backup.files) do
+    local path = directory .. "/" .. file.name
+    local found = file.name:find("^%l+%.%x+[.%l]*$") and machine.exists(path)
+    if not found or found.size ~= file.size then refuse(file.name .. " is missing, or its size has changed") end
+    local problem = file.name:find("^snapshot") and format.snapshot_problem(path)
+    if problem then refuse(file.name .. " " .. problem) end
+    if file.name:find("^log") then logs[#logs + 1] = { name = file.name, path = path, size = file.size } end
+  end
+  local last, _, problem = format.check_logs(logs, backup.start)
+  if problem then refuse(problem) end
+  if last ~= backup.zxid then refuse("its logs are damaged after " .. health.zxid_text(last)) end
+  return backup
+end
+
+--- The last transaction in a member's files, and the highest epoch that it has accepted.
+---@param member zookeeper.Member
+---@return string zxid
+---@return integer epoch
+local function position_of(member)
+  local last, logs = health.zxid("0"), files.list(member, "log")
+  local function note(zxid) last = zxid > last and zxid or last end
+  for _, snapshot in ipairs(files.list(member, "snapshot")) do note(snapshot.zxid) end
+  if logs[1] then
+    note(logs[#logs].zxid)
+    local _, is_damaged = format.scan_log(logs[#logs], member.host, note)
+    -- The rest of a damaged log has at least one more transaction.
+    if is_damaged then note(last:sub(1, 8) .. ("%08x"):format(tonumber(last:sub(9), 16) + 1)) end
+  end
+  local path = member.layout.data_dir .. "/version-2/acceptedEpoch"
+  local accepted = ops.try(function() return member.host:read_file(path) end, { "ssh.not_found" })
+  return last, math.max(tonumber(last:sub(1, 8), 16), tonumber(accepted or "") or 0)
+end
+
+--- What the restore would discard, and the epoch in which it continues.
+---@param ctx any
+---@param ensemble zookeeper.Group
+---@param backup table
+---@return { losses: string[], epoch: integer }
+local function compare(ctx, ensemble, backup)
+  local survey, losses, epoch = health.survey(ensemble), {}, tonumber(backup.zxid:sub(1, 8), 16)
+  for _, member in ipairs(ensemble.members) do
+    local state = survey.by_name[member.name]
+    if member.name == survey.leader and state.zxid >= backup.zxid then
+      ctx:refuse(("the ensemble has a quorum, led by %s. For one damaged member use zookeeper.rebuild. To replace"
+        .. " the data of a working ensemble, stop its members first"):format(member.name))
+    elseif member.name == survey.leader then
+      losses[#losses + 1] = member.name .. " leads a quorum that has started again from older data or none"
+    end
+    if member.layout.error then
+      losses[#losses + 1] = member.name .. " cannot be read, and may have newer data"
+    else
+      local last, accepted = position_of(member)
+      epoch = math.max(epoch, accepted)
+      if last > backup.zxid then
+        losses[#losses + 1] = member.name .. " has newer data, up to " .. health.zxid_text(last)
+      end
+    end
+  end
+  return { losses = losses, epoch = epoch + EPOCH_MARGIN }
+end
+
+---@param ctx any
+---@param member zookeeper.Member
+---@param job { from: string, backup: table, old: string, epoch: integer }
+local function upload(ctx, member, job)
+  local host, incoming = member.host, "/" .. job.old .. ".incoming"
+  ctx:step("upload", { title = "copy the backup to " .. member.layout.data_dir .. incoming, repeatable = true,
+    run = function()
+      for _, directory in ipairs(files.directories(member)) do
+        host:run { "sh", "-ec", '[ -d "$1" ] || install -d -o "$2" -m 0750 "$1"; mkdir -p -m 0700 "$1$3"', "sh",
+          directory, settings.user, incoming }
+      end
+      for _, file in ipairs(job.backup.files) do
+        local directory = file.name:find("^log") and member.layout.log_dir or member.layout.data_dir
+        host:put(job.from .. "/" .. file.name, directory .. incoming .. "/" .. file.name, { mode = "0600" })
+      end
+      for _, name in ipairs { "acceptedEpoch", "currentEpoch" } do
+        host:write_file(member.layout.data_dir .. incoming .. "/" .. name, ("%d"):format(job.epoch))
+      end
+    end,
+    undo = function()
+      for _, directory in ipairs(files.directories(member)) do host:run { "rm", "-rf", "--", directory .. incoming } end
+    end })
+end
+
+return procedure.define {
+  summary = "Replace the data of all members with a backup, after a lost quorum", api = 1,
+  forbid_skips = "a member with other data could take over the ensemble",
+  params = {
+    servers = group.PARAM,
+    from = param.path { doc = "the directory of zookeeper.backup" },
+    accept_loss = param.boolean { default = false, doc = "also if a member has or may have newer data" },
+  },
+  uses = { ssh = "change", zk = "observe", ["local"] = "observe" },
+  run = function(ctx, p)
+    local backup = ctx:fact("backup", function() return verified(ctx, p.from) end)
+    local ensemble = layout.require(ctx, group.open(p.servers))
+    local members = list.filter(ensemble.members, function(member) return not member.layout.error end)
+    local missing = list.filter(ensemble.members, function(member) return member.layout.error end)
+    if #list.filter(members, function(member) return member.layout.is_voter end) < health.majority(ensemble) then
+      ctx:refuse("too few voters are reachable by ssh to form a quorum; repair " .. group.names(missing),
+        missing[1].layout.error)
+    end
+    local function on_all(name, fn)
+      ctx:group(name, function()
+        ctx:each(list.map(members, function(member) return member.name end), {},
+          function(one) fn(ensemble:get(one)) end)
+      end)
+    end
+
+    local found = ctx:fact("comparison", function() return compare(ctx, ensemble, backup) end)
+    local age = ctx:fact("age", function() return ops.duration_text(math.max(os.time() - backup.taken, 0)) end)
+    local newer = found.losses[1] and table.concat(found.losses, "; ") or "No member has newer data"
+    local facts = ("The backup of %s (version %s) is %s old, and ends at %s. %s."):format(backup.servers,
+      backup.version, age, health.zxid_text(backup.zxid), newer)
+    if found.losses[1] and not p.accept_loss then
+      ctx:refuse(facts .. " If a quorum still has its data, start those members instead. Otherwise add --accept-loss")
+    end
+    ctx:confirm("restore", { text = facts .. " All later writes are lost. Replace the data of all members?" })
+    for _, member in ipairs(missing) do
+      ctx:manual("fence " .. member.name, { answer = "fenced", hook = "zookeeper.fence",
+        text = ("Make sure that ZooKeeper on %s is down, and does not start at a boot"):format(member.name),
+        args = { server = member.name, address = member.address } })
+      -- Not as `done` of the question, which --yes would then answer: a member that does not answer may still run.
+      ctx:require(member.name .. " does not answer", function()
+        local mode = health.state_of(member).mode
+        return mode == "unreachable", mode
+      end)
+    end
+
+    local job = { from = p.from, backup = backup, old = files.name_for_old(ctx, members), epoch = found.epoch }
+    on_all("prepare", function(member) upload(ctx, member, job) end)
+    on_all("stop", function(member)
+      ensure.on(ctx, member.host):service(member.service,
+        { state = "stopped", name = "stop", timeout = settings.times.start })
+    end)
+    -- The quorum may have come back while the operator was deciding.
+    ctx:require("no member has got newer data", function()
+      local losses = p.accept_loss and {} or compare(ctx, ensemble, backup).losses
+      return losses[1] == nil, losses[1] or "none"
+    end)
+    on_all("clear", function(member) files.set_aside(ctx, member, job.old) end)
+    on_all("install", function(member)
+      ctx:step("install", { title = "make the backup the member's data", repeatable = true, impact = "none",
+        run = function() files.install(member, job.old) end, undo = function() end })
+    end)
+
+    ctx:point_of_no_return("start", "the restored ensemble then acknowledges writes that the old files lack")
+    on_all("start", function(member)
+      ctx:step("start", { repeatable = true, timeout = settings.times.start, every = 0.5,
+        run = function() service.start(member.host, member.service, { timeout = settings.times.start }) end,
+        verify = function() return health.stay_in_sync(ensemble, { member }) end })
+    end)
+    for _, member in ipairs(missing) do
+      ctx:found(("%s still has its old data. Before it starts, run `%s`"):format(member.name,
+        ensemble:command("rebuild --target " .. member.name)))
+    end
+  end,
+}

@@ -1,0 +1,114 @@
+local data, model, samples = require "data", require "products.zookeeper.model", require "products.zookeeper.samples"
+local t = require "ops.test"
+local DATA, SITE, contains, refused = model.DATA, model.SITE, model.contains, model.refused
+
+local LOG, OLD_LOG = DATA .. "/version-2/log.100000001", DATA .. "/opshost-old-1/version-2/log.100000001"
+local REBUILD, RESTORE = { "zookeeper.rebuild", target = "zk2" }, { "zookeeper.restore", from = "/backup" }
+local YES = { inventory = SITE.inventory, yes = true }
+
+t.test("no rebuild without the others' quorum, without room, or of a mounted version-2", function(site)
+  local state = model.ensemble(site)
+  state[3].is_cut = true
+  contains(refused(site, REBUILD, "procedure.require"), "zk2 may have the only copy of some writes")
+  state[3].is_cut, state[2].free = false, 1024
+  contains(refused(site, REBUILD, "procedure.require"), "1 MiB are free")
+  state[2].free, state[2].stat = 2 ^ 30, "2050 directory\n"
+  contains(refused(site, REBUILD), "a link or a mount point")
+end)
+
+t.test("an emptied member does not start without a quorum, and a rollback gives it its data back", function(site)
+  local state = model.ensemble(site)
+  local function cut_when_empty(argv)
+    state[2].host.files[OLD_LOG], state[2].host.files[LOG] = state[2].host.files[LOG], nil
+    state[2].host.files[DATA .. "/" .. argv[8] .. "/complete"], state[3].is_cut = "", true
+    state[2].host.files[DATA .. "/opshost-old-1/version-2/snapshot.0"] = "snapshot"
+    return {}
+  end
+  state[2].host:once("run", t.like "touch ", cut_when_empty)
+  site:run(REBUILD, { inventory = SITE.inventory, fails = "procedure.guard" })
+  site:rollback()
+  t.equal({ state[2].host.files[LOG], state[2].host.services.zookeeper }, { "log of zk2", "running" })
+end)
+
+t.test("the leader is rebuilt if the majority has other data, and a lost id is found by the address", function(site)
+  local state = model.ensemble(site)
+  state[1].nodes, state[1].host.files[DATA .. "/myid"] = 7, nil
+  state.on_start = function(i) state[i].nodes = 20 end
+  refused(site, REBUILD, "procedure.require")
+  site:run({ "zookeeper.rebuild", target = "zk1" }, SITE)
+  t.equal(state[1].host.files[DATA .. "/myid"], "1\n")
+end)
+
+t.crash_test("a rebuild keeps the old files", function(site)
+  local state = model.ensemble(site)
+  site:run(REBUILD, SITE)
+  site:resume()
+  t.equal({ state[2].host.files[OLD_LOG], state[2].host.files[LOG], state[2].starts }, { "log of zk2", "new log", 1 })
+end)
+
+-- A backup up to 0x100000005, and an ensemble in which only zk1 still runs, with a log up to `last`.
+local function lost_quorum(site, last)
+  local state, here = model.ensemble(site), site:host "local"
+  local snapshot, log = samples.snapshot "tree", samples.log("saved", { 1, 1, 5 })
+  here.files["/backup/snapshot.0"], here.files["/backup/log.100000001"] = snapshot, log
+  here.files["/backup/backup.json"] = data.to_json { format = 1, taken = 0, servers = "zk1,zk2,zk3",
+    version = "3.8.4", start = "0000000000000000", zxid = "0000000100000005",
+    files = { { name = "snapshot.0", size = #snapshot }, { name = "log.100000001", size = #log } } }
+  state.is_restoring, state.saved, state.own = true, log, samples.log("own", { 1, 1, last })
+  for i = 1, 3 do state[i].host.files[LOG] = state.own end
+  state[2].stop()
+  state[3].stop()
+  return state, here
+end
+
+t.test("a restore names newer data and the backup's age, and --yes does not accept the loss", function(site)
+  local state = lost_quorum(site, 4)
+  state[3].host.files[LOG] = samples.log("own", { 1, 1, 9 })
+  local message = site:run(RESTORE,
+    { inventory = SITE.inventory, yes = true, fails = "procedure.refused" }).error.message
+  t.equal(message:gsub("is %d+d%w* old", "is AGE old"),
+    "The backup of zk1,zk2,zk3 (version 3.8.4) is AGE old, and ends at 0x100000005. zk3 has newer data, up to "
+    .. "0x100000009. If a quorum still has its data, start those members instead. Otherwise add --accept-loss")
+end)
+
+t.test("a damaged or unfinished backup is refused", function(site)
+  local state, here = lost_quorum(site, 4)
+  here.files["/backup/log.100000001"] = state.saved:sub(1, -3) .. "XB"
+  contains(refused(site, RESTORE), "its logs are damaged after 0x100000004")
+  here.files["/backup/snapshot.0"] = nil
+  contains(refused(site, RESTORE), "snapshot.0 is missing")
+  here.files["/backup/backup.json"] = nil
+  contains(refused(site, RESTORE), "it lacks backup.json")
+end)
+
+t.test("an unreachable member is fenced by a person, and the restore continues in a later epoch", function(site)
+  local state, accepting = lost_quorum(site, 4), { "zookeeper.restore", from = "/backup", accept_loss = true }
+  state[3].host:on("read_file", t.error "ssh.unreachable")
+  state[2].host.files[DATA .. "/version-2/acceptedEpoch"] = "17"
+  contains(refused(site, RESTORE), "zk3 cannot be read")
+  t.equal(site:run(accepting, { inventory = SITE.inventory, yes = true, fails = "answer.needed" }).changes, {})
+  local result = site:run(accepting, { inventory = SITE.inventory, yes = true, answers = { ["fence zk3"] = "fenced" },
+    fails = "procedure.found" })
+  contains(result.output, "zookeeper.rebuild --target zk3")
+  t.equal(state[1].host.files[DATA .. "/version-2/currentEpoch"], "1017")
+end)
+
+t.test("a restore that fails before the start is rolled back", function(site)
+  local state = lost_quorum(site, 4)
+  state[3].host:once("run", t.like "incoming.*sync", t.error "ssh.exit")
+  site:run(RESTORE, { inventory = SITE.inventory, yes = true, fails = "ssh.exit" })
+  site:rollback()
+  for i = 1, 3 do
+    t.equal({ state[i].host.files[LOG], state[i].host.services.zookeeper },
+      { state.own, i == 1 and "running" or "stopped" })
+  end
+end)
+
+t.test("no member starts before all have the backup", function(site)
+  local state = lost_quorum(site, 5)
+  state.on_start = function()
+    for i = 1, 3 do t.equal({ state[i].host.files[LOG], state[i].host.files[OLD_LOG] }, { state.saved, state.own }) end
+  end
+  site:run(RESTORE, YES)
+  t.equal(state.all "starts", { 1, 1, 1 })
+end)
