@@ -5,6 +5,7 @@
 
 #include "bindings/net/background_call.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
+#include "bindings/ssh/exec/kept_shell.hpp"
 #include "bindings/ssh/exec/remote_command.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/declare/value_of.hpp"
@@ -209,17 +210,13 @@ Awaitable<CommandResult> run_quietly_from(Call& call, std::shared_ptr<Connection
   }
 }
 
-Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> connection, const Command& command,
-                                       const RunOptions& options, const AsJob& job, bool bare_sudo) {
-  const CommandToken token;
-  RemoteCommand remote(call, *connection, options, token, job.mark);
-  const bool terminal = connection->sudo_needs_terminal;
-  std::string line =
-      bare_sudo ? bare_sudo_line(command, options, token, terminal) : command_line(command, options, token, terminal);
-
+/// Sends the line and waits for the end of the command. If the call is stopped, ends the command and throws.
+Awaitable<void> run_to_end(Call& call, std::shared_ptr<Connection> connection, const Command& command,
+                           const RunOptions& options, const AsJob& job, RemoteCommand& remote,
+                           const CommandToken& token, std::string line) {
   std::exception_ptr failure;
   try {
-    co_await remote.begin(std::move(line));
+    if (!remote.was_sent()) co_await remote.begin(std::move(line));
     co_await remote.hold();
   } catch (const std::exception&) {
     failure = std::current_exception();
@@ -240,6 +237,60 @@ Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> c
                         reason == StopReason::timeout ? options.timeout : std::nullopt, stopped);
   }
   if (failure) std::rethrow_exception(failure);
+}
+
+/// nullopt: the command only reads, and has to run on its own channel because the shell has ended.
+Awaitable<std::optional<CommandResult>> run_in_kept_shell(Call& call, std::shared_ptr<Connection> connection,
+                                                          const Command& command, const RunOptions& options,
+                                                          std::shared_ptr<KeptShell> shell) {
+  const bool is_new = !shell->channel;
+  const AsJob none;
+  const Command start{{"/bin/sh", "-s"}, {}};
+  std::string end_mark = "opshost:" + random_token() + ":end";
+  std::string request = kept_shell_request(*shell, command, options, end_mark);
+  RemoteCommand remote(call, *connection, options, shell->token);
+  remote.use_kept_shell(std::move(shell->channel), std::move(request), std::move(end_mark));
+  std::string line = is_new ? command_line(start, options, shell->token) : "";
+  CommandResult result;
+  try {
+    co_await run_to_end(call, connection, command, options, none, remote, shell->token, std::move(line));
+    result = remote.finish();
+  } catch (const Error&) {
+    if (is_new || !options.only_reads || call.stop().stopped()) throw;
+    co_return std::nullopt;
+  }
+  shell->channel = remote.take_channel();
+  if (shell->channel) {
+    shell->answered = Clock::now();
+    // Under a limit of channels, another call may be waiting for this one.
+    if (!connection->has_channel_limit()) connection->kept_shell = std::move(shell);
+    co_return result;
+  }
+  if (is_new) connection->keeps_no_shell = true;
+  if (options.only_reads) co_return std::nullopt;
+  throw Error("ssh.lost",
+              connection->name() +
+                  ": command: its shell ended without an exit code: the command may have run, and may still run" +
+                  what_it_wrote(result.output, result.errors))
+      .on(connection->name())
+      .maybe_applied();
+}
+
+Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> connection, const Command& command,
+                                       const RunOptions& options, const AsJob& job, bool bare_sudo) {
+  if (auto shell = bare_sudo ? nullptr : take_kept_shell(*connection, command, options)) {
+    auto result = co_await run_in_kept_shell(call, connection, command, options, std::move(shell));
+    if (result) {
+      throw_unless_accepted(*connection, command, options.accept, *result);
+      co_return std::move(*result);
+    }
+  }
+  const CommandToken token;
+  RemoteCommand remote(call, *connection, options, token, job.mark);
+  const bool terminal = connection->sudo_needs_terminal;
+  std::string line =
+      bare_sudo ? bare_sudo_line(command, options, token, terminal) : command_line(command, options, token, terminal);
+  co_await run_to_end(call, connection, command, options, job, remote, token, std::move(line));
   const bool no_directory = options.cwd && remote.found_no_directory();
   CommandResult result = remote.finish();
   // With any NOPASSWD rule, `sudo -l` also lists programs that need a password. sudo may print warnings first.

@@ -20,6 +20,7 @@ struct RunOptions : place::RunOptions {
   bool pty = false;
   std::optional<Duration> timeout{};
   std::optional<TrackedChoice> tracked{};
+  bool only_reads = false;  ///< not an option of scripts: the call is `read`
 };
 OPSHOST_DERIVED_RECORD(
     RunOptions, place::RunOptions, "Options for running a command on a host",

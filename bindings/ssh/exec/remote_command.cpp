@@ -15,6 +15,7 @@ constexpr std::string_view kTerminal = "xterm";
 constexpr std::string_view kSignOfLife = "OPSHOST_ALIVE";
 /// After this number of round trips without output, an ended command has none left.
 constexpr int kQuietTrips = 2;
+constexpr std::size_t kExitCodeDigits = 3;
 
 /// A terminal has no end of input, only this character. It ends the input at the start of a line; elsewhere it just
 /// submits the unfinished line.
@@ -38,6 +39,17 @@ RemoteCommand::RemoteCommand(Call& call, Connection& connection, const RunOption
               options.as_user ? "" : token.errors_mark()),
       input_(options.pty ? typed(net::reveal(options.input)) : input_with_secret_variables(options)) {
   if (options.as_user) sudo_.emplace(connection, *options.as_user, options.as_user_password, token);
+}
+
+void RemoteCommand::use_kept_shell(Channel channel, std::string request, std::string end_mark) {
+  input_ = std::move(request);
+  end_mark_ = std::move(end_mark);
+  if (!channel) return;
+  channel_ = std::move(channel);
+  sudo_.reset();
+  errors_.noise = LoginNoise(token_.errors_mark());
+  began_ = Clock::now();
+  sent_ = true;
 }
 
 Awaitable<void> RemoteCommand::ask_for_terminal() {
@@ -145,12 +157,36 @@ Awaitable<bool> RemoteCommand::exchange() {
 
 // The output may end long before the command does.
 void RemoteCommand::look_for_end() {
+  if (is_at_end_mark()) {
+    complete_ = true;
+    return;
+  }
   Session& session = channel_.session();
   if (libssh2_channel_eof(channel_.raw()) == 0) return;
   if (!session.told_end(channel_.raw()) && session.note(libssh2_channel_wait_closed(channel_.raw())) != 0) return;
   output_.lines.finish();
   errors_.lines.finish();
   complete_ = true;
+}
+
+bool RemoteCommand::is_at_end_mark() const {
+  if (end_mark_.empty()) return false;
+  const std::string_view output = output_.kept.view();
+  return errors_.kept.view().ends_with(end_mark_) && output.size() > kExitCodeDigits &&
+         output.substr(0, output.size() - kExitCodeDigits).ends_with(end_mark_);
+}
+
+CommandResult RemoteCommand::finish_at_end_mark() {
+  CommandResult result;
+  result.output_dropped = output_.kept.dropped();
+  result.errors_dropped = errors_.kept.dropped();
+  result.output = output_.kept.take();
+  result.errors = errors_.kept.take();
+  result.exit_code = std::stoi(result.output.substr(result.output.size() - kExitCodeDigits));
+  result.output.resize(result.output.size() - kExitCodeDigits - end_mark_.size());
+  result.errors.resize(result.errors.size() - end_mark_.size());
+  result.duration = Clock::now() - began_;
+  return result;
 }
 
 Awaitable<bool> RemoteCommand::ends(Call& other) {
@@ -214,7 +250,7 @@ bool RemoteCommand::write() {
     // The command does not read its stdin to the end, which is allowed.
     written_ = input_.size();
   }
-  session.note(libssh2_channel_send_eof(channel_.raw()));
+  if (end_mark_.empty()) session.note(libssh2_channel_send_eof(channel_.raw()));
   input_ended_ = true;
   return true;
 }
@@ -234,6 +270,7 @@ Awaitable<void> RemoteCommand::hand_out_lines() {
 }
 
 CommandResult RemoteCommand::finish() {
+  if (is_at_end_mark()) return finish_at_end_mark();
   const Session& session = channel_.session();
   if (sudo_) throw sudo_->ended();
   if (session.closed_untold(channel_.raw())) {

@@ -21,6 +21,11 @@ class RemoteCommand {
 
   /// Makes `begin` use this channel, unless it is empty.
   void use(Channel channel) { channel_ = std::move(channel); }
+  /// For a kept shell (kept_shell.hpp): `request` replaces the input, which stays open, and the command ends at
+  /// `end_mark`. If `channel` has a running shell, `hold` follows without `begin`.
+  void use_kept_shell(Channel channel, std::string request, std::string end_mark);
+  /// After `finish`: the kept shell's channel. Empty if the shell has ended instead of reporting the command's end.
+  Channel take_channel() { return std::move(channel_); }
   /// Opens a channel and sends the command. `waits`: wait for a free channel. If it throws Error without maybe_applied,
   /// nothing was started.
   Awaitable<void> begin(std::string line, bool waits = true);
@@ -55,6 +60,8 @@ class RemoteCommand {
   Awaitable<void> ask_for_terminal();
   Awaitable<bool> exchange();
   void look_for_end();
+  [[nodiscard]] bool is_at_end_mark() const;
+  CommandResult finish_at_end_mark();
   Awaitable<void> make_round_trip();
   void complete_with_open_output();
   bool read(Stream& stream);
@@ -68,6 +75,7 @@ class RemoteCommand {
   const RunOptions& options_;
   const CommandToken& token_;
   std::string mark_;
+  std::string end_mark_;  ///< empty: the command has its own channel
   Channel channel_;
   TimePoint began_{};
   Stream output_;

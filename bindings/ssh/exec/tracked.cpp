@@ -207,6 +207,7 @@ Awaitable<CommandResult> read_for_script(Call& call, std::shared_ptr<Connection>
   if (options.tracked) {
     throw Error("usage.argument", "tracked is an option of `run`: a program that only reads is not tracked");
   }
+  options.only_reads = true;
   return run_for_script(call, std::move(connection), std::move(command), std::move(options));
 }
 

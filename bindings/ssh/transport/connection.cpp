@@ -123,6 +123,7 @@ std::shared_ptr<Connection> Connection::second() const {
 void Connection::close() {
   if (opening_) opening_->call.stop().stop(StopReason::cancelled);
   sftp.clear();
+  kept_shell.reset();
   for (const auto& spare : std::exchange(spare_connections_, {})) {
     if (spare) spare->close();
   }
@@ -131,6 +132,7 @@ void Connection::close() {
 
 void Connection::abandon() {
   sftp.clear();
+  kept_shell.reset();
   const auto openings = std::exchange(sftp_opening, {});
   for (const auto& [user, waiting] : openings) waiting->abandon();
   for (const auto& spare : std::exchange(spare_connections_, {})) {
@@ -291,7 +293,7 @@ bool Connection::drop_idle_sftp() {
 
 Awaitable<void> Connection::until_channel_closed(Call& call, std::shared_ptr<Session> session, bool waits) {
   const auto early = early_channel_.lock();
-  const bool closing = (early && early->drop()) || drop_idle_sftp();
+  const bool closing = (early && early->drop()) || std::exchange(kept_shell, nullptr) != nullptr || drop_idle_sftp();
   if (!waits && !closing) {
     throw channel_error("all " + std::to_string(session->open_sessions()) + " that it allows are in use");
   }

@@ -16,6 +16,7 @@
 
 namespace opshost::ssh {
 
+struct KeptShell;
 class Registry;
 class SftpClient;
 
@@ -58,6 +59,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Starts to open a channel for a later command. nullptr: there is no session, or no channel to spare. A call that
   /// reaches the server's limit closes that channel.
   std::shared_ptr<EarlyChannel> open_early_channel();
+  /// True if the server has recently refused a channel because of its limit.
+  [[nodiscard]] bool has_channel_limit() const { return most_channels_.has_value(); }
   /// Opens a channel to a TCP port that the host can reach.
   Awaitable<Channel> open_tcp_channel(Call& call, std::string host, std::uint16_t port) {
     return open_channel_to(call, ChannelTarget{.tcp_host = std::move(host), .tcp_port = port});
@@ -85,6 +88,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::map<std::optional<std::string>, std::shared_ptr<SftpClient>> sftp;
   /// Calls that wait while an SFTP client is being opened.
   std::map<std::optional<std::string>, std::shared_ptr<WaitList>> sftp_opening;
+  /// The idle shell for ready steps; nullptr: there is none, or a call uses it.
+  std::shared_ptr<KeptShell> kept_shell;
+  /// A kept shell does not work on this host.
+  bool keeps_no_shell = false;
   /// A warning about a silent jump host was logged already.
   bool told_of_way = false;
   /// Why the host cannot track commands; nullopt: it can, or was not tried.

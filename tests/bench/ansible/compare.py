@@ -106,7 +106,7 @@ def measure(work):
     for port in PORT, start_proxy(22902, 0.4):
         configure(work, port)
         seconds.append(map(float, opshost(work, "one_file.lua", new_root())[1].split()))
-    for kind, target, near, far in zip(("changed", "unchanged"), (7, 2.5), *seconds):
+    for kind, target, near, far in zip(("changed", "unchanged"), (2.5, 1.2), *seconds):
         yield report(f"round trips of a ready step on a file, {kind}", (far - near) / 0.4, target, "",
                      f"{near * 1000:.0f} ms without delay")
 
