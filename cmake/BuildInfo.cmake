@@ -2,7 +2,8 @@
 # commit. The generated source is rewritten only if its content changes.
 if(CMAKE_SCRIPT_MODE_FILE)
   # As many digits as that, however much of the history is here; and also where root builds what is another user's.
-  execute_process(COMMAND git -c safe.directory=* describe --always --dirty --exclude=* --abbrev=10
+  # With --git-dir, a source archive inside another repository gets no commit.
+  execute_process(COMMAND git --git-dir=.git -c safe.directory=* describe --always --dirty --exclude=* --abbrev=10
     WORKING_DIRECTORY "${SOURCE}"
     OUTPUT_VARIABLE COMMIT OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   file(CONFIGURE OUTPUT "${OUTPUT}" @ONLY CONTENT [[
