@@ -1,5 +1,6 @@
 #include "bindings/docker/files/files.hpp"
 
+#include <algorithm>
 #include <chrono>
 
 #include "bindings/common/accounts.hpp"
@@ -14,6 +15,8 @@
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/json/record.hpp"
 #include "host/runtime/log/log.hpp"
+
+#include "bindings/net/base64.hpp"
 
 namespace opshost::docker {
 
@@ -60,24 +63,12 @@ FileType type_of_mode(std::uint32_t mode) {
   return (mode & kDevice) != 0 ? FileType::block_device : FileType::file;
 }
 
-std::string decoded_base64(std::string_view text) {
-  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+std::string decoded_base64(std::string text) {
   // Podman uses the URL-safe base64 alphabet.
-  constexpr std::string_view kForAddresses = "-_";
-  std::string bytes;
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char character : text) {
-    auto value = kAlphabet.find(character);
-    if (const auto other = kForAddresses.find(character); other != std::string_view::npos) value = 62 + other;
-    if (value == std::string_view::npos) break;
-    bits = (bits << 6U) | static_cast<std::uint32_t>(value);
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    bytes += static_cast<char>((bits >> static_cast<unsigned>(count)) & 0xffU);
-  }
-  return bytes;
+  std::ranges::replace(text, '-', '+');
+  std::ranges::replace(text, '_', '/');
+  text.append((4 - text.size() % 4) % 4, '=');
+  return net::base64_decoded(text).value_or("");
 }
 
 std::string archive_target(const Container& container, const std::string& path) {

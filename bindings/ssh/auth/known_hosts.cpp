@@ -12,6 +12,8 @@
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 
+#include "bindings/net/base64.hpp"
+
 namespace opshost::ssh {
 
 namespace {
@@ -30,8 +32,8 @@ bool is_hash_of(std::string_view entry, const std::string& name) {
   entry.remove_prefix(3);
   const std::size_t bar = entry.find('|');
   if (bar == std::string_view::npos) return false;
-  const std::string salt = from_base64(entry.substr(0, bar));
-  const std::string wanted = from_base64(entry.substr(bar + 1));
+  const std::string salt = net::base64_decoded(entry.substr(0, bar)).value_or("");
+  const std::string wanted = net::base64_decoded(entry.substr(bar + 1)).value_or("");
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   const void* text = name.data();
@@ -68,7 +70,7 @@ KnownHosts KnownHosts::parse(std::string text, const std::string& file) {
     if (names.front() == '@' && !revoked && !authority) continue;
     if (revoked || authority) names = next_word(line);
     const std::string_view type = next_word(line);
-    std::string key = from_base64(next_word(line));
+    std::string key = net::base64_decoded(next_word(line)).value_or("");
     const std::string place = file + ":" + std::to_string(number) + ": ";
     if (names.empty() || key.empty() || key_type(key) != type) {
       const std::size_t blank = find_false_blank(whole);
@@ -137,7 +139,7 @@ std::string known_name(const std::string& host, int port) {
 }
 
 std::string known_line(const std::string& name, std::string_view public_key) {
-  return name + " " + key_type(public_key) + " " + base64(public_key) + "\n";
+  return name + " " + key_type(public_key) + " " + net::base64_encoded(public_key) + "\n";
 }
 
 }  // namespace opshost::ssh

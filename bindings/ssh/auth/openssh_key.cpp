@@ -10,6 +10,8 @@
 #include "bindings/ssh/auth/key_error.hpp"
 #include "bindings/ssh/transport/wire.hpp"
 
+#include "bindings/net/base64.hpp"
+
 namespace opshost::ssh {
 
 namespace {
@@ -29,7 +31,7 @@ std::string body_of(std::string_view text) {
   for (const char letter : text.substr(begin + kBegin.size(), end - begin - kBegin.size())) {
     if (letter != '\n' && letter != '\r' && letter != ' ' && letter != '\t') letters.push_back(letter);
   }
-  std::string bytes = from_base64(letters);
+  std::string bytes = net::base64_decoded(letters).value_or("");
   if (bytes.empty()) throw damaged_key("it is not valid base64");
   return bytes;
 }

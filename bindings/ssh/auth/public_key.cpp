@@ -5,6 +5,8 @@
 #include "bindings/ssh/transport/wire.hpp"
 #include "host/runtime/base/error.hpp"
 
+#include "bindings/net/base64.hpp"
+
 namespace opshost::ssh {
 
 std::string public_key_of_line(std::string_view text) {
@@ -15,7 +17,7 @@ std::string public_key_of_line(std::string_view text) {
   if (blank == std::string_view::npos) return {};
   const std::string_view type = text.substr(0, blank);
   text.remove_prefix(std::min(text.find_first_not_of(" \t", blank), text.size()));
-  std::string key = from_base64(text.substr(0, text.find_first_of(" \t")));
+  std::string key = net::base64_decoded(text.substr(0, text.find_first_of(" \t"))).value_or("");
   if (key_type(key) != type) return {};
   return key;
 }

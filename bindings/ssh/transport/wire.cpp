@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include "bindings/net/base64.hpp"
+
 namespace opshost::ssh {
 
 WireWriter& WireWriter::byte(std::uint8_t value) {
@@ -69,34 +71,11 @@ bool has_name(std::string_view list, std::string_view name) {
   return ("," + std::string(list) + ",").find("," + std::string(name) + ",") != std::string::npos;
 }
 
-std::string base64(std::string_view bytes) {
-  std::string text(4 * ((bytes.size() + 2) / 3), '\0');
-  // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast): OpenSSL's bytes are unsigned.
-  const int size =
-      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                      reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
-  // NOLINTEND(cppcoreguidelines-pro-type-reinterpret-cast)
-  text.resize(static_cast<std::size_t>(size));
-  return text;
-}
-
-std::string from_base64(std::string_view text) {
-  const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with("=") ? 1 : 0;
-  std::string bytes(3 * ((text.size() + 3) / 4), '\0');
-  // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast): OpenSSL's bytes are unsigned.
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                                   reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  // NOLINTEND(cppcoreguidelines-pro-type-reinterpret-cast)
-  if (size < static_cast<int>(padding)) return {};
-  bytes.resize(static_cast<std::size_t>(size) - padding);
-  return bytes;
-}
-
 std::string fingerprint(std::string_view public_key) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   EVP_Digest(public_key.data(), public_key.size(), digest.data(), &size, EVP_sha256(), nullptr);
-  std::string text = base64(std::string(digest.begin(), digest.begin() + size));
+  std::string text = net::base64_encoded(std::string(digest.begin(), digest.begin() + size));
   text.erase(std::find(text.begin(), text.end(), '='), text.end());
   return "SHA256:" + text;
 }

@@ -48,8 +48,4 @@ std::string key_type(std::string_view public_key);
 /// True if a comma-separated list has the name.
 bool has_name(std::string_view list, std::string_view name);
 
-std::string base64(std::string_view bytes);
-/// Empty if the text is not valid base64.
-std::string from_base64(std::string_view text);
-
 }  // namespace opshost::ssh

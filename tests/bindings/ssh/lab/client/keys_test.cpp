@@ -1,4 +1,5 @@
 // Private keys and known hosts, without a server.
+#include "bindings/net/base64.hpp"
 #include "bindings/ssh/auth/bcrypt_pbkdf.hpp"
 #include "bindings/ssh/auth/known_hosts.hpp"
 #include "bindings/ssh/auth/private_key.hpp"
@@ -40,7 +41,7 @@ TEST_CASE("private keys of every format have the public key that stands beside t
     std::string blob;
     line >> type >> blob;
     CHECK(key->type() == type);
-    CHECK(base64(key->public_key()) == blob);
+    CHECK(opshost::net::base64_encoded(key->public_key()) == blob);
   }
 }
 
