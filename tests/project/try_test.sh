@@ -23,15 +23,15 @@ status=0
 timeout --kill-after=5 "$LIMIT" "${as_user[@]}" tree/tools/try >out 2>&1 || status=$?
 exits 0 "make try"
 same "the way through" "http://127.0.0.1:PORT says: 2 workers, reloaded 0 times
-$ opshost plan more_workers.lua
-     -workers = 2
-     +workers = 8
+$ opshost plan --page more_workers.lua
+      - workers = 2
+      + workers = 8
 $ opshost run more_workers.lua
 Killed
 $ opshost resume last
 $ opshost show last
 http://127.0.0.1:PORT says: 8 workers, reloaded once" \
-  "$(grep -E '^\$|^ +[-+]workers|^Killed|^http://' out | sed -E 's/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/')"
+  "$(grep -E '^\$|^ +[-+] workers|^Killed|^http://' out | sed -E 's/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/')"
 holds "no line is a message of the shell" test "$(grep -c 'tools/try' out)" = 0
 
 # Without zombies, which have ended.

@@ -80,9 +80,9 @@ const Element* Editor::find_only(const Path& path, std::size_t steps) const {
   const auto found = find_elements(reading_->source, reading_->elements, path, steps);
   if (found.size() < 2) return found.empty() ? nullptr : found.front();
   throw reading_->source.error("data.duplicate_key", found[1]->begin,
-                               "this element matches the path up to " + shown(path, steps) + ", and another one above" +
+                               shown(path, steps) + " in the path matches both this element and an earlier one" +
                                    reading_->source.in_line(found[0]->begin) +
-                                   " does too; choose one by an attribute, a child or its position: [name=value], [2]");
+                                   "; choose one by an attribute, a child or its position: [name=value], [2]");
 }
 
 std::optional<std::string> Editor::get(const std::vector<std::string>& path) const {
@@ -187,8 +187,9 @@ void Editor::erase(const std::vector<std::string>& path) {
 std::vector<ElementInfo> Editor::list(const std::vector<std::string>& path) const {
   const Path parsed = parse_path(path);
   if (!parsed.attribute.empty()) {
-    throw Error("usage.argument", "argument 1 \"path\": " + describe(Value("@" + parsed.attribute)) +
-                                      ": only elements are listed; each has its attributes");
+    throw Error("usage.argument",
+                "argument 1 \"path\": " + describe(Value("@" + parsed.attribute)) +
+                    ": the path must name elements, not an attribute; each listed element has its attributes");
   }
   std::vector<ElementInfo> found;
   LineNumbers lines(reading_->text);

@@ -122,8 +122,9 @@ local function wait_applied(state, timeout)
       ("%s: keepalived got the reload signal, but its active configuration is unknown: %s")
       :format(state.target, status.why_no_details(more.seen)), { maybe_applied = true })
   end
-  return look.fail(state.target, "not_applied", ("%s: %s after the reload, %s of %s is %s, and the file has %s"):format(
-    state.target, native.duration_text(timeout), left.setting, left.instance, left.running, left.wanted),
+  return look.fail(state.target, "not_applied",
+    ("%s: keepalived has not applied the file within %s after the reload: %s of %s is still %s, not %s"):format(
+      state.target, native.duration_text(timeout), left.setting, left.instance, left.running, left.wanted),
     { detail = left })
 end
 

@@ -260,8 +260,8 @@ add_method { "set_global",
   },
   effect = "change", repeatable = true, waits = true,
   raises = { "mysql.access", "mysql.unreachable", "mysql.statement", "mysql.variable_differs" },
-  doc = "Set a global variable until the server restarts. Unlike the mysql client, it raises if the server takes "
-    .. "another value, such as the maximum; rounding to a block size only warns. The number of parallel appliers can "
+  doc = "Set a global variable until the server restarts. It raises if the server stores another value, such as its "
+    .. "maximum. If the server only rounds the value to a block size, it warns. The number of parallel appliers can "
     .. "also be set by the names of other servers, see variables()",
   run = function(db, name, value, options)
     if not name:match("^[%w_.]+$") then

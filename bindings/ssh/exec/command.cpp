@@ -145,7 +145,8 @@ class Ending {
     }
     second->close();
     if (failed) {
-      throw Error(failed->code(), "no channel is free for it, and a second connection failed: " + failed->message());
+      throw Error(failed->code(),
+                  "all channels of the connection are in use, and a second connection failed: " + failed->message());
     }
     co_return result;
   }

@@ -121,7 +121,7 @@ function types.effect(fn)
   if subject and not text.find({ "this", "the", "a", "an", "what" }, subject:match("^(%l+) ")) then
     subject = "the " .. subject
   end
-  return (fn.effect == "change" and "changes %s" or "a change that cannot be undone (%s)"):format(subject
+  return (fn.effect == "change" and "changes %s" or "changes %s, which cannot be undone"):format(subject
     or "something")
     .. (fn.repeatable and "; safe to send again" or "; not safe to send twice")
 end
@@ -134,7 +134,7 @@ function types.waiting(fn)
   if not fn.timeout then return option and "waits at most `timeout`" or "waits for its answer" end
   local default = option and option.default_text and option.default_text:match('^"(.+)"$')
   return "waits at most " .. (default or native.duration_text(fn.timeout))
-    .. (types.option(fn, "grace") and " and the `grace`" or "") .. (option and ", unless `timeout` is set" or "")
+    .. (types.option(fn, "grace") and " plus `grace`" or "") .. (option and ", unless `timeout` is set" or "")
 end
 
 return types

@@ -117,7 +117,7 @@ end)
 
 test("what would touch more than it should is refused", function()
   local twice = "<a>\n<b x='1'>1</b>\n<b x='1'>2</b>\n</a>"
-  local problem = 'server.xml:3:1: this element matches the path up to "b", and another one above (line 2) does too; '
+  local problem = 'server.xml:3:1: "b" in the path matches both this element and an earlier one (line 2); '
     .. "choose one by an attribute, a child or its position: [name=value], [2]"
   refused(twice, { "b" }, "3", "data.duplicate_key", problem)
   refused(twice, { "b" }, nil, "data.duplicate_key", problem)
@@ -147,7 +147,8 @@ test("a wrong path or value is refused", function()
   end
   t.raises("usage.argument", 'argument 1 "path": no element matches "*", and a new one needs a name',
     function() document:set({ "*" }, "1") end)
-  t.raises("usage.argument", 'argument 1 "path": "@x": only elements are listed; each has its attributes',
+  t.raises("usage.argument", 'argument 1 "path": "@x": the path must name elements, not an attribute; each listed '
+    .. "element has its attributes",
     function() document:list { "@x" } end)
   t.raises("data.unwritable", 'the text "\\xff" is not UTF-8', function() document:set({ "b" }, "\255") end)
   t.raises("data.unwritable", 'the text "\\x01" has a control character, which XML cannot write',

@@ -32,9 +32,9 @@ systemctl_got() { same "systemctl on $1" "$2" "$(on "$1" 'cat /tmp/systemctl.log
 
 # --- ssh
 
-one_liner '"web2"}:read{"uptime"'
+one_liner '-- uptime'
 shows web1 web2 'load average'
-one_liner '"df"'
+one_liner '-- df'
 shows web1 web2 'Filesystem +Size'
 one_liner '"web2"}:run{'
 systemctl_got web1 "root reload nginx"
@@ -106,13 +106,9 @@ one_liner ':logs{'
 prints "$(seq 11 30)"
 
 if [[ $LAB_MISSING_CONTROLLERS == *memory* ]]; then
-  not_run one-liners memory.current "the cgroups of this machine have no memory controller"
+  not_run one-liners ':stats()' "the cgroups of this machine have no memory controller"
 else
-  if ! docker exec web test -e /sys/fs/cgroup/cgroup.controllers; then
-    file_of_v1=$("$OPSHOST" help one-liners | grep -oE '/sys/fs/cgroup/memory/[a-z_.]*[a-z]')
-    stands_for /sys/fs/cgroup/memory.current "$file_of_v1"
-  fi
-  one_liner memory.current
+  one_liner ':stats()'
   shows '^[1-9][0-9]{4,}$'
 fi
 

@@ -12,7 +12,7 @@ run types --reference reference
 same "every declared change is called" "" "$(comm -23 <(
   for module in local http ssh docker mysql zk; do
     awk '/^###+ `/ { name = $0; sub(/^#+ `/, "", name); sub(/[(`].*/, "", name) }
-      /^(Changes |A change that cannot be undone)/ { print name }' "reference/$module.md"
+      /^Changes / { print name }' "reference/$module.md"
   done | sort -u | tee declared) <("$OPSHOST" run "$calls" | sort -u | tee called))"
 holds "the reference has them" test "$(wc -l <declared)" -gt 50
 
