@@ -38,7 +38,7 @@ const Value& use_project(const std::optional<std::string>& named, const Modules&
   if (!file || named == kNoProject) return fields;
   // The session's runtime needs the script folders before it starts.
   Runtime reader({}, modules);
-  fields = call_front_end(reader, "project", {*file, named.has_value()});
+  fields = call_front_end(reader, "front/project", {*file, named.has_value()});
   std::vector<lua::ScriptFolder> folders;
   for (auto& folder : text_list_field(fields, "scripts"))
     folders.push_back({.path = std::move(folder), .named_by = text_field(fields, "file")});

@@ -1,6 +1,6 @@
 #pragma once
-// The project file opshost.toml: a team's inventory, script folders and vault password. stdlib/internal/project.lua
-// reads it.
+// The project file opshost.toml: a team's inventory, script folders and vault password.
+// stdlib/internal/front/project.lua reads it.
 #include <optional>
 #include <string>
 

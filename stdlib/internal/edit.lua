@@ -51,7 +51,7 @@ end
 
 -- A plan gets the diff from the edit, which knows the `mask`.
 local function write_file(at, ...)
-  local preview = native.is_plan() and native.internal("write_preview") or {}
+  local preview = native.is_plan() and native.internal("plan/write_preview") or {}
   preview.skips_next = true
   local ok, failure = native.pcall(place.call, at, "write_file", ...)
   preview.skips_next = false

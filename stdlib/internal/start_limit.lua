@@ -48,7 +48,7 @@ end
 local function is_allowed(unit)
   local path = native.step_path()
   if native.is_plan() or not path or path:find("^undo: ") then return true end
-  local saved_changes = native.internal("saved_changes").list()
+  local saved_changes = native.internal("plan/saved_changes").list()
   for _, change in ipairs(saved_changes or {}) do
     local attempt = change.step == path and native.step_state(path).attempts
     local argv = attempt and change.sent_in ~= attempt and change.arguments[1]

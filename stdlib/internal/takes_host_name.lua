@@ -1,5 +1,5 @@
 -- The functions whose first argument may also be a string that names hosts, with that form for help. Wrappers in Lua
--- resolve the string (inventory_host.lua), so the declarations do not have it.
+-- resolve the string (inventory/connect_options.lua), so the declarations do not have it.
 return {
   ["docker.cluster"] = 'a selection of the inventory: docker.cluster "@web"',
   ["docker.connect"] = 'the name of a host: docker.connect "db2". Without `docker_endpoint` in the inventory, opshost '

@@ -3,7 +3,7 @@ local native = ...
 
 local declare = native.internal("declare")
 local with_local_reads = native.internal("with_local_reads")
-local refused_variables = native.internal("refused_variables")
+local refused_variables = native.internal("inventory/refused_variables")
 
 local module = declare.module("ops.inventory", "Hosts and groups of a site, from YAML and INI files")
 
@@ -57,8 +57,8 @@ module.fn { "hosts",
   doc = "The hosts of `--inventory FILE`, restricted by `--limit HOSTS`. A procedure "
     .. "records them in its journal, so a resume uses the same hosts",
   run = function(selection)
-    if selection then return native.internal("host_selection").hosts(selection) end
-    return native.internal("chosen_inventory").hosts()
+    if selection then return native.internal("inventory/selection").hosts(selection) end
+    return native.internal("inventory/chosen").hosts()
   end,
 }
 
@@ -71,7 +71,7 @@ module.fn { "host",
   touches = "this machine",
   raises = HOSTS_RAISES,
   doc = "One host of `--inventory FILE`",
-  run = function(name) return native.internal("host_selection").host(name) end,
+  run = function(name) return native.internal("inventory/selection").host(name) end,
 }
 
 module.fn { "raw",
@@ -81,7 +81,7 @@ module.fn { "raw",
   doc = "Allow changes to contain the Ansible templates in this text. Otherwise a change with a template from a"
     .. " variable is refused",
   run = function(text)
-    native.internal("ansible_templates").allow(text)
+    native.internal("inventory/ansible_templates").allow(text)
     return text
   end,
 }

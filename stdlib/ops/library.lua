@@ -1,7 +1,7 @@
 -- Declares a script library.
 local native = ...
 
-local names = native.internal("site/names")
+local names = native.internal("names")
 local registry = native.internal("library/registry")
 
 local module = native.internal("declare").module("ops.library", "Script libraries with settings, hooks and files", {

@@ -3,7 +3,7 @@ local native = ...
 
 local declare = native.internal("declare")
 local main = native.internal("procedure/main")
-local params = native.internal("procedure/params")
+local params = native.internal("library/params")
 local recorded = native.internal("procedure/recorded")
 local try = native.internal("procedure/try")
 local steps = native.internal("procedure/step")
@@ -11,6 +11,9 @@ local group = native.internal("procedure/group")
 local cleanup = native.internal("procedure/cleanup")
 local question = native.internal("procedure/question")
 local frames = native.internal("procedure/frame")
+
+-- Fleets are a layer above procedures.
+function main.load_fleet() return native.internal("fleet/coordinator") end
 
 local module = declare.module("ops.procedure", "Runbooks that can be planned, resumed and rolled back", {
   doc = [[

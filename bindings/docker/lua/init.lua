@@ -74,7 +74,7 @@ engines.registry_digest = with_stored_login(engines.registry_digest, false)
 
 module.method("Container", edit.declaration(module, { raises = { "docker.not_found", "docker.wrong_type" } }))
 
-if native.is_plan() then native.internal("write_preview").add_to_methods(containers) end
+if native.is_plan() then native.internal("plan/write_preview").add_to_methods(containers) end
 
 native.internal("docker/stats")
 

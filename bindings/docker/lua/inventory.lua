@@ -1,7 +1,7 @@
 -- Converts inventory hosts to options of docker.connect, and checks engines for `opshost preflight`.
 local native = ...
 
-local inventory_host = native.internal("inventory_host")
+local inventory_host = native.internal("inventory/connect_options")
 
 local raw_pcall, raw_error = native.pcall, error
 

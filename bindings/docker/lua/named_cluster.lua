@@ -10,7 +10,7 @@ return function(cluster, connect)
     if type(first) == "string" and first:find("^@") then engines = table.concat(engines, ",") end
     if type(engines) ~= "string" or engines:find("://") then return cluster(engines, options, ...) end
     local by_name = {}
-    for _, name in ipairs(native.internal("host_selection").names(engines)) do
+    for _, name in ipairs(native.internal("inventory/selection").names(engines)) do
       by_name[name] = connect(name, options)
     end
     return cluster(by_name)

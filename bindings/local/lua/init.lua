@@ -50,7 +50,7 @@ print(machine.read_file(path))]],
 }))
 
 if native.is_plan() then
-  native.internal("write_preview").add_to_module(module.exports)
+  native.internal("plan/write_preview").add_to_module(module.exports)
 else
   local read_file = module.exports.read_file
   function module.exports.read_file(...)

@@ -1,7 +1,7 @@
 -- Converts inventory hosts to options of mysql.connect, and checks servers for `opshost preflight`.
 local native = ...
 
-local inventory_host = native.internal("inventory_host")
+local inventory_host = native.internal("inventory/connect_options")
 
 inventory_host.bindings.mysql = {
   variables = { "port", "user", "database", "tls", "charset", "defaults_file", "get_server_public_key" },

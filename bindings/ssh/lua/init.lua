@@ -4,7 +4,7 @@ local native = ...
 local declare = native.internal("declare")
 local edit = native.internal("edit")
 local fan_out = native.internal("fan_out")
-local inventory_host = native.internal("inventory_host")
+local inventory_host = native.internal("inventory/connect_options")
 
 local hidden = native.hidden("ssh")
 
@@ -25,8 +25,8 @@ module.record("HostsOptions", "How to work on many hosts", {
 })
 
 local methods = native.methods("ssh", "Host")
-if native.is_plan() then native.internal("write_preview").add_to_methods(methods) end
-methods.get = native.internal("downloads").guarded("Host:get", methods.get)
+if native.is_plan() then native.internal("plan/write_preview").add_to_methods(methods) end
+methods.get = native.internal("plan/downloads").guarded("Host:get", methods.get)
 
 module.method("Host", edit.declaration(module, {
   raises = {
@@ -114,7 +114,7 @@ module.fn { "hosts",
   run = function(list, options)
     local hosts = { names = {}, by_name = {}, refused = {}, options = options }
     inventory_host.ask_once(function()
-      for i, entry in ipairs(native.internal("host_selection").expand(list)) do
+      for i, entry in ipairs(native.internal("inventory/selection").expand(list)) do
         local settings = type(entry) == "table" and entry or { host = entry }
         local name = settings.name or settings.host
         if hosts.by_name[name] or hosts.refused[name] then name = name .. "#" .. i end

@@ -1,9 +1,9 @@
 -- Converts inventory hosts to options of ssh.connect and ssh.host_keys.
 local native = ...
 
-local inventory_host = native.internal("inventory_host")
-local refused_variables = native.internal("refused_variables")
-local sudo_passwords = native.internal("sudo_passwords")
+local inventory_host = native.internal("inventory/connect_options")
+local refused_variables = native.internal("inventory/refused_variables")
+local sudo_passwords = native.internal("inventory/sudo_passwords")
 local value_of = inventory_host.value_of
 
 inventory_host.bindings.ssh = {
@@ -77,7 +77,7 @@ return {
   connect = function(connect) return inventory_host.accepts(connect, "host", ssh_options) end,
   hosts = function(hosts)
     return function(list, ...)
-      return hosts(type(list) == "string" and native.internal("host_selection").names(list) or list, ...)
+      return hosts(type(list) == "string" and native.internal("inventory/selection").names(list) or list, ...)
     end
   end,
   host_keys = function(host_keys) return inventory_host.accepts(host_keys, "host", host_keys_options) end,

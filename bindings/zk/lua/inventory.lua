@@ -1,7 +1,7 @@
 -- Converts inventory hosts to options of zk.connect, and checks servers for `opshost preflight`.
 local native = ...
 
-local inventory_host = native.internal("inventory_host")
+local inventory_host = native.internal("inventory/connect_options")
 
 local raw_error = error
 
@@ -59,7 +59,7 @@ end
 local function named_hosts(text)
   if text:find("/") or not (native.chosen_inventory() or text:find("^@")) then return text end
   local hosts, has_any = {}, false
-  for i, name in ipairs(native.internal("host_selection").names(text)) do
+  for i, name in ipairs(native.internal("inventory/selection").names(text)) do
     hosts[i] = inventory_host.chosen_host(name)
     has_any = has_any or hosts[i] ~= name
   end

@@ -113,7 +113,7 @@ void ReplPrompt::open_editor() {
 
 void ReplPrompt::greet() {
   say("opshost; `help` explains, Tab completes, Ctrl-C stops a line, Ctrl-D ends\n");
-  if (const auto line = front_end_text(runtime_, "project_line", {}); !line.empty()) say(line + "\n");
+  if (const auto line = front_end_text(runtime_, "plan/project_line", {}); !line.empty()) say(line + "\n");
 }
 
 bool ReplPrompt::is_interrupted() const {

@@ -139,7 +139,7 @@ bool ReplPrompt::run_shell_line(const std::string& line) {
   return code == 0;
 }
 
-bool ReplPrompt::show_help(const std::string& about) { return !call_helper("help/prompt", {about, true}).is_null(); }
+bool ReplPrompt::show_help(const std::string& about) { return !call_helper("prompt/help", {about, true}).is_null(); }
 
 bool ReplPrompt::save(const std::string& file) {
   const auto session = present_fields({{"lines", lines_},

@@ -60,7 +60,7 @@ class PipedRepl {
   /// Loading all modules takes a moment, so Ctrl-C must work here, too.
   void try_help(const std::string& rest) {
     try {
-      call_front_end(runtime_, "help/prompt", {rest, false});
+      call_front_end(runtime_, "prompt/help", {rest, false});
     } catch (const Error& error) {
       if (error.code() != "interrupted") throw;
       end_ = 128 + runtime_.watchdog().interrupted_by();

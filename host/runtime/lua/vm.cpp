@@ -110,7 +110,7 @@ void Vm::guard_unknowns() {
       [](lua_State* state) {
         push_natives(state);
         lua_getfield(state, -1, "internal");
-        lua_pushliteral(state, "plan_guards");
+        lua_pushliteral(state, "plan/guards");
         lua_call(state, 1, 0);
         return 0;
       },

@@ -136,7 +136,7 @@ void Plan::add_unknown(std::string path, std::string because, std::string at) {
 
 std::size_t Plan::add_read(const FunctionInfo& function, const journal::Intent& intent, const Scope* scope) {
   const auto place = place_of(function, intent.subject, intent.path);
-  // The script never gets what stdlib/internal/write_preview.lua reads, so the plan stays exact.
+  // The script never gets what stdlib/internal/plan/write_preview.lua reads, so the plan stays exact.
   if (scope != nullptr && scope->look && scope->filled == std::vector<std::string>{"preview"}) {
     scope->look->stale = first_change_concerning(place);
     return 0;

@@ -126,7 +126,7 @@ end
 ---@param variables string[]
 ---@return string  its path for --inventory in the bundle
 function Contents:add_inventory(name, variables)
-  local bundled, file = native.internal("bundled_inventory")(name, variables), located((name:gsub("(.)/+$", "%1")))
+  local bundled, file = native.internal("inventory/bundled")(name, variables), located((name:gsub("(.)/+$", "%1")))
   local to, mode = self:in_site(file), mode_like(file, "644")
   if not to then
     -- Variable files apply to all inventories in a folder, so each gets its own.

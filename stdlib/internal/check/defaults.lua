@@ -2,7 +2,7 @@
 local native = ...
 
 local named = native.internal("source/declarations").named
-local params = native.internal("procedure/params")
+local params = native.internal("library/params")
 local tokens = native.internal("source/tokens")
 
 local CONSTANT = { ["<string>"] = true, ["<number>"] = true, ["true"] = true, ["false"] = true, ["{"] = true,

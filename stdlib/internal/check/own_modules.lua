@@ -1,7 +1,7 @@
 -- Finds misspelt calls between a script and the site's own modules, which have no declarations.
 local native = ...
 
-local names = native.internal("site/names")
+local names = native.internal("names")
 
 ---@class check.File
 ---@field name string

@@ -3,7 +3,7 @@
 local native = ...
 
 local file = native.internal("site/file")
-local names = native.internal("site/names")
+local names = native.internal("names")
 local registry = native.internal("library/registry")
 local settings = native.internal("site/settings")
 local validation = native.internal("site/validation")

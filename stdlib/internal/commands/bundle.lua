@@ -104,7 +104,7 @@ end
 local function project_of(site, options)
   local file = site .. "/opshost.toml"
   local is_other = not options.project and machine.exists(file) and file ~= (native.project or {}).file
-  return is_other and native.internal("project")(file, false) or native.project
+  return is_other and native.internal("front/project")(file, false) or native.project
 end
 
 ---@param contents bundle.Contents

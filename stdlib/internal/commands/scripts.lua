@@ -3,8 +3,8 @@ local native = ...
 
 local files = native.internal("library/files")
 local machine = native.globals.require("local")
-local names = native.internal("site/names")
-local overrides = native.internal("overrides")
+local names = native.internal("names")
+local overrides = native.internal("library/overrides")
 local registry = native.internal("library/registry")
 
 ---@class scripts.Options

@@ -53,7 +53,7 @@ end
 
 local function assignment_maker(definition, p, request)
   local given = request.options
-  local chosen = native.chosen_inventory() and native.internal("chosen_inventory")
+  local chosen = native.chosen_inventory() and native.internal("inventory/chosen")
   -- `is_first`: an answer about steps in doubt is for those that the person has seen, not for those of a later crash.
   return function(number, state, mode, is_first)
     local work, own = native.surroundings(true), parameters_of(definition, p, number)

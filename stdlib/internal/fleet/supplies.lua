@@ -2,7 +2,7 @@
 -- inventory for a host of the shard, in a parameter that is a path or has the name of a secret, or with --with.
 local native = ...
 
-local inventory_host = native.internal("inventory_host")
+local inventory_host = native.internal("inventory/connect_options")
 local with_local_reads = native.internal("with_local_reads")
 
 local require = native.globals.require
@@ -139,7 +139,7 @@ end
 function supplies.collect(definition, p, shards, named)
   local here = native.surroundings(true)
   local self = setmetatable({ home = here.home, uses = definition.uses, inventory = {}, looked = {} }, Collector)
-  for _, host in ipairs(native.chosen_inventory() and native.internal("chosen_inventory").hosts() or {}) do
+  for _, host in ipairs(native.chosen_inventory() and native.internal("inventory/chosen").hosts() or {}) do
     self.inventory[host.name] = host
   end
   local common, each, all_files = self:common(definition, p, named), {}, {}

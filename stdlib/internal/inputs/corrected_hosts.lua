@@ -2,8 +2,8 @@
 -- and groups stay as recorded, because they decide which steps follow and what finished steps have written.
 local native = ...
 
-local chosen = native.internal("chosen_inventory")
-local inventory_host = native.internal("inventory_host")
+local chosen = native.internal("inventory/chosen")
+local inventory_host = native.internal("inventory/connect_options")
 local text = native.internal("front/text")
 
 local FIELDS = { "address", "port", "user", "key", "password", "known_hosts", "via" }

@@ -2,8 +2,8 @@
 local native = ...
 
 local Variables = native.internal("template/variables")
-local ansible_templates = native.internal("ansible_templates")
-local names = native.internal("site/names")
+local ansible_templates = native.internal("inventory/ansible_templates")
+local names = native.internal("names")
 local values = native.internal("template/values")
 local vault = native.internal("inventory/vault")
 

@@ -3,7 +3,7 @@ local native = ...
 
 local machine = native.globals.require("local")
 local plain_text = native.internal("plain_text")
-local variable_files = native.internal("variable_files")
+local variable_files = native.internal("inventory/variable_files")
 local vault = native.internal("inventory/vault")
 
 local sources = {}

@@ -2,9 +2,9 @@
 -- secret variable is an entry of `refused` with the field `variable`, and is computed when a script reads it.
 local native = ...
 
-local ansible_templates = native.internal("ansible_templates")
+local ansible_templates = native.internal("inventory/ansible_templates")
 local evaluate = native.internal("inventory/evaluation")
-local names = native.internal("site/names")
+local names = native.internal("names")
 local shared_result = native.internal("inventory/shared_results")
 
 local hidden = native.hidden("ops.inventory")
@@ -136,7 +136,7 @@ end
 ---@param mode inventory.Mode "detect" only checks that the value is available
 ---@return any
 function variables.read(host, name, mode)
-  local inventory = inventories[host.refused] or native.internal("chosen_inventory").whole()
+  local inventory = inventories[host.refused] or native.internal("inventory/chosen").whole()
   local source = inventory and source_of(inventory)
   local value, problem = nil, source and "the inventory no longer has this host"
     or "this process has no inventory file; in a fleet use a reference such as env:NAME"

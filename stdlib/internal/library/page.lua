@@ -28,7 +28,7 @@ local function overview(library)
   local procedures = text.map(text.keys(registry.original_paths()), function(module)
     if not text.starts(module, library.name .. ".") or module:find("_test$") then return nil end
     local source = assert(registry.original(module)).text
-    local kind = native.internal("site/names").kind_of(source)
+    local kind = native.internal("names").kind_of(source)
     local summary = kind == "procedure" and source:match('summary = "([^"]*)') or source:match("^%-%- ([^\r\n]*)")
     return kind ~= "library" and { module, summary or "" }
   end)

@@ -2,7 +2,7 @@
 -- are. The file of a module in its library is the "original"; one in another script folder is a site's "copy".
 local native = ...
 
-local names = native.internal("site/names")
+local names = native.internal("names")
 
 --- Settings that site.lua changes under one name.
 ---@class library.Section

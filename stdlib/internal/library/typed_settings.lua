@@ -1,8 +1,8 @@
 -- Settings that a library declares with `procedure.param`: a table of parameters, and of groups of them.
 local native = ...
 
-local names = native.internal("site/names")
-local params = native.internal("procedure/params")
+local names = native.internal("names")
+local params = native.internal("library/params")
 local registry = native.internal("library/registry")
 
 local typed = {}

@@ -1,7 +1,7 @@
 -- The content of the plan page: what changes and where, what clients notice, what cannot be undone, and the questions.
 local native = ...
 
-local project_line = native.internal("project_line")
+local project_line = native.internal("plan/project_line")
 local sharing = native.internal("plan/sharing")
 local text = native.internal("front/text")
 

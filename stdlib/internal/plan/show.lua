@@ -15,7 +15,7 @@ local NARROWEST, WIDEST = 40, 100
 ---@return string
 return function(options)
   local plan = native.plan_table(options.is_kept or false)
-  local hosts = plan.entries[1] and native.internal("chosen_inventory").by_name() or {}
+  local hosts = plan.entries[1] and native.internal("inventory/chosen").by_name() or {}
   local model = native.internal("plan/model")(plan, native.internal("plan/notes"), hosts)
   if options.is_rollback and native.fleet_of_run() then native.internal("plan/fleet_undos")(model) end
   local sections = native.internal("plan/page")(model, options)

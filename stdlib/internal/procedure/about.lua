@@ -1,7 +1,7 @@
 -- What a run or a plan is about, as people know it: the procedure, its summary, and its parameters as flags.
 local native = ...
 
-local params = native.internal("procedure/params")
+local params = native.internal("library/params")
 
 local function text_of(kind, value)
   if kind == "duration" then return native.duration_text(value) end

@@ -8,7 +8,7 @@ local planned = native.internal("procedure/planned")
 local replay = native.internal("procedure/replay")
 local skips = native.internal("procedure/skips")
 local tolerated = native.internal("procedure/tolerated")
-local is_host = native.internal("inventory_host").is_host
+local is_host = native.internal("inventory/connect_options").is_host
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -226,7 +226,7 @@ function group.rolling(hosts, options, fn)
     run.shardable.refuse_method("rolling", "each shard would take a batch of its own at the same time")
   end
   local given = hosts
-  if native.chosen_inventory() then hosts = native.internal("host_selection").expand(given) end
+  if native.chosen_inventory() then hosts = native.internal("inventory/selection").expand(given) end
   if hosts ~= given and run.changes then lock(hosts) end
   local all = fan_out.new_results()
   local size = batch_size(options.serial, #hosts)
@@ -260,12 +260,12 @@ function group.call(name, params)
   local main = native.internal("procedure/main")
   local definition = main.definition_of(native.globals.require(name), name)
   native.check_callee_uses(definition.uses)
-  local p = native.internal("procedure/params").from_table(definition, params)
+  local p = native.internal("library/params").from_table(definition, params)
   if run.changes and not run.resuming then native.internal("procedure/host_names")(definition, p) end
   lock(main.targets(definition, p))
   local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips }
   return frames.within(name, definition.run, scope, main.context,
-    native.internal("procedure/params").strict(definition, p))
+    native.internal("library/params").strict(definition, p))
 end
 
 return group

@@ -3,7 +3,7 @@
 local native = ...
 
 local fan_out = native.internal("fan_out")
-local params = native.internal("procedure/params")
+local params = native.internal("library/params")
 
 local PARALLEL = 100
 
@@ -24,13 +24,13 @@ end
 local function check_listed(failed)
   if not native.chosen_inventory() then return end
   local names, listed = {}, {}
-  for i, host in ipairs(native.internal("chosen_inventory").hosts()) do
+  for i, host in ipairs(native.internal("inventory/chosen").hosts()) do
     names[i], listed[host.name] = host.name, true
   end
   for _, result in ipairs(failed) do
     if not listed[result.item.name] then
       error(native.new_error("procedure.refused", "the inventory has no host " .. result.item.name
-        .. (native.internal("host_selection").group_hint(result.item.name)
+        .. (native.internal("inventory/selection").group_hint(result.item.name)
           or "; seen: " .. native.seen_in_error(table.concat(names, ", ")))), 0)
     end
   end

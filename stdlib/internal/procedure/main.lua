@@ -5,7 +5,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local tolerated = native.internal("procedure/tolerated")
 local inputs = native.internal("procedure/inputs")
-local params = native.internal("procedure/params")
+local params = native.internal("library/params")
 local planned = native.internal("procedure/planned")
 local registry = native.internal("library/registry")
 local replay = native.internal("procedure/replay")
@@ -15,6 +15,10 @@ local site_file = native.internal("site/file")
 local raw_pcall, raw_error = native.pcall, error
 
 local main = {}
+
+function site_file.call_with_uses(fn, ...)
+  return frames.scoped({ uses = site_file.uses_with(frames.current().uses) }, fn, ...)
+end
 
 -- nil: the site wants none
 local notifications
@@ -235,14 +239,14 @@ local function read_site(definition, request)
   run.hooks = run.site.hooks or {}
   if request.shard then return end
   if (run.site.on_start or run.site.on_finish) and not native.is_plan() then
-    notifications = native.internal("site/notifications")
+    notifications = native.internal("procedure/notifications")
     notifications.prepare(definition, request.mode)
   end
   -- A procedure's file need not require any module of its library.
   if not definition.name:find("/", 1, true) then registry.use(definition.name) end
   native.internal("site/validation").before_run(run.site, request.mode, definition.name)
   local copy = not definition.name:find("/", 1, true) and native.find_script(definition.name)
-  if copy and not copy.is_built_in then native.internal("overrides").warn_if_outdated(definition.name, copy.file) end
+  if copy and not copy.is_built_in then native.internal("library/overrides").warn_if_outdated(definition.name, copy.file) end
 end
 
 local function begin(definition, p, request, fleet_options)
@@ -271,7 +275,7 @@ local function begin(definition, p, request, fleet_options)
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
-    fields.inventory, hosts = native.internal("chosen_inventory").record()
+    fields.inventory, hosts = native.internal("inventory/chosen").record()
   end
   -- For a resume: host/cli/run/recorded_setup.hpp.
   local setup, project = native.surroundings(true), native.project or {}
@@ -308,7 +312,7 @@ end
 local function prepare_fleet(definition, p, request)
   if request.mode == "plan rollback" then return nil end  -- it reads the journals of all shards here
   if not (request.options or {}).fleet and not native.fleet_of_run() then return nil end
-  run.fleet = native.internal("fleet/coordinator")
+  run.fleet = main.load_fleet()
   return run.fleet.prepare(definition, p, request)
 end
 
@@ -326,9 +330,9 @@ function main.run(procedure, request)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
   if request.mode ~= "preflight" then read_site(definition, request) end
   local p = request.params or params.parse(definition, request.arguments or {})
-  if request.unsafe_texts then native.internal("ansible_templates").allow(request.unsafe_texts) end
+  if request.unsafe_texts then native.internal("inventory/ansible_templates").allow(request.unsafe_texts) end
   if native.chosen_inventory() and not request.shard then
-    native.internal("chosen_inventory")[request.params and "resume" or "hosts"](request)
+    native.internal("inventory/chosen")[request.params and "resume" or "hosts"](request)
   end
   inputs.check(definition.name, request)
   if not request.params then native.internal("procedure/selection")(definition, p) end

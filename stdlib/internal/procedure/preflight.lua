@@ -1,8 +1,8 @@
 -- opshost preflight: checks the needs of a procedure before it runs. Each check is {what, fine, seen}.
 local native = ...
 
-local inventory_host = native.internal("inventory_host")
-local params = native.internal("procedure/params")
+local inventory_host = native.internal("inventory/connect_options")
+local params = native.internal("library/params")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -61,11 +61,11 @@ local function hosts_of(definition, p)
   local path = native.chosen_inventory()
   if not path then return named_hosts(definition, p), {} end
   local hosts, checks, listed = {}, {}, {}
-  for _, host in ipairs(native.internal("chosen_inventory").hosts()) do
+  for _, host in ipairs(native.internal("inventory/chosen").hosts()) do
     hosts[#hosts + 1], listed[host.name] = host, true
   end
   checks[1] = { what = "inventory " .. path, fine = true, seen = #hosts == 1 and "1 host" or #hosts .. " hosts" }
-  local whole = native.internal("chosen_inventory").whole()
+  local whole = native.internal("inventory/chosen").whole()
   for _, name in ipairs(named_hosts(definition, p)) do
     local found, host = true, false
     if not listed[name] then found, host = raw_pcall(whole.find_host, whole, name) end

@@ -2,8 +2,8 @@
 -- resulting names, so a resume uses the same hosts.
 local native = ...
 
-local host_selection = native.internal("host_selection")
-local params = native.internal("procedure/params")
+local host_selection = native.internal("inventory/selection")
+local params = native.internal("library/params")
 
 local function fail(text) error(native.new_error("usage.parameter", text), 0) end
 
@@ -14,8 +14,8 @@ local function selected(flag, names)
     fail(flag .. ": " .. native.describe(text) .. " selects hosts of an inventory; give it with --inventory FILE")
   end
   local chosen, found = {}, {}
-  for _, host in ipairs(native.internal("chosen_inventory").hosts()) do chosen[host.name] = true end
-  for _, host in ipairs(native.internal("chosen_inventory").whole():hosts(text)) do
+  for _, host in ipairs(native.internal("inventory/chosen").hosts()) do chosen[host.name] = true end
+  for _, host in ipairs(native.internal("inventory/chosen").whole():hosts(text)) do
     if chosen[host.name] then found[#found + 1] = host.name end
   end
   if #found > 0 then return found end
@@ -38,7 +38,7 @@ return function(definition, p)
       p[name] = hosts[1]
     elseif definition.params[name].kind == "hosts" and not definition.uses.ssh then
       -- With ssh, host_names.lua looks the names up.
-      local listed = native.internal("chosen_inventory").by_name()
+      local listed = native.internal("inventory/chosen").by_name()
       for _, host in ipairs(p[name] or {}) do
         if not listed[host] then host_selection.warn_if_group(host) end
       end

@@ -5,7 +5,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local fan_out = native.internal("fan_out")
-local params = native.internal("procedure/params")
+local params = native.internal("library/params")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -55,7 +55,7 @@ function shardable.begin(definition, p, request)
   run.shard = request.shard
   if not run.shard then return end
   request.options, run.given_secrets = run.shard.options, request.secrets
-  if run.shard.inventory then native.internal("chosen_inventory").give(run.shard.inventory, run.shard.hosts) end
+  if run.shard.inventory then native.internal("inventory/chosen").give(run.shard.inventory, run.shard.hosts) end
 end
 
 --- Raises unless the current fiber works for one host. `what`: "the step".

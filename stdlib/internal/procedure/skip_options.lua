@@ -18,7 +18,7 @@ local function item_names(history)
   add(native.stored_value(history.path, history.start.params or {}))
   for _, step in ipairs(history.steps) do add(text.append({}, step.own_parts, #step.own_parts - 1)) end
   for _, record in ipairs(history:records_of("target", "skippable", "skip")) do add(record.name or record.host) end
-  for _, host in ipairs(native.chosen_inventory() and native.internal("chosen_inventory").hosts() or {}) do
+  for _, host in ipairs(native.chosen_inventory() and native.internal("inventory/chosen").hosts() or {}) do
     add(host.name)
   end
   return names
@@ -33,12 +33,12 @@ local function checked_hosts(given, history)
   for _, word in ipairs(given) do
     text.append(hosts, (known[word] or not word:find("[^, ]")) and { word } or text.words(word, "[^, ]+"))
   end
-  if native.chosen_inventory() then hosts = native.internal("host_selection").expand(hosts) end
+  if native.chosen_inventory() then hosts = native.internal("inventory/selection").expand(hosts) end
   for _, host in ipairs(hosts) do
     -- Without a host parameter, the names of the items that have not begun are only in the script.
     if not known[host] and (history.start.targets[1] or run.rolls_back and not history.unfinished or host == "") then
       text.fail("usage.option", '--skip-host: the run has no host "%s"%s', host,
-        native.internal("host_selection").group_hint(host) or native.nearest(host, text.keys(known)))
+        native.internal("inventory/selection").group_hint(host) or native.nearest(host, text.keys(known)))
     end
   end
   return text.unique(hosts)

@@ -146,7 +146,7 @@ local OF_WHOLE_RUN = { answer = true, usage = true, gate = true, journal = true 
 ---@param target string?  of the error
 ---@return boolean
 local function is_other_machine(host, target)
-  local known = target and native.chosen_inventory() and native.internal("chosen_inventory").by_name()[host]
+  local known = target and native.chosen_inventory() and native.internal("inventory/chosen").by_name()[host]
   return known and target and not (target:find(known.address, 1, true) or target:find(host, 1, true)) or false
 end
 

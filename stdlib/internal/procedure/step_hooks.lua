@@ -4,7 +4,7 @@ local native = ...
 
 local file = native.internal("site/file")
 local frames = native.internal("procedure/frame")
-local names = native.internal("site/names")
+local names = native.internal("names")
 local planned = native.internal("procedure/planned")
 local run = native.internal("procedure/run")
 local steps = native.internal("procedure/step")

@@ -1,7 +1,7 @@
 -- What the prompt shows of the inventory.
 local native = ...
 
-local inventory_host = native.internal("inventory_host")
+local inventory_host = native.internal("inventory/connect_options")
 
 -- A quoted "no" is a text.
 local NO = { ["false"] = true, no = true, off = true, ["0"] = true, [""] = true }
@@ -20,7 +20,7 @@ return function()
     if not list.seen[word] then list[#list + 1] = word end
     list.seen[word] = true
   end
-  for _, host in ipairs(native.internal("chosen_inventory").hosts()) do
+  for _, host in ipairs(native.internal("inventory/chosen").hosts()) do
     local name = inventory_host.value_of(host, "opshost_site")
     if name ~= nil then add(names, tostring(name)) end
     is_production = is_production or is_yes(inventory_host.value_of(host, "opshost_production"))

@@ -1,13 +1,14 @@
 -- Loads and validates the site's file site.lua: docs/customising.md.
 local native = ...
 
-local names = native.internal("site/names")
+local names = native.internal("names")
 local registry = native.internal("library/registry")
 
 ---@class site.File
 ---@field path string?
 ---@field is_loading boolean? it may read a library's settings meanwhile
 ---@field settings table<string, table>? by library, once the file has run
+---@field call_with_uses fun(fn: function, ...): any inside a procedure, which sets it: adds the site's permissions
 local file = {}
 
 local KEYS = { settings = "table", steps = "table", checks = "table", uses = "table", on_start = "function",
@@ -136,8 +137,7 @@ local function grant_uses(functions)
   for name, fn in pairs(type(functions) == "table" and functions or {}) do
     functions[name] = type(fn) ~= "function" and fn or function(...)
       if native.frame() == 0 then return fn(...) end
-      local frames = native.internal("procedure/frame")
-      return frames.scoped({ uses = file.uses_with(frames.current().uses) }, fn, ...)
+      return file.call_with_uses(fn, ...)
     end
   end
 end

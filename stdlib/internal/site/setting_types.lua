@@ -5,7 +5,7 @@
 --         setting optional. Or a reference: "name in LIST", "order of LIST", "key of MAP", "procedure in PREFIX"
 local native = ...
 
-local names = native.internal("site/names")
+local names = native.internal("names")
 
 ---@class site.Type
 ---@field text string? a TYPE; nil for a table that the other fields describe
@@ -161,7 +161,7 @@ local EXAMPLES = { duration = ' such as "90s" or "20m"', size = ' such as "2GiB"
 ---@return nil
 function types.check(wanted, value, path, validation)
   if wanted.param then
-    local problem = native.internal("procedure/params").problem(wanted.param, value, "is wrong")
+    local problem = native.internal("library/params").problem(wanted.param, value, "is wrong")
     return problem and validation.report(path, problem)
   end
   local text, fields = wanted.text, wanted.fields or {}

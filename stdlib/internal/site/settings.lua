@@ -2,7 +2,7 @@
 local native = ...
 
 local file = native.internal("site/file")
-local names = native.internal("site/names")
+local names = native.internal("names")
 local registry = native.internal("library/registry")
 local types = native.internal("site/setting_types")
 

@@ -2,7 +2,7 @@
 -- parts become *. A comment `-- Step names: one; another` above a step replaces what its expression gives.
 local native = ...
 
-local names = native.internal("site/names")
+local names = native.internal("names")
 local registry = native.internal("library/registry")
 
 ---@alias site.Token { kind: string, text: string, at: integer }

@@ -84,7 +84,7 @@ end
 return function(files)
   local paths, libraries, is_fixed, messages = registry.original_paths(), {}, {}, {}
   for module in pairs(paths) do libraries[module:match("^[^.]*")] = true end
-  libraries = native.internal("site/names").sorted(libraries)
+  libraries = native.internal("names").sorted(libraries)
   for _, module in ipairs(native.own_modules()) do is_fixed[module] = true end
   for _, file in ipairs(files) do
     local stem = file.relative:match("^(.*)%.[lL][uU][aA]")

@@ -2,9 +2,9 @@
 local native = ...
 
 local Variables = native.internal("template/variables")
-local chosen_inventory = native.internal("chosen_inventory")
-local inventory_host = native.internal("inventory_host")
-local refused_variables = native.internal("refused_variables")
+local chosen_inventory = native.internal("inventory/chosen")
+local inventory_host = native.internal("inventory/connect_options")
+local refused_variables = native.internal("inventory/refused_variables")
 local values = native.internal("template/values")
 
 local hosts = {}

@@ -2,7 +2,7 @@
 -- make the result secret, and an unused variable cannot fail.
 local native = ...
 
-local ansible_templates = native.internal("ansible_templates")
+local ansible_templates = native.internal("inventory/ansible_templates")
 local compile = native.internal("template/compile")
 local signature = native.internal("template/signature")
 local values = native.internal("template/values")

@@ -17,7 +17,7 @@ local native = ...
 
 local credentials = native.internal("k8s/connection/credentials")
 local handles = native.internal("k8s/handles")
-local inventory_host = native.internal("inventory_host")
+local inventory_host = native.internal("inventory/connect_options")
 local kubeconfig = native.internal("k8s/connection/kubeconfig")
 local module = native.internal("k8s/records")
 local permissions = native.internal("k8s/connection/permissions")

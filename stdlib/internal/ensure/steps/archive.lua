@@ -32,7 +32,7 @@ end
 ---@return string[]
 local function missing_members(target, path, members, timeout)
   local names, missing = {}, {}
-  for i, below in ipairs(native.internal("site/names").sorted(members.entries)) do names[i] = "." .. below .. "\n" end
+  for i, below in ipairs(native.internal("names").sorted(members.entries)) do names[i] = "." .. below .. "\n" end
   local output = target:read { script = scripts.MISSING, args = { "members", path }, what = "read " .. path,
     stdin = table.concat(names):gsub("^%.\n", ""), touches = model.read_path(path), timeout = timeout }
   for name in output:gmatch("%./([^\n]+)") do missing[#missing + 1] = name end
@@ -59,7 +59,7 @@ return function(target, from, path, options)
   local function needs_repair(state, found, own, members)
     -- Without a stamp the state is a planned one.
     local missing = state.stamp and missing_members(target, found.path, members, options.timeout) or {}
-    local is_allowed = missing[1] ~= nil and (not own or native.internal("saved_changes").allow_step(own.path))
+    local is_allowed = missing[1] ~= nil and (not own or native.internal("plan/saved_changes").allow_step(own.path))
     if missing[1] and not has_warned then
       has_warned = true
       target:warn(("%s lacks these members of %s%s: %s"):format(path, from,

@@ -66,7 +66,7 @@ local function goal_of(target, names, options)
       listed = listed .. (now.state or "absent") .. " "
     end
     if open[1] or not automatic[1] or not own then return #open == 0 end
-    if native.internal("saved_changes").allow_step(own.path) then return false end
+    if native.internal("plan/saved_changes").allow_step(own.path) then return false end
     target:warn(("%s came as a dependency, so autoremove may take it; the saved plan has no change for that"):format(
       table.concat(automatic, ", ")))
     return true

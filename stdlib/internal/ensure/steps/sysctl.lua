@@ -129,7 +129,7 @@ local function running_goal(target, name, value, options)
     end,
     restore = function(before, current, own)
       local coupled, words = own:recall("coupled parameters") or {}, {}
-      for _, other in ipairs(native.internal("site/names").sorted(coupled)) do
+      for _, other in ipairs(native.internal("names").sorted(coupled)) do
         words[#words + 1], words[#words + 2] = other, coupled[other]
       end
       write(WRITE, before.value, current, words[1] and " and the parameters that it has changed" or "", unpack(words))

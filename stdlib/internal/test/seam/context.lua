@@ -124,12 +124,12 @@ end)
 local function naming_host(connect, field)
   return function(options, ...)
     local host = type(options) == "table" and (rawget(options, "address") and options or rawget(options, field))
-    if type(options) == "string" then host = native.internal("inventory_host").name_in(options) end
+    if type(options) == "string" then host = native.internal("inventory/connect_options").name_in(options) end
     local name = type(host) == "table" and rawget(host, "name") or type(host) == "string" and host
     return context.with({ host = name }, connect, options, ...)
   end
 end
-context.on_load("inventory_host", function(hosts)
+context.on_load("inventory/connect_options", function(hosts)
   local accepts = hosts.accepts
   hosts.accepts = function(connect, field, ...) return naming_host(accepts(connect, field, ...), field) end
 end)

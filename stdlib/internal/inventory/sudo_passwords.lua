@@ -25,10 +25,10 @@ function sudo_passwords.remember(host, inventory) inventories[host.refused] = in
 
 ---@return any? inventory that of --inventory; nil if there is none, or its file is gone or no longer valid
 local function chosen_inventory()
-  local path = native.internal("chosen_inventory").file()
+  local path = native.internal("inventory/chosen").file()
   if not path then return nil end
   if chosen.path ~= path then
-    local ok, result = native.pcall(native.internal("chosen_inventory").whole)
+    local ok, result = native.pcall(native.internal("inventory/chosen").whole)
     if not ok then
       if native.is_stop(result) or not native.is_error(result) then error(result, 0) end
       native.warn("cannot read sudo's password from the inventory: " .. result.message)

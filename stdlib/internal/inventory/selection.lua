@@ -11,7 +11,7 @@ local function chosen()
   -- While the file of a procedure loads, a --limit after its name is not known yet.
   local is_in_run = native.frame() ~= 0
   if known and known.is_in_run and is_in_run then return known end
-  known = { list = native.internal("chosen_inventory").hosts(), by_name = {}, names = {}, is_in_run = is_in_run }
+  known = { list = native.internal("inventory/chosen").hosts(), by_name = {}, names = {}, is_in_run = is_in_run }
   for i, host in ipairs(known.list) do known.by_name[host.name], known.names[i] = host, host.name end
   return known
 end
@@ -131,7 +131,7 @@ end
 function selection.find(name)
   if name:find("^@") then return selection.host(name) end
   if not native.chosen_inventory() then return nil end
-  for _, host in ipairs(native.internal("chosen_inventory").hosts()) do
+  for _, host in ipairs(native.internal("inventory/chosen").hosts()) do
     if host.name == name then return host end
   end
   selection.warn_if_group(name)

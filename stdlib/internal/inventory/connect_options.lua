@@ -3,7 +3,7 @@
 -- `docker_endpoint`.
 local native = ...
 
-local refused_variables = native.internal("refused_variables")
+local refused_variables = native.internal("inventory/refused_variables")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -105,7 +105,7 @@ end
 --- The host of that name in the selected inventory; else the given value.
 local function chosen_host(given)
   if type(given) ~= "string" or not (native.chosen_inventory() or given:find("^@")) then return given end
-  return native.internal("host_selection").find(given) or given
+  return native.internal("inventory/selection").find(given) or given
 end
 inventory_host.chosen_host = chosen_host
 

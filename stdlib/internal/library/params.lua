@@ -234,7 +234,7 @@ function params.from_table(definition, given)
   local p = with_defaults(definition, values,
     function(name) return definition.name .. ': parameter "' .. name .. '"' end)
   for name, value in pairs(native.chosen_inventory() and p or {}) do
-    local kind, selection = definition.params[name].kind, native.internal("host_selection")
+    local kind, selection = definition.params[name].kind, native.internal("inventory/selection")
     if kind == "hosts" then p[name] = selection.expand(value) end
     if kind == "host" and value:find("^@") then p[name] = selection.host(value).name end
   end

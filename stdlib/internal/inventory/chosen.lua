@@ -3,7 +3,7 @@ local native = ...
 
 local machine = native.globals.require("local")
 local with_local_reads = native.internal("with_local_reads")
-local refused_variables = native.internal("refused_variables")
+local refused_variables = native.internal("inventory/refused_variables")
 
 local chosen = {}
 
@@ -91,7 +91,7 @@ end
 
 --- A shard of a fleet gets the hosts from its coordinator, and has no file.
 function chosen.give(record, hosts)
-  native.internal("ansible_templates").allow(record and record.unsafe)
+  native.internal("inventory/ansible_templates").allow(record and record.unsafe)
   given = { record = record, hosts = refused_variables.prepare(hosts) }
 end
 

@@ -2,7 +2,7 @@
 -- a variable raises an error with the reason; other variables of the host are not affected.
 local native = ...
 
-local ansible_templates = native.internal("ansible_templates")
+local ansible_templates = native.internal("inventory/ansible_templates")
 
 local raw_error = error
 
@@ -52,7 +52,7 @@ function refused_variables.prepare(given, inventory)
     ansible_templates.refuse_in_changes(owner)
     ansible_templates.note(rawget(owner, "templates"))
     if owner.refused then guarded(owner) end
-    if owner.refused and inventory then native.internal("sudo_passwords").remember(owner, inventory) end
+    if owner.refused and inventory then native.internal("inventory/sudo_passwords").remember(owner, inventory) end
     if owner.encrypted then warn_of_encrypted(owner) end
   end
   return given
