@@ -246,7 +246,9 @@ local function read_site(definition, request)
   if not definition.name:find("/", 1, true) then registry.use(definition.name) end
   native.internal("site/validation").before_run(run.site, request.mode, definition.name)
   local copy = not definition.name:find("/", 1, true) and native.find_script(definition.name)
-  if copy and not copy.is_built_in then native.internal("library/overrides").warn_if_outdated(definition.name, copy.file) end
+  if copy and not copy.is_built_in then
+    native.internal("library/overrides").warn_if_outdated(definition.name, copy.file)
+  end
 end
 
 local function begin(definition, p, request, fleet_options)

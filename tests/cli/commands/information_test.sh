@@ -75,16 +75,16 @@ holds "it names what has it" grep -qE '^  mysql.ReplicaStatus +field +replicatio
 for words in "free disk" "copy a file" failover upload "replication lag" "who has port 80"; do
   run help "$words"
   exits 0 "help $words"
-  holds "the line that answers comes first" grep -q "^  opshost eval '" <(sed -n 1,3p "$TMPDIR/stdout")
+  holds "the line that answers comes first" grep -q "^  opshost \(eval\|hosts\) " <(sed -n 1,3p "$TMPDIR/stdout")
 done
 # finds 'WORDS' 'TEXT': the first line that `help WORDS` gives to type has that text.
 finds() {
   run help "$1"
   holds "help $1" grep -qF -- "$2" <(grep -m 1 '^  opshost ' "$TMPDIR/stdout")
 }
-finds "which hosts are down" '"uptime"'
-finds "disk full" '"df"'
-finds "disk usage of hosts" '"df"'
+finds "which hosts are down" '-- uptime'
+finds "disk full" '-- df'
+finds "disk usage of hosts" '-- df'
 finds "list containers" ':containers()'
 finds "restart a container and wait until it runs" ':wait_running()'
 finds "rows of a query as a table and as JSON" ':query('
