@@ -37,15 +37,18 @@ def passes(name, scenario, seed, lengths, counts):
     return not problem
 
 
-def main(scenarios, turns=None):
+def main(scenarios, turns=None, first=None):
     """Takes the seeds from FAULT_SEEDS or the first argument. FAULT_TIMELINE=yes also prints the timeline of a good seed.
 
-    Seeds take the names in `turns` one after the other; by default each scenario once.
+    Seeds take the names in `turns` one after the other; by default each scenario once. Each first runs without a fault, to
+    count the events of its procedures. `first` names fewer scenarios for that, which together run all procedures.
     """
     seeds = parse_seeds(os.environ.get("FAULT_SEEDS") or sys.argv[1])
     names, lengths, counts = turns or list(scenarios), {}, Counter()
     chosen = {seed: names[seed % len(names)] for seed in seeds}
-    for name in dict.fromkeys(chosen.values()):
+    if first:
+        lengths = dict.fromkeys(scenarios, {})
+    for name in first or dict.fromkeys(chosen.values()):
         if not passes(name, scenarios[name], 0, lengths.setdefault(name, {}), counts):
             sys.exit(f"{name} fails without a fault")
     failed = [seed for seed, name in chosen.items() if seed and not passes(name, scenarios[name], seed, lengths[name], counts)]

@@ -29,6 +29,8 @@ class Client:
         self.connection = connection
 
     def write(self, number):
+        if self.application.is_slow:
+            time.sleep(0.3)
         earlier = self.application.last_write_elsewhere(self.server)
         try:
             if not self.connection:
@@ -37,7 +39,7 @@ class Client:
         except (pymysql.MySQLError, OSError) as error:
             if error.args[0] != READ_ONLY:
                 self.connection = None
-                time.sleep(0.1)
+                time.sleep(0.2)
             time.sleep(0.02)
             raise
         if earlier and earlier != self.has_seen:
@@ -62,12 +64,14 @@ class Application(contextlib.ExitStack):
         self.ledger = Ledger()
         #: (server, number, write): the server acknowledged this number, and lacked a write that another one had acknowledged.
         self.forks = []
+        #: Saves processor time during the long procedures that change no roles.
+        self.is_slow = False
 
     def __enter__(self):
         for server in ADDRESSES:
             for patience in (None, 1):
                 client = Client(self, server, patience)
-                self.enter_context(Writer(self.ledger, client.write, errors=(pymysql.MySQLError, OSError), pause=0.015))
+                self.enter_context(Writer(self.ledger, client.write, errors=(pymysql.MySQLError, OSError), pause=0.025))
                 self.callback(client.close)
         return self
 

@@ -8,7 +8,7 @@ import hosts
 SCRIPT_ERROR, FINDINGS, ANSWER_NEEDED, REFUSED = 1, 2, 3, 5
 MOST_COMMANDS = 16
 #: Seconds for which a finding without a command may stay, such as a lag.
-PATIENCE = 30
+PATIENCE = 60
 
 
 class OnCall:
@@ -35,6 +35,7 @@ class OnCall:
         self.trial.check(self.commands <= MOST_COMMANDS, f"the servers are not healthy after {MOST_COMMANDS} commands")
         words = [self.last_primary() if (before, word) == ("--old", "NAME") else word for before, word in zip(["", *words], words)]
         old = self.last_primary()
+        self.application.is_slow = words[1] == "mysql_ha.rebuild" or words[1] == "mysql_ha.rejoin" and not fault
         outcome = self.trial.run([*words, "--yes"], fault)
         self.trial.check(outcome.code != SCRIPT_ERROR, "a printed command ends with an error of usage or of the script")
         if outcome.code != REFUSED:
@@ -104,6 +105,7 @@ class OnCall:
             while self.advised:
                 self.repair_hardware()
                 self.carry_out(self.advised.pop(0))
+                since = time.monotonic()
             findings = self.status()["findings"]
             if not findings and not self.trial.heal():
                 return

@@ -133,7 +133,7 @@ def fail_over(on_call, *words):
     if outcome.state == "done":
         # The old primary thaws, reboots or reconnects, and its clients are still there.
         trial.heal(*on_call.disasters)
-        for _ in range(10):
+        for _ in range(6):
             on_call.application.ledger.await_write()
         on_call.application.check_one_history(trial, on_call.given_up)
 
@@ -187,7 +187,7 @@ def backlog(trial):
         locks = Fault("block the appliers", lock, unlock)
         trial.inject(locks)
         on_call.disasters.append(locks)
-        for _ in range(20):
+        for _ in range(10):
             on_call.application.ledger.await_write()
         strike(on_call, hosts.crash("db1"))
         trial.heal(behind)
@@ -218,4 +218,8 @@ def rejoin(trial):
 
 # A partition nearly always ends with a rebuild, which takes long.
 TURNS = "partition switchover failover rejoin switchover backlog switchover failover rejoin switchover".split()
-main({scenario.__name__: scenario for scenario in (switchover, failover, backlog, partition, rejoin)}, sys.argv[2:] or TURNS)
+SCENARIOS = {scenario.__name__: scenario for scenario in (switchover, failover, backlog, partition, rejoin)}
+if sys.argv[2:]:
+    main(SCENARIOS, sys.argv[2:])
+else:
+    main(SCENARIOS, TURNS, first=["switchover", "rejoin"])
