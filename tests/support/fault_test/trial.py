@@ -97,7 +97,7 @@ class Trial:
         if not fault or not self.seed:
             outcome = self._execute(words, lambda *_: None)
             if not self.seed:
-                self._lengths.setdefault(procedure, len(outcome.events))
+                self._lengths[procedure] = max(self._lengths.get(procedure, 0), len(outcome.events))
             return self._with_state(outcome)
         position = self.random.randrange(1, max(2, self._lengths[procedure]))
         seconds = self.random.choice([self.random.uniform(0.05, 1.5), fault.longest])
