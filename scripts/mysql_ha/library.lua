@@ -18,12 +18,22 @@ return library.define {
     zookeeper = param.string { optional = true, doc = "ZooKeeper servers for a lock among several operators" },
     lock = param.string { default = "/locks/mysql_ha", doc = "the node of that lock" },
     max_lag = param.integer { default = 5, doc = "seconds of lag, or of an open write, that forbid a switchover" },
+    link = param.string { default = "/opt/mysql/current",
+      doc = "for upgrades by archive: the link through which the service finds bin/; versions are beside it" },
+    backup_port = param.integer { default = 4444, doc = "the port on which a donor sends its mariadb-backup" },
+    repair = {
+      schema = param.string { default = "opshost_saved", doc = "where a repair keeps copies of the tables it changes" },
+      most_saved = param.string { default = "2GiB", doc = "a repair is refused if its copies would be larger" },
+      most_transactions = param.integer { default = 5, doc = "how many transactions one run repairs on a replica" },
+    },
     times = {
       query = param.duration { default = "5s", doc = "after this time a silent server counts as unreachable" },
       statement = param.duration { default = "30s", doc = "how long any other statement may take" },
       attach = param.duration { default = "30s", doc = "how long a replica may take to connect to its primary" },
       apply = param.duration { default = "10m", doc = "how long a replica may take to apply its backlog" },
       start = param.duration { default = "5m", doc = "how long a server may take to start" },
+      copy = param.duration { default = "24h", doc = "how long a copy or a conversion of the data may take" },
+      compare = param.duration { default = "30s", doc = "how long a repair compares one table" },
     },
   },
   -- A resume may call a hook again. A hook fails if it raises or returns false.

@@ -1,0 +1,220 @@
+-- Steps that take one replica out of service and bring it back, for restart, upgrade and rebuild.
+local list, ops, service = require "ops.list", require "ops", require "ops.service"
+local boot, replication = require "mysql_ha.lib.boot", require "mysql_ha.lib.replication"
+local semi_sync, version = require "mysql_ha.lib.semi_sync", require "ops.version"
+local times = require("mysql_ha.library").settings.times
+
+local M = {
+  ALLOW_STALL = require("ops.procedure").param.boolean { default = false,
+    doc = "stop a replica although semi-synchronous commits then wait for it" },
+}
+
+--- Whether a server can be away without an effect on the clients.
+---@param servers mysql_ha.Group
+---@param name string
+---@param allow_stall boolean?  true: commits may wait for it, or lose their acknowledgement
+---@return boolean
+---@return string seen
+function M.is_dispensable(servers, name, allow_stall)
+  local survey, acknowledging = servers:survey(), 0
+  if not survey.primary then return false, #survey.writable .. " servers are writable" end
+  if survey.primary == name then return false, name .. " is the primary" end
+  for _, other in ipairs(survey.members) do
+    if other.source == name then return false, ("%s replicates from %s"):format(other.name, name) end
+    if other.name ~= name and other.source == survey.primary and other.status.io == "running"
+      and other.semi_sync and other.semi_sync.replica_active then
+      acknowledging = acknowledging + 1
+    end
+  end
+  local own, waiting = survey.by_name[name], survey.by_name[survey.primary].semi_sync
+  local is_connected = own.status ~= nil and own.status.io == "running"
+  if is_connected and not allow_stall and waiting and waiting.primary_enabled and acknowledging < waiting.required then
+    return false, ("commits on %s need %d semi-synchronous replicas, and %d would remain. With --allow-stall they wait "
+      .. "until %s is back, or until the semi-sync timeout"):format(survey.primary, waiting.required, acknowledging,
+      name)
+  end
+  return true, survey.primary .. " is the primary"
+end
+
+--- Runs steps that disturb a server. The roles are read again before each change, also in a resume.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param server mysql_ha.Server
+---@param allow_stall boolean?
+---@param body function
+function M.while_dispensable(ctx, servers, server, allow_stall, body)
+  ctx:guard("the primary can do without " .. server.name, function()
+    return M.is_dispensable(servers, server.name, allow_stall)
+  end, body)
+end
+
+--- Refuses a server that opshost cannot restart, or that would start as a second primary.
+---@param ctx any
+---@param server mysql_ha.Server
+function M.require_restartable(ctx, server)
+  if not server.service then
+    ctx:refuse(("a restart of %s needs ssh: name its service in settings.mysql_ha.service"):format(server.name))
+  end
+  local start = ctx:fact(server.name .. " starts read-only", function()
+    if server:answers() then
+      service.status(server:host(), server.service)  -- raises if the name is misspelt
+      if boot.persists_writable(server) then return { is_read_only = false, seen = "SET PERSIST has stored that" } end
+    end
+    local is_read_only, seen = boot.is_read_only(server)
+    return { is_read_only = is_read_only, seen = seen }
+  end)
+  if start.is_read_only == false then
+    ctx:refuse(("%s would start writable: %s. Configure read_only = ON first"):format(server.name, start.seen))
+  elseif start.is_read_only == nil then
+    ctx:confirm("read_only of " .. server.name, { text = ("The options of %s cannot be read (%s). Do they have "
+      .. "read_only = ON?"):format(server.name, start.seen) })
+  end
+end
+
+---@param server mysql_ha.Server
+---@return boolean
+function M.is_stopped(server)
+  local state = service.status(server:host(), server.service).state
+  return state == "stopped" or state == "failed"
+end
+
+---@param server mysql_ha.Server
+local function start(server) service.start(server:host(), server.service, { timeout = times.start }) end
+
+---@param server mysql_ha.Server
+local function stop(server) service.stop(server:host(), server.service, { timeout = times.start }) end
+
+--- Stops the service. A rollback starts it again, with the replication threads that ran.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param server mysql_ha.Server
+---@param allow_stall boolean?
+function M.stop(ctx, servers, server, allow_stall)
+  local before = ctx:fact("state before the stop", function()
+    local answers = server:answers()
+    local status = answers and server.db:replica_status()
+    return { answers = answers, replicates = status and status.io == "running" and status.applier == "running" }
+  end)
+  local step = {
+    title = "stop " .. server.name, impact = "clients that read from " .. server.name .. " lose their connections",
+    repeatable = true,
+    run = function()
+      if before.answers then return stop(server) end
+      -- The service of a dead server may be fenced, or may start it again and again.
+      ops.try(function() return stop(server) end, { "service.*", "ssh.exit" })
+    end,
+    undo = function()
+      if not before.answers then return end
+      start(server)
+      ops.wait_until(function() return server:answers() end, { timeout = times.start, every = "200ms" })
+      if before.replicates then server.db:start_replica() end
+    end,
+    undo_title = "start " .. server.name .. " as it was",
+  }
+  M.while_dispensable(ctx, servers, server, allow_stall, function() ctx:step("stop", step) end)
+end
+
+--- Starts the service. `has_changed`: its files were changed, so a rollback has to stop it before it restores them.
+---@param ctx any
+---@param server mysql_ha.Server
+---@param has_changed boolean
+function M.start(ctx, server, has_changed)
+  ctx:step("start", {
+    title = "start " .. server.name, repeatable = true, timeout = times.start, every = "200ms",
+    run = function() start(server) end,
+    verify = function() return server:answers() end,
+    undo = function()
+      if not has_changed then return end
+      if server:answers() and server:is_writable() then
+        ctx:fail(server.name .. " is the primary now, so it is not stopped. Switch over to another server first")
+      end
+      stop(server)
+    end,
+    undo_title = has_changed and "stop " .. server.name or nil,
+  })
+end
+
+--- Makes a server a read-only replica of the present primary, and waits until it has caught up.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param server mysql_ha.Server
+---@param expected string  the primary in a plan; a run or a resume looks for it
+---@param channel table?  from replication.settings, if the server has lost its own
+function M.replicate(ctx, servers, server, expected, channel)
+  ---@return mysql_ha.Server
+  local function primary()
+    if ctx.planning then return servers:get(expected) end
+    local writable = list.filter(servers:others(server.name), function(other)
+      return other:answers() and other:is_writable()
+    end)
+    if #writable == 1 then return writable[1] end
+    return ctx:fail(("%s needs one primary, and %d other servers are writable; see `%s`"):format(server.name, #writable,
+      servers:command("status")))
+  end
+  ctx:step("replicate", {
+    title = "make " .. server.name .. " replicate from the primary", repeatable = true,
+    timeout = times.attach, every = "200ms",
+    run = function()
+      local source = primary()
+      replication.follow(servers, server, source, { channel = channel, semi_sync = semi_sync.of_primary(source) })
+    end,
+    verify = function() return replication.follows(server, primary()) end,
+    undo = function() end,
+  })
+  ctx:wait(server.name .. " has caught up", function()
+    if ctx.planning then return false, "only after the changes" end
+    local status = server.db:replica_status()
+    if status and status.delay > 0 then return true, ("it is delayed by %d s on purpose"):format(status.delay) end
+    server.db:wait_caught_up(primary().db, { timeout = times.apply, every = "100ms" })
+    return true, "it is in sync"
+  end, { timeout = times.apply })
+end
+
+--- Delays a replica on purpose.
+---@param ctx any
+---@param server mysql_ha.Server
+---@param seconds integer
+function M.delay(ctx, server, seconds)
+  ctx:step("delay", {
+    title = ("delay %s by %d s again"):format(server.name, seconds), repeatable = true,
+    run = function()
+      local is_new = not server:is_mariadb() and version.compare(server:value("VERSION()"):match("^[%d.]+"), "8.1") >= 0
+      server.db:stop_replica()
+      server.db:execute(("CHANGE %s_DELAY = %d"):format(is_new and "REPLICATION SOURCE TO SOURCE" or "MASTER TO MASTER",
+        seconds))
+      server.db:start_replica()
+    end,
+    undo = function() end,
+  })
+end
+
+--- Runs steps that write without the binary log, which MySQL's super_read_only forbids. read_only stays on.
+---@param ctx any
+---@param server mysql_ha.Server
+---@param name string  of their group
+---@param body function
+function M.as_administrator(ctx, server, name, body)
+  ctx:group(name, function()
+    local is_on = ctx:fact("super_read_only", function()
+      return server.db:variables("super_read_only").super_read_only == "ON"
+    end)
+    if is_on then
+      ctx:cleanup("forbid local writes", function() server.db:set_global("super_read_only", "ON") end)
+      ctx:step("allow local writes", { run = function() server.db:set_global("super_read_only", "OFF") end })
+    end
+    body()
+  end)
+end
+
+--- Runs repeatable statements in one session, without the binary log.
+---@param server mysql_ha.Server
+---@param statements string[]
+function M.run_unlogged(server, statements)
+  server.db:session(function(session)
+    for _, statement in ipairs { "SET SESSION sql_log_bin = 0", unpack(statements) } do
+      session:execute(statement, nil, { repeatable = true, timeout = times.copy })
+    end
+  end)
+end
+
+return M

@@ -1,0 +1,70 @@
+-- The order of restart and upgrade: the replicas one at a time, a switchover, then the former primary.
+local assumptions, findings = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.findings"
+local group, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
+local list, param = require "ops.list", require("ops.procedure").param
+
+local M = {}
+
+--- The parameters of both procedures, with their own.
+---@param params table
+---@return table
+function M.params(params)
+  params.servers = group.PARAM
+  params.only = param.strings { optional = true, doc = "only these servers; default: all" }
+  params.to = param.string { optional = true, doc = "the next primary; default: the switchover chooses" }
+  params.allow_stall = member.ALLOW_STALL
+  return params
+end
+
+--- Refuses unless all servers are healthy. Returns the names of the selected ones, and of the primary.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param p table
+---@return string[]
+---@return string
+function M.check(ctx, servers, p)
+  for _, name in ipairs(p.only or {}) do servers:get(name) end
+  local names = list.filter(servers.names, function(name) return not p.only or list.contains(p.only, name) end)
+  assumptions:require(ctx, servers, { "supported", "identity", "gtid", "login" })
+  local start = ctx:fact("state at the start", function()
+    local survey = servers:survey()
+    return { primary = survey.primary, finding = findings.of(servers, survey)[1] }
+  end)
+  if start.finding then
+    ctx:refuse("all servers must be healthy first, but " .. findings.sentence(start.finding))
+  end
+  if p.to and servers:get(p.to).name == start.primary then ctx:refuse("--to names the present primary, " .. p.to) end
+  for _, name in ipairs(names) do member.require_restartable(ctx, servers:get(name)) end
+  return names, start.primary
+end
+
+--- Calls work(server) for each name, the primary last. Returns the name of the primary at the end.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param p table
+---@param names string[]
+---@param primary string
+---@param work fun(server: mysql_ha.Server)  stops and starts it
+---@param allow_older boolean?  true: the former primary may have an older version, until its turn
+---@return string
+function M.run(ctx, servers, p, names, primary, work, allow_older)
+  ---@param name string
+  ---@param source string
+  local function visit(name, source)
+    local server = servers:get(name)
+    ctx:group(name, function()
+      work(server)
+      member.replicate(ctx, servers, server, source)
+    end)
+  end
+  for _, name in ipairs(names) do
+    if name ~= primary then visit(name, primary) end
+  end
+  if not list.contains(names, primary) then return primary end
+  local switched = ctx:call("mysql_ha.switchover",
+    { servers = p.servers, to = p.to, resumable = true, allow_older = allow_older })
+  visit(primary, switched.new)
+  return switched.new
+end
+
+return M

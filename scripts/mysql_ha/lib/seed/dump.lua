@@ -1,0 +1,86 @@
+-- Seeds a replica with a dump of all databases. It needs no ssh: the dump is a file on this machine.
+local data, member = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.member"
+local machine, mysql, ops = require "local", require "mysql", require "ops"
+local times = require("mysql_ha.library").settings.times
+
+local M = { is_physical = false }
+
+---@param job mysql_ha.Rebuild
+---@return string?
+function M.obstacle(job)
+  if not job.target_version then return job.target.name .. " has to run, even if it is empty" end
+  -- The dump has the tables of the accounts.
+  return job.target_version:match("^%d+%.%d+") ~= job.version:match("^%d+%.%d+")
+    and ("%s runs %s, and %s runs %s"):format(job.target.name, job.target_version, job.donor.name, job.version) or nil
+end
+
+--- The start of file names that no earlier rebuild has left.
+---@param job mysql_ha.Rebuild
+---@param directory string
+---@return string
+function M.new_work(job, directory)
+  local start, number = ("%s/%s-"):format(directory:gsub("/$", ""), (job.target.name:gsub("[^%w._-]", "_"))), 1
+  while machine.exists(start .. number .. "-old.sql.gz") do number = number + 1 end
+  return start .. number
+end
+
+--- The bytes of a server's rows, as it estimates them. A compressed dump is smaller.
+---@param server mysql_ha.Server
+---@return number
+function M.size(server)
+  return tonumber(server.db:one("SELECT COALESCE(SUM(data_length), 0) AS size FROM information_schema.tables", nil,
+    { timeout = times.apply }).size) or 0
+end
+
+---@param ctx any
+---@param verb string
+---@return fun(bytes: number, total: number?)
+local function progress(ctx, verb)
+  local last = ops.now()
+  return function(bytes, total)
+    if ops.now() - last < 10 then return end
+    last = ops.now()
+    ctx:log(("%s %s%s"):format(verb, data.text(bytes), total and " of " .. data.text(total) or ""))
+  end
+end
+
+---@param ctx any
+---@param server mysql_ha.Server
+---@param path string
+local function dump(ctx, server, path)
+  ctx:step("dump " .. server.name, {
+    title = ("dump all databases of %s to %s"):format(server.name, path),
+    run = function()
+      machine.mkdir(path:match("^.*/"), { parents = true })
+      mysql.dump(server.db, path, { all_databases = true, position = true, timeout = times.copy,
+        on_progress = progress(ctx, "dumped") })
+    end,
+    undo = function() machine.delete(path) end,
+  })
+end
+
+---@param ctx any
+---@param job mysql_ha.Rebuild
+function M.seed(ctx, job)
+  local target, path = job.target, job.work .. "-seed.sql.gz"
+  local _, failure = ctx:try("keep the old data", function()
+    if job.old_data then dump(ctx, target, job.old_data) end
+  end, { "mysql.dump" })
+  if failure then data.ask_to_delete(ctx, job, "Its dump has failed: " .. failure.message) end
+  dump(ctx, job.donor, path)
+  member.while_dispensable(ctx, job.servers, target, job.allow_stall, function()
+    data.delete(ctx, job)
+    member.as_administrator(ctx, target, "new data", function()
+      ctx:step("restore", {
+        title = ("load the dump into %s, with its GTID position"):format(target.name),
+        run = function()
+          mysql.restore(target.db, path, { position = "seed", discard_history = true, repeatable = true,
+            timeout = times.copy, on_progress = progress(ctx, "loaded") })
+        end,
+      })
+    end)
+  end)
+  ctx:step("delete the dump", { run = function() machine.delete(path) end })
+end
+
+return M

@@ -1,0 +1,162 @@
+-- opshost plan mysql_ha.rebuild --target db3
+-- Replaces the data of a replica by a copy of another server. The old data is kept, unless the operator gives it up.
+local list, procedure = require "ops.list", require "ops.procedure"
+local assumptions, data = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.seed.data"
+local findings = require "mysql_ha.lib.findings"
+local groups, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
+local methods, replication = require "mysql_ha.lib.seed.methods", require "mysql_ha.lib.replication"
+local param, settings = procedure.param, require("mysql_ha.library").settings
+
+---@class mysql_ha.Rebuild
+---@field servers mysql_ha.Group
+---@field target mysql_ha.Server
+---@field donor mysql_ha.Server
+---@field allow_stall boolean
+---@field primary string
+---@field from string  the name of the donor
+---@field version string  of the donor
+---@field target_version string?  nil: the target is down
+---@field channel table?  the target's replication settings
+---@field delay integer?  its MASTER_DELAY
+---@field directory string?  the target's data directory; nil without ssh
+---@field outer_logs string[]  the base names of its logs outside of that directory
+---@field method string
+---@field work string  the directory for the copy and the old data; for a dump, the start of the names of its files
+---@field size number  the bytes of the copy
+---@field old_data string?  where the old data is kept; nil: it is deleted
+
+-- Room for what is written during the copy.
+local MARGIN = 1.1
+
+--- A healthy replica, to spare the primary; else the primary.
+---@param ctx any
+---@param survey table
+---@param p table
+---@return string
+local function choose_donor(ctx, survey, p)
+  local donors = list.filter(survey.members, function(one)
+    local status = one.source == survey.primary and one.status
+    return one.name ~= p.target and status and status.io == "running" and status.applier == "running"
+      and one.errant == "" and #one.filters == 0 and (status.lag or math.huge) <= settings.max_lag and status.delay == 0
+  end)
+  local names = list.map(donors, function(one) return one.name end)
+  names[#names + 1] = survey.primary
+  if p.from and not list.contains(names, p.from) then
+    ctx:refuse(("%s is no current copy of the primary; --from can be %s"):format(p.from, table.concat(names, " or ")))
+  end
+  return p.from or names[1]
+end
+
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param p table
+---@return table  the first fields of a mysql_ha.Rebuild
+local function inspect(ctx, servers, p)
+  local is_dispensable, seen = member.is_dispensable(servers, p.target, p.allow_stall)
+  if not is_dispensable then ctx:refuse(("%s cannot be rebuilt now: %s"):format(p.target, seen)) end
+  local survey, target = servers:survey(), servers:get(p.target)
+  local own, donor = survey.by_name[p.target], choose_donor(ctx, survey, p)
+  if not own.reachable and not findings.is_down(own) then
+    ctx:refuse(("%s cannot be queried, but may run: %s. Stop it, or repair the login"):format(p.target,
+      own.error.message))
+  end
+  local layout = target.service and (own.reachable and data.layout(target)
+    or p.data_directory and { directory = data.real_path(target, p.data_directory), logs = {} }) or { logs = {} }
+  return {
+    primary = survey.primary, from = donor, version = survey.by_name[donor].version:match("^[%d.]+"),
+    target_version = own.version and own.version:match("^[%d.]+"), delay = own.status and own.status.delay,
+    channel = own.status and replication.settings(target), directory = layout.directory,
+    outer_logs = list.filter(layout.logs, function(base) return base:match("^(.*)/") ~= layout.directory end),
+  }
+end
+
+--- The fastest method that can serve, or the one that the operator has named.
+---@param ctx any
+---@param job mysql_ha.Rebuild
+---@param wanted string?
+---@return { name: string, skipped: string? }
+local function choose_method(ctx, job, wanted)
+  local reasons = {}
+  for _, name in ipairs(wanted and { wanted } or { job.donor:is_mariadb() and "mariadb-backup" or "clone", "dump" }) do
+    local obstacle = methods.obstacle(name, job)
+    if not obstacle then return { name = name, skipped = reasons[1] } end
+    reasons[#reasons + 1] = ("%s is not possible: %s"):format(name, obstacle)
+  end
+  return ctx:refuse(table.concat(reasons, "; "))
+end
+
+--- The disk that decides whether the old data can be kept: its free bytes, and the sizes of copy and old data.
+---@param ctx any
+---@param job mysql_ha.Rebuild
+---@return { place: string, free: number, size: number, old: number }
+local function measure(ctx, job)
+  local on_target = job.directory and job.donor.service and {
+    place = job.target.name, free = data.disk(job.target, job.directory),
+    size = data.size_of_copy(job.donor, data.layout(job.donor)),
+    old = data.size_of_databases(job.target, job.directory),
+  }
+  if on_target and on_target.free + on_target.old < on_target.size * MARGIN then
+    ctx:refuse(("the copy needs %s on %s, which has %s even without its old data"):format(
+      data.text(on_target.size * MARGIN), job.target.name, data.text(on_target.free + on_target.old)))
+  end
+  if job.method ~= "dump" then return assert(on_target) end
+  local free, size, old = data.disk(nil, job.work), methods.dump.size(job.donor), methods.dump.size(job.target)
+  if free < size * MARGIN then
+    ctx:refuse(("the dump may need %s on this machine, and %s are free; choose another --save-to"):format(
+      data.text(size * MARGIN), data.text(free)))
+  end
+  return { place = "this machine", free = free - old, size = size, old = old }
+end
+
+return procedure.define {
+  summary = "Replace the data of a replica by a copy of another server", api = 1,
+  forbid_skips = "a server with a part of the data could become a replica",
+  params = {
+    -- A rebuild may take hours, so it holds only its target: the other servers can fail over meanwhile.
+    servers = param.strings { default = { "@mysql" }, doc = "the primary and all its replicas" },
+    target = param.host { doc = "the server to rebuild" },
+    from = param.string { optional = true, doc = "the server to copy; default: a healthy replica, else the primary" },
+    method = param.choice { choices = { "clone", "mariadb-backup", "dump" }, optional = true,
+      doc = "default: the product's copy of the files if that is possible, else a dump" },
+    data_directory = param.string { optional = true, doc = "the target's datadir, if its server is down" },
+    save_to = param.path { default = ".", doc = "the directory for dumps" },
+    allow_stall = member.ALLOW_STALL,
+  },
+  uses = { mysql = "change", ssh = "destroy", ["local"] = "destroy", http = "change" },
+  run = function(ctx, p)
+    local servers = groups.of_arguments { "--servers", table.concat(p.servers, ",") }
+    local target = servers:get(p.target)
+    assumptions:require(ctx, servers, { "supported", "identity" })
+    local job = ctx:fact("servers", function() return inspect(ctx, servers, p) end)
+    job.servers, job.target, job.donor, job.allow_stall = servers, target, servers:get(job.from), p.allow_stall
+    ctx:require("the replication account works", function()
+      return replication.can_log_in(job.donor, target, job.channel or replication.usual_settings(servers))
+    end)
+
+    local choice = ctx:fact("method", function() return choose_method(ctx, job, p.method) end)
+    ctx:log(("%s is seeded from %s by %s%s"):format(target.name, job.donor.name, choice.name,
+      choice.skipped and "; " .. choice.skipped or ""))
+    local method = methods[choice.name]
+    job.method = choice.name
+    job.work = ctx:fact("work", function() return method.new_work(job, p.save_to) end)
+    if method.is_physical then member.require_restartable(ctx, target) end
+
+    local space = ctx:fact("space", function() return measure(ctx, job) end)
+    job.size, job.old_data = space.size, job.work .. (method.is_physical and "/old" or "-old.sql.gz")
+    if space.free < space.size * MARGIN then
+      data.ask_to_delete(ctx, job, ("It has %s, and %s has no room for the copy of %s beside it"):format(
+        data.text(space.old), space.place, data.text(space.size)))
+      if method.is_physical then
+        member.while_dispensable(ctx, servers, target, p.allow_stall, function() data.delete(ctx, job) end)
+      end
+    end
+
+    method.seed(ctx, job)
+    member.replicate(ctx, servers, target, job.primary, job.channel)
+    if (job.delay or 0) > 0 then member.delay(ctx, target, job.delay) end
+    if job.old_data then
+      ctx:log(("The old data of %s is in %s. Delete it when you no longer need it."):format(target.name, job.old_data))
+    end
+    return { method = job.method, donor = job.donor.name, old_data = job.old_data }
+  end,
+}

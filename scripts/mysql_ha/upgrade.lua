@@ -1,0 +1,143 @@
+-- opshost run mysql_ha.upgrade --version 8.4.2 --archive mysql-8.4.2.tar.xz
+-- opshost run mysql_ha.upgrade --version 10.11.14 --packages mariadb-server --package-version 1:10.11.14-0+deb12u2
+local ensure, list, procedure = require "ops.ensure", require "ops.list", require "ops.procedure"
+local group, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
+local program, rolling = require "mysql_ha.lib.program", require "mysql_ha.lib.rolling"
+local param, settings = procedure.param, require("mysql_ha.library").settings
+
+---@param ctx any
+---@param p table
+local function check_parameters(ctx, p)
+  if not p.version:find("^%d+%.%d+%.%d+$") then
+    ctx:refuse(("--version needs three numbers, such as 8.4.2, not %q"):format(p.version))
+  elseif (p.archive == nil) == (p.packages == nil) then
+    ctx:refuse("give either --archive or --packages")
+  elseif p.archive and p.package_version then
+    ctx:refuse("--package-version belongs to --packages, not to --archive")
+  end
+end
+
+--- Refuses a server that cannot be upgraded. Returns its program.
+---@param ctx any
+---@param server mysql_ha.Server
+---@param p table
+---@return mysql_ha.Program
+local function check_server(ctx, server, p)
+  local old = ctx:fact("program of " .. server.name, function() return program.of(server) end)
+  if old.version == p.version then return old end
+  ctx:require(("%s can be upgraded to %s"):format(server.name, p.version), function()
+    local obstacle = program.obstacle(server, old, p.version)
+      or p.archive and not program.is_below(server, old, settings.link)
+      and ("it runs %s, which is not below the link %s (the setting `link`)"):format(old.path, settings.link) or nil
+    return obstacle == nil, obstacle or ("it runs " .. old.version)
+  end)
+  return old
+end
+
+--- The directory of an archive's version, beside the link.
+---@param p table
+---@return string
+local function directory_of(p) return settings.link:match("^.*/") .. p.version end
+
+--- Replaces the programs of a stopped server. Returns the path of the new one.
+---@param ctx any
+---@param server mysql_ha.Server
+---@param old mysql_ha.Program
+---@param p table
+---@return string
+local function install(ctx, server, old, p)
+  local on = ensure.on(ctx, server:host())
+  if p.archive then
+    on:link(settings.link, directory_of(p), { name = "select the version" })
+    return settings.link .. "/bin/" .. (old.is_mariadb and "mariadbd" or "mysqld")
+  end
+  -- A start by the package's own scripts would convert the data before the point of no return.
+  on:package(p.packages, { name = "install the packages", version = p.package_version, restart = false,
+    update = p.package_version ~= nil })
+  return old.path
+end
+
+--- MySQL 8 converts its system tables at the start. The others have a tool, which logs in as the host's root does.
+---@param ctx any
+---@param server mysql_ha.Server
+---@param old mysql_ha.Program
+---@param p table
+local function convert_system_tables(ctx, server, old, p)
+  if not old.is_mariadb and program.series(p.version) ~= "5.7" then return end
+  local tool = old.is_mariadb and "mariadb-upgrade" or "mysql_upgrade"
+  if p.archive then tool = settings.link .. "/bin/" .. tool end
+  local socket = ctx:fact("socket", function() return server.db:one("SELECT @@socket AS path").path end)
+  member.as_administrator(ctx, server, "system tables", function()
+    ctx:step("convert", {
+      title = "convert the system tables of " .. server.name, repeatable = true,
+      run = function()
+        server:host():run({ tool, "--skip-write-binlog", "--socket=" .. socket },
+          { timeout = settings.times.copy })
+      end,
+    })
+  end)
+end
+
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param server mysql_ha.Server
+---@param old mysql_ha.Program
+---@param p table
+local function upgrade_server(ctx, servers, server, old, p)
+  member.stop(ctx, servers, server, p.allow_stall)
+  local path = ctx:guard(server.name .. " is stopped", function()
+    return ctx.planning or member.is_stopped(server), "if somebody has started it, stop it again"
+  end, function() return install(ctx, server, old, p) end, { in_rollback = true })
+  if not ctx.planning then
+    ctx:require("the new version accepts the options", function()
+      return program.is_ready(server, old, path, p.version)
+    end)
+  end
+  if program.is_one_way(old, p.version) then
+    ctx:point_of_no_return("first start", ("%s converts the data of %s, and %s cannot read it afterwards"):format(
+      p.version, server.name, old.version))
+  end
+  member.start(ctx, server, true)
+  ctx:wait(("%s runs %s"):format(server.name, p.version), function()
+    local running = server.db:one("SELECT VERSION() AS version").version
+    return running:match("^[%d.]+") == p.version, running
+  end, { timeout = settings.times.query })
+  convert_system_tables(ctx, server, old, p)
+end
+
+return procedure.define {
+  summary = "Upgrade the replicas one at a time, switch over, then upgrade the former primary", api = 1,
+  forbid_skips = "a replica could be left with an older version than its primary",
+  params = rolling.params {
+    version = param.string { doc = "the version that the servers will report, such as 8.4.2" },
+    archive = param.path { optional = true, doc = "a tar file of that version, with one directory at its top" },
+    packages = param.strings { optional = true, doc = "names of packages, or .deb or .rpm files of this machine" },
+    package_version = param.string { optional = true, doc = "with names of packages: their version in the repository" },
+  },
+  uses = group.USES,
+  run = function(ctx, p)
+    check_parameters(ctx, p)
+    local servers = group.open(p.servers)
+    local selected, primary = rolling.check(ctx, servers, p)
+    local old = {}
+    for _, name in ipairs(selected) do old[name] = check_server(ctx, servers:get(name), p) end
+    local names = list.filter(selected, function(name) return old[name].version ~= p.version end)
+    if list.contains(names, primary) then
+      ctx:require("no replica stays older than the primary", function()
+        local left = list.filter(servers:survey().members, function(one)
+          return not old[one.name] and one.version:match("^[%d.]+") ~= p.version
+        end)
+        return #left == 0, left[1] and ("--only leaves out %s, which runs %s"):format(left[1].name, left[1].version)
+      end)
+    end
+
+    for _, name in ipairs(p.archive and names or {}) do
+      ensure.on(ctx, servers:get(name):host()):archive(p.archive, directory_of(p), { strip = 1, owner = "root",
+        group = "root", name = "unpack on " .. name })
+    end
+    primary = rolling.run(ctx, servers, p, names, primary, function(server)
+      upgrade_server(ctx, servers, server, old[server.name], p)
+    end, true)
+    return { upgraded = names, primary = primary }
+  end,
+}
