@@ -19,7 +19,10 @@ local LOGIN_REFUSED = 1045
 local function obstacle_to_reopening(servers, survey)
   if not survey.root then return "the replicas do not show which server was the primary" end
   for _, one in ipairs(survey.members) do
-    if not one.reachable then return ("%s does not answer, and may be the primary"):format(one.name) end
+    if not one.reachable then
+      return ("%s does not answer, and may be the primary. Start it; if it is lost, leave it out of --servers")
+        :format(one.name)
+    end
   end
   for _, other in ipairs(servers:others(survey.root)) do
     local extra = transactions.extra(other, servers:get(survey.root))
@@ -40,7 +43,10 @@ local function diagnose(ctx, servers, only)
   local survey, replicas = servers:survey(), {}
   local why = #survey.writable > 1 and table.concat(survey.writable, " and ") .. " are writable"
     or not survey.primary and obstacle_to_reopening(servers, survey)
-  if why then ctx:refuse(("nothing is repaired, because %s. See `%s`"):format(why, servers:command "status")) end
+  if why then
+    local advice = why:find("`") and "" or ("; see `%s`"):format(servers:command "status")
+    ctx:refuse("nothing is repaired, because " .. why .. advice)
+  end
   local primary = survey.primary or survey.root
   for _, one in ipairs(survey.members) do
     local status = one.source == primary and (only or one.name) == one.name and (one.errant or "") == "" and one.status

@@ -17,10 +17,16 @@ local M = {
 ---@return string seen
 function M.is_dispensable(servers, name, allow_stall)
   local survey, acknowledging = servers:survey(), 0
-  if not survey.primary then return false, #survey.writable .. " servers are writable" end
-  if survey.primary == name then return false, name .. " is the primary" end
+  if not survey.primary then
+    return false, ("%d servers are writable; see `%s`"):format(#survey.writable, servers:command "status")
+  elseif survey.primary == name then
+    return false, ("%s is the primary; first run `%s`"):format(name, servers:command "switchover")
+  end
   for _, other in ipairs(survey.members) do
-    if other.source == name then return false, ("%s replicates from %s"):format(other.name, name) end
+    if other.source == name then
+      return false, ("%s replicates from %s; first run `%s`"):format(other.name, name,
+        servers:command("rejoin --target " .. other.name))
+    end
     if other.name ~= name and other.source == survey.primary and other.status.io == "running"
       and other.semi_sync and other.semi_sync.replica_active then
       acknowledging = acknowledging + 1

@@ -17,7 +17,7 @@ local function with_hosts(site, version)
     host.services.mysql, host.packages["mysql-server"], host.files["/run/mysqld.pid"] = "running", own.version, "7\n"
     function host.on_service(_, verb)
       if verb == "stop" and not own.is_down then
-        t.equal({ own.writable, model.db1.is_down or model.db2.is_down or model.db3.is_down or false }, { false, false })
+        t.truthy(not (own.writable or model.db1.is_down or model.db2.is_down or model.db3.is_down), "a safe stop")
         own.is_down = true
       elseif verb == "start" and own.is_down then
         model.restart(name)
@@ -123,9 +123,10 @@ t.test("a rebuild refuses a server that others need", function(site)
   local function refusal(target)
     return site:run({ "mysql_ha.rebuild", target = target }, options "procedure.refused").error.message
   end
-  t.equal(refusal "db1", "db1 cannot be rebuilt now: db1 is the primary")
+  t.equal(refusal "db1", "db1 cannot be rebuilt now: db1 is the primary; first run `opshost run mysql_ha.switchover`")
   model.db3.source = "db2"
-  t.equal(refusal "db2", "db2 cannot be rebuilt now: db3 replicates from db2")
+  t.equal(refusal "db2", "db2 cannot be rebuilt now: db3 replicates from db2; first run "
+    .. "`opshost run mysql_ha.rejoin --target db3`")
   model.restart "db1"
-  t.equal(refusal "db3", "db3 cannot be rebuilt now: 0 servers are writable")
+  t.equal(refusal "db3", "db3 cannot be rebuilt now: 0 servers are writable; see `opshost run mysql_ha.status`")
 end)

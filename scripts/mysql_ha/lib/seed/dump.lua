@@ -5,13 +5,22 @@ local times = require("mysql_ha.library").settings.times
 
 local M = { is_physical = false }
 
+local CLIENT_VERSION = '"$(command -v mysqldump || command -v mariadb-dump)" --version'
+
 ---@param job mysql_ha.Rebuild
 ---@return string?
 function M.obstacle(job)
   if not job.target_version then return job.target.name .. " has to run, even if it is empty" end
   -- The dump has the tables of the accounts.
-  return job.target_version:match("^%d+%.%d+") ~= job.version:match("^%d+%.%d+")
-    and ("%s runs %s, and %s runs %s"):format(job.target.name, job.target_version, job.donor.name, job.version) or nil
+  local series = job.version:match("^%d+%.%d+")
+  if job.target_version:match("^%d+%.%d+") ~= series then
+    return ("%s runs %s, and %s runs %s"):format(job.target.name, job.target_version, job.donor.name, job.version)
+  end
+  local client = machine.read({ "sh", "-c", CLIENT_VERSION }, { accept = "any" }).stdout
+  local is_mariadb = job.donor:is_mariadb()
+  local matches = (client:find("MariaDB") ~= nil) == is_mariadb and (is_mariadb or client:find(" " .. series, 1, true))
+  return not matches and ("this machine needs the mysqldump and mysql of %s %s first in PATH"):format(
+    is_mariadb and "MariaDB" or "MySQL", series) or nil
 end
 
 --- The start of file names that no earlier rebuild has left.
