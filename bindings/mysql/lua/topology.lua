@@ -73,11 +73,13 @@ local function read_gtids(db, mariadb, limit)
   end) or {}
 end
 
-local function filters_of(db, server, replicas, limit)
+local function filters_of(db, server, replicas, semi_sync, limit)
   local filters = {}
   for _, status in ipairs(replicas or {}) do
     for _, filter in ipairs(status.filters) do filters[#filters + 1] = filter end
   end
+  -- In MariaDB, commits that wait for a replica keep the binary log locked. That is reported as a problem by itself.
+  if server.mariadb and semi_sync and semi_sync.primary_active and semi_sync.replicas == 0 then return filters end
   local log = (if_allowed(db, not server.mariadb and server.number >= 80200 and "SHOW BINARY LOG STATUS"
     or "SHOW MASTER STATUS", limit) or {})[1]
   for _, name in ipairs(log and { "Binlog_Do_DB", "Binlog_Ignore_DB" } or {}) do
@@ -95,6 +97,7 @@ local function describe_server(db, options)
     { "mysql.access" })
   local position = read_gtids(db, server.mariadb, limit)
   local uuid = not server.mariadb and if_allowed(db, "SELECT @@server_uuid AS uuid", limit)
+  local semi_sync = attempt(function() return semi_sync_of(db, limit) end, REFUSED)
   return {
     reachable = true, version = server.version, mariadb = server.mariadb,
     server_id = tostring(row.id), server_uuid = uuid and uuid[1].uuid or nil, port = row.port, hostname = row.hostname,
@@ -103,8 +106,7 @@ local function describe_server(db, options)
     received = replicas and position.executed and attempt(function()
       return relay_log.received(db, server, position.executed, replicas, limit)
     end, { "mysql.access" }),
-    filters = filters_of(db, server, replicas, limit),
-    semi_sync = attempt(function() return semi_sync_of(db, limit) end, REFUSED),
+    filters = filters_of(db, server, replicas, semi_sync, limit), semi_sync = semi_sync,
   }
 end
 
