@@ -43,6 +43,7 @@ local function choose(ctx, group, found, p)
   if not chosen or lost ~= "" then
     ctx:fail(promotion.way_out(group, chosen and "a restart has discarded the relay log with " .. lost or why))
   end
+  ---@cast chosen table
   return { old = found.old, new = chosen.name, received = chosen.received,
     replicas = list.filter(found.survivors, function(name) return name ~= chosen.name end),
     acknowledgements = found.has_semi_sync and chosen.semi_sync.required or 1,

@@ -9,6 +9,8 @@ return library.define {
         doc = "where its password is: env:NAME, file:PATH or command:PROGRAM" },
       check_login = param.boolean { default = true,
         doc = "false: do not try that login first, because the account admits only the servers" },
+      ca = param.string { optional = true,
+        doc = "a CA file on the hosts: replicate over TLS if no replica is left to copy the options from" },
     },
     lossless = param.boolean { default = false,
       doc = "true: every primary has to run lossless semi-sync; only then can a failover promise no loss" },
@@ -28,7 +30,8 @@ return library.define {
     },
     times = {
       query = param.duration { default = "5s", doc = "after this time a silent server counts as unreachable" },
-      statement = param.duration { default = "30s", doc = "how long any other statement may take" },
+      statement = param.duration { default = "90s",
+        doc = "how long other statements may take; MySQL waits 60s to stop an applier with half a transaction" },
       attach = param.duration { default = "30s", doc = "how long a replica may take to connect to its primary" },
       apply = param.duration { default = "10m", doc = "how long a replica may take to apply its backlog" },
       start = param.duration { default = "5m", doc = "how long a server may take to start" },

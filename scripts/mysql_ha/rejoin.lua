@@ -17,9 +17,17 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 local function find_primary(ctx, group, target)
   local survey = group:survey()
   local writers = list.filter(survey.writable, function(name) return name ~= target.name end)
+  if list.contains(writers, survey.root or "") then writers = { survey.root } end
   local why = survey.by_name[target.name].writable and (survey.root == target.name or #writers == 0)
     and target.name .. " is the primary" or #writers ~= 1 and "there is no single primary to replicate from"
   if why then ctx:refuse(("%s; `%s` names the next command"):format(why, group:command "status")) end
+  -- Such a replica would fetch the extra transactions of a former primary as soon as that starts.
+  for _, member in ipairs(survey.by_name[target.name].status and {} or survey.members) do
+    if member.source == target.name and not member.writable then
+      ctx:refuse(("%s still points to %s. Attach it first, with `%s`"):format(member.name, target.name,
+        group:command("rejoin --target " .. member.name)))
+    end
+  end
   return writers[1]
 end
 
@@ -54,10 +62,14 @@ end
 ---@param group mysql_ha.Group
 ---@param target mysql_ha.Server
 ---@param primary mysql_ha.Server
+---@param channel table?
 ---@return boolean
-local function attach(ctx, group, target, primary)
+local function attach(ctx, group, target, primary, channel)
+  local how = ctx:fact("replication", function()
+    return { channel = channel, semi_sync = semi_sync.of_primary(primary) }
+  end)
   local _, failure = ctx:try("attach", function()
-    replication.attach(ctx, group, target, primary)
+    replication.attach(ctx, group, target, primary, how)
     ctx:step("catch up", { run = function()
       target.db:wait_caught_up(primary.db, { timeout = settings.times.apply, every = "50ms" })
     end })
@@ -74,8 +86,9 @@ end
 ---@param group mysql_ha.Group
 ---@param target mysql_ha.Server
 ---@param primary mysql_ha.Server
+---@param channel table?
 ---@param directory string
-local function join(ctx, group, target, primary, directory)
+local function join(ctx, group, target, primary, channel, directory)
   -- Only a former primary knows which events were enabled.
   local ran = ctx:fact("events", function()
     return { names = events.enabled(target), scheduler = target:value "@@GLOBAL.event_scheduler" }
@@ -89,8 +102,8 @@ local function join(ctx, group, target, primary, directory)
     if first ~= "" then ops.sleep("500ms") end
     return transactions.lacking(first, tostring(target:value "@@server_id"), primary:executed())
   end)
-  if extra ~= "" then return save(ctx, group, target, primary, extra, directory) end
-  if not attach(ctx, group, target, primary) then return end
+  if extra ~= "" then save(ctx, group, target, primary, extra, directory) end
+  if extra ~= "" or not attach(ctx, group, target, primary, channel) then return end
   if settings.lossless and ctx:fact("semi-sync is off", function() return not semi_sync.of_primary(primary) end) then
     ctx:step("switch semi-sync on", { title = "switch semi-sync on", repeatable = true,
       run = function() replication.acknowledge(group, primary, { source_enabled = "ON" }) end })
@@ -113,17 +126,21 @@ return procedure.define {
     local target = group:get(p.target)
     return group:locked(function()
       local primary = group:get(ctx:fact("primary", function() return find_primary(ctx, group, target) end))
+      -- In a pair, only the failover's journal still has the TLS options.
+      local failover = ctx:last("mysql_ha.failover", { target = target.name })
+      local channel = ctx:fact("replica settings", function()
+        return replication.usual_settings(group, failover and failover.facts.roles and failover.facts.roles.channel)
+      end)
       fence.lift(ctx, target)
       assumptions:require(ctx, groups.open { primary.name, target.name }, { "supported", "identity" })
       ctx:require("the replication account works", function()
-        local channel = replication.settings(target) or replication.usual_settings(group)
-        return replication.can_log_in(primary, target, channel)
+        return replication.can_log_in(primary, target, replication.settings(target) or channel)
       end)
       ctx:guard(primary.name .. " is still the primary", function()
         if ops.try(function() return primary:is_writable() end, { "mysql.*" }) then return true end
         return false, promotion.way_out(group, "it is down or read-only")
       end, function()
-        promotion.with_advice(ctx, group, function() join(ctx, group, target, primary, p.save_to) end)
+        promotion.with_advice(ctx, group, function() join(ctx, group, target, primary, channel, p.save_to) end)
       end)
     end)
   end,

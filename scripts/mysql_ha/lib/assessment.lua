@@ -75,6 +75,7 @@ return function(ctx, group, p)
     refuse(("no replica can be promoted: %s. To give up transactions, choose one with"):format(lacking),
       "failover --accept-loss --to NAME")
   end
+  ---@cast likely table
   if lacking ~= "" then risks[#risks + 1] = ("%s lacks %s of other replicas"):format(likely.name, lacking) end
   if risks[1] and not p.accept_loss then
     refuse(("acknowledged writes after %s may be lost: %s. Start the servers that are down, or accept that with")

@@ -56,6 +56,7 @@ function candidates.for_switchover(ctx, group, p)
     ctx:refuse(("no switchover is possible: %s. `%s` shows the servers"):format(
       obstacles[1] and table.concat(obstacles, "; ") or "there is no replica", group:command "status"))
   end
+  ---@cast best table
   local replicas = { survey.primary }
   for _, member in ipairs(survey.members) do
     if member ~= best and member.source == survey.primary then replicas[#replicas + 1] = member.name end

@@ -4,8 +4,10 @@ local library = require "mysql_ha.library"
 
 local clients = {}
 
+--- The hosts that answer and have keepalived.
 ---@param servers mysql_ha.Server[]
----@return any
+---@return any cluster
+---@return table<string, any> hosts
 local function cluster_of(servers)
   local hosts = {}
   for _, server in ipairs(servers) do
@@ -14,7 +16,7 @@ local function cluster_of(servers)
       hosts[server.name] = host
     end
   end
-  return keepalived.cluster(hosts)
+  return next(hosts) and keepalived.cluster(hosts), hosts
 end
 
 --- Whether the address can move to that server.
@@ -24,10 +26,10 @@ end
 ---@return string seen
 function clients.can_move(group, new)
   if not library.settings.keepalived then return true, "without keepalived" end
-  local cluster = cluster_of(group.servers)
-  local node = rawget(cluster, new.name)
-  if not node then return false, new.name .. " has no ssh or no /etc/keepalived/keepalived.conf" end
-  return node:status().running, ("the address is on %s"):format(cluster:find_holder() or "no host")
+  local cluster, hosts = cluster_of(group.servers)
+  if not hosts[new.name] then return false, new.name .. " has no ssh or no /etc/keepalived/keepalived.conf" end
+  if not cluster[new.name]:status().running then return false, "keepalived does not run on " .. new.name end
+  return true, ("the address is on %s"):format(cluster:find_holder() or "no host")
 end
 
 --- A step that calls a hook of the site.
@@ -51,7 +53,11 @@ end
 function clients.move(ctx, group, old, new)
   if library.settings.keepalived then
     ctx:step("move the address", { repeatable = true, title = "move the keepalived address to " .. new.name,
-      run = function() cluster_of(group.servers):switch(new.name) end })
+      run = function()
+        local cluster, hosts = cluster_of(group.servers)
+        if not hosts[new.name] then ctx:fail(new.name .. " has no ssh or no /etc/keepalived/keepalived.conf") end
+        cluster:switch(new.name)
+      end })
   end
   local is_moved = clients.hook(ctx, "move_clients",
     { old = old.name, new = new.name, address = new.address, port = new.port })

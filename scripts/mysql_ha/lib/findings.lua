@@ -98,8 +98,12 @@ function findings.of(group, survey)
     found[#found + 1] = { server = server, text = text, command = words and group:command(words) or nil }
   end
   of_the_writer(survey, add)
-  for _, member in ipairs(survey.members) do
-    if not member.writable and member.name ~= (survey.primary or survey.root) then of_a_replica(survey, member, add) end
+  -- Replicas come before the servers without a source, because they may still point to one of those.
+  for _, are_replicas in ipairs { true, false } do
+    for _, member in ipairs(survey.members) do
+      local is_primary = member.writable or member.name == (survey.primary or survey.root)
+      if not is_primary and (member.status ~= nil) == are_replicas then of_a_replica(survey, member, add) end
+    end
   end
   local primary = survey.by_name[survey.primary or ""]
   if not primary then return found end

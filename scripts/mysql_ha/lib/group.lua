@@ -170,6 +170,7 @@ end
 function Group:survey()
   local databases = {}
   for _, server in ipairs(self.servers) do databases[server.name] = server.db end
+  ---@type table
   local seen = mysql.topology(databases, { max_lag = settings.max_lag, timeout = settings.times.query })
   local survey = { members = seen.members, writable = seen.writable, problems = seen.problems, by_name = {} }
   for _, member in ipairs(survey.members) do

@@ -74,13 +74,14 @@ function replication.follows(server, primary)
 end
 
 ---@param group mysql_ha.Group
+---@param former table?  those that a replica had before its promotion
 ---@return table?  the settings of the first replica that answers
-function replication.usual_settings(group)
+function replication.usual_settings(group, former)
   for _, other in ipairs(group.servers) do
     local found = other:answers() and replication.settings(other)
     if found then return found end
   end
-  return nil
+  return former or settings.replication.ca and { tls = true, ca = settings.replication.ca } or nil
 end
 
 --- Makes a server a read-only replica of `primary`, without waiting for its connection.
@@ -103,24 +104,25 @@ function replication.follow(group, server, primary, how)
     { discard_relay_log = own ~= nil and transactions.extra(server, primary) == "" })
 end
 
---- Switches semi-sync on for a primary, and waits for its acknowledging replicas.
+--- Switches semi-sync on for a primary, once its acknowledging replicas are connected. In the other order, MariaDB
+--- waits for good for a commit that a replica has received before it connected again.
 ---@param group mysql_ha.Group
 ---@param primary mysql_ha.Server
 ---@param values table<string, string>
 function replication.acknowledge(group, primary, values)
-  local was_off = semi_sync.set(primary, values)
-  if not was_off and semi_sync.has_replicas(primary) then return end
-  -- Both sides agree on semi-sync only when the replica connects.
   ops.each(group:others(primary.name), {}, function(server)
     local status = server:answers() and server.db:replica_status()
     if not status or group:source_of(status) ~= primary.name or status.applier ~= "running" then return end
     local changed = settings.lossless and semi_sync.set(server, { replica_enabled = "ON" })
-    if not was_off and not changed and status.io == "running" then return end
+    -- A replica announces semi-sync only when it connects.
+    local is_announced = status.io == "running" and semi_sync.read(server, "STATUS").replica_status == "ON"
+    if is_announced and not changed or semi_sync.read(server).replica_enabled ~= "ON" then return end
     server.db:stop_replica { thread = "io" }
     server.db:start_replica { thread = "io" }
   end)
   ops.wait_until(function() return semi_sync.has_replicas(primary) end,
     { timeout = settings.times.attach, every = "10ms" })
+  semi_sync.set(primary, values)
 end
 
 --- A step that attaches a server.

@@ -25,7 +25,7 @@ end
 
 --- Sets the variables that the server has with another value. The switch comes last.
 ---@param server mysql_ha.Server
----@param wanted table<string, string>
+---@param wanted table<string, string?>
 ---@return boolean changed
 function semi_sync.set(server, wanted)
   local values, names = semi_sync.read(server)
@@ -51,14 +51,16 @@ end
 
 --- Whether as many replicas are connected as a commit waits for.
 ---@param primary mysql_ha.Server
----@param required integer?  default: what the server says
+---@param required integer?  default: what the server says. With it, lossless semi-sync also has to be on
 ---@return boolean
 ---@return string seen
 function semi_sync.has_replicas(primary, required)
-  required = required or tonumber(semi_sync.read(primary).source_wait_for_replica_count) or 1
   local status = semi_sync.read(primary, "STATUS")
-  -- MySQL also counts the replicas while semi-sync is off, as it is after a restart.
-  if settings.lossless and status.source_status ~= "ON" then return false, "semi-sync is off on " .. primary.name end
+  -- The replicas are also counted while semi-sync is off, as it is after a restart.
+  if required and settings.lossless and status.source_status ~= "ON" then
+    return false, "semi-sync is off on " .. primary.name
+  end
+  required = required or tonumber(semi_sync.read(primary).source_wait_for_replica_count) or 1
   local connected = tonumber(status.source_clients) or 0
   return connected >= required, ("%d of %d acknowledging replicas on %s"):format(connected, required, primary.name)
 end

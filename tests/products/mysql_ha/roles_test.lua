@@ -145,3 +145,10 @@ t.crash_test("a resume finishes a rejoin", function(site)
   site:resume()
   t.equal(model.roles(), BEFORE)
 end)
+
+t.test("a former primary is not started while a replica points to it", function(site)
+  local model = without_primary(site)
+  model.db1.writable, model.db3.source, model.db3.writable = false, nil, true
+  local refused = site:run({ "mysql_ha.rejoin", target = "db1" }, options "procedure.refused")
+  t.truthy(refused.error.message:find("rejoin --target db2", 1, true), "the command that continues")
+end)

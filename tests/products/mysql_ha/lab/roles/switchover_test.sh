@@ -52,12 +52,16 @@ refuses "a filter" "db3 has the filter Replicate_Ignore_DB = app" switchover --t
 is_mariadb || q db3 'STOP SLAVE SQL_THREAD; CHANGE REPLICATION FILTER REPLICATE_IGNORE_DB = (); START SLAVE'
 
 fresh
-# With both I/O threads stopped, read_only would wait behind the next commit.
+# read_only would wait behind these commits.
 q db2 'STOP SLAVE IO_THREAD'
 q db3 'STOP SLAVE IO_THREAD'
+for id in 2 3; do insert db1 "$id" & done
+wait_until is db1 "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT%'" 2
 refuses "no acknowledging replica" "the I/O thread of db2 is stopped; run \`opshost run mysql_ha.repair\`" switchover
 q db2 'START SLAVE'
 q db3 'START SLAVE'
+wait
+wait_until has_rows db3 1,2,3
 on_replica db3 'INSERT INTO app.t VALUES (7)'
 refuses "an errant transaction on a third server" "db3 has errant transactions" switchover --to db2
 
