@@ -52,7 +52,8 @@ local QUERIES = { { "query", SELECT }, { "one", SELECT }, { "rows", SELECT, {} }
 call("Rows", call("Database", db, { { "alive" }, { "variables", "port" },
   { "session", function(session) call("Session", session, QUERIES).rows:close() end }, unpack(QUERIES) }).rows,
   { { "close" } })
-call("Database", replica, { { "replica_status" }, { "replica_channels" }, { "wait_caught_up", db },
+call("Database", replica, { { "replica_status" }, { "replica_channels" }, { "replica_settings" },
+  { "wait_caught_up", db },
   { "gtids" }, { "wait_relay_log" } })
 
 local keeper = call("zk", zk, { { "connect", { hosts = ensemble } }, { "ask", ensemble:match("[^,]*"), "srvr" },
