@@ -133,8 +133,10 @@ def fail_over(on_call, *words):
     if outcome.state == "done":
         # The old primary thaws, reboots or reconnects, and its clients are still there.
         trial.heal(*on_call.disasters)
-        for _ in range(6):
-            on_call.application.ledger.await_write()
+        # The fault may have hit the new primary. Then writes begin only after the operator's next commands.
+        with contextlib.suppress(Violation) if trial.faults else contextlib.nullcontext():
+            for _ in range(6):
+                on_call.application.ledger.await_write(2 if trial.faults else 60)
         on_call.application.check_one_history(trial, on_call.given_up)
 
 
