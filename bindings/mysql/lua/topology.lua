@@ -36,6 +36,7 @@ module.record("TopologyMember", "One server of a topology", {
     .. "wrote itself and no other member has. nil: it is no replica, or there is nothing to compare with" },
   { "filters", "string[]", "filters of its channels and of its binary log: \"Binlog_Ignore_DB = logs\"" },
   { "semi_sync", "SemiSync", "nil: the server has no plugin for it" },
+  { "waiting", "integer", "MariaDB: seconds for which a commit has waited for an acknowledgement; nil: less than one" },
 })
 module.record("Topology", "The topology of several servers", {
   { "members", "TopologyMember[]", "all servers, sorted by name", required = true },
@@ -73,13 +74,12 @@ local function read_gtids(db, mariadb, limit)
   end) or {}
 end
 
-local function filters_of(db, server, replicas, semi_sync, limit)
+local function filters_of(db, server, replicas, is_log_locked, limit)
   local filters = {}
   for _, status in ipairs(replicas or {}) do
     for _, filter in ipairs(status.filters) do filters[#filters + 1] = filter end
   end
-  -- In MariaDB, commits that wait for a replica keep the binary log locked. That is reported as a problem by itself.
-  if server.mariadb and semi_sync and semi_sync.primary_active and semi_sync.replicas == 0 then return filters end
+  if is_log_locked then return filters end
   local log = (if_allowed(db, not server.mariadb and server.number >= 80200 and "SHOW BINARY LOG STATUS"
     or "SHOW MASTER STATUS", limit) or {})[1]
   for _, name in ipairs(log and { "Binlog_Do_DB", "Binlog_Ignore_DB" } or {}) do
@@ -98,6 +98,11 @@ local function describe_server(db, options)
   local position = read_gtids(db, server.mariadb, limit)
   local uuid = not server.mariadb and if_allowed(db, "SELECT @@server_uuid AS uuid", limit)
   local semi_sync = attempt(function() return semi_sync_of(db, limit) end, REFUSED)
+  -- In MariaDB, commits that wait for a replica keep the binary log locked. That is reported as a problem by itself.
+  local waits = server.mariadb and semi_sync and semi_sync.primary_active
+  local longest = waits and if_allowed(db, "SELECT MAX(TIME) AS seconds FROM information_schema.PROCESSLIST "
+    .. "WHERE STATE LIKE 'Waiting for semi-sync ACK%' AND TIME_MS >= 1000", limit)
+  local waiting = longest and longest[1].seconds or nil
   return {
     reachable = true, version = server.version, mariadb = server.mariadb,
     server_id = tostring(row.id), server_uuid = uuid and uuid[1].uuid or nil, port = row.port, hostname = row.hostname,
@@ -106,7 +111,8 @@ local function describe_server(db, options)
     received = replicas and position.executed and attempt(function()
       return relay_log.received(db, server, position.executed, replicas, limit)
     end, { "mysql.access" }),
-    filters = filters_of(db, server, replicas, semi_sync, limit), semi_sync = semi_sync,
+    filters = filters_of(db, server, replicas, waiting or waits and semi_sync.replicas == 0, limit),
+    semi_sync = semi_sync, waiting = waiting,
   }
 end
 
@@ -272,6 +278,8 @@ local function problems_of_settings(member, members, options, add)
   elseif semi_sync and semi_sync.primary_enabled and semi_sync.replicas < semi_sync.required then
     add("%s: commits wait for %d semi-synchronous replicas, and %d are connected", member.name, semi_sync.required,
       semi_sync.replicas)
+  elseif member.waiting then
+    add("%s: a commit has waited %s s for an acknowledgement", member.name, tostring(member.waiting))
   end
   for _, other in ipairs(members) do
     if other == member then break end

@@ -8,8 +8,8 @@ boot.FIND_SERVER = [[
 servers() {
   for inode in $(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null |
     awk -v port="$(printf ':%04X$' "$2")" '$2 ~ port && $4 == "0A" { print $10 }'); do
-    for comm in $(grep -lxE 'mysqld|mariadbd' /proc/[0-9]*/comm 2>/dev/null); do
-      ! ls -l "${comm%comm}fd" 2>/dev/null | grep -qF "socket:[$inode]" || basename "${comm%/comm}"
+    for file in $(grep -lzE '(^|/)(mysqld|mariadbd)$' /proc/[0-9]*/cmdline 2>/dev/null); do
+      ! ls -l "${file%cmdline}fd" 2>/dev/null | grep -qF "socket:[$inode]" || basename "${file%/cmdline}"
     done
   done | sort -u
 }

@@ -119,6 +119,10 @@ function findings.of(group, survey)
   elseif state.primary_enabled and state.replicas < state.required then
     add(primary.name, ("commits on %s wait: %d of %d acknowledging replicas are connected"):format(primary.name,
       state.replicas, state.required))
+  elseif (primary.waiting or 0) > settings.max_lag then
+    add(primary.name, ("a commit on %s has waited %d s, although a replica is connected. If that lasts, MariaDB has "
+      .. "missed an acknowledgement: kill the server with SIGKILL, then fail over")
+      :format(primary.name, primary.waiting))
   end
   return found
 end

@@ -56,7 +56,7 @@ fresh
 q db2 'STOP SLAVE IO_THREAD'
 q db3 'STOP SLAVE IO_THREAD'
 for id in 2 3; do insert db1 "$id" & done
-wait_until is db1 "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT%'" 2
+wait_until is db1 "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT%' AND TIME > 0" 2
 refuses "no acknowledging replica" "the I/O thread of db2 is stopped; run \`opshost run mysql_ha.repair\`" switchover
 q db2 'START SLAVE'
 q db3 'START SLAVE'
