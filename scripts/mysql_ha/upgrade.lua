@@ -71,7 +71,8 @@ local function convert_system_tables(ctx, server, old, p)
     ctx:step("convert", {
       title = "convert the system tables of " .. server.name, repeatable = true,
       run = function()
-        server:host():run({ tool, "--skip-write-binlog", "--socket=" .. socket },
+        -- Since 11.4 the client insists on TLS, even on the socket of a server that has none.
+        server:host():run({ tool, "--skip-write-binlog", "--skip-ssl", "--socket=" .. socket },
           { timeout = settings.times.copy })
       end,
     })
@@ -131,10 +132,12 @@ return procedure.define {
       end)
     end
 
-    for _, name in ipairs(p.archive and names or {}) do
-      ensure.on(ctx, servers:get(name):host()):archive(p.archive, directory_of(p), { strip = 1, owner = "root",
-        group = "root", name = "unpack on " .. name })
-    end
+    ctx:group("unpack", function()
+      ctx:each(p.archive and names or {}, {}, function(name)
+        ensure.on(ctx, servers:get(name):host()):archive(p.archive, directory_of(p),
+          { name = "archive", strip = 1, owner = "root", group = "root" })
+      end)
+    end)
     primary = rolling.run(ctx, servers, p, names, primary, function(server)
       upgrade_server(ctx, servers, server, old[server.name], p)
     end, true)

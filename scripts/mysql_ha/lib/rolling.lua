@@ -24,6 +24,7 @@ end
 ---@return string
 function M.check(ctx, servers, p)
   for _, name in ipairs(p.only or {}) do servers:get(name) end
+  if p.to then servers:get(p.to) end
   local names = list.filter(servers.names, function(name) return not p.only or list.contains(p.only, name) end)
   assumptions:require(ctx, servers, { "supported", "identity", "gtid", "login" })
   local start = ctx:fact("state at the start", function()
@@ -33,7 +34,6 @@ function M.check(ctx, servers, p)
   if start.finding then
     ctx:refuse("all servers must be healthy first, but " .. findings.sentence(start.finding))
   end
-  if p.to and servers:get(p.to).name == start.primary then ctx:refuse("--to names the present primary, " .. p.to) end
   for _, name in ipairs(names) do member.require_restartable(ctx, servers:get(name)) end
   return names, start.primary
 end
@@ -48,6 +48,8 @@ end
 ---@param allow_older boolean?  true: the former primary may have an older version, until its turn
 ---@return string
 function M.run(ctx, servers, p, names, primary, work, allow_older)
+  local switches = list.contains(names, primary)
+  if switches and p.to == primary then ctx:refuse("--to names the present primary, " .. primary) end
   ---@param name string
   ---@param source string
   local function visit(name, source)
@@ -60,7 +62,7 @@ function M.run(ctx, servers, p, names, primary, work, allow_older)
   for _, name in ipairs(names) do
     if name ~= primary then visit(name, primary) end
   end
-  if not list.contains(names, primary) then return primary end
+  if not switches then return primary end
   local switched = ctx:call("mysql_ha.switchover",
     { servers = p.servers, to = p.to, resumable = true, allow_older = allow_older })
   visit(primary, switched.new)

@@ -48,11 +48,15 @@ local function name_of(job) return "mysql-seed-" .. job.target.name:gsub("%W", "
 --- Ends the jobs of an interrupted copy.
 ---@param job mysql_ha.Rebuild
 function M.cancel(job)
-  for _, server in ipairs { job.target, job.donor } do
+  ---@param server mysql_ha.Server
+  local function end_job(server)
     local running = server:host():job(name_of(job))
     running:stop()
     running:delete()
   end
+  end_job(job.target)
+  -- A lost donor must not prevent the rollback. Its job ends when its connection breaks.
+  if job.donor:host():alive() then end_job(job.donor) end
 end
 
 ---@param job mysql_ha.Rebuild

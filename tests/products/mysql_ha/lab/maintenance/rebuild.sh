@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # What the tests of mysql_ha.rebuild share.
 METHOD=dump
-! is_mariadb || METHOD=mariadb-backup
+# The lab has mariadb-backup only for 10.11.
+[[ $LAB_HA_VERSION != 10.11 ]] || METHOD=mariadb-backup
 ! is_mysql8 || METHOD=clone
 
 # Gives db3 a row and a database that the others lack.

@@ -22,6 +22,17 @@ run run mysql_ha.repair
 exits 0 "a stopped replica"
 is_healthy "after the start" db1
 
+sql db2 'STOP SLAVE SQL_THREAD'
+sql db1 "INSERT INTO app.item (text) VALUES ('undamaged')"
+wait_until grep -qs undamaged "$LAB_HA_DIR"/db2/var/lib/mysql/relay.0*
+relay=$(grep -l undamaged "$LAB_HA_DIR"/db2/var/lib/mysql/relay.0*)
+printf damage | dd of="$relay" bs=1 seek="$(grep -abo undamaged "$relay" | tail -n 1 | cut -d: -f1)" conv=notrunc status=none
+sql db2 'START SLAVE SQL_THREAD'
+wait_until has_stopped db2
+run run mysql_ha.repair
+exits 0 "a damaged relay log"
+is_healthy "after fetching it again" db1
+
 new_data
 sql db1 'CREATE TABLE app.tag (id INT PRIMARY KEY, text CHAR(9))'
 wait_until sql db3 'SELECT 1 FROM app.tag' 2>/dev/null

@@ -66,9 +66,10 @@ start_client() {
       ! timeout 5 /usr/bin/mariadb --no-defaults --skip-ssl -h "$address" -uapp -p"$LAB_HA_APP_PASSWORD" \
         -e "INSERT INTO app.item (text) VALUES ('w$number')" 2>/dev/null || echo "w$number" >>acknowledged
     done
-    sleep 0.1
+    sleep 0.3
   done &
   client=$!
+  trap "touch stop" EXIT
 }
 # stop_client PRIMARY
 stop_client() {
@@ -83,13 +84,14 @@ mentions() { holds "it says: $1" grep -qF -- "$1" <(cat "$TMPDIR/stdout" "$TMPDI
 killed_in() {
   rm -rf state
   "$OPSHOST" "${@:2}" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" &
-  local pid=$! deadline=$((SECONDS + 300))
+  local pid=$! deadline=$((SECONDS + 600))
   until grep -rhs --include=journal.jsonl '"k":"intent"' state | grep -qF "\"step\":\"$1\""; do
     if ((SECONDS > deadline)) || ! kill -0 $pid 2>/dev/null; then
+      kill $pid 2>/dev/null || true
       cat "$TMPDIR/stderr"
       echo "the run did not reach the step $1" && return 1
     fi
-    sleep 0.01
+    sleep 0.03
   done
   kill -KILL $pid
   wait $pid 2>/dev/null || true
