@@ -20,8 +20,9 @@ local function obstacle_to_reopening(servers, survey)
   if not survey.root then return "the replicas do not show which server was the primary" end
   for _, one in ipairs(survey.members) do
     if not one.reachable then
-      return ("%s does not answer, and may be the primary. Start it; if it is lost, leave it out of --servers")
-        :format(one.name)
+      local rest = list.filter(servers.names, function(name) return name ~= one.name end)
+      return ("%s does not answer, and may be the primary. Start it. If it is lost or fenced, leave it out with `%s`")
+        :format(one.name, groups.open(rest):command "repair")
     end
   end
   for _, other in ipairs(servers:others(survey.root)) do

@@ -22,8 +22,13 @@ def boot_service(host):
     on(host, "for script in /etc/rc2.d/S*mysql; do $script start; done")
 
 
+def kill_server(host):
+    """Returns when the service has noticed, so that it can be started again."""
+    on(host, "pkill -KILL --pidfile /run/mysqld/child && flock --shared /run/mysqld/lock true")
+
+
 def crash(host):
-    return Fault(f"kill the server on {host}", lambda: signal_server(host, "KILL"), lambda: boot_service(host), longest=4)
+    return Fault(f"kill the server on {host}", lambda: kill_server(host), lambda: boot_service(host), longest=4)
 
 
 def freeze(host):

@@ -4,6 +4,7 @@ import shlex
 import time
 
 import hosts
+from topology import Server
 
 SCRIPT_ERROR, FINDINGS, ANSWER_NEEDED, REFUSED = 1, 2, 3, 5
 MOST_COMMANDS = 16
@@ -89,9 +90,15 @@ class OnCall:
                 return outcome
             words = again[0]
             can_repair = any(active not in self.disasters for active in self.trial.active)
-            if can_repair and self.trial.random.random() < 0.5:
+            # Only a server that is lost or fenced may be left out.
+            if "--servers" in words and self.trial.active or can_repair and self.trial.random.random() < 0.5:
                 self.repair_hardware()
                 return outcome
+
+    def hangs(self, name):
+        with Server(name) as server:
+            return server.value("SELECT COUNT(*) FROM information_schema.processlist"
+                                " WHERE state LIKE 'Waiting for semi-sync ACK%' AND time > 5")
 
     def status(self):
         outcome = self.trial.opshost(["run", "mysql_ha.status", "--json"], quiet=True)
@@ -123,6 +130,10 @@ class OnCall:
                     time.sleep(1)
                 self.carry_out(shlex.split(command)[1:])
                 tried, since = command, time.monotonic()
+            elif findings and "SIGKILL" in findings[0]["text"] and self.hangs(findings[0]["server"]):
+                self.trial.count("primaries killed because MariaDB missed an acknowledgement")
+                self.disasters.append(hosts.crash(findings[0]["server"]))
+                self.trial.inject(self.disasters[-1])
             else:
                 self.trial.check(time.monotonic() - since < PATIENCE, "the status names no command for: " + texts)
                 time.sleep(0.3)
