@@ -2,6 +2,18 @@
 
 ARK_REPLICATION_USER=replicator ARK_REPLICATION_PASSWORD=lab-replicator
 
+# What differs with the group ark-mysql57. Its programs are below /etc, where opshost does not take a volume for data.
+if [[ -L $LAB_DIR/artefacts/ark-mysql57 ]]; then
+  ARK_DATABASE=mysql ARK_DATADIR=mysql57-datadir ARK_USE_GTID=MASTER_AUTO_POSITION=1
+  ARK_GTID_POSITION=@@global.gtid_executed ARK_GTID_WAIT=WAIT_FOR_EXECUTED_GTID_SET
+  ARK_MACHINE_MOUNTS=(-v "$(artefact conda-mysql57)/usr:/etc/mysql57/usr:ro"
+    -v "$(artefact ark-mysql57)/sbin:/etc/mysql57/sbin:ro" -v "$(artefact ark-mysql57)/sbin:/usr/local/sbin:ro")
+  ARK_DATABASE_MOUNTS=(-v /etc/mysql57/usr:/etc/mysql57/usr:ro -v /etc/mysql57/sbin:/usr/local/sbin:ro)
+else
+  ARK_DATABASE=mariadb ARK_DATADIR=mysql-datadir ARK_USE_GTID=MASTER_USE_GTID=slave_pos
+  ARK_GTID_POSITION=@@gtid_binlog_pos ARK_GTID_WAIT=MASTER_GTID_WAIT ARK_MACHINE_MOUNTS=() ARK_DATABASE_MOUNTS=()
+fi
+
 # db_sql MACHINE CONTAINER STATEMENTS
 db_sql() { in_container "$1" "$2" my 3306 -N -B <<<"$3"; }
 db_status() { in_container "$1" "$2" my 3306 <<<'SHOW SLAVE STATUS\G'; }
@@ -12,7 +24,7 @@ db_role() { in_container "$1" "$2" dbs | grep -o 'R[WO]'; }
 # /var/docker/volumes.
 make_database_volumes() {
   local machine component product n rest dir template owner
-  template=$(artefact mysql-datadir)/data
+  template=$(artefact "$ARK_DATADIR")/data
   owner=$(mysql_ids_of_machine)
   while read -r machine component product n rest; do
     dir=$ARK_VOLUMES/$machine/$(container_name "$component" "$product" "$n")
@@ -31,7 +43,7 @@ prepare_side() {
     GRANT REPLICATION SLAVE ON *.* TO $ARK_REPLICATION_USER@'%';
     SET sql_log_bin = 1;
     CHANGE MASTER TO MASTER_HOST='$ARK_VLAN_NET.$peer', MASTER_PORT=3306, MASTER_USER='$ARK_REPLICATION_USER',
-      MASTER_PASSWORD='$ARK_REPLICATION_PASSWORD', MASTER_USE_GTID=slave_pos, MASTER_CONNECT_RETRY=1,
+      MASTER_PASSWORD='$ARK_REPLICATION_PASSWORD', $ARK_USE_GTID, MASTER_CONNECT_RETRY=1,
       MASTER_HEARTBEAT_PERIOD=1;"
 }
 
@@ -64,9 +76,9 @@ write_on() {
   local component product machine octet other rest position
   while read -r component product machine octet other rest; do
     [[ $machine == "$1" ]] || continue
-    db_sql "$machine" "$(container_name "$component" "$product" 1)" "CREATE OR REPLACE TABLE lab.written (id INT); DROP TABLE lab.written"
-    position=$(db_sql "$machine" "$(container_name "$component" "$product" 1)" "SELECT @@gtid_binlog_pos")
-    [[ $(db_sql "$other" "$(container_name "$component" "$product" 2)" "SELECT MASTER_GTID_WAIT('$position', 20)") == 0 ]] ||
+    db_sql "$machine" "$(container_name "$component" "$product" 1)" "CREATE TABLE IF NOT EXISTS lab.written (id INT); DROP TABLE lab.written"
+    position=$(db_sql "$machine" "$(container_name "$component" "$product" 1)" "SELECT $ARK_GTID_POSITION")
+    [[ $(db_sql "$other" "$(container_name "$component" "$product" 2)" "SELECT $ARK_GTID_WAIT('$position', 20)") == 0 ]] ||
       die "$other has not got a change in $component $product within 20 s"
   done < <(table databases)
 }

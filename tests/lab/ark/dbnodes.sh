@@ -28,7 +28,7 @@ seed_dbnodes() {
     printf 'server-id = %s%s\n' "$port" "${machine#ark}" >>"$seed/u01/my$port/my.cnf"
     printf 'report-host = %s\n' "${ARK_ADDRESS[$machine]}" >>"$seed/u01/my$port/my.cnf"
     mkdir -p "$ARK_VOLUMES/$machine"
-    cp -a "$(artefact mysql-datadir)/data" "$ARK_VOLUMES/$machine/dbnode-$port"
+    cp -a "$(artefact "$ARK_DATADIR")/data" "$ARK_VOLUMES/$machine/dbnode-$port"
     chown -R "$(mysql_ids_of_machine)" "$ARK_VOLUMES/$machine/dbnode-$port"
     ln -s "/var/docker/volumes/dbnode-$port" "$seed/u01/my$port/data"
   done
@@ -45,7 +45,7 @@ prepare_dbnode() {
     GRANT ALL ON *.* TO $ARK_DBNODE_USER@'%' WITH GRANT OPTION;
     SET sql_log_bin = 1;
     CHANGE MASTER TO MASTER_HOST='${ARK_ADDRESS[$peer]}', MASTER_PORT=$port, MASTER_USER='$ARK_REPLICATION_USER',
-      MASTER_PASSWORD='$ARK_REPLICATION_PASSWORD', MASTER_USE_GTID=slave_pos, MASTER_CONNECT_RETRY=1,
+      MASTER_PASSWORD='$ARK_REPLICATION_PASSWORD', $ARK_USE_GTID, MASTER_CONNECT_RETRY=1,
       MASTER_HEARTBEAT_PERIOD=1;"
 }
 

@@ -111,7 +111,7 @@ DEAD_PRIMARY=(ark3 "$(container_name ark-metadb ark 1)")
 
 break_mysqld_dead() {
   write_on "${DEAD_PRIMARY[0]}"
-  in_container "${DEAD_PRIMARY[@]}" pkill -KILL mariadbd
+  in_container "${DEAD_PRIMARY[@]}" pkill -KILL -x 'mariadbd|mysqld'
   wait_until 20 "the dead server" not in_container "${DEAD_PRIMARY[@]}" dbs
 }
 

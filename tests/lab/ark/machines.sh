@@ -59,7 +59,7 @@ start_site_machine() {
   fi
   mkdir -p "$ARK_VOLUMES/$machine"
   mapfile -t options < <(docker_machine_options "$machine")
-  start_machine "$machine" ark "$address" "${options[@]}" -v "$ARK_VOLUMES/$machine:/var/docker/volumes"
+  start_machine "$machine" ark "$address" "${options[@]}" "${ARK_MACHINE_MOUNTS[@]}" -v "$ARK_VOLUMES/$machine:/var/docker/volumes"
   await_machine "$machine"
   on_machine "$machine" docker network create -d macvlan --subnet "$ARK_VLAN_NET.0/24" --gateway "$ARK_VLAN_NET.1" \
     -o parent=eth0 "$ARK_VLAN"

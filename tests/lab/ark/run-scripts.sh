@@ -63,7 +63,7 @@ write_database_scripts() {
   while read -r machine component product n octet peer role; do
     name=$(container_name "$component" "$product" "$n")
     mapfile -t common < <(middleware_options "$component" "$product" "$name" "$octet" /home/admin/bin/check_mysql.sh 120 1024M)
-    write_script "$machine" "$name" "${common[@]}" -e "SERVER_ID=$octet" \
+    write_script "$machine" "$name" "${common[@]}" "${ARK_DATABASE_MOUNTS[@]}" -e "SERVER_ID=$octet" \
       -v "/var/docker/volumes/$name/data:/u01/my3306/data" "$ARK_REGISTRY/ark/mysql:5.6"
   done < <(database_sides)
 }

@@ -65,6 +65,7 @@ publish_site() {
   publish LAB_ARK_SWARM "${ARK_ADDRESS[ark1]}:4000"
   publish LAB_ARK_SWARM_ZK "$(for machine in "${ARK_MACHINES[@]}"; do echo "${ARK_ADDRESS[$machine]}:2181"; done | paste -sd,)"
   publish LAB_ARK_ZK "$ARK_VLAN_NET.21:2188,$ARK_VLAN_NET.22:2188,$ARK_VLAN_NET.23:2188"
+  publish LAB_ARK_DATABASE "$ARK_DATABASE"
   publish LAB_ARK_VLAN "$ARK_VLAN"
   publish LAB_ARK_TASK "$ARK_TASK"
   publish LAB_ARK_CONTROL_HOST "$ARK_CONTROL_HOST"
