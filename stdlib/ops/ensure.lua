@@ -259,6 +259,8 @@ module.fn { "on",
   end,
 }
 
+native.internal("ensure/declarations")(module, check_context)
+
 module.exports.absent = native.internal("ensure/absent_value")
 
 module.record("StepDefinition", "Your own kind of ready step", {

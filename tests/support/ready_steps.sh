@@ -17,7 +17,7 @@ steps() {
   cat >p.lua <<LUA
 local machine, ops = require "local", require "ops"
 return require("ops.procedure").define { summary = "x", api = 1,
-  uses = { ["local"] = "change", ssh = "change", docker = "change", k8s = "change", http = "observe" },
+  uses = { ["local"] = "change", ssh = "change", docker = "destroy", k8s = "destroy", http = "observe" },
   run = function(ctx)
     local place, dir = $place, "$dir"
     local on = require("ops.ensure").on(ctx, place, $target_options)

@@ -4,7 +4,7 @@ local native = ...
 local frames = native.internal("procedure/frame")
 local make_step = native.internal("ensure/step")
 local model = native.internal("ensure/model")
-local Target = native.internal("ensure/target")
+local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")
 
 --- ABSENT, or attribute -> its value. An attribute without a value is missing or ABSENT.
@@ -270,21 +270,6 @@ function Defined:flat(state)
     if not self:is_secret(attribute) then flat["attribute " .. attribute] = comparable(state[attribute]) or "absent" end
   end
   return flat
-end
-
----@param place any
----@return ensure.Target
-local function target_of(place)
-  native.stop_if_unknown(place)
-  if rawequal(place, native.globals.require("local")) or getmetatable(place) == "Host" then
-    return Target.new(place, {})
-  end
-  local id = tostring(place)
-  if place == nil or id:find("^%l+: 0x") then
-    frames.fail("usage.argument", "the target of a ready step must be a handle or a name that is the same in a resume;"
-      .. " got " .. (place == nil and "nothing" or "a " .. type(place)))
-  end
-  return setmetatable({ place = place, id = id, name = id:match("^<(.*)>$") or id, options = {} }, Target)
 end
 
 ---@param definition table  StepDefinition

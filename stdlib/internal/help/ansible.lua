@@ -9,7 +9,7 @@ local ansible = {}
 --- The variables in that page, and their types or modules.
 local OWNERS = { on = "Ensure:", host = "Host:", ctx = "Context:", db = "Database:", engine = "Engine:",
   container = "Container:", cluster = "k8s.Cluster:", node = "k8s.Node:", service = "ops.service.",
-  inventory = "ops.inventory." }
+  inventory = "ops.inventory.", ensure = "ops.ensure." }
 local VARIABLES = "`host` is `ssh.connect(NAME)`, and `on` is `ensure.on(ctx, host)`. `opshost help ansible` lists all "
   .. "names."
 

@@ -85,3 +85,36 @@ t.crash_test("a tree is rolled back with what it has removed", function(site)
   site:rollback()
   t.equal(host:snapshot(), before)
 end)
+
+local function container(settings)
+  return write('require("ops.ensure").container(ctx, require("docker").connect "unix:///d", "shop", '
+    .. settings .. ")")
+end
+for _, settings in ipairs { '{ image = "shop:2" }', '{ image = "shop:2", cwd = "/srv", replace = true }' } do
+  local procedure = container(settings)
+  for _, kind in ipairs { "crash_test", "failure_test" } do
+    t[kind](kind .. ": the old container runs again after " .. settings, function(site)
+      local engine = site:engine "unix:///d"
+      engine.containers.shop = { image = "shop:1", restart = "always" }
+      site:run(procedure)
+      site:reconnect()
+      site:resume()
+      t.equal({ engine.containers.shop.image, engine.containers.shop.state }, { "shop:2" })
+      site:rollback()
+      t.equal(engine.containers, { shop = { image = "shop:1", restart = "always" } })
+    end)
+  end
+end
+
+local manifests = write [[require("ops.ensure").manifests(ctx, require("k8s").connect { context = "prod" }, "web",
+  { apiVersion = "apps/v1", kind = "Deployment", metadata = { name = "web" }, spec = { replicas = 2 } })]]
+t.test("a failed rollout is rolled back to the old object", function(site)
+  local cluster = site:cluster "prod"
+  cluster.objects["deployment/web"] = { spec = { replicas = 1 } }
+  cluster.on_apply = function(key, document) cluster.failing[key] = document.spec.replicas == 2 and "no room" or nil end
+  t.equal(#site:plan(manifests).changes, 1)
+  site:run(manifests, { fails = "k8s.rollout_failed" })
+  site:resume { fails = "k8s.rollout_failed" }
+  site:rollback()
+  t.equal(cluster.objects, { ["deployment/web"] = { spec = { replicas = 1 } } })
+end)

@@ -18,10 +18,14 @@ t.test("the examples", function(site)
     ["files/shop-tools_2.0_all.deb"] = deb("shop-tools", "2.0") }
   host.files = { ["/var/tmp/agent_3.1_all.deb"] = deb("agent", "3.1"), ["/etc/nginx/old.conf"] = "" }
   host.packages.shop = "1.0"
+  local engine, cluster = site:engine "unix:///var/run/docker.sock via web1", site:cluster "prod"
+  engine.containers.shop = { image = "shop:2.0", restart = "always", ports = { ["8080/tcp"] = "80" } }
+  site:host("local").files["files/shop.yaml"] = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\n"
   local before = host:snapshot()
   site:run({ "deployment.lua" }, { scripts = "." })
   t.equal({ host.packages.shop, host.packages.agent, host.files["/opt/shop/2.0/run"] }, { "2.0", "3.1", "new" })
   t.equal({ host.files["/etc/nginx/nginx.conf"], host.files["/etc/nginx/old.conf"] }, { "events {}\n" })
+  t.equal({ engine.containers.shop.image, cluster.objects["shop/deployment/web"].kind }, { "shop:2.1", "Deployment" })
   site:rollback()
-  t.equal(host:snapshot(), before)
+  t.equal({ host:snapshot(), engine.containers.shop.image, cluster.objects }, { before, "shop:2.0", {} })
 end)

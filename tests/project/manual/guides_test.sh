@@ -75,7 +75,7 @@ holds "writing-procedures.md, and the stubs of testing.md" "$OPSHOST" test fragm
 cat >deployment.lua <<LUA
 $prelude
 return require("ops.procedure").define { summary = "Examples", api = 1,
-  uses = { ssh = "change", http = "observe", docker = "destroy", k8s = "destroy" }, run = function(ctx)
+  uses = { ssh = "change", http = "observe", docker = "destroy", k8s = "destroy", ["local"] = "observe" }, run = function(ctx)
     local host = ssh.connect { host = "web1" }
     on, p = ensure.on(ctx, host), require "params"
     $(tail -qn +2 blocks/deployment-steps_*)

@@ -13,7 +13,8 @@ local function prepare(site)
     host:allow("run", { "shopctl", "warm" }, { exit_code = 1 })
   end
   site:at("http"):allow("get", t.like "/health$", { status = 200 })
-  local engine = site:at "engine unix:///var/run/docker.sock"
+  site:cluster "prod"
+  local engine = site:engine "unix:///var/run/docker.sock"
   engine:allow("containers", { { name = "web", id = "web" }, { name = "db", id = "db" } })
   for _, name in ipairs { "web", "db" } do
     local container = site:at("container " .. name)

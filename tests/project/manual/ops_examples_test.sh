@@ -20,14 +20,15 @@ done <functions
 run help Context:confirm
 holds "help shows an example" grep -qF 'ctx:confirm("downtime"' "$TMPDIR/stdout"
 
-define='return require("ops.procedure").define { summary = "Example", api = 1, uses = { ssh = "change", http = "observe" },'
+define='return require("ops.procedure").define { summary = "Example", api = 1,
+  uses = { ssh = "change", http = "observe", docker = "destroy", k8s = "destroy" },'
 for file in examples/*; do
   name=${file#*/} code=$(<"$file")
   case $name in
     Ensure:*) ;;
     ops.test.test | ops.test.crash_test | ops.test.failure_test) echo "do $code end" >>site_test.lua ;;
     ops.test.* | Site:* | Target:*) printf 'require("ops.test").test("%s", function(site)\n%s\nend)\n' "$name" "$code" >>site_test.lua ;;
-    Context:* | ops.ensure.on) printf '%s run = function(ctx)\n%s\nend }\n' "$define" "$code" >"mocked/$name.lua" ;;
+    Context:* | ops.ensure.on | ops.ensure.container | ops.ensure.manifests) printf '%s run = function(ctx)\n%s\nend }\n' "$define" "$code" >"mocked/$name.lua" ;;
     Params:*)
       printf '%s\n%s\n' "$code" 'return require("ops.procedure").define { summary = "Example", api = 1,
         uses = {}, params = params, run = print }' >p.lua

@@ -160,6 +160,19 @@ return function(module)
       site.hosts[name] = site.hosts[name] or native.internal("test/model/host").new(site, target)
       return target
     end }
+  for _, model in ipairs {
+    { "engine", 'as for `at`, without "engine": "web1", "unix:///var/run/docker.sock"', "containers",
+      "Get a Docker engine with a model of its containers and images, for ops.ensure.container" },
+    { "cluster", "its context", "objects",
+      "Get a Kubernetes cluster with a model of its objects, for ops.ensure.manifests" },
+  } do
+    class.method { model[1], returns = "Target", params = { { "name", "string", model[2] } }, doc = model[4],
+      run = function(site, name)
+        local target = target_of(site, model[1] .. " " .. name)
+        if not rawget(target, model[3]) then native.internal("test/model/" .. model[1])(site, target, target_of) end
+        return target
+      end }
+  end
   class.method { "now", returns = "number", returns_doc = "seconds since the test began",
     doc = "Read the virtual clock", run = function(site) return site.now end }
   declare_commands(module, class)

@@ -247,6 +247,7 @@ end
 ---@param call test.Call
 ---@return test.Reply
 function replies.to(site, call)
+  site.call = call
   local reply = site.fault and site.fault:reply(site, call, undisturbed_reply) or undisturbed_reply(site, call)
   if site.servers then site.servers:note(call, reply) end
   return reply

@@ -33,6 +33,7 @@ local values = native.internal("test/values")
 ---@field resumes boolean?
 ---@field first_replies table<string, test.Reply> to the reads outside of steps
 ---@field unstable_read test.Call?
+---@field call test.Call the one that is being answered
 ---@field last_read test.Call?
 ---@field failure any
 ---@field perform fun(site: test.Site, words: string[], decides_doubts: boolean): table tests with points replace it
@@ -62,6 +63,16 @@ function Site:add_stub(name, how, method, ...)
     at = script_line(), once = how == "once" }
   table.insert(self.stubs, stub)
   if how ~= "allow" then self.test.expected[stub.at] = stub end
+end
+
+--- Adds the stubs of a model. Those of the test answer first.
+---@param name string
+---@param answers table<string, function> by method
+function Site:add_model(name, answers)
+  for method, answer in pairs(answers) do
+    table.insert(self.stubs, 1, { name = name, method = method, arguments = { n = 0 }, answer = answer,
+      at = "the model of " .. name })
+  end
 end
 
 --- The flags of the parameters of a procedure, or the arguments of a plain script.

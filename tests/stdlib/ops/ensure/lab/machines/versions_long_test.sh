@@ -42,7 +42,7 @@ rolls_back "a half-configured package"
 steps "on:package('pv-app', { version = '1:2' }) on:package('debs/app_1.deb', { name = 'down' })"
 offer app_2 lib_2 extra_1 lib_1
 long run p.lua
-exits 2 "a downgrade that would remove a package"
+exits 5 "a downgrade without its dependency"
 mentions "[ensure.refused]"
 rolls_back "the refused downgrade"
 

@@ -1,0 +1,175 @@
+-- ensure.manifests: Kubernetes objects are applied, and their workloads are rolled out. Cluster:apply records what
+-- Cluster:undo_apply needs; this step adds the waits, and the list of objects, so that an undo needs no manifest.
+local native = ...
+
+local make_step = native.internal("ensure/step")
+local resource = native.internal("ensure/resource")
+local target_of = native.internal("ensure/handle_target")
+local text = native.internal("front/text")
+local waiting = native.internal("waiting")
+
+--- An object of the manifest, as the journal has it.
+---@class ensure.AppliedObject
+---@field apiVersion string
+---@field kind string
+---@field metadata { name: string, namespace: string? }
+---@field was_rolled_out boolean?
+---@field is_lost boolean?  the step changes it, and its old state has a secret, which journals do not store
+
+---@class ensure.Manifests
+---@field cluster any
+---@field target ensure.Target
+---@field manifest any
+---@field options table
+---@field objects ensure.AppliedObject[]
+local Manifests = {}
+Manifests.__index = Manifests
+
+local WORKLOADS = { Deployment = true, StatefulSet = true, DaemonSet = true }
+
+---@param object ensure.AppliedObject
+---@return string
+local function name_of(object) return object.kind:lower() .. "/" .. object.metadata.name end
+
+---@param object ensure.AppliedObject
+---@return string
+local function key_of(object) return (object.metadata.namespace or "") .. "/" .. name_of(object) end
+
+---@return table  ApplyOptions
+function Manifests:apply_options()
+  local options = self.options
+  return { namespace = options.namespace, manager = options.manager, take_over = options.take_over,
+    force = options.force }
+end
+
+---@param object ensure.AppliedObject
+---@return any  nil: it does not exist, or the step does not wait for it
+function Manifests:workload(object)
+  local is_workload = WORKLOADS[object.kind] and text.starts(object.apiVersion, "apps/")
+  if not self.options.wait or not is_workload then return nil end
+  return self.cluster:find_workload(name_of(object), { namespace = object.metadata.namespace })
+end
+
+---@param step ensure.Step
+---@return boolean
+---@return string?
+function Manifests:check(step)
+  local documents, open = native.internal("k8s/changes/manifests").read(self.manifest), {}
+  -- An earlier change of the plan may bring a namespace or a kind, which only Cluster:apply takes into account.
+  local is_foreseeable = not native.is_plan() or native.planned_changes() == 0
+  local results = waiting.try(function() return self.cluster:diff(self.manifest, self:apply_options()) end,
+    is_foreseeable and {} or { "k8s.not_found", "k8s.no_kind" })
+  self.objects = {}
+  if not results then return false, "it needs an earlier change" end
+  for i, result in ipairs(results) do
+    local document = documents[i]
+    local object = { apiVersion = document.apiVersion, kind = document.kind,
+      metadata = { name = result.name, namespace = result.namespace } }
+    local workload = result.action ~= "created" and self:workload(object)
+    object.was_rolled_out = workload and workload:status().rolled_out or nil
+    object.is_lost = result.action == "configured"
+      and (document.kind == "Secret" or native.blanked_place(document) ~= nil) or nil
+    open[#open + 1] = result.action ~= "unchanged" and name_of(object) .. " differs"
+      or workload and not object.was_rolled_out and name_of(object) .. " is not rolled out" or nil
+    self.objects[i] = object
+  end
+  -- An interrupted attempt has yet to see the old pods end.
+  local is_unverified = not native.is_plan() and step:recall("objects 1") and not step:recall("verified")
+  return not open[1] and not is_unverified, open[1]
+end
+
+--- The objects of all attempts; the manifest may have been edited between them.
+---@param step ensure.Step
+---@return ensure.AppliedObject[]
+---@return integer  the number of records
+local function recorded(step)
+  local objects, count = {}, 0
+  while step:recall("objects " .. count + 1) do
+    count = count + 1
+    text.append(objects, step:recall("objects " .. count))
+  end
+  return objects, count
+end
+
+---@param step ensure.Step
+function Manifests:apply(step)
+  local lost = text.map(self.objects, function(object) return object.is_lost and name_of(object) end)
+  if lost[1] then
+    local loss = ("a rollback cannot restore %s, because journals store no secrets"):format(resource.short_list(lost))
+    self.target:warn(loss)
+    if native.is_plan() then native.internal("plan/notes").steps[step.path].irreversible = loss end
+  end
+  local known, count = recorded(step)
+  local keys = text.map(known, key_of)
+  local added = text.map(self.objects, function(object) return not text.find(keys, key_of(object)) and object end)
+  if added[1] then step:remember("objects " .. count + 1, added) end
+  local changes = native.planned_changes()
+  self.cluster:apply(self.manifest, self:apply_options())
+  if native.is_plan() then
+    if changes == 0 and native.planned_changes() == 0 then native.plan_remark(step.path, "waits for the rollout") end
+    return
+  end
+  for _, object in ipairs(self.objects) do
+    local workload = self:workload(object)
+    if workload then workload:wait_rolled_out { timeout = self.options.timeout, patience = self.options.patience } end
+  end
+  step:remember("verified", true)
+end
+
+--- A StatefulSet does not replace a pod that has never become ready, so such a pod of the step is deleted.
+---@param object ensure.AppliedObject
+---@param workload any
+function Manifests:await_old(object, workload)
+  local how = { timeout = self.options.timeout, patience = self.options.patience }
+  local _, failure = waiting.try(function() return workload:wait_rolled_out(how) end, { "k8s.rollout_failed" })
+  if not failure then return end
+  local blocking = text.map(object.kind == "StatefulSet" and (failure.detail or {}).pods or {}, function(pod)
+    return pod.problem:find("^of an earlier template, and blocks") and pod.name
+  end)
+  if not blocking[1] then error(failure, 0) end
+  for _, name in ipairs(blocking) do self.cluster:pod(name, { namespace = object.metadata.namespace }):delete() end
+  workload:wait_rolled_out(how)
+end
+
+--- Restores every object that can be restored, before it raises for one that cannot.
+---@param step ensure.Step
+function Manifests:undo(step)
+  local objects, refusal = recorded(step), nil
+  for i = #objects, 1, -1 do
+    local object = objects[i]
+    local _, failure = waiting.try(function()
+      self.cluster:undo_apply({ apiVersion = object.apiVersion, kind = object.kind, metadata = object.metadata },
+        { manager = self.options.manager })
+    end, { "k8s.conflict" })
+    if failure and object.is_lost then
+      self.target:warn(("the rollback does not restore %s, because journals store no secrets"):format(name_of(object)))
+      object.was_rolled_out = nil
+    else
+      refusal = refusal or failure
+    end
+  end
+  if refusal then error(refusal, 0) end
+  for _, object in ipairs(native.is_plan() and {} or objects) do
+    local workload = object.was_rolled_out and self:workload(object)
+    if workload then self:await_old(object, workload) end
+  end
+end
+
+---@param cluster any
+---@param name string
+---@param manifest any
+---@param options table  EnsureManifestsOptions
+---@return table  StepResult
+return function(cluster, name, manifest, options)
+  local self = setmetatable({ cluster = cluster, target = target_of(cluster), manifest = manifest, options = options },
+    Manifests)
+  local has_undone = false
+  return make_step(self.target, "manifests " .. name, { name = options.name }, { subject = "manifests " .. name,
+    check = function(step) return self:check(step) end, apply = function(step) self:apply(step) end,
+    undo = function(step)
+      self:undo(step)
+      has_undone = true
+    end,
+    -- The undo compares each object itself, and can be repeated.
+    is_undone = function(step) return has_undone or not step:recall("objects 1") end })
+end

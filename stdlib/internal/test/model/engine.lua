@@ -1,0 +1,165 @@
+-- The model of a Docker engine: stubs for the calls of ensure.container, which work on the tables that the test sees.
+local native = ...
+
+local stubs = native.internal("test/site/stubs")
+local text = native.internal("front/text")
+local values = native.internal("test/values")
+
+---@class test.Engine
+---@field site test.Site
+---@field state table  what site:engine returns
+---@field target_of fun(site: test.Site, name: string): table
+---@field ids table<table, string>  by the entry of `containers`
+---@field handles table<table, table>  the same
+---@field counts table<string, integer>  how many containers have had a name
+local Engine = {}
+Engine.__index = Engine
+
+---@param name string
+---@param answers table<string, function>
+---@return table
+function Engine:handle(name, answers)
+  self.site:add_model(name, answers)
+  return self.target_of(self.site, name)
+end
+
+---@param code string
+---@param message string
+---@return table
+local function failure(code, message)
+  return stubs.marker { kind = "error", code = code, is_modelled = true, message = message }
+end
+
+---@param image string
+---@return string
+local function image_id(image) return "sha256:" .. native.sha256(image) end
+
+---@param container table
+---@return string?
+function Engine:name_of(container)
+  return text.map(text.keys(self.state.containers), function(name)
+    return self.state.containers[name] == container and name
+  end)[1]
+end
+
+---@param container table
+---@return table  as the engine's API has it
+function Engine:inspect(container)
+  local policy, count = (container.restart or "no"):match("^([^:]*):?(%d*)$")
+  local host = { Binds = container.volumes, NetworkMode = container.network or "default", Memory = container.memory,
+    NanoCpus = container.cpus and container.cpus * 1e9, Init = container.init, PortBindings = {},
+    RestartPolicy = { Name = policy, MaximumRetryCount = tonumber(count) } }
+  for binding in native.internal("ensure/container_settings").ports(container.ports or {}):gmatch("%S+") do
+    local port, ip, outer = binding:match("^(.-)=(.*):(.-)$")
+    host.PortBindings[port] = { { HostIp = ip, HostPort = outer } }
+  end
+  for field, value in pairs(container.host_config or {}) do host[field] = value end
+  return { Id = self.ids[container], Name = "/" .. self:name_of(container), Image = image_id(container.image),
+    State = { Status = container.state or "running", Health = container.health and { Status = container.health } },
+    Config = { Image = container.image, Cmd = container.command, Entrypoint = container.entrypoint,
+      Labels = container.labels, WorkingDir = container.cwd, User = container.as_user, Hostname = container.hostname,
+      Env = text.map(text.keys(container.env or {}), function(name) return name .. "=" .. container.env[name] end) },
+    HostConfig = host, NetworkSettings = { Networks = { [host.NetworkMode] =
+      { IPAMConfig = { IPv4Address = container.ip, IPv6Address = container.ip } } } } }
+end
+
+---@param container table
+function Engine:start(container)
+  container.state = nil
+  if self.state.on_start then self.state.on_start(self:name_of(container), container) end
+end
+
+---@param container table
+---@param name string?  nil: it is deleted
+function Engine:rename(container, name)
+  self.state.containers[self:name_of(container)] = nil
+  if name then self.state.containers[name] = container end
+end
+
+--- A handle keeps the name that its container had first, with a number if an earlier one had that name too.
+---@param container table
+---@return table
+function Engine:container(container)
+  if self.handles[container] then return self.handles[container] end
+  local name = self:name_of(container) or ""
+  self.counts[name] = (self.counts[name] or 0) + 1
+  local own = ("%s > container %s%s"):format(self.state.name, name,
+    self.counts[name] > 1 and " " .. self.counts[name] or "")
+  self.ids[container] = native.sha256(own)
+  self.handles[container] = self:handle(own, {
+    inspect = function() return self:inspect(container) end,
+    status = function()
+      return { status = container.state or "running", health = container.health, started_at = "", exit_code = 1,
+        health_output = "" }
+    end,
+    logs = function() return {} end,
+    start = function() self:start(container) end,
+    stop = function() container.state = "exited" end,
+    update = function(options) container.restart = options.restart ~= "no" and options.restart or nil end,
+    rename = function(new) self:rename(container, new) end,
+    delete = function() self:rename(container, nil) end,
+    recreate = function(options) return self:recreate(container, options) end,
+  })
+  return self.handles[container]
+end
+
+---@param old table
+---@param options table
+---@return table
+function Engine:recreate(old, options)
+  local name, new = self:name_of(old) or "", values.copy(old)
+  new.image = options.image or old.image
+  for key, value in pairs(options.env or {}) do
+    new.env = new.env or {}
+    new.env[key] = value
+  end
+  self:rename(old, options.keep_old and name .. ".old-" .. self.ids[old]:sub(1, 12) or nil)
+  old.state, old.restart, self.state.containers[name] = "exited", nil, new
+  if options.start or not new.state then self:start(new) end
+  return self:container(new)
+end
+
+---@param key string  a name or an id
+---@return table?
+function Engine:find(key)
+  for name, container in pairs(self.state.containers) do
+    if type(container) ~= "table" or type(container.image) ~= "string" then
+      error(("the model of %s: containers[%q] must be a table with an `image`"):format(self.state.name, name), 0)
+    end
+    if name == key or self.ids[container] == key then return self:container(container) end
+  end
+  return nil
+end
+
+---@param site test.Site
+---@param state table
+---@param target_of fun(site: test.Site, name: string): table
+return function(site, state, target_of)
+  local self = setmetatable({ site = site, state = state, target_of = target_of, ids = {}, handles = {}, counts = {} },
+    Engine)
+  state.containers, state.images = {}, {}
+  self:handle(state.name, {
+    find_container = function(key) return self:find(key) end,
+    container = function(key) return self:find(key) or failure("docker.not_found", "no such container: " .. key) end,
+    find_image = function(image)
+      local is_used = text.map(text.keys(state.containers), function(name)
+        return state.containers[name].image == image
+      end)
+      if not state.images[image] and not is_used[1] then return nil end
+      return self:handle(state.name .. " > image " .. image, { inspect = function()
+        return { Id = image_id(image), RepoDigests = { image .. "@" .. image_id(image) } }
+      end })
+    end,
+    registry_digest = image_id,
+    pull = function(image)
+      state.images[image] = true
+      return { name = image, changed = true, id = image_id(image) }
+    end,
+    create = function(options)
+      if state.containers[options.name] then return failure("docker.conflict", "the name is in use") end
+      local container = values.copy(options)
+      state.containers[options.name], container.name, container.state = container, nil, "created"
+      return self:container(container)
+    end,
+  })
+end
