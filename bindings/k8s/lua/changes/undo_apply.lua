@@ -41,6 +41,18 @@ local function part(item, document, fields)
   return found
 end
 
+local function has_secret_object(value)
+  for _, inner in pairs(type(value) == "table" and value or {}) do
+    if native.reveal(inner) or has_secret_object(inner) then return true end
+  end
+  return false
+end
+
+--- True if a journal would not store the document. blanked_place raises for an ops.secret.
+function undo_apply.has_secret(document)
+  return has_secret_object(document) or native.blanked_place(document) ~= nil
+end
+
 -- What a step notes ---------------------------------------------------------------------------------------------------
 
 --- {is_new}, or {uid, fields} and these documents as JSON; or {why}, where they cannot be kept:
@@ -60,7 +72,7 @@ local function state_before(item, manager, before, after, reason)
     start = part(item, before, had), back = part(item, before, owned_fields.union(had, taken)),
     was = part(item, before, has), is = part(item, after, has),
   } do
-    if native.blanked_place(documents.for_server(found, item.kind, item.name)) then state.has_secrets = true end
+    if undo_apply.has_secret(documents.for_server(found, item.kind, item.name)) then state.has_secrets = true end
     state[name] = data().to_json(found)
   end
   if state.has_secrets or native.blanked_place(state) then return { why = "journals do not store its secrets" } end
