@@ -68,7 +68,7 @@ function Manifests:check(step)
     local workload = result.action ~= "created" and self:workload(object)
     object.was_rolled_out = workload and workload:status().rolled_out or nil
     object.is_lost = result.action == "configured"
-      and (document.kind == "Secret" or native.blanked_place(document) ~= nil) or nil
+      and (document.kind == "Secret" or native.internal("k8s/changes/undo_apply").has_secret(document)) or nil
     open[#open + 1] = result.action ~= "unchanged" and name_of(object) .. " differs"
       or workload and not object.was_rolled_out and name_of(object) .. " is not rolled out" or nil
     self.objects[i] = object

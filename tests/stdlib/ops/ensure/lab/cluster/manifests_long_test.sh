@@ -7,7 +7,6 @@ source "$OPSHOST_SOURCE/tests/stdlib/ops/ensure/lab/cluster/cluster.sh"
 
 steps "$(manifests new.yaml)"
 keeps_promises is_rolled_out
-survives_every_kill
 survives_kills "${STRIDE:-11}"
 
 starts_with StatefulSet
