@@ -44,7 +44,7 @@ steps "on:download('$url/small.tgz', dir .. '/small.tgz', { sha256 = '$small', d
 keeps_promises is_unpacked
 steps "on:download('$url/note', dir .. '/note', { sha256 = '$note' })"
 keeps_promises true
-survives_every_kill
+survives_kills 13
 
 # refused CODE STEP: by the plan and by the run.
 refused() {
