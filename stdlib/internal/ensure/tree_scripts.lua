@@ -32,7 +32,7 @@ scan() {
     /^end / { exit !(substr($0, 5) + 0 == count && given["file"] == used["file"] && given["link"] == used["link"]) }
     { count++; kind = /^8/ ? "file" : /^a/ ? "link" : /^4/ ? "directory" : "special"; above = $2
       state = kind substr($1, index($1, " ")) " " detail[kind, ++used[kind] ]
-      while (sub(/\/[^\/]*$/, "", above)) if (above in is_leaf) next
+      while (sub("/[^/]*$", "", above)) if (above in is_leaf) next
       if (kind != "directory") is_leaf[$2]
       print $2 "\t" state }' || fail 1 "an entry cannot be read, or was changed while the step read it"
 }
@@ -76,7 +76,7 @@ pick() {
   awk -F '\t' 'function detail(state) { sub(/^[^ ]* [^ ]* [^ ]* [^ ]* /, "", state); return state }
     { split($2, from, " "); split($3, to, " "); attributes = to[2] ":" to[3] ":" to[4]
       is_kept = from[1] == to[1] && detail($2) == detail($3); made = !is_kept && to[1] != "absent"
-      parent = $1; sub(/\/[^\/]*$/, "", parent); if (made) is_made[$1] }
+      parent = $1; sub("/[^/]*$", "", parent); if (made) is_made[$1] }
     '"$1 { print ${2:-\$1} }" "$stage/ops"
 }
 each() { tr '\n' '\0' | xargs -0 -r "$@"; }
@@ -107,6 +107,7 @@ commit() {
     done
     [ $# = 0 ] || mv -f "$@" "$into/"
   }
+  [ -z "$(find "$stage/new" ! -type d | head -n 1)" ] || fail 1 "not all new files were moved into place"
   set_attributes is_kept
   flush -f "$top/"; rm "$backup/open"
   pick 'from[1] == "directory" && to[1] == "absent"' | sort -r | while IFS= read -r name; do
