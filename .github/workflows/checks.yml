@@ -1,0 +1,32 @@
+name: checks
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+concurrency:
+  group: checks-${{ github.ref }}
+  cancel-in-progress: true
+jobs:
+  checks:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test, lint, test-lab]
+    container:
+      image: debian:12
+      options: --privileged --cgroupns=host --init # the lab creates namespaces and cgroups
+    steps:
+      - run: apt-get -q update && apt-get -q -y install --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # some checks compare with released commits
+      - run: git config --global safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2 # for test servers and the Lua language server
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: make ${{ matrix.target }}
