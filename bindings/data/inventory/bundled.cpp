@@ -38,7 +38,12 @@ bool tells_of_place(std::string_view name) {
                           "docker_cert_path",
                           "mysql_database",
                           "mysql_charset",
+                          "mysql_defaults_file",
+                          "mysql_service",
                           "zk_chroot",
+                          "zookeeper_config",
+                          "zookeeper_id",
+                          "zookeeper_service",
                           "k8s_context",
                           "k8s_namespace",
                           "k8s_uid"}) ||
