@@ -18,16 +18,25 @@ local LOGIN_REFUSED = 1045
 ---@return string?
 local function obstacle_to_reopening(servers, survey)
   if not survey.root then return "the replicas do not show which server was the primary" end
+  ---@param left_out string
+  ---@return string
+  local function repair_without(left_out)
+    return groups.open(list.filter(servers.names, function(name) return name ~= left_out end)):command "repair"
+  end
   for _, one in ipairs(survey.members) do
     if not one.reachable then
-      local rest = list.filter(servers.names, function(name) return name ~= one.name end)
       return ("%s does not answer, and may be the primary. Start it. If it is lost or fenced, leave it out with `%s`")
-        :format(one.name, groups.open(rest):command "repair")
+        :format(one.name, repair_without(one.name))
     end
   end
   for _, other in ipairs(servers:others(survey.root)) do
     local extra = transactions.extra(other, servers:get(survey.root))
-    if extra ~= "" then
+    local is_detached = extra ~= "" and not survey.by_name[other.name].source
+    if is_detached and transactions.extra(servers:get(survey.root), other) ~= "" then
+      return ("%s and %s each have transactions that the other lacks. If a failover has replaced %s, leave it out with "
+        .. "`%s`; its rejoin then saves %s")
+        :format(survey.root, other.name, other.name, repair_without(other.name), extra)
+    elseif extra ~= "" then
       return ("%s lacks %s, which %s has. Promote the most advanced server with `%s`"):format(survey.root, extra,
         other.name, servers:command("failover --old " .. survey.root))
     end
