@@ -4,6 +4,8 @@ local doctor = require "ops.doctor"
 local settings = require "ark.lib.checks.settings"
 
 -- Loads a module when one of its functions is called: these checks need most of the library, and few procedures do.
+---@param name string
+---@return table
 local function on_demand(name)
   return setmetatable({}, { __index = function(_, field)
     return function(...) return require(name)[field](...) end
@@ -11,6 +13,8 @@ local function on_demand(name)
 end
 local containers, hosts = on_demand "ark.lib.checks.containers", on_demand "ark.lib.checks.hosts"
 
+---@param class string
+---@return function
 local function running(class)
   return function(world) return containers.running(class)(world) end
 end

@@ -10,7 +10,9 @@ while read -r name; do
 done < <(grep -oE '"name":"[^"]*","path":"built in","named_by":"","kind":"procedure"' "$TMPDIR/stdout" | cut -d '"' -f 4) >all.lua
 run scripts --scripts . steps all
 exits 0 "all procedures"
-says_nothing
+says <<'END'
+HH:MM:SS warning: only a plan shows the names of other steps: ready steps
+END
 printed "run the installer"
 
 run scripts steps ark.maintenance.stop
