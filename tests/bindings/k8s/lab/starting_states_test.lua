@@ -93,9 +93,13 @@ test("a stuck rollout is never taken for done, and each way out works or says wh
       is_stuck()
       cluster:apply(support.workload(kind, name, { image = "web:4" }), { force = true })
       if kind == "StatefulSet" then
-        -- Its controller waits for the pod that does not start.
+        -- Its controller waits for a pod that does not start, unless the smaller number of replicas removes that pod.
+        ops.wait_until(function()
+          local stored = workload:inspect()
+          return stored.status.observedGeneration == stored.metadata.generation
+        end, { every = "50ms" })
         for _, pod in ipairs(workload:pods()) do
-          if not pod.ready then cluster:pod(pod.name):evict() end
+          if not pod.ready then ops.try(function() return cluster:pod(pod.name):evict() end, { "k8s.not_found" }) end
         end
       end
       is_at "web:4"
