@@ -1,6 +1,7 @@
 -- Starts and stops the threads of a replica.
 local native = ...
 
+local gtid = native.internal("mysql/gtid")
 local relay_log = native.internal("mysql/relay_log")
 local replication = native.internal("mysql/replication")
 local route = native.internal("mysql/route")
@@ -89,6 +90,55 @@ local function guard_start(db, server, status, options)
   relay_log.refuse(db, status, unapplied, "MariaDB deletes them when it starts with both threads stopped; " .. obstacle)
 end
 
+--- True if MySQL's parallel applier has begun a transaction whose rest cannot arrive.
+---@param db table
+---@param server table
+---@param status table?
+---@param options table
+---@return boolean
+local function has_partial_transaction(db, server, status, options)
+  if not status or status.applier == "stopped" or status.io == "running" then return false end
+  -- MySQL 5.7 shows only what the workers have begun, on all channels.
+  local sql = server.number < 80002 and "SELECT IF(@@slave_parallel_workers > 0, @@GLOBAL.gtid_owned, '') AS begun"
+    or "SELECT PROCESSING_TRANSACTION AS begun FROM performance_schema.replication_applier_status_by_coordinator "
+    .. "WHERE CHANNEL_NAME = " .. replication.quoted(status.channel)
+  local rows = native.globals.require("ops").try(function() return replication.check(db, sql, options) end,
+    { "mysql.access" })
+  local gtids = (rows and rows[1] and rows[1].begun or ""):gsub("#%d+", "")
+  -- Only complete transactions count as received.
+  return gtids:find(":") ~= nil and gtid.subtract(gtids, status.received_gtid or "") ~= ""
+end
+
+local AT_END = "has read all relay log"
+
+--- STOP makes MySQL's coordinator wait 60 s for the rest of a transaction, also if the primary is dead. KILL has the
+--- same result at once: the workers roll that part back, and the relay log stays.
+---@param db table
+---@param server table
+---@param options table
+local function end_partial_transaction(db, server, options)
+  local ops, is_stuck = native.globals.require("ops"), false
+  local _, failure = ops.try(function()
+    ops.wait_until(function()
+      local status = try_status(db, server, options)
+      is_stuck = has_partial_transaction(db, server, status, options)
+      return not is_stuck or (status and status.applier_state or ""):find(AT_END) ~= nil
+    end, { timeout = options.timeout or 60, every = 0.05, what = "the applier to read its relay log" })
+    if not is_stuck then return end
+    -- Without the performance schema, only its state identifies the coordinator.
+    local threads = db:query("SELECT ID AS id FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND STATE "
+      .. "LIKE ?", { "%" .. AT_END .. "%" }, replication.limit(options))
+    if #threads ~= 1 then return end
+    db:execute("KILL ?", { threads[1].id }, { repeatable = true, timeout = options.timeout })
+    is_stuck = false
+  end, { "mysql.access", "mysql.statement", "wait.timeout" })
+  if is_stuck then
+    native.warn(("%s: the stop may take 60s, because the applier waits for the rest of a transaction. %s"):format(
+      tostring(db), failure and "KILL would end it sooner: " .. failure.message
+      or "Its thread cannot be identified in the process list, which needs the privilege PROCESS and a single channel"))
+  end
+end
+
 local PARAMS = { { "options", "ReplicaThreadOptions?", "thread and channel" } }
 
 replication.add_method { "start_replica",
@@ -115,13 +165,18 @@ replication.add_method { "start_replica",
 replication.add_method { "stop_replica",
   params = PARAMS, effect = "change", repeatable = true, waits = true,
   raises = { "mysql.still_running", "mysql.several_channels", "mysql.access", "mysql.statement", "mysql.unreachable" },
-  doc = "Stop the threads of a replica. The relay log stays",
+  doc = "Stop the threads of a replica. The relay log stays. If MySQL's parallel applier waits for the rest of a "
+    .. "transaction that cannot arrive, it is killed first, which rolls that part back and leaves the error 1756",
   run = function(db, options)
     if options.discard_relay_log then
       native.warn(tostring(db) .. ": `discard_relay_log` has no effect, because a stop keeps the relay log")
     end
     local server, status, denied = replication.server_of(db, options), nil, nil
-    if server.mariadb then status, denied = try_status(db, server, options) end
+    if server.mariadb then
+      status, denied = try_status(db, server, options)
+    elseif options.thread ~= "io" and not native.is_plan() then
+      end_partial_transaction(db, server, options)
+    end
     local result = db:execute(replication.thread_statement(server, "STOP", options.thread,
       channel_of(db, server, options, status)), nil, { repeatable = true, timeout = options.timeout })
     if native.is_plan() then return end

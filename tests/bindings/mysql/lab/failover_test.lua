@@ -11,8 +11,8 @@ local other = support.administrator("TLS")
 local SOON = { timeout = "20s", every = "20ms" }
 
 local function test(name, fn, applies)
-  if applies == false then return end
   t.test(name, function()
+    if applies == false then t.skip "it is about another server" end
     pair.reset()
     fn()
   end)
@@ -63,6 +63,53 @@ test("parallel appliers apply all but a transaction that the dead primary sent o
   assert(ok, failure)
 end, is_mariadb)
 
+-- A packet that is too large ends the I/O thread in mid-transaction, as the death of the primary would.
+for _, case in ipairs {
+  { "some rows", "BEGIN; INSERT INTO states.t VALUES (0, 'in part'); "
+    .. "INSERT INTO states.large VALUES (REPEAT('x', 200000)); COMMIT" },
+  { "only the GTID", "SET @ddl = CONCAT('DROP /*', REPEAT('x', 200000), '*/ VIEW IF EXISTS states.none'); "
+    .. "PREPARE ddl FROM @ddl; EXECUTE ddl", needs = 8 },
+} do
+  test("MySQL's parallel applier stops at once with " .. case[1] .. " of a transaction", function()
+    local variables = support.is_mysql57 and "SET GLOBAL slave_parallel_workers = %d, slave_max_allowed_packet = %s; "
+      or "SET GLOBAL replica_parallel_workers = %d, replica_max_allowed_packet = %s; "
+    local QUICK = { timeout = "20s" }
+    local function receive_in_part(threads)
+      sql("REPLICA", "STOP SLAVE; " .. variables:format(4, 65536) .. "START SLAVE " .. threads)
+      pair.write_received()
+      local rows = pair.rows("PRIMARY")
+      sql("PRIMARY", case[2])
+      pair.wait_for("Slave_IO_Running", "No")
+      sql("REPLICA", variables:format(4, "DEFAULT"))
+      return rows
+    end
+    local workers = sql("REPLICA", "SELECT @@slave_parallel_workers")
+    sql("PRIMARY", "CREATE TABLE states.large (text LONGTEXT)")
+    local ok, failure = pcall(function()
+      local rows = receive_in_part("")
+      replica:wait_relay_log(SOON)
+      replica:stop_replica(QUICK)
+      t.equal({ pair.rows("REPLICA"), pair.status().Slave_SQL_Running }, { rows, "No" })
+      replica:start_replica { thread = "applier" }
+      pair.wait_for("Slave_SQL_Running_State", "has read all relay log")
+      replica:replicate_from(pair.address("PRIMARY"), QUICK)
+      replica:wait_caught_up(primary, SOON)
+      t.equal(pair.rows("REPLICA"), pair.rows("PRIMARY"))
+
+      sql("PRIMARY", "DELETE FROM states.t WHERE id = 0")
+      rows = receive_in_part("IO_THREAD")
+      pair.break_primary("kill")
+      replica:apply_relay_log(SOON)
+      replica:reset_replica(QUICK)
+      t.equal({ pair.rows("REPLICA"), pair.status() }, { rows })
+    end)
+    pair.repair_primary()
+    sql("PRIMARY", "DROP TABLE states.large")
+    sql("REPLICA", "STOP SLAVE; DROP TABLE IF EXISTS states.large; " .. variables:format(tonumber(workers), "DEFAULT"))
+    assert(ok, failure)
+  end, not is_mariadb and support.major >= (case.needs or 5))
+end
+
 test("a reset waits for a busy applier, and keeps the relay log if that takes too long", function()
   local text
   replica:session(function(session)
@@ -83,6 +130,7 @@ test("a replica is reset and repointed while its primary writes", function()
     while not is_done do
       id = id + 1
       primary:execute("INSERT INTO states.t VALUES (?, 'load')", { id })
+      ops.sleep "3ms"  -- at full speed the replica would fall ever further behind
     end
   end
   local function move()
