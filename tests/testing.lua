@@ -1,7 +1,7 @@
 -- ops.test, and the place of the files that our own tests share.
 local t = require "ops.test"
 
-local testing = { test = t.test, equal = t.equal, truthy = t.truthy, raises = t.raises }
+local testing = { test = t.test, equal = t.equal, truthy = t.truthy, raises = t.raises, skip = t.skip }
 
 --- The path of a file below tests/, such as a server that a test starts.
 function testing.path(file)

@@ -83,6 +83,10 @@ assertion { "raises", returns = "any", returns_doc = "the error",
     return failure
   end }
 
+assertion { "skip", params = { { "reason", "string", "why the test does not apply" } },
+  doc = "End the test, which then counts as skipped, not as passed",
+  run = function(reason) error(setmetatable({ reason = tostring(reason) }, runner.Skip), 0) end }
+
 module.exports.any, module.exports.hang = stubs.marker { kind = "any" }, stubs.marker { kind = "hang" }
 
 module.fn { "like", params = { { "pattern", "string", "a Lua pattern" } }, returns = "any",

@@ -92,13 +92,14 @@ end
 ---@return integer
 return function(paths, options)
   prepare(options)
-  local files, tests, failed = find_files(paths), {}, 0
+  local files, tests, failed, skipped = find_files(paths), {}, 0, 0
   if options.tap then native.write("TAP version 13\n") end
   for _, file in ipairs(files) do
     for _, test in ipairs(runner.load(file, options)) do
       if test.failure or is_selected(test, options) then
         if not test.failure then runner.run(test) end
         tests[#tests + 1], failed = test, failed + (test.failure and 1 or 0)
+        skipped = skipped + (test.skipped and 1 or 0)
         native.write(options.tap and report.tap(test, #tests) or report.text(test))
       end
     end
@@ -107,10 +108,10 @@ return function(paths, options)
     refuse("usage.option", ("there is no %stest%s"):format(options.point and "crash test or failure " or "",
       options.filter and ' with "' .. options.filter .. '" in its file or name' or ""))
   end
-  local summary = ("%d passed, %d failed%s"):format(#tests - failed, failed,
-    options.real and "" or "; no server was contacted")
+  local summary = ("%d passed, %d failed%s%s"):format(#tests - failed - skipped, failed,
+    skipped > 0 and (", %d skipped"):format(skipped) or "", options.real and "" or "; no server was contacted")
   local write = function(path, text) disk.real["local.write_file"](path, text, { parents = true }) end
-  if options.junit then write(options.junit, report.junit(tests, failed)) end
+  if options.junit then write(options.junit, report.junit(tests, failed, skipped)) end
   if options.coverage then
     local coverage = native.internal("test/coverage")
     coverage.add(native.take_line_counts(), ".")

@@ -56,6 +56,7 @@ end
 ---@return string?
 function points.run(undisturbed, list, attempt, site_at)
   local test = undisturbed.test
+  if test.skipped then return nil end
   local only, allowed, failures = test.options.point, count_unrepeatable(undisturbed), {}
   if only and not list[only] then return ("there is no point %d; this test has %d"):format(only, #list) end
   test.has_baseline, test.details = not only, only and {} or test.details

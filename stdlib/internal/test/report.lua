@@ -31,14 +31,17 @@ end
 
 ---@param test test.Case
 ---@return string
-function report.text(test) return (test.failure and "FAIL  " or "ok    ") .. title(test) .. "\n" .. body(test, "  ") end
+function report.text(test)
+  if test.skipped then return "skip  " .. title(test) .. "\n" .. report.lines(test.skipped, "  ") end
+  return (test.failure and "FAIL  " or "ok    ") .. title(test) .. "\n" .. body(test, "  ")
+end
 
 ---@param test test.Case
 ---@param number integer
 ---@return string
 function report.tap(test, number)
-  return ("%s %d - %s\n"):format(test.failure and "not ok" or "ok", number, title(test):gsub("[\\#]", "\\%0"))
-    .. body(test, "# ")
+  return ("%s %d - %s%s\n"):format(test.failure and "not ok" or "ok", number, title(test):gsub("[\\#]", "\\%0"),
+    test.skipped and " # SKIP " .. native.printable(native.redact(test.skipped)) or "") .. body(test, "# ")
 end
 
 ---@param text string
@@ -51,17 +54,19 @@ end
 
 ---@param tests test.Case[]
 ---@param failed integer
+---@param skipped integer
 ---@return string
-function report.junit(tests, failed)
+function report.junit(tests, failed, skipped)
   local parts, seconds = {}, 0
   for i, test in ipairs(tests) do
     seconds = seconds + test.seconds
     parts[i] = ('    <testcase classname="%s" name="%s" file="%s" time="%.3f">%s</testcase>\n'):format(xml(test.file),
       xml(test.name), xml(test.file), test.seconds, test.failure
-      and ('<failure message="%s">%s</failure>'):format(xml(test.failure:match("[^\n]*")), xml(test.failure)) or "")
+      and ('<failure message="%s">%s</failure>'):format(xml(test.failure:match("[^\n]*")), xml(test.failure))
+      or test.skipped and ('<skipped message="%s"/>'):format(xml(test.skipped)) or "")
   end
   return ('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n  <testsuite name="opshost" tests="%d" failures="%d" '
-    .. 'errors="0" time="%.3f">\n%s  </testsuite>\n</testsuites>\n'):format(#tests, failed, seconds,
+    .. 'errors="0" skipped="%d" time="%.3f">\n%s  </testsuite>\n</testsuites>\n'):format(#tests, failed, skipped, seconds,
     table.concat(parts))
 end
 

@@ -22,12 +22,16 @@ local values = native.internal("test/values")
 ---@field has_baseline boolean?
 ---@field recorded string? the date of its recording
 ---@field failure string?
+---@field skipped string? the reason
 ---@field seconds number
 
 ---@class test.Runner
 ---@field registered table[]? the tests of the file that is being loaded
 ---@field folder string of the current file
 local runner = {}
+
+--- The metatable of what t.skip raises.
+runner.Skip = { __tostring = function() return "t.skip belongs in the function of a test, and must not depend on a fault" end }
 
 local SHOWN_CHANGES = 6
 
@@ -81,7 +85,12 @@ function runner.run(test)
   local began = native.now()
   local attempt = function(site, check)
     local failure = protected(test.options.timeout, function()
-      test.fn(site)
+      local ok, raised = pcall(test.fn, site)
+      if not ok and getmetatable(raised) == runner.Skip and not test.has_baseline and not site.failure then
+        test.skipped = raised.reason
+        return
+      end
+      if not ok then error(raised, 0) end
       if site.failure then error(site.failure, 0) end
       if check then check() end
     end)
@@ -94,7 +103,7 @@ function runner.run(test)
   else
     failure = attempt(native.internal("test/site/site").new(test))
   end
-  failure = failure or not test.options.point and unused_stubs(test)
+  failure = failure or not test.options.point and not test.skipped and unused_stubs(test)
   test.failure, test.seconds = failure and failure:gsub("/[^\n:\"]*%.lua:%d", disk.relative) or nil,
     native.now() - began
   local inferred = values.sorted_keys(test.inferred)

@@ -64,6 +64,27 @@ exits 2 "a test that takes too long"
 run run waits.lua
 exits 1 "a test file is no script"
 
+cat >skips.lua <<'END'
+local t = require "ops.test"
+t.test("old server", function() t.skip "needs <8.0>\n"; error "not reached" end)
+t.crash_test("crashes", function() t.skip "later" end)
+t.failure_test("fails", function() t.skip "later" end)
+t.test("passes", function() end)
+END
+run test skips.lua --tap --junit out/junit.xml
+exits 0 "skipped tests"
+prints 'TAP version 13
+ok 1 - skips.lua: old server # SKIP needs <8.0>\n
+ok 2 - skips.lua: crashes # SKIP later
+ok 3 - skips.lua: fails # SKIP later
+ok 4 - skips.lua: passes
+1..4
+# 1 passed, 0 failed, 3 skipped; no server was contacted'
+same "JUnit" '3 3 needs <8.0>' "$(python3 -c '
+import sys, xml.etree.ElementTree as xml
+suite = xml.parse(sys.argv[1]).find("testsuite")
+print(suite.get("skipped"), len(suite.findall("testcase/skipped")), suite[0][0].get("message"))' out/junit.xml)"
+
 run new fresh
 run test fresh_test.lua
 exits 0 "the test of a new procedure"

@@ -56,7 +56,7 @@ spec:
 end)
 
 test("a misspelled field is refused by every change", function()
-  if support.minor < 25 then return end
+  if support.minor < 25 then t.skip "the server validates fields only since 1.25" end
   support.in_namespace(function(cluster)
     local wrong = support.workload("Deployment", "wrong")
     wrong.spec.replica = 3

@@ -146,7 +146,7 @@ test("a workload that is being deleted refuses changes of its pods, and `apply` 
 end)
 
 test("a StatefulSet is rolled out only after minReadySeconds", function()
-  if support.minor < 25 then return end  -- older servers drop the field
+  if support.minor < 25 then t.skip "servers before 1.25 drop the field" end
   support.in_namespace(function(cluster)
     cluster:create(support.workload("StatefulSet", "db", { replicas = 1, spec = { minReadySeconds = 600 } }))
     local db = cluster:workload "statefulset/db"

@@ -12,7 +12,7 @@ local function count(name)
 end
 
 test("a change whose answer cannot be given has been made", function()
-  if not support.is_mariadb then return end  -- no statement of MySQL changes something and has rows
+  if not support.is_mariadb then t.skip "no statement of MySQL changes something and has rows" end
   with_table(db, "id INT PRIMARY KEY, text VARCHAR(2000)", function(name)
     local failure = t.raises("mysql.duplicate_column",
       'two columns of the result are called "id", but names in a row must be '

@@ -61,7 +61,7 @@ test("a server of another pair is refused although it has the primary's server_i
 end)
 
 test("the end of a chain of MariaDB servers catches up with its start", function()
-  if not support.is_mariadb then return end  -- MySQL compares sets of GTIDs, whatever the route
+  if not support.is_mariadb then t.skip "MySQL compares sets of GTIDs, whatever the route" end
   replica:wait_caught_up(primary, SOON)
   other:execute("RESET MASTER")
   other:set_global("gtid_slave_pos", primary:one("SELECT @@gtid_binlog_pos AS gtid").gtid)

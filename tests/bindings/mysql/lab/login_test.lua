@@ -60,7 +60,7 @@ test("an option file names server and account in [mysql], in capitals", function
 end)
 
 test("sha256_password logs in over a Unix socket", function()
-  if support.is_mariadb or support.major < 8 then return end  -- no such method; no RSA in the build of 5.7
+  if support.is_mariadb or support.major < 8 then t.skip "MariaDB lacks the method, and 5.7 RSA" end
   for _, password in ipairs { "lab-sha256", "" } do
     support.recreate(admin, "USER", "hashed@'%'", ("IDENTIFIED WITH sha256_password BY '%s'"):format(password))
     local db = support.administrator("TLS", { user = "hashed", password = password })
@@ -72,7 +72,7 @@ test("sha256_password logs in over a Unix socket", function()
 end)
 
 test("a server with an old TLS: `tls` says why it fails, and dumps work without it", function()
-  if support.has_modern_tls then return end
+  if support.has_modern_tls then t.skip "the server has a modern TLS" end
   local login = { port = PORT, user = "visitor", password = "lab-visitor" }
   local path = machine.temp() .. "/dump.sql"
   support.eval(("local app = mysql.connect{ port = %d, user = 'visitor', password = 'lab-visitor', database = 'app' }"

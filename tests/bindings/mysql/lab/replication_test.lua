@@ -101,7 +101,7 @@ test("a binary log that is not there: the io thread stops and says so", function
 end)
 
 test("told no channel, start and stop leave the others of a MySQL alone", function()
-  if support.is_mariadb then return end  -- see replication_faults_test.lua
+  if support.is_mariadb then t.skip "replication_faults_test.lua has this for MariaDB" end
   local change = ("CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %d, SOURCE_USER = 'x' "
     .. "FOR CHANNEL 'other'"):format(tonumber(support.env("LAB_MYSQL_TLS_PORT")))
   replica:execute(support.is_mysql57 and change:gsub("REPLICATION ", ""):gsub("SOURCE", "MASTER") or change)
@@ -119,7 +119,7 @@ test("told no channel, start and stop leave the others of a MySQL alone", functi
 end)
 
 test("a server of the other product is queried with its own commands, and is not the primary", function()
-  if support.is_mariadb then return end  -- it has one statement for all versions
+  if support.is_mariadb then t.skip "MariaDB has one statement for all versions" end
   local older = mysql.connect({ socket = support.env("LAB_MYSQL_OLDER_SOCKET"), user = "root" })
   support.follow(replica, replica:replica_status().applied)
   t.raises("mysql.other_primary", nil, function() replica:wait_caught_up(older, { timeout = "20s", every = "50ms" })

@@ -304,7 +304,7 @@ test("a deadlock may be tried again, a lock wait too", function()
 end)
 
 test("a row that another transaction has changed since it was read: the transaction may be tried again", function()
-  if not support.is_mariadb then return end
+  if not support.is_mariadb then t.skip "only MariaDB has this error" end
   local db = connect()
   with_table(db, "id INT PRIMARY KEY, v INT", function(name)
     db:execute("INSERT INTO " .. name .. " VALUES (1, 0)")

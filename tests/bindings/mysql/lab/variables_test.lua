@@ -47,7 +47,7 @@ test("a value beyond the limits raises, and the error has the server's value", f
 end)
 
 test("a value that another variable limits raises", function()
-  if support.is_mariadb then return end  -- it accepts a capacity above the maximum
+  if support.is_mariadb then t.skip "MariaDB accepts a capacity above the maximum" end
   keeping("innodb_io_capacity", function()
     local most = tonumber(value_of("innodb_io_capacity_max"))
     t.raises("mysql.variable_differs", nil, function() db:set_global("innodb_io_capacity", most + 1) end)

@@ -209,7 +209,7 @@ test("an agent that stands still: the connection's time ends it", function()
 end)
 
 test("more keys than the server lets us try: it says so, and which it had", function()
-  if lab.server() > 9 then return end  -- 10.6 lets in who has the right key third, with MaxAuthTries 2
+  if lab.server() > 9 then t.skip "10.6 accepts the third key with MaxAuthTries 2" end
   local folder = machine.temp()
   local one, two = lab.key "user_unknown", folder .. "/two"
   machine.run({ "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", two })
@@ -226,7 +226,7 @@ test("more keys than the server lets us try: it says so, and which it had", func
 end)
 
 test("a server that keeps out who failed to log in: it says so, and what to do", function()
-  if lab.server() < 10 then return end  -- PerSourcePenalties came with 9.8
+  if lab.server() < 10 then t.skip "PerSourcePenalties came with 9.8" end
   lab.lab("restart", "sshd-wary")
   local port = tonumber(lab.env "LAB_SSH_WARY_PORT")
   local options = { host = "127.0.0.1", port = port, host_key = "accept-new", known_hosts = machine.temp() .. "/known" }

@@ -89,7 +89,7 @@ end
 local function single() return connect_to "LAB_SSH_SINGLE_PORT" end
 
 test("a server that ends the channel and tells no exit code", function()
-  if lab.server() < 9 then return end  -- it has no ChannelTimeout
+  if lab.server() < 9 then t.skip "the server has no ChannelTimeout" end
   local failure = t.raises("ssh.lost", "keyonly@127.0.0.1:12229: command: the server closed the channel without an "
     .. "exit code: the command may have run, and may still run",
     function() connect_to("LAB_SSH_IMPATIENT_PORT"):run({ "sleep", "20" }) end)
