@@ -121,6 +121,13 @@ holds() {
   fi
 }
 
+# changes_of RUN: the changes that it has sent, one a line. If `show` fails, that is a line too, so that no test takes it
+# for a run without changes.
+changes_of() {
+  "$OPSHOST" show --json "$1" | jq -nr 'input.records | (map(select(.k == "outcome" and .error == null).id)) as $sent
+    | .[] | select(.k == "intent" and IN(.id; $sent[])) | "\(.function) \(.subject)"' || echo "cannot show the run $1"
+}
+
 # wait_until COMMAND...: up to 20 s.
 wait_until() {
   local deadline=$((SECONDS + 20))

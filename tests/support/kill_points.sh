@@ -81,6 +81,9 @@ every_point() {
   rm -f "$TMPDIR/points"
 }
 
+# run_shows NAME CONDITION: whether jq finds it true of the newest run in that world.
+run_shows() { OPSHOST_STATE=$worlds/$1/state "$OPSHOST" runs --json | jq -ne "input | max_by(.began) // error | $2" >/dev/null; }
+
 # A run that was killed before its first record was whole does not exist; it is begun again.
 finish_run() {
   local name=$1 phase=$2
@@ -92,15 +95,15 @@ finish_run() {
   fi
   case $phase in
     run)
-      [[ $(OPSHOST_STATE=$worlds/$name/state "$OPSHOST" show last) == *"state      done"* ]] && return
+      run_shows "$name" '.state == "done"' && return
       take_on "$name" resume --answers "$answers" --in-doubt retry "$(run_id "$name")"
       ;;
     rollback)
-      [[ $(OPSHOST_STATE=$worlds/$name/state "$OPSHOST" show last) == *"state      rolled_back"* ]] && return
+      run_shows "$name" '.state == "rolled_back"' && return
       take_on "$name" resume --rollback --answers "$answers" --in-doubt retry "$(run_id "$name")"
       ;;
     clean-up)
-      [[ $(OPSHOST_STATE=$worlds/$name/state "$OPSHOST" show last) != *"pending clean-ups"* ]] && return
+      run_shows "$name" '.owed | length == 0' && return
       take_on "$name" cleanup "$(run_id "$name")"
       ;;
   esac

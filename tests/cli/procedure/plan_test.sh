@@ -6,8 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 export OPSHOST_STATE=$PWD/state
 
-# sent: the changes of the latest run, as `show` has them.
-sent() { "$OPSHOST" show last | grep -c ': sent' || true; }
+sent() { changes_of last | wc -l; }
 
 # A restart is a stop and a start ------------------------------------------------------------------------------------------
 

@@ -5,7 +5,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/fleet/lab/world.sh"
 inventory 1
 fleet=("${mark[@]}" "${on[@]}" --shards 1)
-is_done() { "$OPSHOST" show last 2>/dev/null | grep -q '^state      done'; }
+is_done() { [[ $("$OPSHOST" show --json last 2>/dev/null | jq -r .state) == "done" ]]; }
 # As an operator does, who looks at the host if the journal cannot tell.
 take_on() {
   for _ in 1 2 3 4 5; do

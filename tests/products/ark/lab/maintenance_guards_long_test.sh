@@ -147,7 +147,7 @@ same "the side that writes now" 0 "$(sql ark2 hitsdb-mysql_minidbpaas_2 'SELECT 
 procedure run stop ark1 --writable-side switch
 exits 0 "the stop once more"
 "$OPSHOST" show last >show.txt
-same "changes of the second stop" 0 "$(grep -c ': sent' show.txt || true)"
+same "changes of the second stop" "" "$(changes_of last)"
 same "steps that do not say why: those of a person" "  back up the client node: done
   what the host is: \"yes\" (confirm, by --answers)" "$(unexplained show.txt | sed 's/, [0-9].*//')"
 procedure run start ark1

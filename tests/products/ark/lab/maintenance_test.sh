@@ -81,7 +81,7 @@ watch ark1 again.txt
 procedure run start ark1
 exits 0 "the start once more"
 "$OPSHOST" show last >show.txt
-same "changes of the second start" 0 "$(grep -c ': sent' show.txt || true)"
+same "changes of the second start" "" "$(changes_of last)"
 same "steps that do not say why" "    Butler: done" "$(unexplained show.txt | sed 's/, [0-9].*//')"
 same "what happened to containers" "" "$(seen again.txt)"
 finish

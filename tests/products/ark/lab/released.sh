@@ -28,14 +28,14 @@ cut_at_each_step() {
     for how in --rollback ""; do
       rm -rf copy && cp -a state copy
       head -n "$line" "state/$journal" >"copy/$journal"
-      sent=$(changes_of last | wc -l)
+      sent=$(changes_of last)
       resume ${how:+"$how"} last
-      if [[ $how && $* == *" stop "* ]] && ((sent > 0)); then
+      if [[ $how && $* == *" stop "* && $sent ]]; then
         exits 5 "$*: cut at record $line, a rollback is refused"
       else
         exits 0 "$*: cut at record $line $how"
       fi
-      same "its changes" "$sent" "$(changes_of last | wc -l)"
+      same "its changes" "$sent" "$(changes_of last)"
     done
   done
 }

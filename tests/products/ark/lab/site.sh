@@ -21,8 +21,6 @@ recover() {
   [[ $verb != run || ! -e answers.json ]] || options+=(--answers answers.json)
   long "$verb" --inventory "$LAB_ARK_INVENTORY" "${options[@]}" ark.recover "$@"
 }
-# changes_of RUN: the changes that a run has sent, one a line.
-changes_of() { "$OPSHOST" show "$1" | grep ': sent' || true; }
 
 # A person's answers where nothing is special.
 usual_answers() { echo '{ "what the host is": "yes", "DRDS/capacity": "one less" }' >answers.json; }

@@ -42,5 +42,5 @@ wait_until all_backup_programs
 procedure run upgrade.backup_program "${upgrade[@]}"
 exits 0 "the upgrade once more"
 prints "all backup programs have version 1.1-20200515-linux already"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 finish

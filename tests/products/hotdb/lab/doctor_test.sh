@@ -32,5 +32,5 @@ reports 'config account on hotdb4 differs'
 procedure run pair.switch --nodes hotdb1,hotdb2
 exits 5 "a procedure that depends on the manager port"
 holds "it names the assumption" grep -qF 'manager port on hotdb2 is unknown' "$TMPDIR/stderr"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 finish

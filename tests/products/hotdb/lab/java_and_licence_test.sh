@@ -23,7 +23,7 @@ exits 0 "the installation"
 holds "the user hotdb can run it" on hotdb2 'runuser -u hotdb -- /usr/local/jdk8/jdk8u252-b09/bin/java -version'
 procedure run "${install[@]}"
 exits 0 "the installation once more"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 
 procedure plan "${request[@]}"
 exits 10 "a plan of the request"

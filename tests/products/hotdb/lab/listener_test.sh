@@ -42,5 +42,5 @@ same "what the primary is connected with" "1 1" "$(listeners)"
 procedure run upgrade.listener "${upgrade[@]}"
 exits 0 "the upgrade once more"
 prints "all listeners have version 1.1-20200515-linux already"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 finish

@@ -51,7 +51,7 @@ same "the schema on the other config database" 2.5.4 "$(config_sql hotdb2 'SELEC
 procedure run upgrade.node "${upgrade[@]}"
 exits 0 "the upgrade once more"
 prints "hotdb1 has version 2.5.4-20200320 already"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 
 # --- a version with a licence of its own ---------------------------------------------------------------------------
 
@@ -73,7 +73,7 @@ on hotdb1 "sed -i '2i umask 027' /usr/local/hotdb/hotdb-server/bin/hotdb_server"
 new_build=(--target hotdb1 --package hotdb-server-2.5.6-20201201.tar.gz --old-package "$(package 2.5.6)")
 procedure run upgrade.node "${new_build[@]}"
 holds "an unattended run is asked about the manual edit" grep -qF '"settings by hand on hotdb1" needs an answer' "$TMPDIR/stderr"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 echo '{ "settings by hand on hotdb1": "new" }' >answers.json
 long plan --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json hotdb.upgrade.node "${new_build[@]}"
 holds "the edit can be declined" grep -qF 'by hand (NOT carried over)' "$TMPDIR/stdout"

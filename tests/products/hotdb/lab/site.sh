@@ -62,8 +62,6 @@ use_java_of_lab() {
 }
 # page_of PLAN: what a person signs.
 page_of() { sed -n 's/^begin: question (confirm): //; /^Upgrade of /,/^Begin?/p' "$1"; }
-# changes_of RUN: how many changes it has sent.
-changes_of() { "$OPSHOST" show "$1" | grep -c ': sent' || true; }
 
 # begin_writer: a client that writes through the virtual address. end_writer: ends it; `losses`, `longest` (seconds) and
 # `confirmed` say what it noticed.

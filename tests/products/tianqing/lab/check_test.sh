@@ -114,7 +114,7 @@ holds "no password of it is here" test -z "$(grep -rlF lab-sabre-password "$TMPD
 run_id=$(last_run)
 procedure run remove_old_sabre
 exits 0 "once more"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 long resume "$run_id" --rollback
 exits 0 "its rollback"
 same "what is there again" "$before" "$(sabre)"

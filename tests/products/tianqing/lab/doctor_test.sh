@@ -19,7 +19,7 @@ exits 2 "a tool with another output"
 holds "it is unknown" grep -qF -- '- tools on app2 is unknown: the output of ss has an unknown format' "$TMPDIR/stdout"
 procedure run stop
 exits 5 "a stop does not begin"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 on app2 rm /usr/local/bin/ss
 
 sed -i 's/:8080/:8079/' own/tianqing/site.lua

@@ -17,7 +17,7 @@ exits 0 "a limit for all services"
 same "the settings" "da.skylar.rate_limit.enable true da.skylar.rate_limit.max_request_per_unit 500" "$(etcd)"
 procedure run limit --requests 500
 exits 0 "once more"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 procedure run limit --requests 90
 exits 0 "another one"
 long resume last --rollback

@@ -39,5 +39,3 @@ generation() { kubectl get deployment "$1" -o 'jsonpath={.metadata.generation}';
 flags() { kubectl get deployment "$1" -o json | jq -r '.spec.template.spec.containers[0].args | join(" ")'; }
 # last_run: the id of the newest run.
 last_run() { find "$OPSHOST_STATE/runs" -mindepth 1 -maxdepth 1 -printf '%f\n' | sort | tail -n 1; }
-# changes_of RUN: how many changes it has sent.
-changes_of() { "$OPSHOST" show "$1" | grep -c ': sent' || true; }

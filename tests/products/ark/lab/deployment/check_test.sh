@@ -163,7 +163,7 @@ SELINUXTYPE=targeted" "$(cat "$node3/lab/selinux" "$node3/selinux/config")"
 state_of node3 >corrected.txt
 check --answers answers.json ark.deployment.check "${known[@]}" --fix
 exits 0 "once more"
-same "changes" 0 "$(changes_of last)"
+same "changes" "" "$(changes_of last)"
 state_of node3 >after.txt
 same "the host" "$(cat corrected.txt)" "$(cat after.txt)"
 

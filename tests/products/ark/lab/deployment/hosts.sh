@@ -124,6 +124,3 @@ start_smtp() {
   host_processes+=($!)
   wait_until test -s "smtp.$1"
 }
-
-# changes_of RUN: how many changes it has sent.
-changes_of() { "$OPSHOST" show "$1" | grep -c ': sent' || true; }

@@ -43,7 +43,7 @@ run resume last
 exits 0 "resumed, now that it runs"
 fill new.tar.gz,old.tar.gz
 exits 0 "once more"
-same "changes" 0 "$(changes_of last)"
+same "changes" "" "$(changes_of last)"
 
 fill new.tar.gz,old.tar.gz,other.tar.gz
 exits 0 "with one that is older than the newest"

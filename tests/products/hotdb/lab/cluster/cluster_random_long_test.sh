@@ -67,7 +67,7 @@ for seed in ${SEEDS:-1 2 3 4}; do
   what=$name
   same "stops without a majority" "" "$(cat violations)"
   runs "$victim" || component "$victim" start || true
-  if ! "$OPSHOST" runs | grep -q rolled_back; then
+  if ! "$OPSHOST" runs --json | jq -ne 'input | any(.state == "rolled_back")' >/dev/null; then
     refused=$((refused + 1))
     wait_until runs "$victim"
     long "${rollback[@]}"

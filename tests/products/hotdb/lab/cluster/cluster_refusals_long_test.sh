@@ -10,7 +10,7 @@ refused() {
   procedure run upgrade.cluster --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)" "${@:3}"
   exits 5 "$1"
   same "$1: what it says" "$2" "$(sed -E '1s#^opshost: [^ ]*\.lua:[0-9]+: ##; /\]$/q' "$TMPDIR/stderr")"
-  same "$1: its changes" 0 "$(changes_of last)"
+  same "$1: its changes" "" "$(changes_of last)"
 }
 
 refused "two nodes of three" "$(not_met "the nodes are one cluster" \

@@ -34,7 +34,7 @@ back hotdb1 $LAB_HOTDB1:3323" "$(balancer)"
 procedure run upgrade.cluster "${upgrade[@]}"
 exits 0 "the upgrade once more"
 prints "all nodes have version 2.5.4-20200320-linux already"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 
 long plan --rollback --page "$upgraded"
 exits 10 "the page of its rollback"

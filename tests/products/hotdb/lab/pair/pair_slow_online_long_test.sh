@@ -14,7 +14,7 @@ echo 'return { hooks = { ["hotdb.config.check"] = function(args) return args.hos
 export OPSHOST_SCRIPTS=$PWD/own
 procedure run pair.switch --nodes hotdb1,hotdb2
 exits 2 "the hook says that the check failed"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 
 PASSES=hotdb1 procedure run pair.switch --nodes hotdb1,hotdb2
 exits 0 "online answers at the end"

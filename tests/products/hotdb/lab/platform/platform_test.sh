@@ -43,6 +43,6 @@ processes hotdb4 >processes.txt
 procedure run upgrade.platform "${upgrade[@]}"
 exits 0 "the upgrade once more"
 prints "hotdb4 has version 2.5.4-20200320-linux already"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 same "what runs after it" "$(cat processes.txt)" "$(processes hotdb4)"
 finish

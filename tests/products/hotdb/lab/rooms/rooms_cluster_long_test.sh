@@ -19,7 +19,7 @@ refused() {
   procedure run upgrade.rooms "${upgrade[@]}" "${@:3}"
   exits 5 "$1"
   same "$1: what it says" "$2" "$(sed -E '1s#^opshost: [^ ]*\.lua:[0-9]+: ##; /\]$/q' "$TMPDIR/stderr")"
-  same "$1: its changes" 0 "$(changes_of last)"
+  same "$1: its changes" "" "$(changes_of last)"
 }
 
 refused "no node of the center" "$(not_met "nodes of both rooms are given" \

@@ -20,5 +20,5 @@ same "versions of the schema" "2.4.9 2.5.1 2.5.3 2.5.4" \
   "$(config_sql hotdb1 'SELECT version FROM hotdb_schema_version ORDER BY version' | paste -sd ' ')"
 procedure run upgrade.rooms --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)"
 exits 0 "the upgrade once more"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 finish

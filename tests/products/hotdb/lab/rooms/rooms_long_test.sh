@@ -34,5 +34,5 @@ same "the schema in the recovery room" 2.5.4 "$(schema_of hotdb3)"
 
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 0 "the upgrade once more"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 finish

@@ -71,7 +71,7 @@ same "keepalived and the address" "$(cat keepalived.txt)" "$(keepalived)"
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 0 "the upgrade once more"
 holds "it says that a node is switched off" grep -qxF "all nodes of the recovery room have version 2.5.4-20200320-linux already; these are switched off: hotdb3" "$TMPDIR/stdout"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 
 # --- both are ----------------------------------------------------------------------------------------------------------
 
@@ -87,7 +87,7 @@ hotdb3 off 2.5.6" "$(site)"
 same "keepalived" "$(cat keepalived.txt)" "$(keepalived)"
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 0 "this one once more"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 
 component hotdb2 start
 component hotdb3 start

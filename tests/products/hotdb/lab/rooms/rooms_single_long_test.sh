@@ -41,5 +41,5 @@ same "starts of the center's new version" 1 "$(starts hotdb1)"
 same "the virtual address of the recovery room" hotdb2 "$(holder_of_recovery_room)"
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 0 "the upgrade once more"
-same "its changes" 0 "$(changes_of last)"
+same "its changes" "" "$(changes_of last)"
 finish
