@@ -1,25 +1,99 @@
--- Splits a command line with the quoting of a POSIX shell. Nothing is expanded.
+-- Splits text into words with the quoting of a POSIX shell. Nothing is expanded.
+local shell_words = {}
 
+--- What ends plain text, as parts of patterns: outside of quotes, and in double quotes.
+---@alias shell_words.Specials { bare: string, quoted: string }
+
+---@type shell_words.Specials, shell_words.Specials
+local OF_SCRIPT, OF_LINE = { bare = ";$`&|<>()", quoted = "$`" }, { bare = "", quoted = "" }
+
+---@param text string
+---@param at integer
+---@return nil, string
+local function unsupported(text, at)
+  local _, breaks = text:sub(1, at):gsub("\n", "")
+  return nil, ("line %d: %s is shell syntax that is not supported here"):format(breaks + 1, text:sub(at, at))
+end
+
+--- The text in double quotes and the position after it; or nil and the problem.
+---@param text string
+---@param at integer
+---@param specials shell_words.Specials
+---@return string?, any
+local function double_quoted(text, at, specials)
+  local parts = {}
+  while true do
+    local plain = text:match('^[^"\\' .. specials.quoted .. "]*", at)
+    parts[#parts + 1], at = plain, at + #plain
+    local char, escaped = text:sub(at, at), text:sub(at + 1, at + 1)
+    if char == "" then return nil, "a double quote is not closed" end
+    if char == '"' then return table.concat(parts), at + 1 end
+    if char ~= "\\" then return unsupported(text, at) end
+    parts[#parts + 1] = escaped == "\n" and "" or escaped:find('["$`\\]') and escaped or "\\" .. escaped
+    at = at + 2
+  end
+end
+
+--- One word and the position after it; or nil and the problem.
+---@param text string
+---@param at integer
+---@param specials shell_words.Specials
+---@return string?, any
+local function word_at(text, at, specials)
+  local parts = {}
+  while true do
+    local plain = text:match("^[^%s'\"\\" .. specials.bare .. "]*", at)
+    parts[#parts + 1], at = plain, at + #plain
+    local char, part, after = text:sub(at, at), nil, nil
+    if char == "" or char:find("[%s;]") then return table.concat(parts), at end
+    if char == "'" then
+      part, after = text:match("^'([^']*)'()", at)
+      after = after or "a single quote is not closed"
+    elseif char == '"' then
+      part, after = double_quoted(text, at + 1, specials)
+    elseif char == "\\" then
+      local escaped = text:sub(at + 1, at + 1)
+      part, after = escaped == "" and "\\" or escaped == "\n" and "" or escaped, at + 1 + #escaped
+    else
+      part, after = unsupported(text, at)
+    end
+    if not part then return nil, after end
+    parts[#parts + 1], at = part, after
+  end
+end
+
+--- The words of one command line. Operators, `$` and `#` are text.
 ---@param line string
 ---@return string[]? nil: a quote is not closed
-return function(line)
-  local words, word, quote, is_escaped = {}, nil, nil, false
-  for character in line:gmatch(".") do
-    if is_escaped then
-      local keeps_backslash = quote and not character:find('["\\$`]')
-      word, is_escaped = word .. (keeps_backslash and "\\" or "") .. character, false
-    elseif character == "\\" and quote ~= "'" then
-      word, is_escaped = word or "", true
-    elseif character == quote then
-      quote = nil
-    elseif not quote and character:find("['\"]") then
-      word, quote = word or "", character
-    elseif not quote and character:find("%s") then
-      words[#words + 1], word = word, nil
-    else
-      word = (word or "") .. character
-    end
+function shell_words.of_line(line)
+  local words, at = {}, line:find("%S")
+  while at do
+    local word, after = word_at(line, at, OF_LINE)
+    if not word then return nil end
+    words[#words + 1], at = line:sub(at, after - 1) ~= "\\\n" and word or nil, line:find("%S", after)
   end
-  words[#words + 1] = is_escaped and word .. "\\" or word
-  return not quote and words or nil
+  return words
 end
+
+--- The words of each command; or nil and the problem, such as an operator or an expansion.
+---@param script string
+---@return string[][]?, string?
+function shell_words.of_script(script)
+  local text = script:gsub("\r\n", "\n"):gsub("^\239\187\191", "") .. "\n"
+  local commands, words, at = {}, {}, 1
+  while at <= #text do
+    local char = text:sub(at, at)
+    if (char == "\n" or char == ";") and words[1] then commands[#commands + 1], words = words, {} end
+    local after_blank = text:match("^[%s;]()", at) or text:match("^#[^\n]*()", at) or text:match("^\\\n()", at)
+    local word, after = nil, after_blank
+    if not after_blank then
+      word, after = word_at(text, at, OF_SCRIPT)
+      if not word then return nil, after end
+    end
+    words[#words + 1], at = word, after
+  end
+  commands[#commands + 1] = words[1] and words or nil
+  return commands
+end
+
+return shell_words

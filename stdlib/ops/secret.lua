@@ -142,7 +142,7 @@ module.fn { "from",
     if kind == "env" then return exports.env(rest) end
     if kind == "file" then return exports.file(rest) end
     if kind == "command" then
-      local words = native.internal("shell_words")(rest)
+      local words = native.internal("shell_words").of_line(rest)
         or error(native.new_error("secret.reference", "a quote in the reference command:... is not closed"), 0)
       if #words > 0 then return exports.command(words) end
     end

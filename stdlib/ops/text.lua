@@ -15,6 +15,9 @@ for _, row in ipairs(rows) do print(row.name, row.state) end]],
 module.error("text.columns", "a table's header lacks an expected column",
   "compare the header in the message with `names`")
 
+module.error("text.shell", "the script has an open quote, or syntax that only a shell can evaluate, such as a pipe or `$`",
+  "close the quote, or write the values as text")
+
 module.record("FieldsOptions", "How to split a line", {
   { "separator", "string", "the text between two fields; default: any number of blanks" },
   { "most", "integer", "maximum number of fields; the last one gets the rest of the line" },
@@ -224,6 +227,20 @@ print(rows[1].pid, rows[1].cmd)]],
       end
     end
     return records
+  end,
+}
+
+module.fn { "shell_commands",
+  params = { { "script", "string", "shell commands, separated by line breaks or semicolons" } },
+  returns = "string[][]", returns_doc = "the words of each command, without their quotes",
+  raises = { "text.shell" },
+  doc = "Split a simple shell script into commands and words, without running it",
+  example = [[
+local commands = require("ops.text").shell_commands("docker run -e 'GREETING=good day' web  # the shop")
+print(commands[1][4])]],
+  run = function(script)
+    local commands, problem = native.internal("shell_words").of_script(script)
+    return commands or error(native.new_error("text.shell", problem), 0)
   end,
 }
 
