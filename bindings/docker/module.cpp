@@ -15,9 +15,9 @@
 #include "bindings/docker/exec/tracked.hpp"
 #include "bindings/docker/files/file_commands.hpp"
 #include "bindings/docker/files/files.hpp"
-#include "bindings/net/base64.hpp"
 #include "bindings/net/named_error.hpp"
 #include "host/cli/binding.hpp"
+#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/to_lua.hpp"
 
@@ -58,7 +58,7 @@ Awaitable<void> write_text(Call& call, std::shared_ptr<Container> container, std
   co_await std::move(writing);
 }
 
-std::optional<std::string> from_base64(const std::string& text) { return net::base64_decoded(text); }
+std::optional<std::string> from_base64(const std::string& text) { return base64_decoded(text); }
 
 void declare_engine(Module& module) {
   module.type<Connection>("Engine", "A Docker engine", &Connection::subject)

@@ -6,11 +6,11 @@
 #include "bindings/k8s/pod.hpp"
 #include "bindings/k8s/program.hpp"
 #include "bindings/k8s/shard.hpp"
-#include "bindings/net/base64.hpp"
 #include "bindings/net/no_proxy.hpp"
 #include "host/cli/binding.hpp"
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
+#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/journal/records.hpp"
@@ -89,12 +89,12 @@ std::shared_ptr<Manifest> manifest(const Body& content, Any shown, std::string n
       Manifest{.json = content.manifest->json, .shown = std::move(shown), .name = std::move(name)});
 }
 
-std::optional<std::string> from_base64(const std::string& text) { return net::base64_decoded(text); }
-std::string text_to_base64(const std::string& text) { return net::base64_encoded(text); }
+std::optional<std::string> from_base64(const std::string& text) { return base64_decoded(text); }
+std::string text_to_base64(const std::string& text) { return base64_encoded(text); }
 /// The value of a Secret; nullopt: not base64. `redacted`: it is a password, which nothing may show; other values are
 /// ordinary words, such as names of users.
 std::optional<Secret> open_secret(const std::string& text, std::string origin, bool redacted) {
-  auto value = net::base64_decoded(text);
+  auto value = base64_decoded(text);
   if (!value) return std::nullopt;
   if (redacted) return Secret(std::move(*value), std::move(origin));
   const UnregisteredSecrets scope;
@@ -103,7 +103,7 @@ std::optional<Secret> open_secret(const std::string& text, std::string origin, b
 // Not registered for redaction: its value in base64 is redacted together with the secret itself.
 Secret to_base64(const Secret& secret) {
   const UnregisteredSecrets scope;
-  return {net::base64_encoded(secret.reveal()), secret.origin()};
+  return {base64_encoded(secret.reveal()), secret.origin()};
 }
 
 std::string sha256(const std::string& text) { return sha256_hex(text); }

@@ -3,9 +3,9 @@
 #include <array>
 #include <boost/asio/ip/address.hpp>
 
-#include "bindings/net/base64.hpp"
 #include "bindings/net/failure.hpp"
 #include "bindings/net/http/parser.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::net {
 

@@ -4,7 +4,7 @@
 #include <initializer_list>
 #include <map>
 
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -92,7 +92,7 @@ std::string login_header(const ImageReference& image, const std::optional<Stored
     if (login->registry_token) fields.emplace_back("registrytoken", login->registry_token->reveal());
   }
   // The engine takes only the URL alphabet, and pulls without a login if it cannot decode the header.
-  auto header = net::base64_encoded(json_text(Value(std::move(fields))));
+  auto header = base64_encoded(json_text(Value(std::move(fields))));
   std::ranges::replace(header, '+', '-');
   std::ranges::replace(header, '/', '_');
   return header;

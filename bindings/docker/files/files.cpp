@@ -16,7 +16,7 @@
 #include "host/runtime/json/record.hpp"
 #include "host/runtime/log/log.hpp"
 
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::docker {
 
@@ -68,7 +68,7 @@ std::string decoded_base64(std::string text) {
   std::ranges::replace(text, '-', '+');
   std::ranges::replace(text, '_', '/');
   text.append((4 - text.size() % 4) % 4, '=');
-  return net::base64_decoded(text).value_or("");
+  return base64_decoded(text).value_or("");
 }
 
 std::string archive_target(const Container& container, const std::string& path) {

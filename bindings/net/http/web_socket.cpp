@@ -6,8 +6,8 @@
 #include <random>
 #include <utility>
 
-#include "bindings/net/base64.hpp"
 #include "bindings/net/failure.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::net {
 

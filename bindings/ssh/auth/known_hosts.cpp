@@ -12,7 +12,7 @@
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::ssh {
 
@@ -32,8 +32,8 @@ bool is_hash_of(std::string_view entry, const std::string& name) {
   entry.remove_prefix(3);
   const std::size_t bar = entry.find('|');
   if (bar == std::string_view::npos) return false;
-  const std::string salt = net::base64_decoded(entry.substr(0, bar)).value_or("");
-  const std::string wanted = net::base64_decoded(entry.substr(bar + 1)).value_or("");
+  const std::string salt = base64_decoded(entry.substr(0, bar)).value_or("");
+  const std::string wanted = base64_decoded(entry.substr(bar + 1)).value_or("");
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   const void* text = name.data();
@@ -70,7 +70,7 @@ KnownHosts KnownHosts::parse(std::string text, const std::string& file) {
     if (names.front() == '@' && !revoked && !authority) continue;
     if (revoked || authority) names = next_word(line);
     const std::string_view type = next_word(line);
-    std::string key = net::base64_decoded(next_word(line)).value_or("");
+    std::string key = base64_decoded(next_word(line)).value_or("");
     const std::string place = file + ":" + std::to_string(number) + ": ";
     if (names.empty() || key.empty() || key_type(key) != type) {
       const std::size_t blank = find_false_blank(whole);
@@ -139,7 +139,7 @@ std::string known_name(const std::string& host, int port) {
 }
 
 std::string known_line(const std::string& name, std::string_view public_key) {
-  return name + " " + key_type(public_key) + " " + net::base64_encoded(public_key) + "\n";
+  return name + " " + key_type(public_key) + " " + base64_encoded(public_key) + "\n";
 }
 
 }  // namespace opshost::ssh

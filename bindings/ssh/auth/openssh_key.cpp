@@ -10,7 +10,7 @@
 #include "bindings/ssh/auth/key_error.hpp"
 #include "bindings/ssh/transport/wire.hpp"
 
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::ssh {
 
@@ -31,7 +31,7 @@ std::string body_of(std::string_view text) {
   for (const char letter : text.substr(begin + kBegin.size(), end - begin - kBegin.size())) {
     if (letter != '\n' && letter != '\r' && letter != ' ' && letter != '\t') letters.push_back(letter);
   }
-  std::string bytes = net::base64_decoded(letters).value_or("");
+  std::string bytes = base64_decoded(letters).value_or("");
   if (bytes.empty()) throw damaged_key("it is not valid base64");
   return bytes;
 }

@@ -5,7 +5,7 @@
 #include "bindings/ssh/transport/wire.hpp"
 #include "host/runtime/base/error.hpp"
 
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::ssh {
 
@@ -17,7 +17,7 @@ std::string public_key_of_line(std::string_view text) {
   if (blank == std::string_view::npos) return {};
   const std::string_view type = text.substr(0, blank);
   text.remove_prefix(std::min(text.find_first_not_of(" \t", blank), text.size()));
-  std::string key = net::base64_decoded(text.substr(0, text.find_first_of(" \t"))).value_or("");
+  std::string key = base64_decoded(text.substr(0, text.find_first_of(" \t"))).value_or("");
   if (key_type(key) != type) return {};
   return key;
 }

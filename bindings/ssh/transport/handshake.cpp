@@ -12,7 +12,7 @@
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/fiber/blocking.hpp"
 
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::ssh {
 
@@ -120,7 +120,7 @@ Error host_key_error(const Progress& progress, const HostKey& shown, const char*
   ConnectionFailure record = record_of(progress);
   record.fingerprint = shown.fingerprint;
   record.key_type = shown.type;
-  record.key = net::base64_encoded(shown.key);
+  record.key = base64_encoded(shown.key);
   Error error = progress.failure(code, message);
   error.set_detail(value_of(record));
   return error;

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::ssh {
 
@@ -75,7 +75,7 @@ std::string fingerprint(std::string_view public_key) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   EVP_Digest(public_key.data(), public_key.size(), digest.data(), &size, EVP_sha256(), nullptr);
-  std::string text = net::base64_encoded(std::string(digest.begin(), digest.begin() + size));
+  std::string text = base64_encoded(std::string(digest.begin(), digest.begin() + size));
   text.erase(std::find(text.begin(), text.end(), '='), text.end());
   return "SHA256:" + text;
 }

@@ -1,5 +1,4 @@
 // Text and terminal functions of the runtime, for the front end.
-#include <openssl/evp.h>
 #include <unistd.h>
 
 #include "host/cli/natives/front_end.hpp"
@@ -8,6 +7,7 @@
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/secrets/without_credentials.hpp"
+#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -38,13 +38,7 @@ std::optional<bool> ask_yes_or_no(const std::string& question) {
   return confirm(question);
 }
 
-std::string sha256_base64(const std::string& text) {
-  const auto digest = from_hex(sha256_hex(text));
-  const std::vector<unsigned char> bytes(digest.begin(), digest.end());
-  std::array<unsigned char, 64> encoded{};
-  return {encoded.data(),
-          encoded.data() + EVP_EncodeBlock(encoded.data(), bytes.data(), static_cast<int>(bytes.size()))};
-}
+std::string sha256_base64(const std::string& text) { return base64_encoded(from_hex(sha256_hex(text))); }
 
 std::optional<std::size_t> secret_in_lua(const std::string& text) {
   const auto found = find_secret_values(text, TextKind::lua);

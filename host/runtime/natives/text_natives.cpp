@@ -1,6 +1,7 @@
-// Text for terminals: columns, tables.
+// Text: columns and tables for terminals, base64.
 #include <algorithm>
 
+#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/interrupt.hpp"
 #include "host/runtime/natives/declared.hpp"
@@ -91,6 +92,8 @@ std::string table_text(const std::vector<std::string>& titles, std::vector<std::
   return table.text(false);
 }
 
+std::string to_base64(const std::string& bytes) { return base64_encoded(bytes); }
+
 // ascending(one, other) -> one < other; for table.sort. Raises the stop if the script has to end
 int ascending(lua_State* state) {
   if (interrupt_pending()) raise_interrupt(state);
@@ -106,6 +109,7 @@ void add_text_natives(lua_State* state) {
 }
 
 void declare_text_natives(Module& natives) {
+  natives.observe("to_base64", to_base64, {{"bytes"}}, "With padding, on one line");
   natives.observe("columns_of", columns_of, {{"line"}, {"offsets"}}, "The terminal columns of these bytes of a line");
   natives.observe("table_text", table_text, {{"titles"}, {"rows"}}, "Aligned columns");
 }

@@ -91,18 +91,11 @@ local function comment(text, style_name, decoration)
   return (style[2] or "") .. (border ~= "" and border .. "\n" or "") .. lines .. "\n" .. border .. (style[3] or "")
 end
 
-local BASE64 = unicode.characters("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/")
-
 ---@param text string
 ---@return string
 local function base64(text)
   values.check_size(#text / 3 * 4)
-  return (text:gsub("..?.?", function(bytes)
-    local a, b, c = (bytes .. "\0\0"):byte(1, 3)
-    local bits, digits = a * 65536 + b * 256 + c, ""
-    for i = 0, #bytes do digits = digits .. BASE64[math.floor(bits / 64 ^ (3 - i)) % 64 + 1] end
-    return digits .. ("="):rep(3 - #bytes)
-  end))
+  return native.to_base64(text)
 end
 
 ---@param has fun(text: string, part: string): boolean

@@ -1,10 +1,10 @@
 // Private keys and known hosts, without a server.
-#include "bindings/net/base64.hpp"
 #include "bindings/ssh/auth/bcrypt_pbkdf.hpp"
 #include "bindings/ssh/auth/known_hosts.hpp"
 #include "bindings/ssh/auth/private_key.hpp"
 #include "bindings/ssh/config/wildcard.hpp"
 #include "bindings/ssh/transport/wire.hpp"
+#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/wildcard.hpp"
 #include "tests/bindings/ssh/lab/client/support.hpp"
 
@@ -41,7 +41,7 @@ TEST_CASE("private keys of every format have the public key that stands beside t
     std::string blob;
     line >> type >> blob;
     CHECK(key->type() == type);
-    CHECK(opshost::net::base64_encoded(key->public_key()) == blob);
+    CHECK(opshost::base64_encoded(key->public_key()) == blob);
   }
 }
 

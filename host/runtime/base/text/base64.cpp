@@ -1,14 +1,14 @@
-#include "bindings/net/base64.hpp"
+#include "host/runtime/base/text/base64.hpp"
 
 #include <openssl/evp.h>
 
 #include <algorithm>
 
-namespace opshost::net {
+namespace opshost {
 
 namespace {
 
-constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr std::string_view kBase64Digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 unsigned char* bytes_of(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());  // OpenSSL's type for bytes
@@ -34,7 +34,7 @@ std::optional<std::string> base64_decoded(std::string_view text) {
   const auto end = digits.find_last_not_of('=') + 1;
   const auto padding = digits.size() - end;
   // OpenSSL's decoder takes some other characters for the end of the text.
-  const bool is_plain = digits.find_first_not_of(kDigits) >= end;
+  const bool is_plain = digits.find_first_not_of(kBase64Digits) >= end;
   if (digits.size() % 4 != 0 || padding > 2 || !is_plain) return std::nullopt;
   if (digits.empty()) return std::string();
   std::string bytes(digits.size() / 4 * 3, '\0');
@@ -44,4 +44,4 @@ std::optional<std::string> base64_decoded(std::string_view text) {
   return bytes;
 }
 
-}  // namespace opshost::net
+}  // namespace opshost
