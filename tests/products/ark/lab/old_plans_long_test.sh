@@ -12,6 +12,7 @@ continued() {
   use_released
   long plan --save "$1.json" "${argv[@]}"
   exits 10 "$1: the released plan"
+  remove_inputs_from_plan "$1.json"
   : >points
   OPSHOST_KILL_LOG=$PWD/points "$OPSHOST" run --as-planned "$1.json" "${argv[@]}" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" &
   pid=$!

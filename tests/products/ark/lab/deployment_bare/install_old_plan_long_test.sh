@@ -17,6 +17,7 @@ on_machine ark1 touch "$LAB_BARE_FOLDER/bin/setup.sh"
 use_released
 long plan --save released.json "${INSTALL[@]}"
 exits 10 "the released plan"
+remove_inputs_from_plan released.json
 use_current
 long plan --save current.json "${INSTALL[@]}"
 exits 10 "today's plan"

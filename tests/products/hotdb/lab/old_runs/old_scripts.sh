@@ -2,6 +2,7 @@
 # Sourced after site.sh: runs that the scripts of commit 8b391838 begin, and the present ones continue. The test defines
 # `upgrade` (a procedure with its parameters), `state` (prints that of the site), and `reset` (after a finished upgrade).
 # CUT_STEPS="3 17" selects some steps, to repeat a failure. RELEASED_OPSHOST names a binary of that commit to begin with.
+source "$OPSHOST_SOURCE/tests/support/released_plan.sh"
 mkdir old
 if ! git -c safe.directory='*' -C "$OPSHOST_SOURCE" archive 8b391838:scripts hotdb shared | tar -xC old; then
   echo "skipped: this clone lacks the commit 8b391838"
@@ -58,24 +59,13 @@ rolls_back() {
   done
 }
 
-# A released opshost saves no `inputs`. A plan that has them is refused without the same --scripts.
-remove_inputs_from_plan() {
-  python3 - <<'END'
-import hashlib, json
-plan = json.load(open("plan.json"))
-plan = {key: value for key, value in plan.items() if key not in ("inputs", "sha256")}
-plan["sha256"] = hashlib.sha256(json.dumps(plan, separators=(",", ":"), ensure_ascii=False).encode()).hexdigest()
-json.dump(plan, open("plan.json", "w"))
-END
-}
-
 # follows_old_plan STATE
 follows_old_plan() {
   rm -rf state plan.json
   OPSHOST=${RELEASED_OPSHOST:-$OPSHOST} long plan --scripts old \
     --inventory "$LAB_HOTDB_INVENTORY" --answers answers.json --save plan.json "${upgrade[@]}"
   exits 10 "a plan of the old scripts"
-  remove_inputs_from_plan
+  remove_inputs_from_plan plan.json
   long run --inventory "$LAB_HOTDB_INVENTORY" --yes --answers answers.json --as-planned plan.json "${upgrade[@]}"
   exits 0 "the present scripts follow it"
   same "the site" "$1" "$(state)"
