@@ -12,12 +12,12 @@ void refuse_implicit_commit(const std::string& statement, syntax::Backslash back
   const auto about = syntax::classify(statement, backslash);
   if (!about.known) {
     throw Error("mysql.not_transactional",
-                "it is unclear whether this ends the transaction that it is part of: " + about.why +
+                "this statement may commit the transaction: " + about.why +
                     ". Execute it outside of transaction(). Statement: " + shorten(statement));
   }
   if (!about.ends_transaction) return;
   throw Error("mysql.not_transactional", about.verb +
-                                             " ends the transaction that it is part of: the server commits it. Execute "
+                                             " makes the server commit the transaction. Execute "
                                              "it outside of transaction(). Statement: " +
                                              shorten(statement));
 }
@@ -39,8 +39,8 @@ void Transaction::refuse_if_ended() const {
   if (!end) return;
   if (!end->cause) {
     throw Error("mysql.not_transactional",
-                "the transaction has ended before its commit: this statement committed what was open, and what came "
-                "after it took effect at once. Execute it outside of transaction(). Statement: " +
+                "this statement committed the transaction early, so later statements took effect at once. Execute it "
+                "outside of transaction(). Statement: " +
                     shorten(end->statement))
         .on(subject())
         .maybe_applied();
@@ -58,8 +58,8 @@ Lease Transaction::use() {
   refuse_if_ended();
   if (!lease_->is_usable()) {
     throw Error("mysql.session_ended",
-                "the transaction's connection is gone, and it was rolled back; or rows of an "
-                "earlier query in it were not read to their end")
+                "the transaction was rolled back: its connection was lost, or the rows of an earlier query were not "
+                "read to the end")
         .on(subject());
   }
   return lease_;

@@ -8,7 +8,8 @@ local report = require "ark.lib.report"
 local survey = require "ark.lib.survey"
 local swarm = require "ark.lib.swarm"
 
-local endpoint = ops.args[1] or error("where is Swarm? for example: opshost run ark.facts tcp://10.0.0.1:4000", 0)
+local endpoint = ops.args[1] or error("give the address of Swarm, for example: opshost run ark.facts "
+  .. "tcp://10.0.0.1:4000", 0)
 local engine = swarm.open(endpoint)
 local site = survey.read(engine)
 site.ensembles = ensembles.read(engine, site)

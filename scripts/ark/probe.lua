@@ -8,7 +8,8 @@ local settings = require "ark.recovery.settings"
 local survey = require "ark.lib.survey"
 local swarm = require "ark.lib.swarm"
 
-local endpoint = ops.args[1] or error("where is Swarm? for example: opshost run ark.probe tcp://10.0.0.1:4000", 0)
+local endpoint = ops.args[1] or error("give the address of Swarm, for example: opshost run ark.probe "
+  .. "tcp://10.0.0.1:4000", 0)
 local wanted = ops.args[2]
 local engine = swarm.open(endpoint)
 
@@ -29,7 +30,7 @@ local function why_nothing(of_base)
   if of_base > 0 then
     return ("%s has only containers of the base, which have no probes"):format(wanted or "the site")
   end
-  return wanted and "no host and no container is called " .. wanted or "the site has no container"
+  return wanted and "no host or container has the name " .. wanted or "the site has no container"
 end
 
 -- Summarises the checks, and returns whether all is well.

@@ -145,7 +145,7 @@ local function require_an_answer(ctx, world, states)
     end
   end
   if #world.machines > 1 then
-    ctx:refuse(("none of the %d hosts answers: is it the way from here?"):format(#world.machines))
+    ctx:refuse(("none of the %d hosts answers: check the network connection from this machine"):format(#world.machines))
   end
 end
 

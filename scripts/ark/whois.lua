@@ -6,7 +6,9 @@ local survey = require "ark.lib.survey"
 local swarm = require "ark.lib.swarm"
 
 local endpoint, address = ops.args[1], ops.args[2]
-if not address then error("which address? for example: opshost run ark.whois tcp://10.0.0.1:4000 10.0.1.42", 0) end
+if not address then
+  error("give the address to look up, for example: opshost run ark.whois tcp://10.0.0.1:4000 10.0.1.42", 0)
+end
 local engine = swarm.open(endpoint)
 local known = { containers = survey.containers(engine), hosts = survey.hosts(engine) }
 
@@ -19,5 +21,5 @@ for _, owner in ipairs(addresses.find(engine, known, address)) do
     end
   end
 end
-if #rows == 1 then error(address .. " belongs to nothing in this site", 0) end
+if #rows == 1 then error(address .. " is not an address of any host or container of this site", 0) end
 print(report.columns(rows, 5))

@@ -42,7 +42,8 @@ local function choose_donor(ctx, survey, p)
   local names = list.map(donors, function(one) return one.name end)
   names[#names + 1] = survey.primary
   if p.from and not list.contains(names, p.from) then
-    ctx:refuse(("%s is no current copy of the primary; --from can be %s"):format(p.from, table.concat(names, " or ")))
+    ctx:refuse(("%s is not an up-to-date replica of the primary; --from can be %s"):format(p.from, table.concat(names,
+      " or ")))
   end
   return p.from or names[1]
 end
@@ -96,7 +97,7 @@ local function measure(ctx, job)
     old = data.size_of_databases(job.target, job.directory),
   }
   if on_target and on_target.free + on_target.old < on_target.size * MARGIN then
-    ctx:refuse(("the copy needs %s on %s, which has %s even without its old data"):format(
+    ctx:refuse(("the copy needs %s on %s, which would have only %s free even after deleting its old data"):format(
       data.text(on_target.size * MARGIN), job.target.name, data.text(on_target.free + on_target.old)))
   end
   if job.method ~= "dump" then return assert(on_target) end

@@ -33,7 +33,8 @@ local function read(word)
 end
 
 if #ops.args < 1 or #ops.args > 2 then
-  error("what is to be compared? for example: opshost run --inventory site.yml tianqing.compare before.json tianqing",
+  error("give the two states to compare, for example: opshost run --inventory site.yml tianqing.compare before.json "
+    .. "tianqing",
     0)
 end
 local before = read(ops.args[1])

@@ -19,7 +19,7 @@ local function project_of(ctx, service, name)
   return ctx:fact("project of " .. name, function()
     local project = arguments.get(service:inspect(), "config.ns")
     if not project or project:sub(1, #site.etcd_prefix) ~= site.etcd_prefix then
-      ctx:refuse(("%s does not say in its -config.ns where its settings are"):format(name), project)
+      ctx:refuse(("%s has no valid -config.ns option, which names the location of its settings"):format(name), project)
     end
     return project
   end)

@@ -14,7 +14,7 @@ local param = procedure.param
 local function last_stop(ctx, target)
   local stop = ctx:last("tianqing.stop", { target = target })
   if not stop or not stop.facts.before then
-    ctx:refuse(("no run of tianqing.stop is known here that stopped anything of %s, so the services that ran are "
+    ctx:refuse(("this machine has no run of tianqing.stop that stopped anything of %s, so the services that ran are "
       .. "unknown; run "
       .. "tianqing.start where tianqing.stop ran (`opshost runs` lists its runs), or start the site by hand"):format(
       target))

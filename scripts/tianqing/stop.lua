@@ -57,7 +57,9 @@ local function look_at_site(ctx, world)
         text = ("Now %s. tianqing.start will bring back only what runs now. Stop the site anyway?"):format(idle),
         choices = { "stop it", "leave it" }, assume = "stop it",
       })
-      if answer == "leave it" then ctx:refuse("not all of the site runs, and the choice was to leave it", idle) end
+      if answer == "leave it" then
+        ctx:refuse("a part of the site is not running, and you chose not to stop the site", idle)
+      end
     end
     return state
   end)
@@ -147,8 +149,8 @@ end
 local function run(ctx, p)
   local world = site_access.open(ctx, p.target)
   if #world.data == 0 then
-    ctx:refuse(("the groups %s and %s of the inventory are empty or missing, so its databases would run on"):format(
-      site.groups.db, site.groups.bigdata))
+    ctx:refuse(("the groups %s and %s of the inventory are empty or missing, so the databases would not be "
+      .. "stopped"):format(site.groups.db, site.groups.bigdata))
   end
   local earlier = ctx:fact("earlier stop", function() return earlier_stop(ctx, world.name) end)
   if earlier and earlier.done and ctx:fact("nothing runs", function()

@@ -109,7 +109,7 @@ end
 local function hold_updates(ctx, p, world, earlier)
   local function undo()
     if installer.has_begun(world, versions.target) then
-      ctx:refuse("the installer has begun since, so the clients' updates stay off; abandon this run")
+      ctx:refuse("the installer has already started, so updates of the clients stay disabled; abandon this run")
     end
     site_hooks.manual_in_undo(ctx, "all clients", updates_on(p))
   end

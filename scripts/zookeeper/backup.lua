@@ -39,7 +39,7 @@ end
 ---@return { lengths: string, manifest: string }
 local function copy(ctx, ensemble, member, directory, taken)
   local function fail(problem)
-    ctx:fail(("the files of %s make no complete backup: %s. If a resume fails again, back up another member"
+    ctx:fail(("the files of %s are not a complete backup: %s. If a resume fails again, back up another member"
       .. " with --from, and run `%s`"):format(member.name, problem,
       ensemble:command("rebuild --target " .. member.name)))
   end

@@ -16,7 +16,7 @@ local EPOCH_MARGIN = 1000
 ---@return table
 local function verified(ctx, directory)
   local function refuse(problem)
-    ctx:refuse(("%s is no usable backup: %s. Name another one"):format(directory, problem))
+    ctx:refuse(("%s is not a usable backup: %s. Name another one"):format(directory, problem))
   end
   if not machine.exists(directory .. "/backup.json") then refuse("it lacks backup.json, which a backup writes last") end
   local backup, logs = data.from_json(machine.read_file(directory .. "/backup.json")), {}

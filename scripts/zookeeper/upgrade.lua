@@ -17,8 +17,8 @@ local function series(text) return text:match("^%d+%.%d+") end
 local function check_versions(ctx, turn, new)
   local old = turn.version or ctx:refuse(turn.name .. " does not report its version")
   if version.compare(series(new), series(old)) < 0 then
-    ctx:refuse(("%s runs %s, and %s may not be able to read its data. Only a rollback of the upgrade goes back"):format(
-      turn.name, old, new))
+    ctx:refuse(("%s runs %s, and %s may not be able to read its data. To return to an older version, roll back the "
+      .. "upgrade"):format(turn.name, old, new))
   end
   if version.fits(old, "< 3.4.6") and version.fits(new, ">= 3.5") then
     ctx:refuse(("%s runs %s, which cannot elect a leader with %s. Upgrade to 3.4.14 first"):format(turn.name, old, new))

@@ -44,8 +44,9 @@ local function word_at(text, at, specials)
   while true do
     local plain = text:match("^[^%s'\"\\" .. specials.bare .. "]*", at)
     parts[#parts + 1], at = plain, at + #plain
-    local char, part, after = text:sub(at, at), nil, nil
+    local char = text:sub(at, at)
     if char == "" or char:find("[%s;]") then return table.concat(parts), at end
+    local part, after
     if char == "'" then
       part, after = text:match("^'([^']*)'()", at)
       after = after or "a single quote is not closed"

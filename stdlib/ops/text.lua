@@ -15,7 +15,7 @@ for _, row in ipairs(rows) do print(row.name, row.state) end]],
 module.error("text.columns", "a table's header lacks an expected column",
   "compare the header in the message with `names`")
 
-module.error("text.shell", "the script has an open quote, or syntax that only a shell can evaluate, such as a pipe or `$`",
+module.error("text.shell", "the script has an open quote, or syntax that needs a shell, such as a pipe or `$`",
   "close the quote, or write the values as text")
 
 module.record("FieldsOptions", "How to split a line", {

@@ -170,7 +170,7 @@ class Parser {
     const auto written = trimmed(line.substr(0, equals), kSpace);
     const auto value = equals == std::string_view::npos ? std::string_view() : trimmed(line.substr(equals + 1), kSpace);
     refuse_false_blank(written);
-    if (!is_quoted(value)) refuse_false_blank(value, ", or put the value in quotes if it belongs to it");
+    if (!is_quoted(value)) refuse_false_blank(value, ", or put the value in quotes if that character is part of it");
     const std::string name = full_option_name(written);
     if (for_terminal_ && name == "default-character-set") return;
     if (name == "password" && !value.empty()) has_password_ = true;
@@ -246,7 +246,7 @@ void take_file(File file, const std::string& path, Defaults& options, int depth)
 
 void follow(const Include& include, const std::string& from, Defaults& options, int depth) {
   constexpr int kDeepest = 10;  // the clients' own limit
-  if (depth == kDeepest) fail_in_file(from, "is included by itself, or more than 10 files deep");
+  if (depth == kDeepest) fail_in_file(from, "includes itself, or its includes are nested more than 10 files deep");
   const auto files = include.is_folder ? files_of(include.path, from) : std::vector{in_home(include.path)};
   for (const std::string& path : files) {
     // Clients skip an included file that does not exist.

@@ -279,7 +279,7 @@ replication.add_method { "wait_caught_up",
     local function look()
       local status = replication.pick(replication.channels(db, queries), options)
       if not status then
-        error(native.new_error("mysql.not_a_replica", "the server does not replicate from anywhere"), 0)
+        error(native.new_error("mysql.not_a_replica", "the server is not a replica"), 0)
       end
       fail_if_broken(status)
       return status

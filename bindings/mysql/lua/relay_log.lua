@@ -159,7 +159,7 @@ end
 ---@return table status
 local function status_of(db, options)
   return replication.pick(replication.channels(db, options), options) or error(native.new_error("mysql.not_a_replica",
-    "the server does not replicate from anywhere", { target = tostring(db) }), 0)
+    "the server is not a replica", { target = tostring(db) }), 0)
 end
 
 --- Waits until is_done(status), while the applier runs.

@@ -284,8 +284,8 @@ replication.add_method { "replicate_from",
         { target = tostring(db) }), 0)
     end
     if options.position and not server.mariadb then
-      error(native.new_error("usage.argument", "`position` is for MariaDB; MySQL continues with what its gtid_executed "
-        .. "lacks", { target = tostring(db) }), 0)
+      error(native.new_error("usage.argument", "`position` is for MariaDB; MySQL requests the transactions that are "
+        .. "missing from gtid_executed", { target = tostring(db) }), 0)
     end
     local history_of_primary, after_own = history_reader(db, server, primary), false
     if options.position then

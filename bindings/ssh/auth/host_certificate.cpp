@@ -158,7 +158,8 @@ CertifiedKey check_host_certificate(std::string_view certificate, const Plan& pl
   if (kind != kHostCertificate) return refused("its certificate is a user certificate: sign it with ssh-keygen -h");
   if (now < valid_after) return refused("its certificate is not valid yet: check the clock of this machine");
   if (now >= valid_before) return refused("its certificate has expired");
-  if (!critical_options.empty()) return refused("its certificate has critical options, which a host's must not have");
+  if (!critical_options.empty())
+    return refused("its certificate has critical options, which a host certificate must not have");
   const std::string problem = principals_problem(principals, lower_case(plan.principal));
   if (!problem.empty()) return refused(problem);
   return {std::move(key), authority, ""};

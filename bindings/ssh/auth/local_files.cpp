@@ -113,7 +113,7 @@ void set_agent(Plan& plan, const ConnectOptions& options, const ClientConfig& co
 void refuse_impossible(std::string_view type) {
   const std::string why = why_not_possible(type);
   if (why.empty()) return;
-  throw key_error("unsupported", why + "; make one for it with ssh-keygen -t ed25519");
+  throw key_error("unsupported", why + "; create another key with ssh-keygen -t ed25519");
 }
 
 /// Adds the certificate of a key before the key itself, the order that ssh uses.
@@ -192,7 +192,7 @@ Identity LocalFiles::identity(const std::string& file, const std::optional<std::
   if (std::string key = public_key_of_line(text); !key.empty()) {
     refuse_impossible(key_type(key));
     return {file, std::move(key), nullptr,
-            key_error("public", "it is a public key, and the agent has no private one for it")};
+            key_error("public", "it is a public key, and the agent does not have its private key")};
   }
   std::optional<Error> unusable;
   try {

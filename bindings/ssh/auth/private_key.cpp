@@ -49,7 +49,7 @@ unsigned char* bytes_of(std::string& text) {
 
 Error unsupported(const std::string& type) {
   if (is_fido_type(type)) {
-    return key_error("unsupported", why_not_possible(type) + "; make one for it with ssh-keygen -t ed25519");
+    return key_error("unsupported", why_not_possible(type) + "; create another key with ssh-keygen -t ed25519");
   }
   return key_error("unsupported",
                    "keys of type " + type + " cannot be used; make one with ssh-keygen -t ed25519, or use an agent");

@@ -147,7 +147,7 @@ JobAnswer take_answer(const Connection& connection, const JobQuestion& question,
     job.status.reason = rest;
   } else if (word != "never") {
     throw job_error(connection, question.name,
-                    "the host does not report its state" + what_it_wrote(answer.output, answer.errors))
+                    "the host did not report the state of the job" + what_it_wrote(answer.output, answer.errors))
         .maybe_applied(begins_job(question));
   }
   return job;

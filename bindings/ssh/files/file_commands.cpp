@@ -59,7 +59,8 @@ Awaitable<std::string> sha256_of_start(Call& call, std::shared_ptr<Connection> c
 
 void check_temp_options(const TempOptions& options) {
   if (options.prefix.find('/') != std::string::npos || options.prefix.find('\0') != std::string::npos) {
-    throw Error("usage.argument", "prefix is " + describe(Value(options.prefix)) + "; it is the beginning of a name");
+    throw Error("usage.argument", "prefix is " + describe(Value(options.prefix)) +
+                                      "; it must be the beginning of a file name, without a directory");
   }
   if (options.parent) check_path(*options.parent);
 }

@@ -238,7 +238,7 @@ Awaitable<Connection::PlannedRoute> Connection::planned_route(Call& call) {
 void Connection::throw_if_reached_through(const Connection& hop) const {
   if (&hop != this && !is_jump_for(hop)) return;
   throw Error("ssh.config", name_ + ": config: ssh_config reaches it through " + hop.asked_name() +
-                                ", which is reached through itself (ProxyJump): set `ProxyJump none` for that host")
+                                ", which is its own jump host (ProxyJump): set `ProxyJump none` for that host")
       .on(name_);
 }
 

@@ -19,12 +19,12 @@ local function conclude(ctx, world, name)
   if #broken > 0 then
     local rows = { { "container", "what is wrong" } }
     for _, one in ipairs(broken) do rows[#rows + 1] = { one.container or one.port or "the host", one.seen } end
-    ctx:fail(("this is broken on %s; ark.recover --target %s repairs it:\n%s"):format(name, name,
+    ctx:fail(("these parts are broken on %s; repair them with ark.recover --target %s:\n%s"):format(name, name,
       report.columns(rows, 2)))
   end
   if left_alone and #left_alone > 0 then ctx:fail(table.concat(left_alone, "; ")) end
   if #unseen > 0 then
-    ctx:fail(("nothing broken was found on %s, but this could not be checked: %s"):format(name,
+    ctx:fail(("no fault was found on %s, but some checks could not run: %s"):format(name,
       table.concat(unseen, "; ")))
   end
   ctx:log("nothing is broken on " .. name)

@@ -27,7 +27,7 @@ local function read_components(ctx, path)
     local is_right = type(one) == "table" and type(one.name) == "string"
       and (one.labels == nil or type(one.labels) == "table")
     if not is_right then
-      ctx:refuse(("%s: entry %d is no component, such as { name: drds-server, count: 2 }"):format(path, i))
+      ctx:refuse(("%s: entry %d must be a component, such as { name: drds-server, count: 2 }"):format(path, i))
     end
     one.count = one.count or 1
     if type(one.count) ~= "number" or one.count < 1 or one.count % 1 ~= 0 then
@@ -42,7 +42,7 @@ local function read_pool(ctx, p)
   local subnet, problem = ipv4.subnet(p.subnet)
   if not subnet then ctx:refuse("--subnet: " .. problem, p.subnet) end
   if not p.first or not p.last then
-    ctx:refuse("--subnet needs --first and --last, the last numbers of the first and the last address")
+    ctx:refuse("--subnet needs --first and --last: the last octet of the first address and of the last one")
   end
   local pool
   pool, problem = ipv4.pool(subnet, p.first, p.last)

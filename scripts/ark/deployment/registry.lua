@@ -39,7 +39,8 @@ local function read_packages(ctx, machine, p)
   end
   local covered = packages.covered(list, marks)
   if #covered > 0 then
-    ctx:refuse(("older tags would replace those of %s, which is newer and unpacked already; name it in --packages, too")
+    ctx:refuse(("older tags would replace those of the newer package %s, which is already unpacked; add it to "
+      .. "--packages")
       :format(table.concat(covered, ", ")))
   end
   return list
@@ -110,8 +111,8 @@ local function run(ctx, p)
   local host = site_access.host(ctx, ctx:fact("hosts", inventory.hosts), p.target)
   local machine = shared.open(Machine, host)
   if machine:exists(p.root .. "/data/docker/registry") then
-    ctx:refuse(("%s/data has images that somebody unpacked by hand, where no registry looks; they may be the only "
-      .. "copy. Move what is in %s/data up to %s, then run this again"):format(p.root, p.root, p.root))
+    ctx:refuse(("%s/data has images that were unpacked by hand. The registry does not read them there, and they may "
+      .. "be the only copy. Move the content of %s/data to %s, then run this again"):format(p.root, p.root, p.root))
   end
   check_links(ctx, machine, p.root)
   local list = ctx:fact("packages", function() return read_packages(ctx, machine, p) end)

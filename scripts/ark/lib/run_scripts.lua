@@ -160,8 +160,8 @@ function M.read(world)
   if result.exit_code ~= 0 then
     return nil, ("the run scripts on %s cannot be read: %s"):format(control.name, result.stderr:match("^[^\n]*"))
   elseif (result.stdout_dropped or 0) > 0 then
-    return nil, ("%s on %s has too much text: leave only the run scripts there"):format(control.host.vars.run_scripts,
-      control.name)
+    return nil, ("%s on %s has more text than opshost reads; keep only the run scripts "
+      .. "there"):format(control.host.vars.run_scripts, control.name)
   end
   local scripts = {}
   for _, file in ipairs(files_in(result.stdout)) do

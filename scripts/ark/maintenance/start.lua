@@ -19,8 +19,8 @@ local param = procedure.param
 local function stop_of(ctx, target)
   local stop = ctx:last("ark.maintenance.stop", { target = target })
   if not stop or not stop.facts.before then
-    ctx:refuse("no run of ark.maintenance.stop is known here that stopped anything on " .. target
-      .. ", so its running containers and primaries are unknown; start on the machine that stopped it "
+    ctx:refuse("this machine has no run of ark.maintenance.stop that stopped anything on " .. target
+      .. ", so its running containers and primaries are unknown; run this procedure on the machine where the stop ran "
       .. "(`opshost runs` lists them)")
   end
   return {
@@ -53,9 +53,9 @@ local function check_other(ctx, world, of)
   end)
   local place = of.other.host .. "/" .. of.other.container
   if state.role == "RW" then
-    ctx:refuse(("%s wrote on %s before the stop, and now %s is writable: with both, data would diverge. Find out "
-      .. "which one has the latest data, and make the other read-only; nothing was started"):format(name, of.side.host,
-      place), state)
+    ctx:refuse(("%s was writable on %s before the stop, and now %s is writable. With two primaries the data would "
+      .. "diverge. Find out which one has the latest data, and make the other read-only; nothing was "
+      .. "started"):format(name, of.side.host, place), state)
   end
   if state.role ~= "RO" then
     alone = ctx:choose("the other side of " .. name .. " does not answer", {
@@ -64,7 +64,7 @@ local function check_other(ctx, world, of)
       choices = { "writable", "stop" },
       assume = "writable",
     })
-    if alone == "stop" then ctx:refuse(place .. " does not answer, and the choice was to stop") end
+    if alone == "stop" then ctx:refuse(place .. " does not answer, and you chose to stop") end
   end
   return alone ~= nil
 end

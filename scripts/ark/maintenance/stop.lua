@@ -145,7 +145,7 @@ local function choose_for(ctx, of, given)
     })
   end
   if choice == "stop" then
-    ctx:refuse(of.pair.name .. " writes on " .. of.side.host .. ", and the choice was to stop")
+    ctx:refuse(of.pair.name .. " writes on " .. of.side.host .. ", and you chose to stop")
   end
   return choice
 end

@@ -82,7 +82,9 @@ local function prepare(ctx, world, container)
     choices = { "go on", "leave it" },
     assume = "go on",
   })
-  if answer == "leave it" then ctx:fail(container.name .. " is left as it is, because of its messages") end
+  if answer == "leave it" then
+    ctx:fail(container.name .. " was not changed, because you chose not to risk its messages")
+  end
   if group.source == "peer" then
     group.copy = broker_store.fetch(ctx, worlds.also(ctx, world, group.peer_host).machine, world.machine,
       group.peer_name)

@@ -37,8 +37,8 @@ local function power_on(ctx, world)
   local machine = world.machine
   local from = ctx:fact("is reached from", function() return reached_from(world) end)
   if from ~= "" then
-    ctx:fail(("%s does not answer here, but its ssh port answers %s: repair the way from here, or its ssh. It is not "
-      .. "switched off"):format(machine.name, from))
+    ctx:fail(("%s does not answer here, but its ssh port answers %s: check the network route from this machine, and "
+      .. "its sshd. The host is not switched off"):format(machine.name, from))
   end
   ctx:manual("power on " .. machine.name, {
     text = ("%s (%s) does not answer, neither here nor to the other hosts. Find out why: somebody may have taken it "

@@ -15,7 +15,9 @@ local function ask_about_transactions(ctx, world, container)
     choices = { "go on", "leave it" },
     assume = "go on",
   })
-  if answer == "leave it" then ctx:fail(container.name .. " is left as it is, because of its transactions") end
+  if answer == "leave it" then
+    ctx:fail(container.name .. " was not changed, because you chose not to risk its open transactions")
+  end
 end
 
 return component.define {

@@ -48,7 +48,7 @@ function M.check(ctx, machines, platform)
     choices = { "none", "unfinished" },
     assume = "none",
   })
-  if answer ~= "none" then ctx:refuse("a backup task is unfinished; wait for its end") end
+  if answer ~= "none" then ctx:refuse("a backup task is still running; wait until it has finished") end
 end
 
 --- Calls `body`, which stops a program that tasks need: no change is sent while a dump runs.

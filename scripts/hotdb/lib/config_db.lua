@@ -50,10 +50,9 @@ local function connect(program, settings, place, about, has_journal)
   -- The journal hides passwords wherever they are, also in the name of the database.
   if has_journal and type(password) == "string" and password ~= ""
     and (about.database .. " " .. user):find(password, 1, true) then
-    error(("the password of %s for %s is a part of that name or of the database's, so the journal would have to hide "
-      .. "that name too; "
-      .. "name another account in hotdb_config_user and hotdb_config_password of the inventory"):format(user,
-      about.host), 0)
+    error(("the password of %s for %s is part of the user name or the database name, which the journal would then "
+      .. "have to hide; name another account in hotdb_config_user and hotdb_config_password of the "
+      .. "inventory"):format(user, about.host), 0)
   end
   return mysql.connect({ host = about.host, port = about.port, database = about.database, user = user,
     password = password, get_server_public_key = about.asks_key, via = program.machine.ssh })

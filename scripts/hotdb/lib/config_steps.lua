@@ -103,7 +103,7 @@ end
 function M.refuse_by_rule(ctx, verdicts, allowed)
   local refused = sql_files.select(verdicts, "refused", allowed)
   if #refused == 0 then return end
-  ctx:refuse(("running nodes do not survive these SQL files; upgrade with --downtime, or except single statements with "
+  ctx:refuse(("these SQL files would break running nodes; upgrade with --downtime, or allow single statements with "
     .. "--allow FILE:LINE:\n%s"):format(sql_files.text(refused)))
 end
 
@@ -198,8 +198,9 @@ local function run_file(ctx, target, file, dump)
   local _, failure = ops.try(function() return mysql.restore(target.db.servers[target.name], path) end,
     { "mysql.restore" })
   if not failure then return end
-  ctx:fail(("%s failed in %s, and what is behind that was not run: %s. If the statement is wrong, send the vendor this "
-    .. "message and the dump %s"):format(file.name, target.db:shown(target.name), failure.detail.message, dump.path))
+  ctx:fail(("%s failed in %s, and the statements after it were not run: %s. If the statement is wrong, send the "
+    .. "vendor this message and the dump %s"):format(file.name, target.db:shown(target.name), failure.detail.message,
+    dump.path))
 end
 
 --- Runs the files, each in a step of its own. The server commits each change of a table at once, so a file that failed

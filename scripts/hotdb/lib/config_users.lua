@@ -123,7 +123,7 @@ function M.ask_about(ctx, unknown, shown)
     assume = "none",
   })
   if answer == "none" then return end
-  ctx:refuse("another compute node works with " .. shown .. "; stop it, abandon this run, and begin again")
+  ctx:refuse("another compute node is using " .. shown .. "; stop it, abandon this run, and begin again")
 end
 
 return M

@@ -211,7 +211,7 @@ if command -v selinuxenabled >/dev/null && selinuxenabled; then restorecon -R "$
 -- A rollback has stopped the new version before it puts the folder away. One that runs was started by somebody else.
 local function put_away(ctx, program)
   if program_steps.runs(program) then
-    ctx:refuse(("the %s on %s runs, so its folder stays where it is; stop it, then resume"):format(program.title,
+    ctx:refuse(("the %s on %s is running, so its folder was not moved; stop it, then resume"):format(program.title,
       program.name))
   end
   shell(program, PUT_AWAY, program.folder)

@@ -220,8 +220,8 @@ local function protect_other_nodes(ctx, upgrade, dump)
     local free, working = no_other_works(upgrade)
     -- With the copy, the restore has begun, and the old version has to come back.
     if free or upgrade.nodes[1].machine:exists(config_steps.copy_of(dump)) then return end
-    ctx:refuse("other compute nodes work with the config database by now, and would lose what they need there; so "
-      .. "nothing is rolled back. Stop them and roll back again, or abandon this run", working)
+    ctx:refuse("nothing was rolled back, because other compute nodes now use the config database, and restoring it "
+      .. "would break them. Stop them and roll back again, or abandon this run", working)
   end
   for _, node in ipairs(upgrade.nodes) do program_steps.protect(node, check) end
 end
@@ -231,7 +231,7 @@ end
 function M.change_config_db(ctx, upgrade, options)
   local function may_restore()
     local stopped, seen = nothing_runs(upgrade)
-    if not stopped then ctx:refuse("a compute node works with the config database; stop it, then resume", seen) end
+    if not stopped then ctx:refuse("a compute node is using the config database; stop it, then resume", seen) end
   end
   ctx:group("config database", function()
     local dump = config_steps.back_up(ctx, upgrade.config, upgrade.nodes[1], upgrade.from)
@@ -282,9 +282,9 @@ function M.end_way_back(ctx, upgrade, way_on)
     local serving = M.serving(upgrade.nodes, upgrade.before, upgrade.to, upgrade.package)
     if serving then
       ctx:refuse(("clients are served with version %s, and the backup of the config database lacks their later "
-        .. "changes; so nothing is rolled back. Resume this run to finish it, or abandon it%s. If the old version has "
-        .. "to come back all the same, stop the compute nodes first, then roll back again; the database as it is then "
-        .. "is kept in %s"):format(upgrade.to, way_on, upgrade.copy), serving)
+        .. "changes; so nothing is rolled back. Resume this run to finish it, or abandon it%s. To return to the old "
+        .. "version anyway, stop the compute nodes, then roll back again; the current database is then saved in "
+        .. "%s"):format(upgrade.to, way_on, upgrade.copy), serving)
     end
   end
   for _, node in ipairs(upgrade.nodes) do program_steps.protect(node, check) end

@@ -40,7 +40,7 @@ local function await_switch(ctx, pair, to, world)
     if serves or not pair:has_address(to) then return serves, seen end
     arrived = arrived or ops.now()
     if ops.now() - arrived > ops.seconds(site.times.online) then
-      ctx:fail(to.name .. " has the address and does not serve", seen)
+      ctx:fail(to.name .. " has the virtual address, but does not serve clients", seen)
     end
     return serves, seen
   end, { timeout = site.times.switch })

@@ -16,8 +16,8 @@ local function platform_of(ctx, hosts)
   return ctx:fact("platform", function()
     local found = site_access.programs(site_access.select(hosts, "platform"), "platform")
     if #found ~= 1 then
-      ctx:refuse(("the group %s of the inventory has %d hosts; it has to have the one that the backup programs connect "
-        .. "to"):format(site.groups.platform, #found))
+      ctx:refuse(("the group %s of the inventory has %d hosts; it must have exactly one: the host that the backup "
+        .. "programs connect to"):format(site.groups.platform, #found))
     end
     found[1]:locate()
     return { name = found[1].name, host = found[1].machine.internal_address, port = found[1]:ports().platform_backup }

@@ -153,8 +153,8 @@ local function await_election(ctx, upgrade, node, member)
   member:guard_start(goal)
   program_steps.start(ctx, node, goal)
   member:restore()
-  ctx:refuse(("without %s the other nodes elect no primary; it runs again with its old version. Remove the "
-    .. "cause, abandon this run, and upgrade with --downtime"):format(node.name), failure.message)
+  ctx:refuse(("the other nodes could not elect a primary without %s, so it was started again with its old version. "
+    .. "Remove the cause, abandon this run, and upgrade with --downtime"):format(node.name), failure.message)
 end
 
 local function upgrade_member(ctx, upgrade, node)

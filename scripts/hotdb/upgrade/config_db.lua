@@ -63,7 +63,7 @@ local function run(ctx, p)
   end
   local function may_restore()
     local stopped, seen = none_runs()
-    if not stopped then ctx:refuse("a compute node works with the config database; stop it, then resume", seen) end
+    if not stopped then ctx:refuse("a compute node is using the config database; stop it, then resume", seen) end
   end
   local function change()
     local dump = config_steps.back_up(ctx, config, node, from)

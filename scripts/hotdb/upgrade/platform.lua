@@ -77,9 +77,9 @@ end
 local function end_way_back(ctx, platform, upgrade)
   program_steps.protect(platform, function()
     if #platform:processes() == 0 or installed.is(platform, upgrade.package) == false then return end
-    ctx:refuse(("the management platform on %s works with version %s, and its database of before lacks what was "
-      .. "entered since; so nothing is rolled back. Abandon this run to leave it so. If the old version has to come "
-      .. "back all the same, stop the platform first, then roll back again"):format(platform.name, upgrade.to))
+    ctx:refuse(("the management platform on %s is running version %s, and the backup of its database lacks the later "
+      .. "changes, so nothing is rolled back. To keep the new version, abandon this run. To return to the old version "
+      .. "anyway, stop the platform, then roll back again"):format(platform.name, upgrade.to))
   end)
 end
 

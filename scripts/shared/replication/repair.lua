@@ -110,7 +110,7 @@ local function repair_duplicate(ctx, policy, server, partner, refused, rows, tab
     assume = rows.is_writable and "leave it" or "replace",
   })
   if answer == "leave it" then
-    ctx:fail(("%s does not replicate, and the choice was to leave the row in %s as it is"):format(server.name,
+    ctx:fail(("%s does not replicate, because you chose to keep the conflicting row in %s"):format(server.name,
       refused.table))
   end
   local function save() saved_tables.save(ctx, server, tables, policy.saved_tables.schema) end

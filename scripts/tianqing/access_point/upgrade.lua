@@ -29,7 +29,7 @@ local function check_versions(ctx, p)
       .. "tianqing.access_point.remove, and deploy the new one"):format(p.current))
   end
   if version.compare(p.version, p.current) <= 0 then
-    ctx:refuse(("%s is not later than %s, which runs"):format(p.version, p.current))
+    ctx:refuse(("%s is not newer than the running version %s"):format(p.version, p.current))
   end
 end
 

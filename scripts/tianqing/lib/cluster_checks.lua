@@ -27,7 +27,7 @@ local function accept_broken(ctx, one)
     text = ("%s is not healthy before the upgrade: %s. Continue anyway?"):format(name, one.problem),
     choices = { "go on", "stop" }, assume = "go on",
   })
-  if answer == "stop" then ctx:refuse(name .. " is not healthy, and the choice was to stop", one.problem) end
+  if answer == "stop" then ctx:refuse(name .. " is not healthy, and you chose to stop", one.problem) end
 end
 
 --- Reads the workloads before an upgrade, and asks for each that is not well whether to go on: what is broken before

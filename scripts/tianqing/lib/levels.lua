@@ -140,8 +140,8 @@ function M.check_machines(ctx, world, before)
   end
   table.sort(texts)
   if #texts > 0 then
-    ctx:refuse(("the inventory is not that of the stop: %s; give the same one, without --limit"):format(
-      table.concat(texts, ", ")))
+    ctx:refuse(("the inventory differs from the one that tianqing.stop used: %s; give the same one, without "
+      .. "--limit"):format(table.concat(texts, ", ")))
   end
 end
 

@@ -50,11 +50,11 @@ local function make_again(ctx, world, kind)
   -- It was not deleted yet.
   if object and not object:inspect().metadata.deletionTimestamp then return end
   if installer.has_begun(world, versions.target) then
-    ctx:refuse(("the %s of the old sabre is not made again: the installer has begun since, and the ports of the old "
-      .. "and the new one clash. To go back, ask the vendor or restore the snapshots; abandon this run"):format(kind))
+    ctx:refuse(("the %s of the old sabre cannot be recreated: the installer has already started, and the new sabre "
+      .. "uses the same ports. To go back, ask the vendor or restore the snapshots; abandon this run"):format(kind))
   end
   local text = world.first:text(copy_of(kind))
-    or ctx:refuse(("%s has no %s, from which the %s of the old sabre would be made again"):format(world.first.name,
+    or ctx:refuse(("%s has no %s, from which the %s of the old sabre would be recreated"):format(world.first.name,
       copy_of(kind), kind))
   world.cluster:create(for_a_new_one(data.from_json(text)))
 end

@@ -127,7 +127,7 @@ return function(target, path, options, spec)
     local before = step:remember("before", { path = found.path, top = found.top, state = states.text(old),
       digest = digest(old), to = digest(wanted), no_diff = wanted.is_secret, stamp = old.stamp })
     if before.path ~= found.path then
-      target:fail("ensure.changed", spec.what, ("it led to %s when the step began, and now leads to %s"):format(
+      target:fail("ensure.changed", spec.what, ("it resolved to %s when the step began, and now resolves to %s"):format(
         before.path, found.path))
     end
     local input, content = supply(target, wanted, backup, options.timeout)

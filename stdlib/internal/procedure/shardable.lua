@@ -20,7 +20,8 @@ function shardable.parameter(definition)
     if definition.params[name].kind == "hosts" then names[#names + 1] = name end
   end
   if #names ~= 1 then
-    refuse("a shardable procedure has one param.hosts, whose hosts the shards share; this one has " .. #names)
+    refuse("a shardable procedure needs exactly one param.hosts, which is divided among the shards; this one has "
+      .. #names)
   end
   if (definition.uses["local"] or "observe") ~= "observe" then
     refuse('a shardable procedure cannot make changes with `local`, which is a pod in a fleet; use "observe"')
@@ -84,8 +85,8 @@ function shardable.is_over_hosts(list, options, frame)
     if not own_hosts[fan_out.item_name(item)] then return false end
   end
   if options.parallel == 1 then
-    refuse("a shardable procedure cannot use ctx:each over its hosts with `parallel = 1`, because each shard would "
-      .. "work on one at the same time")
+    refuse("a shardable procedure cannot use ctx:each over its hosts with `parallel = 1`, because every shard would "
+      .. "work on one host, all at the same time")
   end
   return true
 end

@@ -118,8 +118,8 @@ local function has_work(step)
     return false
   end
   if is_replay then
-    frames.fail("procedure.refused", ("the step %q has to run now, but its hooks in %s cannot begin inside a finished"
-      .. " ctx:try; reach the step's goal by hand, then resume"):format(step.path, file.path))
+    frames.fail("procedure.refused", ("the step %q has to run now, but its hooks in %s cannot run inside a finished "
+      .. "ctx:try; do the step's work by hand, then resume"):format(step.path, file.path))
   end
   return native.record_value("fact", { path = decision }, true)
 end

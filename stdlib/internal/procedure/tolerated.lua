@@ -86,7 +86,7 @@ function tolerated.error()
       .. table.concat(final, ", ") .. ". Repair them, abandon this run, then start a new run"
   end
   return native.new_error("procedure.tolerated", (#lines == 1 and "1 host" or #lines .. " hosts")
-    .. " failed within what max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on)
+    .. " failed, which max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on)
 end
 
 return tolerated

@@ -66,8 +66,8 @@ function report.junit(tests, failed, skipped)
       or test.skipped and ('<skipped message="%s"/>'):format(xml(test.skipped)) or "")
   end
   return ('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n  <testsuite name="opshost" tests="%d" failures="%d" '
-    .. 'errors="0" skipped="%d" time="%.3f">\n%s  </testsuite>\n</testsuites>\n'):format(#tests, failed, skipped, seconds,
-    table.concat(parts))
+    .. 'errors="0" skipped="%d" time="%.3f">\n%s  </testsuite>\n</testsuites>\n'):format(#tests, failed, skipped,
+    seconds, table.concat(parts))
 end
 
 return report

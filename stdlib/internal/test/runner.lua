@@ -31,7 +31,9 @@ local values = native.internal("test/values")
 local runner = {}
 
 --- The metatable of what t.skip raises.
-runner.Skip = { __tostring = function() return "t.skip belongs in the function of a test, and must not depend on a fault" end }
+runner.Skip = {
+  __tostring = function() return "t.skip belongs in the function of a test, and must not depend on a fault" end,
+}
 
 local SHOWN_CHANGES = 6
 

@@ -82,7 +82,7 @@ TEST_CASE("what a file includes counts where it stands") {
         "the option file \"my.cnf\" includes the folder \"nowhere\": No such file or directory");
   CHECK(refusal_of("[client]\n!include\n") == "the option file \"my.cnf\" has !include without a path in line 2");
   CHECK(refusal_of("!include my.cnf\n") ==
-        "the option file \"my.cnf\" is included by itself, or more than 10 files deep");
+        "the option file \"my.cnf\" includes itself, or its includes are nested more than 10 files deep");
   write("one.cnf", "[client]\npassword=secret\n", 0644);
   CHECK(refusal_of("!include one.cnf\n") ==
         "the option file \"one.cnf\" contains a password and is readable by other users; chmod 0600 it");
@@ -105,10 +105,9 @@ TEST_CASE("files as editors of other systems save them") {
   for (const char c : std::string("[client]\r\nuser=a\r\nhost=b\r\n")) wide += std::string{c, '\0'};
   CHECK(read(wide) == expected);
   CHECK(refusal_of(wide.substr(2)).find("UTF-16") != std::string::npos);
-  CHECK(
-      refusal_of("[client]\nuser = app\u00a0\n") ==
-      "the option file my.cnf:2:11: a no-break space (U+00A0) stands here; type an ordinary space instead, or put the "
-      "value in quotes if it belongs to it");
+  CHECK(refusal_of("[client]\nuser = app\u00a0\n") ==
+        "the option file my.cnf:2:11: a no-break space (U+00A0) stands here; type an ordinary space instead, or put "
+        "the value in quotes if that character is part of it");
   CHECK(refusal_of("[mysqld]\n\u00a0[client]\nuser = app\n") ==
         "the option file my.cnf:2:1: a no-break space (U+00A0) stands here; type an ordinary space instead");
   CHECK(read("[client]\npassword = \"a\u00a0b\"\n") == Defaults{{"password", "a\u00a0b"}});

@@ -57,7 +57,7 @@ procedure "$shardable" "ctx:rolling(p.hosts, {}, function() step(ctx) end)"
 refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure cannot use ctx:rolling, because each shard would take a batch of its own at the same time [procedure.definition]'
 procedure "$shardable" "ctx:each(p.hosts, { parallel = 1 }, function() step(ctx) end)"
 refused 1 run p.lua --hosts a <<'END'
-opshost: p.lua:4: a shardable procedure cannot use ctx:each over its hosts with `parallel = 1`, because each shard would work on one at the same time [procedure.definition]
+opshost: p.lua:4: a shardable procedure cannot use ctx:each over its hosts with `parallel = 1`, because every shard would work on one host, all at the same time [procedure.definition]
 END
 procedure 'uses = { ssh = "observe" }, shardable = true' 'require("ssh").connect({ host = "a" }):get("/backup", "backup")'
 refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure cannot use Host:get, because in a fleet the file would be lost with its pod [procedure.definition]'
@@ -75,7 +75,7 @@ procedure 'uses = { ["local"] = "change" }, shardable = true' "$each"
 refused 1 run p.lua --hosts a <<<'opshost: p.lua: a shardable procedure cannot make changes with `local`, which is a pod in a fleet; use "observe" [procedure.definition]'
 procedure "$shardable" "print(ctx)"
 sed -i 's/param.hosts/param.strings/' p.lua
-refused 1 run p.lua --hosts a <<<'opshost: p.lua: a shardable procedure has one param.hosts, whose hosts the shards share; this one has 0 [procedure.definition]'
+refused 1 run p.lua --hosts a <<<'opshost: p.lua: a shardable procedure needs exactly one param.hosts, which is divided among the shards; this one has 0 [procedure.definition]'
 
 # Options --------------------------------------------------------------------------------------------------------------
 

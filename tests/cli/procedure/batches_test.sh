@@ -32,7 +32,7 @@ run run p.lua
 exits 2 "one failed of one that may"
 hide_ids
 says <<'SAYS'
-opshost: 1 host failed within what max_fail allows:
+opshost: 1 host failed, which max_fail allows:
   b: broken; seen: "b"
 The others are done; a resume runs it again [procedure.tolerated]
 What to do: repair them, then resume.

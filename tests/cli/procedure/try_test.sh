@@ -230,7 +230,7 @@ run resume last
 exits 2 "a resume does not run a host again whose try has its outcome, and does not call the run done"
 hide_ids
 says <<'SAYS'
-opshost: 1 host failed within what max_fail allows:
+opshost: 1 host failed, which max_fail allows:
   a: "missing" does not exist
 The others are done. The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: a. Repair them, abandon this run, then start a new run [procedure.tolerated]
 What to do: repair them, then start a new run.

@@ -150,7 +150,7 @@ test("a row stays as it is if confirmed by the operator, and no setting is chang
   local server = new_server { on_start = refuse_row(150) }
   local failure = restore(site, server, new_server { name = "b" }, { { "the refused row", "leave it" } },
     "procedure.failed")
-  t.equal(failure.message, "a does not replicate, and the choice was to leave the row in lab.note as it is")
+  t.equal(failure.message, "a does not replicate, because you chose to keep the conflicting row in lab.note")
   t.equal(server.did, { "start" })
 end)
 

@@ -78,5 +78,6 @@ test("the section s3 of the old template is taken over, but not one of several",
   t.equal(template.with_s3("a: 1\ns3: new\n", "b:\n  s3: old\n"), "a: 1\ns3: old\n")
   local ok, failure = pcall(template.with_s3, "s3: new\nweb:\n  s3: other\n", "s3: old\n")
   t.equal(ok, false)
-  t.truthy(tostring(failure):find("sections s3: 1 in the old template, 2 in the new one", 1, true), tostring(failure))
+  t.truthy(tostring(failure):find("the number of s3 sections is 1 in the old template and 2 in the new one", 1, true),
+    tostring(failure))
 end)

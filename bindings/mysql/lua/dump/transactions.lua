@@ -72,7 +72,9 @@ return module.fn { "dump_transactions",
     refuse_plain(db, "dump_transactions")
     local mariadb = replication.server_of(db, {}).mariadb
     local wanted = gtid.subtract(db:gtids().executed, others)
-    if wanted == "" then client.fail(db, "mysql.dump", "the server has no transactions besides `others`") end
+    if wanted == "" then
+      client.fail(db, "mysql.dump", "all transactions of the server are in `others`, so there is nothing to dump")
+    end
     local start = find_start(db, wanted, mariadb and others or nil)
     local arguments = { "--read-from-remote-server", "--to-last-log", "--verbose",
       "--start-position=" .. start.position }

@@ -89,7 +89,7 @@ void CopySender::send_up_to(std::uint64_t size) {
   auto link = std::move(link_);
   // A resume may fail before its session names the new copy. The two journals would not know of each other.
   if (sent_ == 0 && size > 0 && read_run(folder_).history.journal_copy() != target_)
-    link->fail("is not named in the journal, so it got no record");
+    link->fail("is not named in the journal, so no records were sent to it");
   for (const auto& name : values_) {
     const auto text = read_own(name, 0, own_size(name));
     link->send("value " + std::to_string(text.size()) + " " + name + "\n" + text);

@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 [[noreturn]] void cannot_remove(const std::string& path, int number) {
   throw Error("journal.not_writable",
               "the run in " + path + " cannot be deleted (" + errno_text(number) +
-                  "); take ownership of the folder, or ask the user who started it to delete it");
+                  "); take ownership of the folder, or ask the user who started the run to delete it");
 }
 
 std::string note_path() { return state_folder() + "/latest-removed"; }

@@ -83,7 +83,7 @@ function M.read(ctx, world)
     if problem then problems[#problems + 1] = ("%s: %s"):format(script.name, problem) end
     places[script.name] = (existing[script.name] or kept[script.name] or {})[1]
   end
-  if #problems > 0 then ctx:refuse("the task does not fit the site:\n  " .. table.concat(problems, "\n  ")) end
+  if #problems > 0 then ctx:refuse("the task does not match the site:\n  " .. table.concat(problems, "\n  ")) end
   return places
 end
 

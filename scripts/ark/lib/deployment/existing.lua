@@ -51,7 +51,9 @@ function M.check(ctx, world)
         for _, script in ipairs(scripts) do problems[#problems + 1] = problem_of(script, container, addresses) end
       end
     end
-    if #problems > 0 then ctx:refuse("other containers are in the way:\n  " .. table.concat(problems, "\n  ")) end
+    if #problems > 0 then
+      ctx:refuse("other containers conflict with the installation:\n  " .. table.concat(problems, "\n  "))
+    end
     return used
   end)
 end

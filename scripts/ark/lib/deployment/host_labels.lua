@@ -12,7 +12,7 @@ function M.read(ctx, host)
     labels = ops.try(function() return data.from_json(host.vars.ark_labels) end, { "data.*" })
   end
   if labels ~= nil and type(labels) ~= "table" or labels == nil and host.vars.ark_labels ~= nil then
-    ctx:refuse(('the variable ark_labels of %s is no set of labels, such as {"nodetype":"drds"}'):format(host.name),
+    ctx:refuse(('the variable ark_labels of %s must be a map of labels, such as {"nodetype":"drds"}'):format(host.name),
       host.vars.ark_labels)
   end
   return labels

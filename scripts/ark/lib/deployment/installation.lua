@@ -104,8 +104,8 @@ local function place(ctx, world)
   end)
   local strangers = task.assign(world.scripts, places)
   if #strangers > 0 then
-    ctx:refuse("the archive of the task has other containers than when this run began; put the old one back, or "
-      .. "abandon the run and begin a new one", table.concat(strangers, ", "))
+    ctx:refuse("the containers in the task's archive have changed since this run began; restore the old archive, or "
+      .. "abandon the run and start a new one", table.concat(strangers, ", "))
   end
 end
 
@@ -150,7 +150,7 @@ local function open(ctx, p)
   local problems = world.network and task.problems(world.scripts, world.network)
     or virtual_mode.bind(world.scripts, world.hosts)
   if #problems > 0 then
-    ctx:refuse(("%s does not fit ark.properties; correct one of them in Panama:\n  %s"):format(archive,
+    ctx:refuse(("%s does not match ark.properties; correct one of them in Panama:\n  %s"):format(archive,
       table.concat(problems, "\n  ")))
   end
   read_registries(ctx, world, values["outside access"].yes)
@@ -167,8 +167,8 @@ local function check_login(ctx, world)
   for _, host in ipairs(world.found.hosts) do
     if not host.seen then ctx:refuse(("%s does not answer: %s"):format(host.name, host.problem)) end
     if host.seen.user ~= world.user then
-      ctx:refuse(("the login of %s is %s, and ark.properties has the account %s: log in as that"):format(host.name,
-        host.seen.user, world.user))
+      ctx:refuse(("the login of %s is %s, and ark.properties has the account %s: log in with that "
+        .. "account"):format(host.name, host.seen.user, world.user))
     end
   end
 end

@@ -21,7 +21,8 @@ local function read_pairs(ctx, scripts)
     if #sides == 2 then
       list[#list + 1] = { name = pair.name, sides = sides }
     elseif #sides > 0 then
-      ctx:refuse(("the task has %d containers of the control database %s, which is a pair"):format(#sides, pair.name))
+      ctx:refuse(("the task has %d containers of the control database %s, but it needs exactly two"):format(#sides,
+        pair.name))
     end
   end
   return list

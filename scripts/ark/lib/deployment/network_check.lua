@@ -72,7 +72,7 @@ function M.run(ctx, world)
     local machine = world.of[host.name]
     local witness = ctx:fact("container for the test", function() return find_witness(machine) end)
     if witness ~= "" then return network_steps.await_gateway(ctx, { machine = machine }, { name = witness }) end
-    if not free[index] then ctx:refuse("the addresses of the containers leave none for a test of the network") end
+    if not free[index] then ctx:refuse("the containers use all addresses, so none is free for the network test") end
     return ping(ctx, world, machine, free[index])
   end)
   local failures = {}

@@ -23,8 +23,8 @@ function M.find(ctx, client, folder, wanted)
   end
   if #names == 1 then return names[1], names[names[1]] end
   if #names > 1 then ctx:refuse("there are several tasks; name one with --task", table.concat(names, ", ")) end
-  return ctx:refuse(("%s on %s has no archive of %s; download its run scripts from Panama to there"):format(tasks,
-    client.name, wanted and "the task " .. wanted or "a task"))
+  return ctx:refuse(("%s on %s has no archive of %s; download its run scripts from Panama to that "
+    .. "directory"):format(tasks, client.name, wanted and "the task " .. wanted or "a task"))
 end
 
 -- Prints each file of an archive behind a line with its size and its name.
@@ -75,7 +75,7 @@ function M.read(ctx, client, archive, host_names)
   local scripts, problems = {}, {}
   local result = client.ssh:read({ "bash", "-c", READ, archive })
   if (result.stdout_dropped or 0) > 0 then
-    ctx:refuse(archive .. " has too much text: leave only the run scripts in it")
+    ctx:refuse(archive .. " has more text than opshost reads; keep only the run scripts in it")
   end
   for _, file in ipairs(M.files(result.stdout)) do
     local ok, spec = pcall(parse, file.text)

@@ -58,7 +58,7 @@ local function find(ctx, world, name, wanted, may_lack)
     if own == name and is_meant then found[#found + 1] = container end
   end
   if other then
-    ctx:refuse(("%s is for the procedure ark.recovery.%s"):format(wanted, other))
+    ctx:refuse(("%s needs another procedure: run ark.recovery.%s"):format(wanted, other))
   elseif #found == 0 and not may_lack then
     ctx:refuse(("%s has no container %s"):format(world.machine.name, wanted or "that ark.recovery." .. name
       .. " is for"), #of_host .. " containers are there")

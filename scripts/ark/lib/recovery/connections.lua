@@ -71,7 +71,7 @@ local function place_of(ctx, world, container)
   end
   local owner = addresses.used(world.swarm, survey.containers(world.swarm))[spec.ip]
   if owner and owner ~= container.name then
-    ctx:fail(("%s is not connected again, because %s has its address %s"):format(container.name, owner, spec.ip))
+    ctx:fail(("%s cannot be reconnected, because %s now has its address %s"):format(container.name, owner, spec.ip))
   end
   return { network = spec.network, address = spec.ip }
 end

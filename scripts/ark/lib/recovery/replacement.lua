@@ -30,8 +30,8 @@ end
 ---@param about table  see `define` in ark.lib.recovery.component
 function M.replace(ctx, world, container, about)
   if not about.can_be_remade then
-    ctx:fail(("%s has no container %s, and the guide has no procedure that makes one"):format(world.machine.name,
-      container.name))
+    ctx:fail(("%s has no container %s, and the vendor's guide has no procedure that recreates "
+      .. "it"):format(world.machine.name, container.name))
   end
   container.mounts = ctx:fact("its volumes", function() return remake.volumes(ctx, world, container) end)
   require_others(ctx, world, container)

@@ -65,7 +65,7 @@ function M.await(ctx, world, container, look)
     local state = (look or M.look)(world, container)
     looks = state.is == "stopped" and looks + 1 or 0
     if looks > MOST_LOOKS then
-      ctx:fail(("%s on %s was started and has ended again; `docker logs` there says why"):format(container.name,
+      ctx:fail(("%s on %s was started and has exited again; run `docker logs` there to see why"):format(container.name,
         world.machine.name), why_ended(world, container))
     end
     return state.is == "well", state.seen

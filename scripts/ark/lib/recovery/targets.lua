@@ -70,7 +70,7 @@ function M.find(ctx, world, text)
     or address and find_container(world, containers, address)
   if found then return found end
   local silent = table.concat(world.swarm:silent(), ", ")
-  return ctx:refuse(("no host and no container of the site is called %s or has this address%s"):format(text,
+  return ctx:refuse(("no host or container of the site has the name or address %s%s"):format(text,
     silent == "" and "" or ("; it may be on %s, where Docker does not answer: recover that first"):format(silent)))
 end
 

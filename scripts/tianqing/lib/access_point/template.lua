@@ -32,8 +32,8 @@ end
 function M.with_s3(new, old)
   local from, to = places_of(data.from_yaml(old), "s3"), places_of(data.from_yaml(new), "s3")
   if #from ~= 1 or #to ~= 1 then
-    error(("sections s3: %d in the old template, %d in the new one, so it is not clear which to take over; convert the "
-      .. "template by hand, as the vendor's guide says, then resume"):format(#from, #to), 0)
+    error(("the number of s3 sections is %d in the old template and %d in the new one, so it is unclear which to "
+      .. "copy; convert the template by hand, as the vendor's guide says, then resume"):format(#from, #to), 0)
   end
   local document = data.edit_yaml(new)
   document:set(to[1], data.edit_yaml(old):get(from[1]))

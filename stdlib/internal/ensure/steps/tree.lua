@@ -241,8 +241,8 @@ function Tree:apply(step)
   local fact = step:remember("tree",
     { path = found.path, top = found.state.type == "absent" and found.top or found.path })
   if fact.path ~= found.path or self.changes[1] and #self.changes[1].path < #fact.top then
-    target:fail("ensure.changed", self.what, ("it was %s below %s when the step began, and that has changed"):format(
-      fact.path, fact.top))
+    target:fail("ensure.changed", self.what, ("it resolved to %s below %s when the step began, and now resolves to "
+      .. "another path"):format(fact.path, fact.top))
   end
   local summary, listing = tree_changes.describe(self.changes, found.path)
   local diff, kept_diff, page_diff = self:diffs(listing)

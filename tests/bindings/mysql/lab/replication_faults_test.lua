@@ -206,7 +206,7 @@ test("several channels: each is told, and one has to be named", function()
 end)
 
 test("who replicates from nowhere, or writes no binary log, is told", function()
-  t.raises("mysql.not_a_replica", "the server does not replicate from anywhere", function()
+  t.raises("mysql.not_a_replica", "the server is not a replica", function()
     primary:wait_caught_up(replica, SOON)
   end)
 end)

@@ -268,7 +268,7 @@ test("a transaction is committed, or rolled back as a whole", function()
       end)
     end)
     t.equal(db:one("SELECT COUNT(*) AS n FROM " .. name).n, 1)
-    t.raises("mysql.not_transactional", "DROP ends the transaction that it is part of: the server commits it. " ..
+    t.raises("mysql.not_transactional", "DROP makes the server commit the transaction. " ..
       "Execute it outside of transaction(). Statement: DROP TABLE t", function()
       db:transaction(function(tx) tx:execute("DROP TABLE t") end)
     end)

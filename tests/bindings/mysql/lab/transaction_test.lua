@@ -86,7 +86,7 @@ end)
 
 test("what commits on its own is refused, before anything is sent", function()
   local function refused(verb, statement)
-    t.raises("mysql.not_transactional", verb .. " ends the transaction that it is part of: the server commits it. "
+    t.raises("mysql.not_transactional", verb .. " makes the server commit the transaction. "
       .. "Execute it outside of transaction(). Statement: " .. statement, function()
         db:transaction(function(tx) tx:execute(statement) end)
       end)
@@ -96,7 +96,7 @@ test("what commits on its own is refused, before anything is sent", function()
   refused("LOCK", "LOCK TABLES t WRITE")
   refused("ANALYZE", "ANALYZE TABLE t")
   refused("START", "START SLAVE")
-  t.raises("mysql.not_transactional", "it is unclear whether this ends the transaction that it is part of: no "
+  t.raises("mysql.not_transactional", "this statement may commit the transaction: no "
     .. "statement "
     .. "begins with FROBNICATE. Execute it outside of transaction(). Statement: FROBNICATE t", function()
       db:transaction(function(tx) tx:execute("FROBNICATE t") end)
@@ -121,8 +121,8 @@ end)
 test("a procedure that commits is noticed by the next statement, or by the commit", function()
   support.recreate(db, "PROCEDURE", "transaction_test_p", "() COMMIT")
   with_table(db, "id INT PRIMARY KEY", function(name)
-    local why = "the transaction has ended before its commit: this statement committed what was open, and what came "
-      .. "after it took effect at once. Execute it outside of transaction(). Statement: CALL transaction_test_p()"
+    local why = "this statement committed the transaction early, so later statements took effect at once. Execute it "
+      .. "outside of transaction(). Statement: CALL transaction_test_p()"
     local failure = t.raises("mysql.not_transactional", why, function()
       db:transaction(function(tx)
         tx:execute("INSERT INTO " .. name .. " VALUES (1)")

@@ -98,7 +98,7 @@ end
 
 test("a FIDO key is named, nobody has to touch its token, and the next way logs in", function()
   local file = write_fido_key()
-  local advice = no_fido .. "; make one for it with ssh-keygen -t ed25519"
+  local advice = no_fido .. "; create another key with ssh-keygen -t ed25519"
   with_token({ { lab.env "LAB_SSH_KEY" } }, function(agent, touched)
     local lines = "IdentityAgent " .. agent .. "\nIdentityFile " .. file .. "\n" .. rest
     lab.with_config(lines, function()

@@ -92,8 +92,8 @@ test("keys that only the agent can open, with IdentitiesOnly", function()
     .. "an ops.secret; the agent at /no/such cannot be reached: No such file or directory", function()
     lab.connect({ host = "127.9.0.39", key = closed, options = { "IdentityAgent=/no/such" } }):alive()
   end)
-  t.raises("ssh.key", "keyonly@127.9.0.39:12222: config: key " .. public .. ": it is a public key, and the agent has "
-    .. "no private one for it", function() lab.connect({ host = "127.9.0.39", key = public }):alive() end)
+  t.raises("ssh.key", "keyonly@127.9.0.39:12222: config: key " .. public .. ": it is a public key, and the agent does "
+    .. "not have its private key", function() lab.connect({ host = "127.9.0.39", key = public }):alive() end)
 end)
 
 test("StrictHostKeyChecking and the files of known hosts", function()

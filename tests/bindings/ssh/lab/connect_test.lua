@@ -154,8 +154,8 @@ end)
 test("ssh_config that leads through itself", function()
   with_config(("Host *\n  ProxyJump ring\n  User keyonly\n  Port 12222\n  UserKnownHostsFile %s\n"):format(
     lab.env "LAB_SSH_KNOWN_HOSTS"), function()
-    t.raises("ssh.config", "keyonly@ring:12222: config: ssh_config reaches it through ring, which is reached through "
-      .. "itself (ProxyJump): set `ProxyJump none` for that host (on the way to 127.9.0.17 port 12222)",
+    t.raises("ssh.config", "keyonly@ring:12222: config: ssh_config reaches it through ring, which is its own jump "
+      .. "host (ProxyJump): set `ProxyJump none` for that host (on the way to 127.9.0.17 port 12222)",
       function() ssh.connect { host = "127.9.0.17" }:read { "true" } end)
   end)
 end)

@@ -24,7 +24,8 @@ local READ, REFUSED = "ark.lib.deployment.earlier_places.read", { fails = "proce
 local function read(site, about) return driver.run(site, { READ, world_of(about) }).value end
 
 local function refusal(site, about)
-  return driver.run(site, { READ, world_of(about) }, REFUSED).message:match("^the task does not fit the site:\n  (.*)")
+  return driver.run(site, { READ, world_of(about) }, REFUSED).message:match("^the task does not match the site:\n  "
+    .. "(.*)")
 end
 
 test("a container stays where it is, and a lost one comes back where its run script is", function(site)
@@ -52,6 +53,6 @@ test("a DRDS node that a recovery has released does not come back", function(sit
   local released = "/var/lib/ark-recovery/released/" .. node .. ".sh"
   world.client.files[released] = {}
   local failure = driver.run(site, { READ, world }, REFUSED)
-  t.equal(failure.message, "the task does not fit the site:\n  " .. node .. ": a recovery has released it; take its "
+  t.equal(failure.message, "the task does not match the site:\n  " .. node .. ": a recovery has released it; take its "
     .. "script out of the archive, or delete " .. released .. " to recreate it")
 end)

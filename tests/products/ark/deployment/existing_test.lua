@@ -12,7 +12,8 @@ local function check(site, listed, fails)
   local world = { hosts = { { name = "h1" } }, base = {}, scripts = { ZK },
     of = { h1 = fake.machine { name = "h1", answers = { any = function() return listed end } } } }
   local result = driver.run(site, { "ark.lib.deployment.existing.check", world }, { fails = fails })
-  return result.message and result.message:match("^other containers are in the way:\n  (.*)") or result.value
+  return result.message and result.message:match("^other containers conflict with the installation:\n  "
+    .. "(.*)") or result.value
 end
 
 test("the address of a container of another task is not given twice", function(site)

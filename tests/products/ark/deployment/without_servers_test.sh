@@ -158,10 +158,10 @@ place
 exits 0 "labels as Panama has them"
 sed -i "s/ark_labels: .*/ark_labels: nodetype=mq }/" site.yml
 place
-refused "labels that are none" 5 "the variable ark_labels of host1 is no set of labels, such as {\"nodetype\":\"drds\"}; seen: \
+refused "labels that are none" 5 "the variable ark_labels of host1 must be a map of labels, such as {\"nodetype\":\"drds\"}; seen: \
 \"nodetype=mq\" [procedure.refused]"
 echo '- { nam: mq }' >task.yml
 place
 refused "no component" 5 \
-  "task.yml: entry 1 is no component, such as { name: drds-server, count: 2 } [procedure.refused]"
+  "task.yml: entry 1 must be a component, such as { name: drds-server, count: 2 } [procedure.refused]"
 finish

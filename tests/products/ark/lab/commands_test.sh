@@ -24,17 +24,17 @@ What to do: correct the line that the message names." "$(grep -Ev '^  .*\.lua:[0
 # --- how they are called -------------------------------------------------------------------------------------------------
 
 run run ark.facts
-tells "facts of no site" "where is Swarm? for example: opshost run ark.facts tcp://10.0.0.1:4000"
+tells "facts of no site" "give the address of Swarm, for example: opshost run ark.facts tcp://10.0.0.1:4000"
 run run ark.probe
-tells "probes of no site" "where is Swarm? for example: opshost run ark.probe tcp://10.0.0.1:4000"
+tells "probes of no site" "give the address of Swarm, for example: opshost run ark.probe tcp://10.0.0.1:4000"
 run run ark.whois "$swarm"
-tells "whose address" "which address? for example: opshost run ark.whois tcp://10.0.0.1:4000 10.0.1.42"
+tells "whose address" "give the address to look up, for example: opshost run ark.whois tcp://10.0.0.1:4000 10.0.1.42"
 run run ark.probe "$swarm" nosuch
-tells "a host or container there is none of" "no host and no container is called nosuch"
+tells "a host or container there is none of" "no host or container has the name nosuch"
 run run ark.probe "$swarm" ovs
 tells "a container of the base" "ovs has only containers of the base, which have no probes"
 run run ark.whois "$swarm" 10.96.14.2
-tells "an address of nobody" "10.96.14.2 belongs to nothing in this site"
+tells "an address of nobody" "10.96.14.2 is not an address of any host or container of this site"
 for command in "ark.facts" "ark.probe" "ark.whois"; do
   run run "$command" "tcp://$LAB_ARK1:1" 10.96.14.2
   exits 4 "$command, where nothing listens"
@@ -42,7 +42,7 @@ for command in "ark.facts" "ark.probe" "ark.whois"; do
 done
 # An engine without containers is a site without any.
 run run ark.probe "unix://$LAB_DOCKER_SOCKET" nosuch
-tells "a site in which nothing is called so" "no host and no container is called nosuch"
+tells "a site in which nothing is called so" "no host or container has the name nosuch"
 
 # --- facts ---------------------------------------------------------------------------------------------------------------
 

@@ -123,7 +123,7 @@ engine ark1 rm odd >/dev/null
 
 watch ark1 events.txt
 procedure run stop ark1 --writable-side stop
-refused "the choice to stop" "hitsdb-mysql_minidbpaas writes on ark1, and the choice was to stop [procedure.refused]"
+refused "the choice to stop" "hitsdb-mysql_minidbpaas writes on ark1, and you chose to stop [procedure.refused]"
 unwatch
 
 # Switched over by the site's own function; the old side stays read-only afterwards.
@@ -182,7 +182,7 @@ engine ark1 update --restart=always $(databases | awk '$1 == "ark1" { print $2 }
 cp first.json answers.json
 add_answer "earlier stop" "brought back"
 procedure run stop ark1 --writable-side stop
-says_first "brought back by hand" 5 "hitsdb-mysql_minidbpaas writes on ark1, and the choice was to stop [procedure.refused]"
+says_first "brought back by hand" 5 "hitsdb-mysql_minidbpaas writes on ark1, and you chose to stop [procedure.refused]"
 # Its server is to replicate by itself once it runs again, and what the other side got meanwhile to come late.
 late=hitsdb-mysql_minidbpaas_1
 engine ark1 exec "$(container $late)" sed -i 's/^skip-slave-start/#&/' /u01/my3306/my.cnf
@@ -195,7 +195,7 @@ sql ark2 hitsdb-mysql_minidbpaas_2 "SET GLOBAL read_only = 0"
 for verb in plan run; do
   procedure "$verb" start ark1
   says_first "$verb, the other side has become writable" 5 \
-    "hitsdb-mysql_minidbpaas wrote on ark1 before the stop, and now ark2/$(container hitsdb-mysql_minidbpaas_2) is writable: with both, data would diverge. Find out which one has the latest data, and make the other read-only; nothing was started; seen: {role = \"RW\"} [procedure.refused]"
+    "hitsdb-mysql_minidbpaas was writable on ark1 before the stop, and now ark2/$(container hitsdb-mysql_minidbpaas_2) is writable. With two primaries the data would diverge. Find out which one has the latest data, and make the other read-only; nothing was started; seen: {role = \"RW\"} [procedure.refused]"
   holds "nothing was started" test "$(on_machine ark1 systemctl is-active docker docker.socket | sort -u)" = inactive
 done
 sql ark2 hitsdb-mysql_minidbpaas_2 "SET GLOBAL read_only = 1"
@@ -208,7 +208,7 @@ dead=ark2/$(container hitsdb-mysql_minidbpaas_2)
 holds "it asks" grep -qF "$dead does not answer. What hitsdb-mysql_minidbpaas wrote last may be there only. Make ark1/$(container hitsdb-mysql_minidbpaas_1) writable alone, or stop here?" "$TMPDIR/stderr"
 add_answer "the other side of hitsdb-mysql_minidbpaas does not answer" stop
 procedure run start ark1
-says_first "the choice to stop" 5 "$dead does not answer, and the choice was to stop [procedure.refused]"
+says_first "the choice to stop" 5 "$dead does not answer, and you chose to stop [procedure.refused]"
 cp first.json answers.json
 engine ark2 exec "$(container hitsdb-mysql_minidbpaas_2)" myadm start >/dev/null
 sql ark2 hitsdb-mysql_minidbpaas_2 "START SLAVE; INSERT INTO lab.note VALUES (78, 'meanwhile')"

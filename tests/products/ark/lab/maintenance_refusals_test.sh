@@ -29,7 +29,7 @@ watch ark1 events.txt
 
 for verb in plan run; do
   procedure "$verb" start ark1
-  refusal "$verb, a start without a stop" "no run of ark.maintenance.stop is known here that stopped anything on ark1, so its running containers and primaries are unknown; start on the machine that stopped it (\`opshost runs\` lists them) [procedure.refused]"
+  refusal "$verb, a start without a stop" "this machine has no run of ark.maintenance.stop that stopped anything on ark1, so its running containers and primaries are unknown; run this procedure on the machine where the stop ran (\`opshost runs\` lists them) [procedure.refused]"
 done
 sed '/^ *ark2:$/,$d' "$LAB_ARK_INVENTORY" >alone.yml
 long run --inventory alone.yml --answers answers.json ark.maintenance.stop --target ark1

@@ -29,7 +29,7 @@ for name in broker drds_server arms txc csb dncs zookeeper adha control_database
 done
 component txc ark1 --container "$arms"
 exits 5 "a container of another component"
-holds "it names the right procedure" grep -qF "$arms is for the procedure ark.recovery.arms [procedure.refused]" "$TMPDIR/stderr"
+holds "it names the right procedure" grep -qF "$arms needs another procedure: run ark.recovery.arms [procedure.refused]" "$TMPDIR/stderr"
 
 # --- ARMS -----------------------------------------------------------------------------------------------------------------
 

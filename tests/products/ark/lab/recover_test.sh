@@ -24,7 +24,7 @@ exits 0 "a container that is well, by its address"
 prints "$csb on ark1 is healthy: 50 containers were checked"
 recover run --target 10.96.14.250
 exits 5 "an address of nobody"
-holds "it says so" grep -qF "no host and no container of the site is called 10.96.14.250 or has this address [procedure.refused]" "$TMPDIR/stderr"
+holds "it says so" grep -qF "no host or container of the site has the name or address 10.96.14.250 [procedure.refused]" "$TMPDIR/stderr"
 
 # As behind a jump host: this machine reaches the hosts, and not what runs on them.
 "$LAB_COMMAND" cut "$LAB_ARK1:2181" refused >/dev/null

@@ -25,7 +25,7 @@ exits 3 "a node that the inventory does not have"
 holds "it is named" grep -qF "$database is also used by hosts that this run does not know from the inventory: $LAB_HOTDB3 (as config)." "$TMPDIR/stderr"
 echo '{ "clients of the config database": "node" }' >answers.json
 LAB_HOTDB_INVENTORY=$PWD/inventory.yml procedure run upgrade.node "${upgrade[@]}"
-refusal "it is a compute node" "another compute node works with $database; stop it, abandon this run, and begin again [procedure.refused]"
+refusal "it is a compute node" "another compute node is using $database; stop it, abandon this run, and begin again [procedure.refused]"
 rm answers.json
 
 # --- the second node does not start while the first one serves ----------------------------------------------------------
@@ -34,7 +34,7 @@ rm answers.json
 procedure run upgrade.node "${upgrade[@]}" --together hotdb3
 copy=/var/tmp/hotdb-upgrade/hotdb_config-2.5.3-1.sql.rolled-back
 exits 5 "there is no way back by itself"
-same "what is said of the rollback" "The rollback was refused: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so nothing is rolled back. Resume this run to finish it, or abandon it to leave it so. If the old version has to come back all the same, stop the compute nodes first, then roll back again; the database as it is then is kept in $copy on hotdb1; seen: \"hotdb1\" [procedure.refused]" \
+same "what is said of the rollback" "The rollback was refused: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so nothing is rolled back. Resume this run to finish it, or abandon it to leave it so. To return to the old version anyway, stop the compute nodes, then roll back again; the current database is then saved in $copy on hotdb1; seen: \"hotdb1\" [procedure.refused]" \
   "$(grep -m 1 '^The rollback was refused: ' "$TMPDIR/stderr" | sed -E 's#: [^ ]*\.lua:[0-9]+: #: #')"
 holds "the first failure comes before it" grep -q 'the data directory of the node is damaged' "$TMPDIR/stderr"
 holds "it also says why the upgrade failed" grep -q 'the upgrade has failed: .*the data directory of the node is damaged' "$TMPDIR/stdout"

@@ -13,7 +13,7 @@ exits 1 "a flag twice"
 procedure run access_point.upgrade "${upgrade[@]:0:4}" --current 10.3.0.3200
 refusal "one that runs in Docker alone" "an access point of version 10.3.0.3200 runs in Docker alone and cannot be upgraded; remove it with tianqing.access_point.remove, and deploy the new one [procedure.refused]"
 procedure run access_point.upgrade "${upgrade[@]:0:4}" --current 10.7.0.2600
-refusal "an older version" "10.7.0.2500 is not later than 10.7.0.2600, which runs [procedure.refused]"
+refusal "an older version" "10.7.0.2500 is not newer than the running version 10.7.0.2600 [procedure.refused]"
 
 procedure plan access_point.upgrade "${upgrade[@]}"
 exits 10 "a plan"

@@ -39,7 +39,7 @@ same "the settings after it" "" "$(etcd)"
 same "the deployment after it" "$before" "$(spec edge2)"
 
 procedure run limit --requests 50 --service web
-refusal "a service without settings" "web does not say in its -config.ns where its settings are [procedure.refused]"
+refusal "a service without settings" "web has no valid -config.ns option, which names the location of its settings [procedure.refused]"
 procedure run limit --requests 50 --service wbe
 refusal "no such service" "tianqing has no deployment wbe in the namespace default [procedure.refused]"
 procedure run limit

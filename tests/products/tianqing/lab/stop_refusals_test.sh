@@ -16,12 +16,12 @@ trap 'live_restore false' EXIT
 
 for verb in plan run; do
   procedure "$verb" start
-  refusal "$verb, a start without a stop" "no run of tianqing.stop is known here that stopped anything of tianqing, so the services that ran are unknown; run tianqing.start where tianqing.stop ran (\`opshost runs\` lists its runs), or start the site by hand [procedure.refused]"
+  refusal "$verb, a start without a stop" "this machine has no run of tianqing.stop that stopped anything of tianqing, so the services that ran are unknown; run tianqing.start where tianqing.stop ran (\`opshost runs\` lists its runs), or start the site by hand [procedure.refused]"
 done
 
 sed '/^    db:$/,$d' "$LAB_TIANQING_INVENTORY" >other.yml
 LAB_TIANQING_INVENTORY=other.yml procedure run stop
-refusal "an inventory without databases" "the groups db and bigdata of the inventory are empty or missing, so its databases would run on [procedure.refused]"
+refusal "an inventory without databases" "the groups db and bigdata of the inventory are empty or missing, so the databases would not be stopped [procedure.refused]"
 sed 's/127\.10\.0\.3/127.10.0.9/' "$LAB_TIANQING_INVENTORY" >other.yml
 LAB_TIANQING_INVENTORY=other.yml procedure run stop
 exits 5 "another cluster than that of the inventory"
@@ -45,10 +45,10 @@ exits 3 "not all runs"
 holds "it asks" grep -qF 'Now the node node3 is not ready, redis16380 on data1 is stopped. tianqing.start will bring back only what runs now.' "$TMPDIR/stderr"
 jq -n '{"what runs/not all runs": "leave it"}' >answers.json
 long resume --yes --answers answers.json last
-refusal "the answer is to leave it" 'not all of the site runs, and the choice was to leave it; seen: "the node node3 is not ready, redis16380 on data1 is stopped" [procedure.refused]'
+refusal "the answer is to leave it" 'a part of the site is not running, and you chose not to stop the site; seen: "the node node3 is not ready, redis16380 on data1 is stopped" [procedure.refused]'
 lab mend k8s node-not-ready
 long resume --yes --answers answers.json last
-refusal "a resume looks again" 'not all of the site runs, and the choice was to leave it; seen: "redis16380 on data1 is stopped" [procedure.refused]'
+refusal "a resume looks again" 'a part of the site is not running, and you chose not to stop the site; seen: "redis16380 on data1 is stopped" [procedure.refused]'
 on data1 systemctl start redis16380
 rm answers.json
 

@@ -36,7 +36,7 @@ prints "tianqing is stopped already"
 
 sed '/^        app3: /d' "$LAB_TIANQING_INVENTORY" >other.yml
 LAB_TIANQING_INVENTORY=other.yml procedure run start
-refusal "a start of a part" "the inventory is not that of the stop: app3 is missing; give the same one, without --limit [procedure.refused]"
+refusal "a start of a part" "the inventory differs from the one that tianqing.stop used: app3 is missing; give the same one, without --limit [procedure.refused]"
 start_cluster
 procedure run start
 exits 0 "the start"

@@ -52,7 +52,7 @@ exits 5 "nothing is left of it"
 fresh 07 12
 run run "$procedure" --prefix "$prefix"
 exits 2 "two fail of two that may"
-holds "they are named" grep -qF "2 hosts failed within what max_fail allows:" "$TMPDIR/stderr"
+holds "they are named" grep -qF "2 hosts failed, which max_fail allows:" "$TMPDIR/stderr"
 for i in 07 12; do
   holds "$i" grep -qF "  $prefix$i: the step \"$prefix$i/is well\"" "$TMPDIR/stderr"
   well "$prefix$i"

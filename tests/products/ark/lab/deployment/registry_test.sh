@@ -52,7 +52,7 @@ same "both images" "new other" "$(link mq/broker latest) $(link butler 1.0)"
 package late.tar.gz 2018-03-20 data mq/broker latest late
 fill late.tar.gz
 exits 5 "one that is older than what is unpacked, alone"
-holds "it names the newer one" grep -qF 'older tags would replace those of new.tar.gz, which is newer' "$TMPDIR/stderr"
+holds "it names the newer one" grep -qF 'older tags would replace those of the newer package new.tar.gz' "$TMPDIR/stderr"
 same "the newest image still counts" new "$(link mq/broker latest)"
 fill lost.tar.gz
 exits 5 "a package that is not there"
@@ -66,7 +66,7 @@ holds "it says so" grep -qF "$images/none.tar.gz is not an image package: it has
 mkdir -p images/data/docker/registry
 fill new.tar.gz
 exits 5 "unpacked by hand"
-holds "it says what to do" grep -qF "Move what is in $images/data up to $images" "$TMPDIR/stderr"
+holds "it says what to do" grep -qF "Move the content of $images/data to $images" "$TMPDIR/stderr"
 rm -r images/data
 mv images/docker larger
 ln -s ../larger images/docker

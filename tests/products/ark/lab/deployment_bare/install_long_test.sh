@@ -37,7 +37,7 @@ same "the machines" "$(cat before.txt)" "$(picture)"
 on_machine ark3 docker create --name other --net=vlan214 --ip=10.96.14.61 registry.ark.lab/ark/service:1.0.0 >/dev/null
 install run
 refused "a container of another task has an address of this one" <<END
-other containers are in the way:
+other containers conflict with the installation:
   $(container txc-server_txc_1): other on ark3 has its address 10.96.14.61; delete that container, or choose another address in Panama [procedure.refused]
 What to do: remove the reason in the message, then run or resume it.
 END

@@ -17,7 +17,7 @@ refused "two nodes of three" "$(not_met "the nodes are one cluster" \
   "2 nodes are given, and HotDB-Cluster has 3 members (clusterSize)")" --nodes hotdb1,hotdb2
 
 "$LAB_COMMAND" break hotdb sql-forbidden >/dev/null
-refused "SQL that running nodes do not survive" "running nodes do not survive these SQL files; upgrade with --downtime, or except single statements with --allow FILE:LINE:
+refused "SQL that running nodes do not survive" "these SQL files would break running nodes; upgrade with --downtime, or allow single statements with --allow FILE:LINE:
 hotdb_config_2.5.4.sql:5: refused: DELETE FROM hotdb_config_info (it changes rows that the old version works with) [procedure.refused]" \
   --allow hotdb_config_2.5.4.sql:4
 "$LAB_COMMAND" mend hotdb sql-forbidden >/dev/null

@@ -17,7 +17,7 @@ same "the schema" 2.5.4 "$(schema_of hotdb2)"
 wait_until serve 2.5.4 2
 long resume last --rollback
 exits 5 "its rollback while the others serve"
-holds "it says what to do" grep -qF 'Resume this run to finish it, or abandon it, and start the nodes that do not run. If the old version has to come back all the same, stop the compute nodes first, then roll back again; the database as it is then is kept in /var/tmp/hotdb-upgrade/hotdb_config-2.5.3-1.sql.rolled-back on hotdb1; seen: "hotdb1, hotdb2"' "$TMPDIR/stderr"
+holds "it says what to do" grep -qF 'Resume this run to finish it, or abandon it, and start the nodes that do not run. To return to the old version anyway, stop the compute nodes, then roll back again; the current database is then saved in /var/tmp/hotdb-upgrade/hotdb_config-2.5.3-1.sql.rolled-back on hotdb1; seen: "hotdb1, hotdb2"' "$TMPDIR/stderr"
 for host in hotdb1 hotdb2; do component "$host" stop; done
 long resume last --rollback
 exits 0 "its rollback when they are stopped"
