@@ -182,7 +182,11 @@ void choose_inventory(InventoryChoice choice) {
 
 std::optional<int> read_inventory(const SessionOptions& options, Runtime& runtime) {
   if (!options.inventory.file) return std::nullopt;
-  const auto outcome = runtime.run_text("require('ops.inventory').hosts()", "=[opshost] --inventory", {});
+  lua_State* state = runtime.vm().state();
+  lua::push_internal(state, "inventory/chosen");
+  lua_getfield(state, -1, "outline");
+  lua_remove(state, -2);
+  const auto outcome = runtime.run_prepared(0);
   if (outcome.returned) return std::nullopt;
   report(outcome, options, runtime);
   return outcome.exit_code;

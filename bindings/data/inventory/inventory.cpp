@@ -115,6 +115,12 @@ Value Inventory::written(const std::string& host) const {
   return number == Model::npos ? Value() : resolver_->written(model_.hosts()[number]);
 }
 
+Value Inventory::written_value(const std::string& host, const std::string& name) const {
+  const std::size_t number = model_.find_host(host);
+  const Value* value = number == Model::npos ? nullptr : resolver_->find_value(number, name);
+  return value == nullptr ? Value() : *value;
+}
+
 void Inventory::fill(const std::string& host, const std::map<std::string, Any>& values) {
   resolver_->fill(model_.hosts().at(model_.find_host(host)), values);
 }

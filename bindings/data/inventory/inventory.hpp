@@ -57,6 +57,8 @@ class Inventory {
 
   /// The variables of a host as written (inventory.Written in Lua); null: there is no such host.
   [[nodiscard]] Value written(const std::string& host) const;
+  /// One of them; null: the host does not have it.
+  [[nodiscard]] Value written_value(const std::string& host, const std::string& name) const;
   /// Gives variables of a host their computed values. Call it before the host is read.
   void fill(const std::string& host, const std::map<std::string, Any>& values);
 

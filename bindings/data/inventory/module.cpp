@@ -127,6 +127,8 @@ void declare(Module& module) {
       .observe("members", &Inventory::members, {{"group", "its name"}}, "Its hosts in Ansible's order", Hidden{})
       .observe("needs_filling", &Inventory::needs_filling, {}, "True with templates or vault values", Hidden{})
       .observe("written", &Inventory::written, {{"host", "its name"}}, "The variables as written", Hidden{})
+      .observe("written_value", &Inventory::written_value, {{"host", "its name"}, {"name", "of a variable"}},
+               "One variable as written", Hidden{})
       .observe("fill", &Inventory::fill, {{"host", "its name"}, {"values", "by name"}}, "Set computed values", Hidden{})
       .observe("bundled", &Inventory::for_bundle, {{"named", "variables that are no secrets"}},
                "The inventory for `opshost bundle`", Hidden{});

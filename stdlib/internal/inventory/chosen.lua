@@ -1,7 +1,7 @@
 -- The hosts selected by --inventory and --limit. They are read once, so all callers get the same ones.
+-- C++ loads this file outside of a fiber, where `require` cannot be called.
 local native = ...
 
-local machine = native.globals.require("local")
 local with_local_reads = native.internal("with_local_reads")
 local refused_variables = native.internal("inventory/refused_variables")
 
@@ -42,28 +42,78 @@ function chosen.resume(request)
   end
 end
 
-local function selected(path, limit)
-  local hosts = chosen.whole():hosts(limit)
-  if #hosts > 0 then return hosts end
-  error(native.new_error("inventory.limit", limit
-    and "the limit " .. native.describe(limit) .. " selects none of the hosts of " .. path
-    or "the inventory " .. path .. " has no hosts", { target = path }), 0)
+--- What is known of the selected hosts in the inventory's file.
+---@return table  whole, limit, names; `rendered` by name; `hosts` and `outline`, once they were needed
+local function selected()
+  local path, limit = native.chosen_inventory(), native.chosen_limit()
+  if not path then
+    error(native.new_error("inventory.not_chosen", "no inventory was given; run it with --inventory FILE"), 0)
+  end
+  if known and known.whole == chosen.whole() and known.limit == limit then return known end
+  local names = chosen.whole():names(limit)
+  if #names == 0 then
+    error(native.new_error("inventory.limit", limit
+      and "the limit " .. native.describe(limit) .. " selects none of the hosts of " .. path
+      or "the inventory " .. path .. " has no hosts", { target = path }), 0)
+  end
+  known = { whole = chosen.whole(), limit = limit, names = names, rendered = {} }
+  return known
+end
+
+--- The hosts that do not come from the inventory's file: those of a shard or a resumed run.
+---@return table[]?
+local function stored()
+  return given and given.hosts or refused_variables.prepare(corrected or native.recorded_hosts())
 end
 
 --- The selected hosts. A resumed run keeps its original hosts, even if the inventory has changed. Raises
 --- inventory.not_chosen.
 function chosen.hosts()
-  if given then return given.hosts end
-  local recorded = corrected or native.recorded_hosts()
-  if recorded then return refused_variables.prepare(recorded) end
-  local path, limit = native.chosen_inventory(), native.chosen_limit()
-  if not path then
-    error(native.new_error("inventory.not_chosen", "no inventory was given; run it with --inventory FILE"), 0)
+  local hosts = stored()
+  if hosts then return hosts end
+  local from = selected()
+  if not from.hosts then
+    from.hosts = from.whole:hosts(from.limit)
+    for i, host in ipairs(from.hosts) do
+      from.hosts[i] = from.rendered[host.name] or host
+      from.rendered[host.name] = from.hosts[i]
+    end
   end
-  if not known or known.whole ~= chosen.whole() or known.limit ~= limit then
-    known = { whole = chosen.whole(), limit = limit, hosts = selected(path, limit) }
+  return from.hosts
+end
+
+--- Like chosen.hosts(), but a host may have only `name` and `groups`: rendering the variables of all hosts can take
+--- seconds. chosen.complete gives the rest.
+---@return table[]
+function chosen.outline()
+  local hosts = stored()
+  if hosts then return hosts end
+  local from = selected()
+  local hidden = native.hidden("ops.inventory")
+  if from.hosts or not hidden["Inventory:needs_filling"](from.whole) then return chosen.hosts() end
+  if from.outline then return from.outline end
+  local list, groups_of = {}, {}
+  for i, name in ipairs(from.names) do
+    list[i] = { name = name, groups = {} }
+    groups_of[name] = list[i].groups
   end
-  return known.hosts
+  for _, group in ipairs(from.whole:groups()) do
+    for _, name in ipairs(hidden["Inventory:members"](from.whole, group)) do
+      table.insert(groups_of[name] or {}, group)
+    end
+  end
+  from.outline = list
+  return list
+end
+
+--- The whole host, for one of chosen.outline().
+---@param host table
+---@return table
+function chosen.complete(host)
+  if host.vars then return host end
+  local from = selected()
+  from.rendered[host.name] = from.rendered[host.name] or from.whole:host(host.name)
+  return from.rendered[host.name]
 end
 
 --- The inventory and its hosts for the journal; nil: no inventory was given.
@@ -73,7 +123,7 @@ function chosen.record()
   if not path then return nil end
   local hosts = chosen.hosts()
   local unsafe = refused_variables.unsafe_texts()
-  local file, count = chosen.absolute()
+  local machine, file, count = native.globals.require("local"), chosen.absolute()
   local is_file = count == 1 and with_local_reads(machine.stat, path).type ~= "directory"
   return { file = file, limit = limit, sha256 = is_file and with_local_reads(machine.checksum, path) or nil,
     unsafe = unsafe[1] and unsafe or nil }, hosts

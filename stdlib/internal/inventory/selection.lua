@@ -1,6 +1,8 @@
 -- Selects among the hosts of --inventory. It uses the hosts that the run has recorded, so a resume selects the same.
 local native = ...
 
+local inventory_hosts = native.internal("inventory/chosen")
+
 local selection = {}
 
 --- Reading the hosts from a journal is slow, and a procedure asks once for each host.
@@ -11,7 +13,7 @@ local function chosen()
   -- While the file of a procedure loads, a --limit after its name is not known yet.
   local is_in_run = native.frame() ~= 0
   if known and known.is_in_run and is_in_run then return known end
-  known = { list = native.internal("inventory/chosen").hosts(), by_name = {}, names = {}, is_in_run = is_in_run }
+  known = { list = inventory_hosts.outline(), by_name = {}, names = {}, is_in_run = is_in_run }
   for i, host in ipairs(known.list) do known.by_name[host.name], known.names[i] = host, host.name end
   return known
 end
@@ -53,14 +55,15 @@ function selection.host(name)
     error(native.new_error("inventory.limit", ("%s has %d hosts, but one is needed here; name it, or loop over "
       .. "ops.inventory.hosts(%s)"):format(name, #found, native.describe(name))), 0)
   end
-  return hosts.by_name[name] or error(native.new_error("inventory.unknown_host", "the inventory has no host "
+  if hosts.by_name[name] then return inventory_hosts.complete(hosts.by_name[name]) end
+  error(native.new_error("inventory.unknown_host", "the inventory has no host "
     .. native.describe(name) .. (native.chosen_limit() and " within --limit" or "")
     .. (selection.group_hint(name) or native.nearest(name, hosts.names))), 0)
 end
 
 ---@param text string  in the syntax of --limit
----@return table[]
-function selection.hosts(text)
+---@return table[]  as in chosen.outline()
+local function matching(text)
   local hosts, groups, is_selected, found = chosen().list, {}, {}, {}
   for _, host in ipairs(hosts) do
     for _, group in ipairs(host.groups) do
@@ -83,6 +86,14 @@ function selection.hosts(text)
   return found
 end
 
+---@param text string  in the syntax of --limit
+---@return table[]
+function selection.hosts(text)
+  local hosts = matching(text)
+  for i, host in ipairs(hosts) do hosts[i] = inventory_hosts.complete(host) end
+  return hosts
+end
+
 --- True if the names need an inventory. "[1-3]" is a range, "[::1]" an address.
 ---@param names string[]
 ---@return boolean
@@ -97,7 +108,7 @@ end
 ---@return string[]
 local function selected_names(text)
   local names = {}
-  for i, host in ipairs(selection.hosts(text)) do names[i] = host.name end
+  for i, host in ipairs(matching(text)) do names[i] = host.name end
   if #names == 0 then error(native.new_error("inventory.limit", native.describe(text) .. " selects no host"), 0) end
   return names
 end
@@ -131,8 +142,8 @@ end
 function selection.find(name)
   if name:find("^@") then return selection.host(name) end
   if not native.chosen_inventory() then return nil end
-  for _, host in ipairs(native.internal("inventory/chosen").hosts()) do
-    if host.name == name then return host end
+  for _, host in ipairs(inventory_hosts.outline()) do
+    if host.name == name then return inventory_hosts.complete(host) end
   end
   selection.warn_if_group(name)
   return nil

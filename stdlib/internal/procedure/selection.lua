@@ -15,8 +15,8 @@ local function selected(flag, names)
   end
   local chosen, found = {}, {}
   for _, host in ipairs(native.internal("inventory/chosen").hosts()) do chosen[host.name] = true end
-  for _, host in ipairs(native.internal("inventory/chosen").whole():hosts(text)) do
-    if chosen[host.name] then found[#found + 1] = host.name end
+  for _, name in ipairs(native.internal("inventory/chosen").whole():names(text)) do
+    if chosen[name] then found[#found + 1] = name end
   end
   if #found > 0 then return found end
   fail(flag .. ": " .. native.describe(text) .. " selects none of the hosts of " .. path

@@ -1,6 +1,7 @@
 -- What the prompt shows of the inventory.
 local native = ...
 
+local chosen = native.internal("inventory/chosen")
 local inventory_host = native.internal("inventory/connect_options")
 
 -- A quoted "no" is a text.
@@ -9,6 +10,20 @@ local NO = { ["false"] = true, no = true, off = true, ["0"] = true, [""] = true 
 local function is_yes(value)
   if value == nil or value == false or value == 0 or value == native.null then return false end
   return not NO[tostring(value):lower()]
+end
+
+--- The host with at least the two variables of the prompt. Its templates are rendered only if these need that.
+---@param host table  of chosen.outline()
+---@return table
+local function with_variables(host)
+  if host.vars then return host end
+  local vars = {}
+  for _, name in ipairs { "opshost_site", "opshost_production" } do
+    local value = native.hidden("ops.inventory")["Inventory:written_value"](chosen.whole(), host.name, name)
+    if type(value) == "table" or tostring(value):find("{", 1, true) then return chosen.complete(host) end
+    if value ~= native.null then vars[name] = value end
+  end
+  return { name = host.name, groups = host.groups, vars = vars }
 end
 
 --- Returns { name, production, hosts }. `name` is the variable `opshost_site` of the selected hosts, empty without one;
@@ -20,7 +35,8 @@ return function()
     if not list.seen[word] then list[#list + 1] = word end
     list.seen[word] = true
   end
-  for _, host in ipairs(native.internal("inventory/chosen").hosts()) do
+  for _, outline in ipairs(chosen.outline()) do
+    local host = with_variables(outline)
     local name = inventory_host.value_of(host, "opshost_site")
     if name ~= nil then add(names, tostring(name)) end
     is_production = is_production or is_yes(inventory_host.value_of(host, "opshost_production"))

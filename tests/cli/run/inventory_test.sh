@@ -31,7 +31,7 @@ END
 run eval --inventory site.ini --limit 'bd1' "$show"
 exits 2 "a host that is not there"
 says <<'END'
-opshost: Inventory:hosts: there is no host "bd1"; did you mean "db1"? [inventory.unknown_host]
+opshost: Inventory:names: there is no host "bd1"; did you mean "db1"? [inventory.unknown_host]
 What to do: check the spelling; the message suggests a similar one if there is one.
 END
 run eval --inventory stie.ini "$show"

@@ -52,4 +52,17 @@ prints php7
 run eval 'return require("ops.template").render("{{ groups is defined }}", nil, { host = "web1" })'
 prints False
 
+# Only the hosts that a script uses are rendered. That of `broken` would raise.
+printf '%s\n' '[web]' 'good number=2' "broken number=none" '[web:vars]' "ansible_port='{{ number }}2'" opshost_site=shop >two.ini
+echo 'local inventory = require "ops.inventory"
+print(inventory.host("good").port, inventory.hosts("@web,!broken")[1] == inventory.host("good"))' >one.lua
+run run --inventory two.ini one.lua
+exits 0 "a host beside one that cannot be rendered"
+prints $'22\ttrue'
+run eval --inventory two.ini "$(<one.lua)"
+exits 0 "the same in eval"
+says_nothing
+run eval --inventory two.ini 'require("ops.inventory").hosts()'
+exits 2 "all hosts"
+
 finish
