@@ -32,7 +32,7 @@ same "the pair" "hotdb1 MASTER ON 2.5.4 BACKUP OFF 2.5.4" "$(holder) $(node hotd
 long resume last --rollback
 exits 5 "a rollback while clients are served"
 for host in hotdb1 hotdb2; do on "$host" '/opt/lab/hotdb/component hotdb-server stop' >/dev/null; done
-long resume last
+long resume last --rollback
 exits 0 "when both are stopped"
 same "the pair after it" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
 holds "clients are served" serves_clients
