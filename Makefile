@@ -16,7 +16,10 @@
 # JOB=ssh lets `make bench` run that job alone; docs/performance.md has the others.
 # JOBS=n limits what runs at once (default: one a core). PACKAGES=no installs nothing.
 # CI=true makes a skipped test or check a failure.
-JOBS ?= $(shell nproc)
+# On other systems than Debian 12 and 13, try, try-mysql and test run in a container. CONTAINER=no builds here anyway.
+JOBS ?= $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
+CONTAINER ?= $(shell test -r /etc/os-release && . /etc/os-release && test "$$ID" = debian && \
+  test "$${VERSION_ID:-99}" -ge 12 && echo no || echo yes)
 export JOBS PACKAGES
 PREFIX ?= /usr/local
 ARCH ?= amd64
@@ -27,11 +30,19 @@ ARCH ?= amd64
 release: packages-build
 	tools/build release opshost
 
+ifeq ($(CONTAINER),yes)
+try try-mysql test:
+	@tools/in-container $@
+else
 try: packages-build
 	@tools/try
 
 try-mysql: packages-try-mysql
 	@tools/try-mysql
+
+test: packages-test
+	tools/test
+endif
 
 # Some shells leave the ~ of PREFIX=~/tools to us. For all users, whatever the umask of whoever installs.
 install: release
@@ -43,9 +54,6 @@ package: packages-package
 
 dev: packages-test
 	tools/build dev
-
-test: packages-test
-	tools/test
 
 test-lab:
 	tools/test-lab

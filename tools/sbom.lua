@@ -98,15 +98,16 @@ for i, name in ipairs(sorted_names(parts)) do
 end
 
 local version, commit = output({ ops.args[2], "version" }):match "^opshost (%S+) ?%(?([^)\n]*)"
-local date = output {
-  "git", "-c", "safe.directory=*", "log", "-1", "--format=%cd", "--date=format-local:%Y-%m-%dT%H:%M:%SZ",
-}
+-- A source archive has no history, and its files have the time of its commit.
+local committed = output({ "git", "--git-dir=.git", "-c", "safe.directory=*", "log", "-1", "--format=%ct" },
+  { accept = { 0, 128 } })
+local date = os.date("!%Y-%m-%dT%H:%M:%SZ", tonumber(committed) or machine.stat("CMakeLists.txt").modified)
 machine.write_file(folder .. "/opshost.cdx.json", data.to_json({
   bomFormat = "CycloneDX",
   specVersion = "1.5",
   version = 1,
   metadata = {
-    timestamp = date:gsub("\n", ""),
+    timestamp = date,
     component = {
       type = "application",
       ["bom-ref"] = "opshost",
