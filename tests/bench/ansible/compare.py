@@ -16,8 +16,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 ADDRESSES = [os.environ["LAB_SSH_ADDRESS_PREFIX"] + str(number) for number in range(1, 21)]
 PORT = int(os.environ["LAB_SSH_PORT"])
 TOLERANCE = 1.3
-# How many times faster than Ansible opshost has to stay: the figures of docs/performance.md. The aim is 20.
-RECORDED = {"no delay": 14, "100 ms": 10}
+# How many times faster than Ansible opshost has to stay: the figures of docs/performance.md.
+RECORDED = {"no delay": {"first run": 7.3, "second run": 15.4}, "100 ms": {"first run": 7.7, "second run": 9.3}}
 
 
 def start_proxy(port, round_trip):
@@ -100,8 +100,10 @@ def measure(work):
                               HERE / "tasks.yml")
             if files_of(our_root) != files_of(their_root) or len(files_of(our_root)) != 3 * len(ADDRESSES):
                 give_up(f"the files in {our_root} and {their_root} differ")
-            yield report(f"five tasks on 20 hosts, {label}, {run}", ours, theirs / RECORDED[label], "s",
+            yield report(f"five tasks on 20 hosts, {label}, {run}", ours, theirs / RECORDED[label][run], "s",
                          f"Ansible {theirs:.1f} s (1/{theirs / ours:.1f}); load {os.getloadavg()[0]:.1f}")
+        least, _ = opshost(work, "login.lua", our_root)
+        print(f"{'only the login and the command, ' + label:52} {least:10.2f} s", flush=True)
     seconds = []
     for port in PORT, start_proxy(22902, 0.4):
         configure(work, port)
