@@ -109,6 +109,17 @@ local function has_partial_transaction(db, server, status, options)
   return gtids:find(":") ~= nil and gtid.subtract(gtids, status.received_gtid or "") ~= ""
 end
 
+--- A saved plan would refuse a KILL that it lacks, which ends the run.
+---@param id any
+---@return boolean
+local function may_kill(id)
+  local changes = not native.is_plan() and native.step_path() and native.internal("plan/saved_changes").list()
+  for _, change in ipairs(changes or {}) do
+    if change.step == native.step_path() and change.arguments[1] == "KILL " .. tostring(id) then return true end
+  end
+  return not changes
+end
+
 local AT_END = "has read all relay log"
 
 --- STOP makes MySQL's coordinator wait 60 s for the rest of a transaction, also if the primary is dead. KILL has the
@@ -118,6 +129,8 @@ local AT_END = "has read all relay log"
 ---@param options table
 local function end_partial_transaction(db, server, options)
   local ops, is_stuck = native.globals.require("ops"), false
+  local obstacle = "Its thread cannot be identified in the process list, which needs the privilege PROCESS and a "
+    .. "single channel"
   local _, failure = ops.try(function()
     ops.wait_until(function()
       local status = try_status(db, server, options)
@@ -129,13 +142,15 @@ local function end_partial_transaction(db, server, options)
     local threads = db:query("SELECT ID AS id FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND STATE "
       .. "LIKE ?", { "%" .. AT_END .. "%" }, replication.limit(options))
     if #threads ~= 1 then return end
-    db:execute("KILL ?", { threads[1].id }, { repeatable = true, timeout = options.timeout })
+    local id = tonumber(threads[1].id)
+    obstacle = "KILL would end it sooner, but is not in the saved plan"
+    if not may_kill(id) then return end
+    db:execute("KILL " .. id, nil, { repeatable = true, timeout = options.timeout })
     is_stuck = false
   end, { "mysql.access", "mysql.statement", "wait.timeout" })
   if is_stuck then
     native.warn(("%s: the stop may take 60s, because the applier waits for the rest of a transaction. %s"):format(
-      tostring(db), failure and "KILL would end it sooner: " .. failure.message
-      or "Its thread cannot be identified in the process list, which needs the privilege PROCESS and a single channel"))
+      tostring(db), failure and "KILL would end it sooner: " .. failure.message or obstacle))
   end
 end
 
@@ -174,7 +189,7 @@ replication.add_method { "stop_replica",
     local server, status, denied = replication.server_of(db, options), nil, nil
     if server.mariadb then
       status, denied = try_status(db, server, options)
-    elseif options.thread ~= "io" and not native.is_plan() then
+    elseif options.thread ~= "io" and not replication.is_state_unknown() then
       end_partial_transaction(db, server, options)
     end
     local result = db:execute(replication.thread_statement(server, "STOP", options.thread,
