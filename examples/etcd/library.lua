@@ -1,7 +1,7 @@
 local library, param = require "ops.library", require("ops.procedure").param
 
 return library.define {
-  summary = "Upgrade an etcd cluster", version = "1.0.0", requires = "0.2.0",
+  summary = "Upgrade an etcd cluster", version = "1.0.0", requires = "0.3.0",
   settings = {
     archives = param.path { doc = "the local directory with the archives etcd-vVERSION-linux-amd64.tar.gz" },
     releases = param.string { default = "/opt/etcd", doc = "where each member keeps a directory for each version" },
