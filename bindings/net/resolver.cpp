@@ -2,9 +2,12 @@
 
 #include <ares.h>
 #include <netdb.h>
+#include <netinet/in.h>
+#include <resolv.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 
+#include <algorithm>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstring>
 #include <map>
@@ -25,18 +28,33 @@ struct Freed {
   void operator()(ares_addrinfo* found) const { ares_freeaddrinfo(found); }
 };
 
+/// The `timeout` and `attempts` of /etc/resolv.conf and RES_OPTIONS. c-ares 1.18 ignores both, and would wait 75 s for
+/// each silent name server.
+ares_options system_limits() {
+  ares_options options{};
+  options.timeout = RES_TIMEOUT * 1000;
+  options.tries = RES_DFLRETRY;
+  struct __res_state system = {};
+  if (res_ninit(&system) == 0) {
+    options.timeout = std::max(system.retrans, 1) * 1000;
+    options.tries = std::max(system.retry, 1);
+    res_nclose(&system);
+  }
+  return options;
+}
+
 /// One query. c-ares opens and closes its own sockets; we only watch them.
 class Question : public std::enable_shared_from_this<Question> {
  public:
   explicit Question(asio::any_io_executor executor)
       : executor_(std::move(executor)), timer_(executor_), done_(executor_) {
     done_.expires_at(TimePoint::max());
-    ares_options options{};
+    auto options = system_limits();
     options.sock_state_cb = [](void* self, ares_socket_t socket, int readable, int writable) {
       static_cast<Question*>(self)->watch(socket, readable != 0, writable != 0);
     };
     options.sock_state_cb_data = this;
-    status_ = ares_init_options(&channel_, &options, ARES_OPT_SOCK_STATE_CB);
+    status_ = ares_init_options(&channel_, &options, ARES_OPT_SOCK_STATE_CB | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES);
   }
   Question(const Question&) = delete;
   Question& operator=(const Question&) = delete;

@@ -31,7 +31,8 @@ group_up() {
   local kind kinds=()
   mkdir -p "$LAB_DIR/net"
   names >"$LAB_DIR/net/names"
-  printf 'nameserver %s\nsearch %s\n' "$NET_DNS_ADDRESS" "$NET_DOMAIN" >/etc/resolv.conf
+  # With five attempts a query for the silent name stays open for as long as a test needs it.
+  printf 'nameserver %s\nsearch %s\noptions attempts:5\n' "$NET_DNS_ADDRESS" "$NET_DOMAIN" >/etc/resolv.conf
   for kind in "${!NET_RUDE_PORT[@]}"; do kinds+=("$kind=${NET_RUDE_PORT[$kind]}"); done
   start_daemon dns python3 "$LAB_SOURCE/lib/dns.py" "$NET_DNS_ADDRESS" 53 "$LAB_DIR/net/names"
   start_daemon rude python3 "$LAB_SOURCE/lib/rude.py" "$NET_RUDE_ADDRESS" "${kinds[@]}"
