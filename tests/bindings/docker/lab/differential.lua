@@ -43,7 +43,7 @@ local function settings(folder, neighbour)
     { { "-v", folder .. "/file:/etc/file" }, { volumes = { folder .. "/file:/etc/file" } }, group = "mount" },
     { { "--mount", "type=bind,source=" .. folder .. ",target=/mounted" }, group = "mount" },
     { { "-v", "/data" } },
-    { { "--mount", "type=volume,target=/data2,readonly" } },
+    { { "--mount", "type=volume,target=/data2,volume-nocopy" } },
     { { "--volumes-from", neighbour .. ":ro" } },
     { { "--tmpfs", "/scratch:size=1m,noexec" } },
     { { "--hostname", "db1" }, { hostname = "db1" }, group = "network" },
