@@ -201,9 +201,10 @@ local function compare_dumps(case)
   for _, database in ipairs { "copy_by_client", "copy_by_opshost" } do
     support.recreate(admin, "DATABASE", database, "CHARACTER SET " .. case.default)
   end
+  -- Without TLS: MariaDB's programs refuse the handshake of MySQL 5.7.
   machine.run({ "sh", "-c", [[PATH=$1 mysqldump --no-defaults -uroot -S "$3" --loose-set-gtid-purged=OFF --hex-blob \
-    --default-character-set=utf8mb4 by_client |
-    PATH=$2 mysql --no-defaults -uroot -S "$3" --binary-mode copy_by_client]],
+    --loose-skip-ssl --default-character-set=utf8mb4 by_client |
+    PATH=$2 mysql --no-defaults -uroot -S "$3" --loose-skip-ssl --binary-mode copy_by_client]],
     "sh", dumper, restorer, SOCKET }, { accept = { 0, 1 } })
   local path = folder .. "/dump.sql"
   local dumped = support.eval(("mysql.dump(db, %q)"):format(path),
