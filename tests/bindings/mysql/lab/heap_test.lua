@@ -4,8 +4,8 @@ local t = require "testing"
 local test = t.test
 
 local COUNT = 90000
-local MANY = "WITH RECURSIVE n AS (SELECT 0 AS i UNION ALL SELECT i + 1 FROM n WHERE i < 299) "
-  .. "SELECT a.i * 300 + b.i AS id, a.i AS high, b.i AS low FROM n AS a, n AS b"
+local MANY = ("SELECT a.i * 300 + b.i AS id, a.i AS high, b.i AS low FROM %s AS a, %s AS b")
+  :format(support.numbers(300), support.numbers(300))
 
 test("the rows of earlier large queries are collected", function()
   local db = support.connect()

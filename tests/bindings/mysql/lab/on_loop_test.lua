@@ -5,7 +5,9 @@ local support = require "bindings.mysql.lab.support"
 local t = require "testing"
 local test = t.test
 
-local NUMBERS = "WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i + 1 FROM n WHERE i < 900) SELECT i, "
+local NUMBERS = support.numbers(900)
+
+local function for_numbers(columns) return ("SELECT i, %s FROM %s AS n"):format(columns, NUMBERS) end
 
 local function use_in_turn(session)
   for i = 1, 3 do
@@ -14,10 +16,10 @@ local function use_in_turn(session)
     t.equal(#session:one("SELECT REPEAT('x', 3000000) AS long_text").long_text, 3000000)
     t.equal(#session:query("SELECT REPEAT('x', 3000000) AS long_text FROM DUAL WHERE FALSE"), 0)
     t.equal(session:execute("DO 0").affected, 0)
-    local rows = session:query(NUMBERS .. "CONCAT('name of ', i) AS name FROM n ORDER BY i")
+    local rows = session:query(for_numbers("CONCAT('name of ', i) AS name") .. " ORDER BY i")
     t.equal({ #rows, rows[900].i, rows[900].name }, { 900, 900, "name of 900" })
     local read, bytes = 0, 0
-    for row in session:rows(NUMBERS .. "REPEAT('x', 5000) AS text FROM n ORDER BY i") do
+    for row in session:rows(for_numbers("REPEAT('x', 5000) AS text") .. " ORDER BY i") do
       read, bytes = read + 1, bytes + #row.text
     end
     t.equal({ read, bytes }, { 900, 4500000 })
@@ -31,6 +33,7 @@ test("one connection serves short queries, long values, errors and changes in tu
 end)
 
 test("so does an encrypted one", function()
+  if support.is_mysql57 then t.skip "the lab's MySQL 5.7 has no TLS 1.2" end
   support.connect({ port = tonumber(support.env("LAB_MYSQL_TLS_PORT")), user = support.env("LAB_MYSQL_TLS_USER"),
     tls = { ca = support.env("LAB_MYSQL_CA") } }):session(use_in_turn)
 end)
@@ -64,7 +67,7 @@ local function with_lock_held(fn)
 end
 
 -- The server sends more than its buffer holds, and then waits for the lock in the middle of a row.
-local STALLS = NUMBERS .. "REPEAT('x', 50) AS text, IF(i = 700, GET_LOCK('on_loop', 60), 0) AS locked FROM n"
+local STALLS = for_numbers("REPEAT('x', 50) AS text, IF(i = 700, GET_LOCK('on_loop', 60), 0) AS locked")
 
 local function beside(first, second)
   ops.each({ 1, 2 }, { parallel = 2 }, function(i) (i == 1 and first or second)() end)
@@ -104,7 +107,7 @@ end)
 test("an error between rows is raised", function()
   local db = support.connect()
   t.raises("mysql.statement", nil, function()
-    db:query(NUMBERS .. "(SELECT m.i FROM n AS m WHERE m.i = 1 OR n.i = 700) AS other FROM n")
+    db:query(for_numbers("(SELECT m.i FROM " .. NUMBERS .. " AS m WHERE m.i = 1 OR n.i = 700) AS other"))
   end)
   t.equal(db:one("SELECT 1 AS a").a, 1)
 end)
@@ -126,6 +129,6 @@ test("a result and its rows tell the same columns, and no other result shares th
   table.remove(first.columns)
   t.equal(first[1].columns, { "a", "b" })
   t.equal(db:query("SELECT 1 AS a, NULL AS b").columns, { "a", "b" })
-  local long = db:query(NUMBERS .. "REPEAT('x', 500) AS text, NULL AS more, NULL AS timeout FROM n")
+  local long = db:query(for_numbers("REPEAT('x', 500) AS text, NULL AS more, NULL AS timeout"))
   t.equal({ #long, long[1].more == nil, long[1].timeout == nil, long[900].columns[2] }, { 900, true, true, "text" })
 end)

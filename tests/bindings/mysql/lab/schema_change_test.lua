@@ -174,7 +174,13 @@ local STATEMENTS = {
   "SET @a = 1, sql_mode = CONCAT(@@sql_mode, ',ANSI')",
 }
 
+-- MySQL 5.7 lacks the syntax of the first two, and refuses the third with GTIDs.
+local function needs_mysql8(text)
+  return text:find("^mysql: ") or text:find("^RENAME COLUMN") or text:find("^CREATE TABLE .*SELECT")
+end
+
 local function statement_of(text)
+  if support.is_mysql57 and needs_mysql8(text) then return nil end
   local only, rest = text:match("^(%l+): (.*)$")
   if only and only ~= (support.is_mariadb and "mariadb" or "mysql") then return nil end
   text = rest or text

@@ -37,6 +37,13 @@ support.major = tonumber(version:match("^%d+"))
 support.is_mysql57 = version:find("^5%.7%.") ~= nil
 support.has_modern_tls = not support.is_mysql57
 
+--- A derived table whose column `i` counts from 1 to at most 1,000. MySQL 5.7 has no WITH RECURSIVE.
+function support.numbers(count)
+  local digits = "(SELECT 0 AS d" .. ("123456789"):gsub(".", " UNION ALL SELECT %0") .. ")"
+  return ("(SELECT a.d * 100 + b.d * 10 + c.d + 1 AS i FROM %s AS a, %s AS b, %s AS c ORDER BY 1 LIMIT %d)")
+    :format(digits, digits, digits, count)
+end
+
 --- PATH with Debian's clients, which are MariaDB's in every lab.
 support.MARIADB_CLIENTS = "/usr/bin:/bin"
 
