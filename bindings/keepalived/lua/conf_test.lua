@@ -186,7 +186,7 @@ local function check_instances(seen, conf, result)
     if seen.interfaces and result.tested_by == "opshost" then check_interfaces(seen, instance, result) end
     local source = instance.unicast_source
     if source and not seen.addresses[addresses.normal(source)] then
-      add_once(result.changed, "the host does not have the `unicast_src_ip` %s, so %s cannot send adverts", source,
+      add_once(result.changed, "the host does not have the `unicast_src_ip` %s, so %s may go into FAULT", source,
         instance.name)
     end
   end

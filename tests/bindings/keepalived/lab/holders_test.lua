@@ -20,7 +20,7 @@ end
 
 test("an edit of all hosts with a script that fails", lab.with_services(function(pair)
   taken_back(pair, "keepalived.address_lost", "a: after the reload VI_1 is in FAULT: the script check fails",
-    function(conf) conf:set({ "vrrp_script check", "script" }, '"/bin/false"') end)
+    function(conf) conf:set({ "vrrp_script check", "script" }, '"/usr/bin/false"') end)
 end))
 
 test("an edit of all hosts with a wrong peer", lab.with_services(function(pair)
@@ -33,7 +33,7 @@ end))
 test("an edit of all hosts that only the standby cannot run", lab.with_services(function(pair)
   taken_back(pair, "keepalived.address_lost", "b: VI_1 is in FAULT now: the script check fails", function(conf)
     if conf:get({ "global_defs", "router_id" })[1] == "lab-b" then
-      conf:set({ "vrrp_script check", "script" }, '"/bin/false"')
+      conf:set({ "vrrp_script check", "script" }, '"/usr/bin/false"')
     end
   end)
 end))
@@ -50,7 +50,8 @@ end))
 test("a reload that ends in FAULT", lab.mended(function()
   lab.write_conf("a", { "unicast_src_ip %S+", "unicast_src_ip 10.92.0.77" })
   t.raises("keepalived.conf", "a: keepalived would alter or ignore a part of the configuration: the host does "
-    .. "not have the `unicast_src_ip` 10.92.0.77, so VI_1 cannot send adverts", function() lab.pair().a:reload() end)
+    .. "not have the `unicast_src_ip` 10.92.0.77, so VI_1 may go into FAULT", function() lab.pair().a:reload() end)
+  if lab.group == "keepalived23" then t.skip "this version also sends adverts from an address that it does not have" end
   t.raises("keepalived.address_lost", nil, function() lab.pair().a:reload { accept_changes = true } end)
 end))
 
