@@ -33,7 +33,7 @@ test("one connection serves short queries, long values, errors and changes in tu
 end)
 
 test("so does an encrypted one", function()
-  if support.is_mysql57 then t.skip "the lab's MySQL 5.7 has no TLS 1.2" end
+  if not support.has_modern_tls then t.skip "this server has no TLS 1.2" end
   support.connect({ port = tonumber(support.env("LAB_MYSQL_TLS_PORT")), user = support.env("LAB_MYSQL_TLS_USER"),
     tls = { ca = support.env("LAB_MYSQL_CA") } }):session(use_in_turn)
 end)

@@ -258,8 +258,8 @@ test("a dump of mysqldump itself with a position seeds a replica, or is restored
   pair.reset()
   replica:reset_replica()
   pair.write()
-  local flags = is_mariadb and "--gtid --master-data" or support.is_mysql57 and "--master-data --ssl-mode=DISABLED"
-    or "--source-data"
+  local flags = is_mariadb and "--gtid --master-data --skip-ssl"
+    or support.is_mysql57 and "--master-data --ssl-mode=DISABLED" or "--source-data"
   machine.run({ "sh", "-c", ('mysqldump --no-defaults -uroot -S "$LAB_MYSQL_PRIMARY_SOCKET" --single-transaction %s '
     .. '-B states >"$1"'):format(flags), "sh", path })
   pair.write()

@@ -58,7 +58,10 @@ end)
 test("values are bound, never put into the text", function()
   local db = connect()
   local evil = "'; DROP TABLE x; -- \\"
-  local row = db:one("SELECT ? AS a, ? AS b, ? AS c, ? AS d, ? AS e", { evil, 1, 2.5, true, "\255\0" })
+  -- MySQL 5.7 gives the type VARBINARY to a column that is only a mark.
+  local number = support.is_mysql57 and "? + 0" or "?"
+  local row = db:one(("SELECT ? AS a, %s AS b, %s AS c, %s AS d, ? AS e"):format(number, number, number),
+    { evil, 1, 2.5, true, "\255\0" })
   t.equal({ row.a, row.b, row.c, row.d, row.e }, { evil, 1, 2.5, 1, "\255\0" })
   local refusal = "value 1 is {}: a statement takes strings, numbers, booleans, secrets and ops.null"
   t.raises("usage.argument", refusal, function()
@@ -167,8 +170,8 @@ test("one gives a row or nil, and refuses several", function()
   t.equal(db:one("SELECT 1 AS a").a, 1)
 end)
 
-local MANY = "WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i + 1 FROM n WHERE i < 900) " ..
-  "SELECT (a.i - 1) * 900 + b.i AS i, 'some text' AS s FROM n a, n b"
+local MANY = ("SELECT (a.i - 1) * 900 + b.i AS i, 'some text' AS s FROM %s AS a, %s AS b")
+  :format(support.numbers(900), support.numbers(900))
 
 -- Of 500 bytes a row: what a client library that kept them would have to show.
 local LONG = MANY:gsub("'some text'", "REPEAT('x', 500)")
@@ -346,6 +349,7 @@ test("what refuses us says so", function()
 end)
 
 test("TLS that was asked for is there, or it is an error before a password is sent", function()
+  if not support.has_modern_tls then t.skip "this server has no TLS 1.2" end
   local port = tonumber(env("LAB_MYSQL_TLS_PORT"))
   local ca, other = env("LAB_MYSQL_CA"), env("LAB_MYSQL_OTHER_CA")
   local function secure(tls)

@@ -260,9 +260,8 @@ end)
 
 test("rows that are given up free their connection at once", function()
   local admin = support.administrator()
-  local many = "SELECT seq, REPEAT('x', 1000) AS text FROM "
-    .. (support.is_mariadb and "seq_1_to_1000000" or "JSON_TABLE(CONCAT('[1', REPEAT(',1', 999999), ']'), '$[*]' "
-      .. "COLUMNS (seq FOR ORDINALITY)) AS numbers")
+  local many = ("SELECT (a.i - 1) * 1000 + b.i AS seq, REPEAT('x', 1000) AS text FROM %s AS a, %s AS b")
+    :format(support.numbers(1000), support.numbers(1000))
   local rows
   -- In the first part of them, and in one further on.
   for _, last in ipairs { 3, 500 } do
@@ -271,7 +270,7 @@ test("rows that are given up free their connection at once", function()
       if row.seq > last then break end
     end
     rows:close()
-    support.wait_nothing_left(admin, "SELECT seq, REPEAT%")
+    support.wait_nothing_left(admin, "SELECT (a.i - 1) * 1000%")
   end
   t.equal({ rows(), tostring(rows) }, { nil, "rows of " .. tostring(db) })
   rows:close()

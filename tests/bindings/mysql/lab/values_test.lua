@@ -26,8 +26,8 @@ test("JSON becomes tables where it is asked for", function()
 end)
 
 test("a text that is no JSON is told with its column and row", function()
-  local sql = "WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i + 1 FROM n WHERE i < 900) "
-    .. "SELECT IF(i < 900, CONCAT('\"', REPEAT('x', 200), '\"'), '{broken') AS doc FROM n ORDER BY i"
+  local sql = "SELECT IF(i < 900, CONCAT('\"', REPEAT('x', 200), '\"'), '{broken') AS doc FROM "
+    .. support.numbers(900) .. " AS n ORDER BY i"
   local failure = t.raises("data.syntax", nil, function()
     support.connect():query(sql, nil, { json_columns = { "doc" } })
   end)
@@ -65,7 +65,7 @@ test("a connection's timeout counts for the calls that say none", function()
   end)
   -- The first rows are there at once, the rest never is.
   local slow = "SELECT i, IF(i > 50, SLEEP(100), REPEAT('x', 4000)) AS text FROM "
-    .. "(WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i + 1 FROM n WHERE i < 60) SELECT i FROM n) AS many"
+    .. support.numbers(60) .. " AS many"
   t.raises("mysql.timeout", "no answer within 300ms", function()
     for _ in db:rows(slow) do end
   end)
