@@ -9,6 +9,7 @@ local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local manifests = native.internal("k8s/changes/manifests")
 local module = native.internal("k8s/records")
+local old_servers = native.internal("k8s/changes/old_servers")
 local owners = native.internal("k8s/changes/owners")
 local preview = native.internal("k8s/changes/preview")
 local saved = native.internal("k8s/changes/saved")
@@ -166,6 +167,7 @@ local function each(cluster, manifest, options, fn)
       raw_error(native.new_error("usage.argument", "apply needs a name, and the manifest has a " .. document.kind
         .. " with generateName; use `create`"), 0)
     end
+    document = old_servers.with_protocols(cluster, document)
     local item = manifests.prepare(cluster, document, options, coming)
     if saved.is_restored(item) then
       item = manifests.prepare(cluster, saved.detached(document), options, coming)

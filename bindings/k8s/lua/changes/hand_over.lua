@@ -10,6 +10,7 @@ local native = ...
 local change = native.internal("k8s/changes/change")
 local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
+local old_servers = native.internal("k8s/changes/old_servers")
 local owned_fields = native.internal("k8s/changes/owned_fields")
 local preview = native.internal("k8s/changes/preview")
 local strategy = native.internal("k8s/changes/strategy")
@@ -221,8 +222,16 @@ function hand_over.pending(item, before, options)
     add(sets.earlier, from_string_data(sets.own))
     add(sets.own, from_string_data(sets.own))
   end
+  local function has_earlier_owner(path)
+    if subset(sets.earlier, path) then return true end
+    for _, entry in ipairs(before.metadata.managedFields or {}) do
+      local is_earlier = role_of(entry, options) == "earlier"
+      if is_earlier and old_servers.bare_map_above(item.cluster, entry.fieldsV1 or {}, path) then return true end
+    end
+    return false
+  end
   local function consider(path)
-    if not subset(sets.earlier, path) or not locate(before, path) then return end
+    if not locate(before, path) or not has_earlier_owner(path) then return end
     local applied = subset(sets.own, path) or {}
     if not subset(sets.other, path) and is_all_applied(item, before, path, applied) then
       paths[#paths + 1] = path
@@ -262,6 +271,11 @@ function hand_over.send(item, before, paths, options)
     if takes_rolling and role ~= "own" then take(entry.fieldsV1 or {}, rolling, 1) end
     local fields = role == "own" and from_string_data(own or {}) or role == "earlier" and entry.fieldsV1 or {}
     for _, path in ipairs(paths) do add(taken, take(fields, path, 1) or {}) end
+    for _, path in ipairs(role == "earlier" and paths or {}) do
+      repeat
+        local bare = old_servers.bare_map_above(item.cluster, fields, path)
+      until not (bare and take(fields, bare, 1))
+    end
     if next(entry.fieldsV1 or {}) then entries[#entries + 1] = entry end
   end
   if not own then

@@ -30,6 +30,23 @@ test("a key that is left out of stringData goes, whoever applied it", function()
   end
 end)
 
+test("a key goes from a map of which the first writer owns no key any more", function()
+  support.in_namespace(function(cluster, namespace)
+    local function config(values, labels)
+      return { apiVersion = "v1", kind = "ConfigMap", metadata = { name = "x", labels = labels }, data = values }
+    end
+    by_kubectl(namespace, "apply", config({ a = "1", b = "1" }, { tier = "web" }))
+    cluster:apply(config({ a = "2", b = "2" }, { tier = "web", team = "shop" }),
+      { take_over = { "kubectl-client-side-apply" } })
+    local less = config({ b = "2" }, { team = "shop" })
+    local diff = cluster:diff(less)[1].diff
+    t.truthy(diff:find("\n%-  a: ") and diff:find("\n%-    tier: "), diff)
+    cluster:apply(less)
+    local stored = support.stored(namespace, "configmap", "x")
+    t.equal({ stored.data, stored.metadata.labels }, { { b = "2" }, { team = "shop" } })
+  end)
+end)
+
 local function web(change)
   local manifest = support.workload("Deployment", "web", { replicas = 0 })
   local pod = manifest.spec.template.spec
@@ -43,8 +60,10 @@ local function web(change)
 end
 
 local function less(pod, manifest)
-  manifest.metadata.labels, pod.containers[2], pod.containers[1].readinessProbe = nil, nil, nil
-  table.remove(pod.containers[1].ports, 1)
+  manifest.metadata.labels, pod.containers[2] = nil, nil
+  if support.removes_probes then pod.containers[1].readinessProbe = nil end
+  -- 1.20 puts an element that comes back at the end of its list.
+  table.remove(pod.containers[1].ports, support.minor > 20 and 1 or 2)
 end
 
 test("fields, list elements and their defaults go after a move from kubectl or create", function()
@@ -152,7 +171,7 @@ return require("ops.procedure").define { summary = "fails", api = 1, uses = { k8
     end })
     ctx:fail "on purpose"
   end }]]):format(data.to_json { web(less), job }), { "run" })
-    t.truthy(run.stderr:find("was rolled back", 1, true), run.stderr)
+    t.truthy(run.stderr:find("on purpose.*was rolled back"), run.stderr)
     t.equal(cluster:object("deploy", "web"):inspect().spec, before)
     require("ops").wait_until(function() return #cluster:pods() == 0 end, { timeout = "30s", every = "100ms" })
   end)

@@ -8,6 +8,8 @@ local support = {}
 support.kubeconfig = os.getenv "LAB_K8S_KUBECONFIG"
 support.version = os.getenv "LAB_K8S_VERSION"
 support.minor = tonumber(support.version:match "^v1%.(%d+)")
+--- In 1.20 a server-side apply that drops a probe or its handler is refused, also one by kubectl.
+support.removes_probes = support.minor > 20
 
 --- A connection as the administrator, or as another context of the lab.
 function support.connect(options)

@@ -33,7 +33,8 @@ local function container(random, name)
     ports = name == "web" and some_list(random, { 80, 81 }, function(port) return { containerPort = port } end) or nil,
     args = some_list(random, { "-v", "-x" }, tostring),
     resources = not random.one_in(3) and { limits = { cpu = random.pick { "0.5", "1" } } } or nil,
-    livenessProbe = random.pick { false, { tcpSocket = { port = 80 } }, { httpGet = { port = 80 } } } or nil }
+    livenessProbe = support.removes_probes
+      and random.pick { false, { tcpSocket = { port = 80 } }, { httpGet = { port = 80 } } } or nil }
 end
 
 -- Each returns the manifest for opshost, and that for kubectl if it is another.
