@@ -1,4 +1,4 @@
--- Workarounds for faults of server-side apply in Kubernetes 1.20 and 1.21. The version is read only where one may apply.
+-- Workarounds for server-side apply in Kubernetes 1.20 and 1.21. The version is read only where one may be needed.
 local native = ...
 
 local documents = native.internal("k8s/documents")
