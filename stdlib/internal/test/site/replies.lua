@@ -144,7 +144,7 @@ find = function(site, call, before)
     return site.replay and site.replay:answer(call, site.now)
       or { error = { code = "mysql.unsupported", message = "the test has no answer for this check" } }
   end
-  -- Nor do they know that of bindings/k8s/lua/changes/old_servers.lua.
+  -- Nor do they know the version check of bindings/k8s/lua/changes/old_servers.lua.
   if call.call == "Object:show" and call.args[1] == "/version" then
     return site.replay and site.replay:answer(call, site.now)
       or { error = { code = "k8s.forbidden", message = "the test has no answer for this check" } }
