@@ -58,7 +58,7 @@ end)
 test("values are bound, never put into the text", function()
   local db = connect()
   local evil = "'; DROP TABLE x; -- \\"
-  -- MySQL 5.7 gives the type VARBINARY to a column that is only a mark.
+  -- MySQL 5.7 gives the type VARBINARY to a column that is only a placeholder.
   local number = support.is_mysql57 and "? + 0" or "?"
   local row = db:one(("SELECT ? AS a, %s AS b, %s AS c, %s AS d, ? AS e"):format(number, number, number),
     { evil, 1, 2.5, true, "\255\0" })

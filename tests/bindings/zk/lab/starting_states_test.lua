@@ -164,7 +164,7 @@ test("after a rebuild with empty data, whose servers refuse the old sessions, ev
     local clients = clients_for_all("/before")
     local changes = z:watch("/before")
     changes()
-    support.lab("mend")  -- deletes the data of all servers
+    support.lab("mend")  -- restarts the three ZooKeeper servers with empty data directories
     t.raises("zk.session_expired", nil, changes)
     prepare(z, "/after")
     t.equal(change_all(clients, "/after", "30s"), for_all "ok")
