@@ -27,7 +27,15 @@ s/  failed +time$/  failed  time/'
 
 screens=0
 in_tmux() { tmux -S "$TMPDIR/screen$screens" -f /dev/null "$@"; }
-close_screen() { in_tmux kill-server 2>/dev/null || true; }
+# kill_session ID: succeeds once no process of that session runs.
+kill_session() { ! pkill -KILL --session "$1" --runstates R,S,D,T,t; }
+# kill-server only hangs up. The programs would go on to write their history and journal while the folder is removed.
+close_screen() {
+  local session
+  session=$(in_tmux display-message -p '#{pane_pid}' 2>/dev/null) || return 0
+  [[ -z $session ]] || wait_until kill_session "$session"
+  in_tmux kill-server 2>/dev/null || true
+}
 trap close_screen EXIT
 
 # open_terminal COLUMNS ROWS COMMAND...: without a status line, so that the command has this size from its start.

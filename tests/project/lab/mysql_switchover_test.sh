@@ -31,7 +31,7 @@ for ((id = 1; ; id++)); do
   sleep 0.05
 done &
 writer=$!
-trap 'kill "$writer"' EXIT
+trap 'kill "$writer"; wait "$writer" || true' EXIT
 has_written() { (($(wc -l <acknowledged) > $1)); }
 has_all_rows() { [[ -z $(comm -23 expected <(sql "$1" 'SELECT id FROM shop.orders' | sort)) ]]; }
 # roles PRIMARY REPLICA

@@ -12,7 +12,7 @@ coordinator=
 # The engine finds the files of a pod where its own mounts are.
 mounted=$(mktemp -d "${LAB_K8S_KUBECONFIG%/*}/fleet.XXXXXX")
 leave_world() {
-  [[ -z $coordinator ]] || kill -KILL "$coordinator"
+  [[ -z $coordinator ]] || { kill -KILL "$coordinator"; wait "$coordinator" || true; }
   rm -rf "$world" "$mounted"
   kubectl delete --wait=false namespace "$namespace" >/dev/null 2>&1
 }

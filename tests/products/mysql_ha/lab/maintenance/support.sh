@@ -69,7 +69,7 @@ start_client() {
     sleep 0.3
   done &
   client=$!
-  trap "touch stop" EXIT
+  trap 'touch stop; wait "$client" || true' EXIT
 }
 # stop_client PRIMARY
 stop_client() {
