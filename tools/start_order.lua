@@ -5,10 +5,11 @@
 local machine, ops = require "local", require "ops"
 
 local folder = ops.args[1] or "build/static-trixie"
+local map = machine.read_file(folder .. "/opshost.map")
 
 --- The sections of single functions in the linker's map, by address: { first, size, name }.
 local function functions()
-  local map, found = machine.read_file(folder .. "/opshost.map"), {}
+  local found = {}
   local kept = map:sub((assert(map:find("Linker script and memory map", 1, true), "the map has no sections")))
   for name, first, size in kept:gmatch "\n %.text%.(%S+)%s+(0x%x+)%s+(0x%x+)" do
     found[#found + 1] = { first = tonumber(first), size = tonumber(size), name = name }
@@ -17,12 +18,21 @@ local function functions()
   return found
 end
 
---- The addresses of the instructions that ran, sorted.
+--- The addresses of the instructions that ran, as in the map, sorted. For code outside the section .text, callgrind names
+--- no file and gives the address in memory. That applies to the functions of the current list, and to .init, which is first.
 local function executed()
-  local trace, addresses = machine.temp() .. "/trace", {}
-  machine.run { "valgrind", "--quiet", "--tool=callgrind", "--dump-instr=yes", "--compress-pos=no",
+  local trace, addresses, in_memory = machine.temp() .. "/trace", {}, {}
+  machine.run { "valgrind", "--quiet", "--tool=callgrind", "--dump-instr=yes", "--compress-pos=no", "--compress-strings=no",
     "--callgrind-out-file=" .. trace, folder .. "/opshost", "run", "tests/bench/scripts/empty.lua" }
-  for address in machine.read_file(trace):gmatch "\n(0x%x+) " do addresses[#addresses + 1] = tonumber(address) end
+  local list
+  for line in machine.read_file(trace):gmatch "[^\n]+" do
+    if line:find "^ob=" then list = line == "ob=???" and in_memory or addresses end
+    local address = line:match "^(0x%x+) "
+    if address then list[#list + 1] = tonumber(address) end
+  end
+  table.sort(in_memory)
+  local load_address = in_memory[1] - tonumber((assert(map:match "\n%.init%s+(0x%x+)", "the map has no section .init")))
+  for _, address in ipairs(in_memory) do addresses[#addresses + 1] = address - load_address end
   table.sort(addresses)
   return addresses
 end
