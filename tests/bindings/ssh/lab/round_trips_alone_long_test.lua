@@ -16,7 +16,6 @@ t.test("no call needs more round trips than documented", function()
     host:write_file(folder .. "/root", "a\n", root)
     for _, case in ipairs {
       { "read", 2, function() host:read { "true" } end },
-      { "tracked run", 3, function() host:run({ "true" }, { tracked = true }) end },
       { "stat", 1, function() host:stat(folder) end },
       { "write_file, new", 4, function(i) host:write_file(folder .. "/" .. i, "a\n") end },
       { "write_file, existing", 5, function() host:write_file(folder .. "/1", "a\n") end },
@@ -37,5 +36,30 @@ t.test("no call needs more round trips than documented", function()
     end
     host:close()
     t.equal(slow, {})
+  end)
+end)
+
+-- A test has no journal, so it would miss the round trip that follows the record of the outcome.
+t.test("a tracked command takes three round trips in a run with a journal", function()
+  lab.with_relay(ROUND_TRIP / 2, function(way)
+    local script = machine.temp() .. "/tracked.lua"
+    machine.write_file(script, [[
+      local machine, ops, ssh = require "local", require "ops", require "ssh"
+      local function now() return tonumber(machine.read_file("/proc/uptime"):match "%S+") end
+      local host = ssh.connect { host = ops.args[1], port = tonumber(ops.args[2]), known_hosts = ops.args[3],
+        user = os.getenv "LAB_SSH_KEY_USER", key = os.getenv "LAB_SSH_KEY" }
+      local least = math.huge
+      for _ = 1, 3 do
+        local began = now()
+        host:run({ "true" }, { tracked = true })
+        least = math.min(least, now() - began)
+      end
+      print(least)
+    ]])
+    local seconds = machine.run({ "sh", "-c", 'exec "/proc/$PPID/exe" run "$@"', "sh", script, way.host,
+      tostring(way.port), way.known_hosts }).stdout
+    local trips = tonumber(seconds) / ROUND_TRIP
+    print(("%-28s %.1f"):format("tracked run", trips))
+    t.equal(math.floor(trips + 0.05), 3)
   end)
 end)
