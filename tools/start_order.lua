@@ -18,12 +18,14 @@ local function functions()
   return found
 end
 
---- The addresses of the instructions that ran, as in the map, sorted. For code outside the section .text, callgrind names
---- no file and gives the address in memory. That applies to the functions of the current list, and to .init, which is first.
+--- The addresses of the instructions that ran, as in the map, sorted. For code outside the section .text, callgrind
+--- names no file and gives the address in memory. That applies to the functions of the current list, and to .init,
+--- which comes first.
 local function executed()
   local trace, addresses, in_memory = machine.temp() .. "/trace", {}, {}
-  machine.run { "valgrind", "--quiet", "--tool=callgrind", "--dump-instr=yes", "--compress-pos=no", "--compress-strings=no",
-    "--callgrind-out-file=" .. trace, folder .. "/opshost", "run", "tests/bench/scripts/empty.lua" }
+  machine.run { "valgrind", "--quiet", "--tool=callgrind", "--dump-instr=yes", "--compress-pos=no",
+    "--compress-strings=no", "--callgrind-out-file=" .. trace,
+    folder .. "/opshost", "run", "tests/bench/scripts/empty.lua" }
   local list
   for line in machine.read_file(trace):gmatch "[^\n]+" do
     if line:find "^ob=" then list = line == "ob=???" and in_memory or addresses end
@@ -31,7 +33,8 @@ local function executed()
     if address then list[#list + 1] = tonumber(address) end
   end
   table.sort(in_memory)
-  local load_address = in_memory[1] - tonumber((assert(map:match "\n%.init%s+(0x%x+)", "the map has no section .init")))
+  local init = assert(map:match "\n%.init%s+(0x%x+)", "the map has no section .init")
+  local load_address = in_memory[1] - tonumber(init)
   for _, address in ipairs(in_memory) do addresses[#addresses + 1] = address - load_address end
   table.sort(addresses)
   return addresses
