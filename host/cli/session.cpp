@@ -19,6 +19,7 @@
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/source/manifests.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/value.hpp"

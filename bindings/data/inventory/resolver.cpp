@@ -4,6 +4,7 @@
 #include <cmath>
 #include <tuple>
 
+#include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/ssh_arguments.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/declare/value_of.hpp"

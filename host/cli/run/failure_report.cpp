@@ -138,8 +138,9 @@ ValueList not_taken_back(const History& history) {
     const bool is_own = !path.starts_with(journal::kUndoStep) && !path.starts_with(journal::kCleanupStep) &&
                         !(journal::is_fleet(history) && journal::is_coordinator_step(path));
     const bool undone = history.steps().contains(std::string(journal::kUndoStep) + path);
-    const bool is_pending = std::ranges::any_of(history.pending(), [&step = step](const journal::Pending& work) {
-      return journal::is_within(std::string(journal::kUndoStep) + step.path, work.path);
+    const std::string undo_path = std::string(journal::kUndoStep) + step.path;
+    const bool is_pending = std::ranges::any_of(history.pending(), [&undo_path](const journal::Pending& work) {
+      return journal::is_within(undo_path, work.path);
     });
     if (is_own && !undone && !is_pending && history.changed(step)) paths.emplace_back(path);
   }
