@@ -14,6 +14,7 @@
 namespace {
 
 using opshost::Descriptor;
+using opshost::HiddenInput;
 using opshost::Prompter;
 using opshost::test::PseudoTerminal;
 using opshost::test::read_until;
