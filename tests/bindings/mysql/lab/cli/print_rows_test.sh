@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 cat >rows.lua <<'LUA'
 local ops, mysql = require "ops", require "mysql"
 local db = mysql.connect { host = os.getenv "LAB_MYSQL_HOST", port = tonumber(os.getenv "LAB_MYSQL_PRIMARY_PORT"),
-  user = os.getenv "LAB_MYSQL_USER", password = os.getenv "LAB_MYSQL_PASSWORD" }
+  user = os.getenv "LAB_MYSQL_USER", password = os.getenv "LAB_MYSQL_PASSWORD", get_server_public_key = true }
 local rows = db:query("SELECT 2 AS size, 'web1' AS host, NULL AS note UNION ALL SELECT 10, 'db1', NULL")
 ops.print(rows)
 ops.print(rows[1])
