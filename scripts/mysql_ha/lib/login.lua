@@ -1,0 +1,48 @@
+-- The replication account, and whether a replica could log in with it.
+local inventory, mysql, ops = require "ops.inventory", require "mysql", require "ops"
+local secret = require "ops.secret"
+local settings = require("mysql_ha.library").settings
+
+local login = {}
+
+local password
+
+---@return { user: string, password: any }
+function login.account()
+  password = password or secret.from(settings.replication.password)
+  return { user = settings.replication.user, password = password }
+end
+
+--- Tries the replication account on a future primary: through ssh from the host of `replica`, else from this machine.
+---@param primary mysql_ha.Server
+---@param replica mysql_ha.Server
+---@param channel table?  the settings that the replica will have
+---@return boolean
+---@return string seen
+function login.can_log_in(primary, replica, channel)
+  local account, vars = login.account(), inventory.host(primary.name).vars
+  if not settings.replication.check_login then return true, "not tried" end
+  ---@param options table
+  ---@return table[]
+  local function grants(options)
+    options.user, options.password, options.connect_timeout = account.user, account.password, settings.times.query
+    -- A replica without TLS fetches the key too. One with TLS has its certificates on its own host.
+    options.get_server_public_key = true
+    local has_own_tls = not options.via and (vars.mysql_tls or vars.mysql_defaults_file)
+    options.tls = channel and channel.tls and not has_own_tls and { verify = false } or nil
+    return ops.with(mysql.connect(options), function(db) return db:query("SHOW GRANTS") end)
+  end
+  local rows, failure = ops.try(function()
+    return replica.service and ops.try(function()
+      return grants { host = primary.address, port = primary.port, via = replica:host() }
+    end, { "ssh.*", "mysql.unreachable" }) or grants { host = inventory.host(primary.name) }
+  end, { "mysql.*" })
+  if not rows then return false, failure.message end
+  for _, row in ipairs(rows) do
+    local grant = row[row.columns[1]]
+    if grant:find("REPLICATION SLAVE") or grant:find("ALL PRIVILEGES ON %*%.%*") then return true, account.user end
+  end
+  return false, ("%s lacks REPLICATION SLAVE on %s"):format(account.user, primary.name)
+end
+
+return login
