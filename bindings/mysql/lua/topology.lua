@@ -3,10 +3,8 @@ local native = ...
 
 local declare = native.internal("declare")
 local gtid = native.internal("mysql/gtid")
-local relay_log = native.internal("mysql/relay_log")
-local replication = native.internal("mysql/replication")
+local new_reader = native.internal("mysql/topology_member")
 local route = native.internal("mysql/route")
-local semi_sync_of = native.internal("mysql/semi_sync")
 
 local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
@@ -14,16 +12,18 @@ module.record("TopologyOptions", "Options for checking a topology", {
   { "max_lag", "integer", "maximum replication lag in seconds", default = 30 },
   { "allow_filters", "boolean", "true: replication filters are intended. Those that only ignore system schemas are"
     .. " never a problem", default = false },
-  { "timeout", "duration", "timeout of each query", default = "10s" },
+  { "timeout", "duration", "timeout of each query; a tenth of it, or 500ms, on a server where one has timed out",
+    default = "10s" },
 })
 module.record("TopologyMember", "One server of a topology", {
   { "name", "string", "its name in `servers`", required = true },
   { "reachable", "boolean", "it answered", required = true },
-  { "error", "any", "why it did not answer, or did not report its replication" },
+  { "error", "any", "why it did not answer. With `reachable`: why a query failed or timed out, so that its fields "
+    .. "are nil, or `filters` is incomplete" },
   { "version", "string", "its version" },
   { "server_id", "string", "its server_id" },
   { "server_uuid", "string", "its server_uuid; MySQL only" },
-  { "writable", "boolean", "true: read_only is off" },
+  { "writable", "boolean", "true: read_only is off; nil: unknown" },
   { "replicates_from", "string",
     "its primary: name of the member, or HOST:PORT of another server; the first if there are several" },
   { "primaries", "string[]", "its primaries for all channels, in the order of `replicas`" },
@@ -44,90 +44,17 @@ module.record("Topology", "The topology of several servers", {
   { "problems", "string[]", "problems as texts; empty: none", required = true },
 })
 
--- Reading -----------------------------------------------------------------------------------------------------------
-
--- The result of fn; nil if a query fails.
-local function attempt(fn, codes)
-  return (native.globals.require("ops").try(fn, codes or { "mysql.*" }))
-end
-
-local REFUSED = { "mysql.access", "mysql.statement", "mysql.syntax" }
-
--- The rows of a query that needs a further privilege, or that a distributed server may lack; else nil.
-local function if_allowed(db, sql, limit)
-  return attempt(function() return replication.check(db, sql, limit) end, REFUSED)
-end
-
--- MariaDB has one variable with the last transaction of each domain, one with that of each server, and one with what it
--- has applied.
-local function read_gtids(db, mariadb, limit)
-  local gtids = mariadb and "@@GLOBAL.gtid_binlog_pos AS gtid, @@GLOBAL.gtid_binlog_state AS history"
-    or "@@GLOBAL.gtid_executed AS gtid, NULL AS history"
-  return attempt(function()
-    local row = db:one("SELECT " .. gtids, nil, limit)
-    if not row then return nil end
-    local applied = mariadb and replication.check(db, "SELECT @@GLOBAL.gtid_slave_pos AS gtids", limit)
-    local executed = row.gtid
-    if mariadb then executed = row.history end
-    return { gtid = row.gtid, history = row.history,
-      executed = executed and gtid.union(executed, applied and applied[1].gtids or "") }
-  end) or {}
-end
-
-local function filters_of(db, server, replicas, is_log_locked, limit)
-  local filters = {}
-  for _, status in ipairs(replicas or {}) do
-    for _, filter in ipairs(status.filters) do filters[#filters + 1] = filter end
-  end
-  if is_log_locked then return filters end
-  local log = (if_allowed(db, not server.mariadb and server.number >= 80200 and "SHOW BINARY LOG STATUS"
-    or "SHOW MASTER STATUS", limit) or {})[1]
-  for _, name in ipairs(log and { "Binlog_Do_DB", "Binlog_Ignore_DB" } or {}) do
-    if (log[name] or "") ~= "" then filters[#filters + 1] = name .. " = " .. log[name] end
-  end
-  return filters
-end
-
-local function describe_server(db, options)
-  local limit = { timeout = options.timeout }
-  local server = replication.server_of(db, options)
-  local row = db:one(
-    "SELECT @@server_id AS id, @@GLOBAL.read_only AS read_only, @@hostname AS hostname, @@port AS port", nil, limit)
-  local replicas, denied = native.globals.require("ops").try(function() return replication.channels(db, options) end,
-    { "mysql.access" })
-  local position = read_gtids(db, server.mariadb, limit)
-  local uuid = not server.mariadb and if_allowed(db, "SELECT @@server_uuid AS uuid", limit)
-  local semi_sync = attempt(function() return semi_sync_of(db, limit) end, REFUSED)
-  -- In MariaDB, commits that wait for a replica keep the binary log locked. That is reported as a problem by itself.
-  local waits = server.mariadb and semi_sync and semi_sync.primary_active
-  local longest = waits and if_allowed(db, "SELECT MAX(TIME) AS seconds FROM information_schema.PROCESSLIST "
-    .. "WHERE STATE LIKE 'Waiting for semi-sync ACK%' AND TIME_MS >= 1000", limit)
-  local waiting = longest and longest[1].seconds or nil
-  return {
-    reachable = true, version = server.version, mariadb = server.mariadb,
-    server_id = tostring(row.id), server_uuid = uuid and uuid[1].uuid or nil, port = row.port, hostname = row.hostname,
-    writable = row.read_only == 0 or row.read_only == "OFF" or row.read_only == "0",
-    gtid = position.gtid, history = position.history, executed = position.executed, replicas = replicas, error = denied,
-    received = replicas and position.executed and attempt(function()
-      return relay_log.received(db, server, position.executed, replicas, limit)
-    end, { "mysql.access" }),
-    filters = filters_of(db, server, replicas, waiting or waits and semi_sync.replicas == 0, limit),
-    semi_sync = semi_sync, waiting = waiting,
-  }
-end
-
 -- The true primary --------------------------------------------------------------------------------------------------
 
 -- Servers of different pairs often have the same server_id. MySQL also has a UUID; MariaDB lists its replicas.
-local function is_identified(primary, primary_db, replica, status, limit)
+local function is_identified(primary, reader, replica, status)
   -- After CHANGE MASTER, MariaDB reports the former primary's id until it has connected.
-  if not primary.reachable or primary.server_id ~= status.primary_server_id or status.received.file == "" then
+  if not primary.server_id or primary.server_id ~= status.primary_server_id or status.received.file == "" then
     return false
   end
   if primary.server_uuid and status.primary_uuid then return primary.server_uuid == status.primary_uuid end
   local is_connected = status.io == "running" and (status.io_state or ""):find("^Waiting for master to send")
-  local connected = primary.mariadb and is_connected
-    and attempt(function() return replication.check(primary_db, "SHOW SLAVE HOSTS", limit) end)
+  local connected = primary.mariadb and is_connected and reader:if_allowed("SHOW SLAVE HOSTS")
   for _, row in ipairs(connected or {}) do
     if tostring(row.Server_id) == replica.server_id then return true end
   end
@@ -148,16 +75,16 @@ local function has_address(primary, primary_db, replica_db, status)
 end
 
 -- The member that is the replica's primary: by its identity, else by its address.
-local function member_of(members, databases, replica, status, limit)
+local function member_of(members, readers, replica, status)
   for _, member in ipairs(members) do
-    if member ~= replica and is_identified(member, databases[member.name], replica, status, limit) then
+    if member ~= replica and is_identified(member, readers[member.name], replica, status) then
       return member.name
     end
   end
   for _, member in ipairs(members) do
     -- A connected replica knows whom it talks to.
-    local is_other = member.reachable and status.io == "running" and status.received.file ~= ""
-    if not is_other and has_address(member, databases[member.name], databases[replica.name], status) then
+    local is_other = member.server_id and status.io == "running" and status.received.file ~= ""
+    if not is_other and has_address(member, readers[member.name].db, readers[replica.name].db, status) then
       return member.name
     end
   end
@@ -173,7 +100,7 @@ end
 
 -- The others are queried again, after the member: then they have everything that came from them, even if new
 -- transactions arrive meanwhile. Returns also whether they were its primaries.
-local function errant_of(member, members, by_name, databases, limit)
+local function errant_of(member, members, by_name, readers)
   local others, sending, are_primaries = {}, {}, true
   for i, name in ipairs(member.primaries) do
     others[i], sending[name] = by_name[name], member.replicas[i].io == "running"
@@ -182,7 +109,7 @@ local function errant_of(member, members, by_name, databases, limit)
   local had
   for _, other in ipairs(are_primaries and others or members) do
     if other ~= member and other.reachable and other.mariadb == member.mariadb then
-      local executed = are_primaries and read_gtids(databases[other.name], other.mariadb, limit).executed
+      local executed = are_primaries and other.executed and readers[other.name]:gtids(other.mariadb).executed
         or other.executed
       if not executed then return nil end
       had = gtid.union(had or "", executed)
@@ -229,8 +156,8 @@ local function is_pair(member, primary)
   return false
 end
 
-local function problem_of_transactions(member, members, by_name, databases, limit, add)
-  local errant, are_primaries = errant_of(member, members, by_name, databases, limit)
+local function problem_of_transactions(member, members, by_name, readers, add)
+  local errant, are_primaries = errant_of(member, members, by_name, readers)
   member.errant = errant
   for _, name in ipairs(are_primaries and member.primaries or {}) do
     if is_pair(member, by_name[name]) then
@@ -283,16 +210,16 @@ local function problems_of_settings(member, members, options, add)
   end
   for _, other in ipairs(members) do
     if other == member then break end
-    if other.server_id == member.server_id then
+    if member.server_id and other.server_id == member.server_id then
       add("%s: has the server_id %s, as %s has", member.name, member.server_id, other.name)
     end
   end
 end
 
-local function find_problems(members, databases, options)
+local function find_problems(members, readers, options)
   local problems, writable = {}, {}
   local function add(...) problems[#problems + 1] = string.format(...) end
-  local by_name, known = {}, 0
+  local by_name, known, is_unknown = {}, 0, false
   for _, member in ipairs(members) do
     by_name[member.name] = member
     if not member.reachable then
@@ -300,24 +227,23 @@ local function find_problems(members, databases, options)
       add(silent and "%s: does not answer: %s" or "%s: cannot be queried: %s", member.name, member.error.message)
     else
       if member.error then add("%s: does not report its replication: %s", member.name, member.error.message) end
-      known = known + 1
+      known, is_unknown = known + 1, is_unknown or member.writable == nil
       if member.writable then writable[#writable + 1] = member.name end
     end
   end
-  if known > 0 and #writable == 0 then add("no server is writable") end
+  if known > 0 and not is_unknown and #writable == 0 then add("no server is writable") end
   if #writable > 1 then add("%d servers are writable: %s", #writable, table.concat(writable, ", ")) end
-  local limit = { timeout = options.timeout }
   for _, member in ipairs(members) do
     for i, status in ipairs(member.replicas or {}) do
       problems_of_channel(member, member.primaries[i], status, options, add)
     end
     if member.replicas and #member.replicas > 0 then
-      problem_of_transactions(member, members, by_name, databases, limit, add)
+      problem_of_transactions(member, members, by_name, readers, add)
       if #writable > 0 and not is_fed(member, by_name, {}) then
         add("%s: replicates from %s, not from the writable %s", member.name, table.concat(member.primaries, ", "),
           table.concat(writable, " or "))
       end
-    elseif member.replicas and not member.writable then
+    elseif member.replicas and member.writable == false then
       add("%s: is read-only and not a replica", member.name)
     end
     if member.reachable then problems_of_settings(member, members, options, add) end
@@ -335,11 +261,11 @@ module.fn { "topology",
   doc = "Query all servers in parallel: which are writable, which replicate from which, and problems: stopped "
     .. "threads, lag, errant transactions, a wrong primary, filters, equal server_ids, and broken semi-sync",
   run = function(servers, options)
-    local names = {}
-    for name in pairs(servers) do names[#names + 1] = name end
+    local names, readers = {}, {}
+    for name, db in pairs(servers) do names[#names + 1], readers[name] = name, new_reader(db, options) end
     table.sort(names)
     local answers = native.internal("fan_out").each(names, { on_error = "collect", parallel = 32 }, function(name)
-      return describe_server(servers[name], options)
+      return readers[name]:describe()
     end)
     local members = {}
     for i, answer in ipairs(answers) do
@@ -351,12 +277,12 @@ module.fn { "topology",
       if member.replicas then
         member.primaries = {}
         for i, status in ipairs(member.replicas) do
-          member.primaries[i] = member_of(members, servers, member, status, replication.limit(options))
+          member.primaries[i] = member_of(members, readers, member, status)
         end
         member.replicates_from = member.primaries[1]
       end
     end
-    local problems, writable = find_problems(members, servers, options)
+    local problems, writable = find_problems(members, readers, options)
     return { members = members, writable = writable, problems = problems }
   end,
 }
