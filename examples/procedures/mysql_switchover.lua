@@ -48,9 +48,10 @@ return procedure.define {
     local pair = keepalived.cluster(hosts, { as_user = "root" })
     local settings  -- of the replica's connection: TLS and retries
     local function follow(db, name)
-      local primary = inventory.host(name)
+      local primary, own = inventory.host(name), require("ops.table").merge(settings, {})
+      if db == old then own.delay = nil end  -- the delay belongs to the replica
       db:replicate_from { host = primary.address, port = tonumber(primary.vars.mysql_port or 3306), user = p.account,
-        password = password, settings = settings }
+        password = password, settings = own }
     end
 
     zk.connect { hosts = p.zk }:lock(p.lock, { timeout = "2m" }, function()

@@ -9,7 +9,7 @@ local waiting = native.internal("waiting")
 local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
 module.error("mysql.not_a_replica", "the server is not a replica", "connect to the replica")
-module.error("mysql.replication_broken", "a thread of the replica is stopped, so it cannot catch up",
+module.error("mysql.replication_broken", "a thread of the replica is stopped or cannot log in, so it cannot catch up",
   "fix the replication errors in err.detail; then call start_replica()", "ReplicaStatus")
 module.error("mysql.not_a_primary", "the server writes no binary log", "switch on log_bin, or connect to the primary")
 module.error("mysql.other_primary", "the replica replicates from another server than the given one",
@@ -218,9 +218,11 @@ end
 ---@param status table
 ---@return string
 local function seen_of(status)
-  return ("%s applied of %s; io %s, applier %s, lag %s"):format(
+  local failure = status.io ~= "running" and status.io_error
+  return ("%s applied of %s; io %s%s, applier %s, lag %s"):format(
     status.applied_gtid or status.applied.file .. ":" .. tostring(status.applied.position),
-    status.primary_host .. ":" .. tostring(status.primary_port), status.io, status.applier,
+    status.primary_host .. ":" .. tostring(status.primary_port), status.io,
+    failure and (" (%s [%s])"):format(failure.message, tostring(failure.errno)) or "", status.applier,
     status.lag and tostring(status.lag) .. " s" or "unknown")
 end
 
@@ -237,6 +239,42 @@ end
 
 -- Seconds for the poll that begins when the time is up.
 local LAST_POLL = 5
+
+-- The I/O thread also counts as running before the primary has accepted its position.
+---@param status table
+---@return boolean
+local function is_connected(status) return knows_its_primary(status) and status.received.file ~= "" end
+
+-- Wrong password, host not allowed, account needs TLS. The I/O thread repeats such a login for days.
+local LOGIN_REFUSED = { [1045] = true, [1130] = true, [2061] = true }
+
+--- Whether a replica that has all transactions would also get the next one. A quiet primary hides a wrong password or
+--- port. A primary that has been stopped during the wait has no next transaction.
+---@param db table the replica
+---@param server table
+---@param primary table
+---@param options table with `channel`, and the `timeout` of the queries
+---@param before table the last status
+---@return boolean
+---@return table status
+local function would_get_more(db, server, primary, options, before)
+  local statuses = replication.check_channels(db, server, options)
+  if not statuses then return true, before end
+  local status = replication.pick(statuses, options)
+    or error(native.new_error("mysql.not_a_replica", "the server is not a replica"), 0)
+  fail_if_broken(status)
+  local failure = status.io_error
+  if is_connected(status) or not failure then return is_connected(status), status end
+  if LOGIN_REFUSED[failure.errno] then
+    error(native.new_error("mysql.replication_broken", ("the I/O thread cannot log in: %s [%d]; the replica gets no "
+      .. "further transactions. Correct the account on the primary, or call replicate_from() with the right one")
+      :format(failure.message, failure.errno), { detail = status }), 0)
+  end
+  local _, gone = native.globals.require("ops").try(function()
+    return replication.check(primary, "SELECT 1", options)
+  end, { "mysql.unreachable", "mysql.lost" })
+  return gone ~= nil, status
+end
 
 ---@param db table the replica
 ---@param options table CatchUpOptions
@@ -267,7 +305,8 @@ replication.add_method { "wait_caught_up",
   waits = true,
   raises = { "wait.timeout", "mysql.not_a_replica", "mysql.not_a_primary", "mysql.other_primary",
     "mysql.replication_broken" },
-  doc = "Wait until the replica has applied everything that the primary has now; raises at once if a thread is "
+  doc = "Wait until the replica has applied everything that the primary has now, and is connected to its own "
+    .. "primary, unless `primary` goes down meanwhile. Raises at once if a thread is "
     .. "stopped. Without GTIDs, `primary` has to be the server that the replica replicates from. Transactions that "
     .. "a replication filter drops count as applied",
   run = function(db, primary, options)
@@ -275,7 +314,7 @@ replication.add_method { "wait_caught_up",
     if replication.is_state_unknown() then return native.unknown("the status of the replica") end
     local wait = new_wait(db, options)
     -- Longer than the wait, so that the wait ends a slow query and raises wait.timeout, not mysql.timeout.
-    local queries = { timeout = options.timeout + 2 * LAST_POLL }
+    local queries = { timeout = options.timeout + 2 * LAST_POLL, channel = options.channel }
     local function look()
       local status = replication.pick(replication.channels(db, queries), options)
       if not status then
@@ -285,9 +324,11 @@ replication.add_method { "wait_caught_up",
       return status
     end
     -- Both servers are queried inside the wait, because each of them may not answer.
-    local goal, reached, status
+    local goal, reached, status, server
     wait("the positions of the primary and the replica", function()
-      goal, reached = goal_of(describe_source(primary, queries), replication.server_of(db, queries), look())
+      local source = describe_source(primary, queries)
+      server = replication.server_of(db, queries)
+      goal, reached = goal_of(source, server, look())
       return true
     end)
     wait("the replica to apply " .. goal, function()
@@ -296,6 +337,12 @@ replication.add_method { "wait_caught_up",
       -- GTIDs are read after the status, which may be from before the last transaction.
       status = replication.pick(replication.channels(db, queries), options) or status
       return true
+    end)
+    if is_connected(status) then return status end
+    wait("the replica to connect to its primary", function()
+      local is_ready
+      is_ready, status = would_get_more(db, server, primary, queries, status)
+      return is_ready, seen_of(status)
     end)
     return status
   end,

@@ -20,10 +20,11 @@ local SETTINGS = {
   { "connect_retry", "integer", "CONNECT_RETRY", "Connect_Retry" },
   { "retry_count", "integer", "RETRY_COUNT", "Master_Retry_Count" },
   { "heartbeat", "number", "HEARTBEAT_PERIOD", "Slave_heartbeat_period" },
+  { "delay", "integer", "DELAY", "SQL_Delay" },
 }
 local fields = {}
 for i, one in ipairs(SETTINGS) do fields[i] = { one[1], one[2], "MASTER_" .. one[3] } end
-module.record("ReplicaSettings", "TLS and retries of a replica's connection; the files are on its host", fields)
+module.record("ReplicaSettings", "TLS, retries and delay of a replica; the files are on its host", fields)
 module.record("Primary", "The address and account that a replica uses for its primary", {
   { "host", "string", "name or address", required = true },
   { "port", "integer", "its port", default = 3306 },
@@ -242,8 +243,9 @@ replication.add_method { "replica_settings",
   params = { { "options", "CallOptions?", "how long to wait" } },
   returns = "ReplicaSettings?", returns_doc = "nil: the server has no default channel",
   waits = true, raises = { "mysql.access", "mysql.unreachable" },
-  doc = "Query the TLS options and retries of a replica's connection. reset_replica forgets them, and a former primary "
-    .. "has none; pass them to replicate_from. Only MariaDB reports the heartbeat",
+  doc = "Query the TLS options, retries and delay of a replica. reset_replica forgets them, and a former primary has "
+    .. "none; pass them to replicate_from. Only MariaDB reports the heartbeat. `delay` is nil unless the replica is "
+    .. "delayed; remove it from settings that are for another server",
   run = function(db, options)
     local sql = replication.status_statement(replication.server_of(db, options))
     for _, row in ipairs(db:query(sql, nil, replication.limit(options))) do
@@ -256,6 +258,7 @@ replication.add_method { "replica_settings",
           if one[2] ~= "boolean" then settings[one[1]] = one[2] == "string" and value or tonumber(value) end
         end
       end
+      if settings.delay == 0 then settings.delay = nil end
       -- Some versions of MariaDB show the CA in the columns of the revocation lists.
       if settings.crl == settings.ca then settings.crl = nil end
       if settings.crlpath == settings.capath then settings.crlpath = nil end
