@@ -10,8 +10,8 @@ local database_of, refuse_plain = hidden["Database:database"], hidden["Database:
 local fail, said = client.fail, client.said
 
 -- Arguments: FILE SIZE SHA256, then those of mysql. An empty SIZE or SHA256 is not checked. Variables: database,
--- only_database, position, and those of seed_variables. All checks are made here, because a resume that finds the
--- script's result must not repeat them on the restored server.
+-- only_database, position, check_only, and those of seed_variables. All checks are made here, because a resume that
+-- finds the script's result must not repeat them on the restored server.
 local SCRIPT = [==[
 client=$(command -v mysql || command -v mariadb) || exit 69
 file=$1 size=$2 sum=$3
@@ -78,9 +78,10 @@ if [ "$position" = seed ]; then
   edits="/^\\/\\*!50106 CREATE/s/ PRESERVE ENABLE / PRESERVE DISABLE ON $replica_word /
 $edits"
   log=" unlogged" session="sql_log_bin = 0,"
-  # The position is set last: after a failure the server must not claim the dump's transactions, nor its earlier ones.
-  ask "$forget" "$@"
 fi
+[ -z "$check_only" ] || { echo "done $seen$log"; exit; }
+# The position is set last: after a failure the server must not claim the dump's transactions, nor its earlier ones.
+[ "$position" != seed ] || ask "$forget" "$@"
 
 # MariaDB's dumps of 2024 begin with a command that other clients refuse. It forbids client commands, as --binary-mode
 # does too.
@@ -152,6 +153,8 @@ module.record("RestoreOptions", "How to restore", {
     .. "binary log and with its events disabled, and the server gets its GTID position. ignore: skip the dump's "
     .. "statements that set a position or switch the binary log off. Default: run the dump as it is" },
   { "discard_history", "boolean", "true: a seed may delete the server's binary logs and GTIDs", default = false },
+  { "check_only", "boolean", "true: make the checks of this restore, and change nothing. The server may still be a "
+    .. "replica", default = false },
   { "size", "integer", "expected size of the file in bytes, from its DumpResult" },
   { "sha256", "string", "expected checksum" },
   { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
@@ -182,11 +185,12 @@ module.error("mysql.dump_file", "a dump cannot be read", "check the path; with `
 
 --- Refuses a server that takes part in replication, and returns the variables of the script in its dialect.
 ---@param db table
+---@param check_only boolean
 ---@return table<string, string>
-local function seed_variables(db)
+local function seed_variables(db, check_only)
   local server = replication.server_of(db, {})
   if not replication.is_state_unknown() then
-    local channel = db:replica_channels()[1]
+    local channel = not check_only and db:replica_channels()[1]
     if channel then
       fail(db, "mysql.cannot_seed", ("the server is a replica of %s:%s, and would apply its relay log to the restored "
         .. "data; nothing was sent. Call reset_replica() first"):format(channel.primary_host,
@@ -333,7 +337,7 @@ return module.fn { "restore",
     { "path", "string", "the dump, on this machine or on the `via` host; plain, gzip or zstd, whatever its name" },
     { "options", "RestoreOptions?", "database, position, expected size and checksum" },
   },
-  says = "run the SQL file {path}[ in {database}][, and {position} its GTID position]"
+  says = "[check_only?only check that it is possible to ]run the SQL file {path}[ in {database}][, and {position} its GTID position]"
     .. "[discard_history?, after deleting the server's binary logs]",
   returns = "RestoreResult", effect = "change", touches = "the server", waits = true, timeout = "1h",
   raises = { "mysql.restore", "mysql.incomplete_dump", "mysql.incompatible_dump", "mysql.other_database",
@@ -350,14 +354,18 @@ return module.fn { "restore",
     if options.discard_history and not is_seed then
       fail(db, "usage.argument", '`discard_history` needs `position = "seed"`; without it the server gets no position')
     end
-    local database, variables = options.database or database_of(db), is_seed and seed_variables(db) or {}
+    local database = options.database or database_of(db)
+    local variables = is_seed and seed_variables(db, options.check_only) or {}
+    variables.check_only = options.check_only and "yes" or ""
     variables.only_database, variables.position = options.database or "", options.position or ""
     variables.database, variables.discard_history = database, options.discard_history and "yes" or ""
     local result = client.run(db, { program = "mysql", script = SCRIPT, variables = variables,
-      purpose = options.position and options.position .. (options.discard_history and ", discard history" or ""),
+      purpose = options.check_only and "check only"
+        or options.position and options.position .. (options.discard_history and ", discard history" or ""),
       before = { path, options.size and ("%d"):format(options.size) or "", options.sha256 or "",
         "--default-character-set=utf8mb4", "--binary-mode", "--batch", "--max-allowed-packet=1G" },
-      after = { database ~= "" and "--database=" .. database or nil }, repeatable = options.repeatable }, options)
+      after = { database ~= "" and "--database=" .. database or nil },
+      repeatable = options.repeatable or options.check_only }, options)
     if native.is_plan() then return native.unknown("what was restored") end
     check_result(db, path, result, options, database)
     local named = said(result, "database")
@@ -367,6 +375,7 @@ return module.fn { "restore",
     end
     local size, log = said(result, "done"):match("^(%d+)(.*)$")
     return { size = tonumber(size), binary_log = log == "", duration = result.duration,
-      position = is_seed and native.internal("mysql/gtid").union(said(result, "position")) or nil }
+      position = is_seed and not options.check_only and native.internal("mysql/gtid").union(said(result, "position"))
+        or nil }
   end,
 }

@@ -211,11 +211,16 @@ test("a dump with its position seeds a replica, and is an ordinary backup too", 
   mysql.dump(admin, path, { databases = { "states" }, position = true })
   t.truthy(refused("mysql.cannot_seed", replica, SEED):find("Call reset_replica() first", 1, true))
   t.truthy(refused("mysql.cannot_seed", admin, SEED):find("is the primary of 127.0.0.1", 1, true))
+  local before, CHECK = replica:gtids().executed, { position = "seed", discard_history = true, check_only = true }
+  sql("REPLICA", "SET sql_log_bin = 0; UPDATE states.t SET text = 'kept' WHERE id = -1")
+  mysql.restore(replica, path, CHECK)
+  t.equal({ replica:gtids().executed, pair.has("REPLICA", "kept") }, { before, true })
   replica:reset_replica()
   t.truthy(refused("mysql.cannot_seed", replica, { position = "seed" }):find("discard_history", 1, true))
   mysql.dump(admin, path, { databases = { "states" } })
   t.equal(refused("mysql.cannot_seed", replica, SEED), ("the dump %q has no GTID position; nothing was sent. Dump a "
     .. "server of the same product with `position = true`"):format(path))
+  refused("mysql.cannot_seed", replica, CHECK)
 
   sql("REPLICA", "DROP DATABASE states")
   pair.write()
