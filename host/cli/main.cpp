@@ -1,4 +1,7 @@
 // The commands of opshost and its bindings.
+#include <cstdio>
+#include <cstdlib>
+
 #include "host/cli/binding.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/lua_commands.hpp"
@@ -6,6 +9,7 @@
 #include "host/cli/static_runtime.hpp"
 #include "host/runtime/base/os/huge_pages.hpp"
 #include "host/runtime/base/os/standard_descriptors.hpp"
+#include "host/runtime/fiber/stuck_threads.hpp"
 #include "host/runtime/natives/ops_module.hpp"
 #include "host/runtime/natives/secret_module.hpp"
 
@@ -36,5 +40,8 @@ int main(int argc, char** argv) {
   cli::add_seam_options(commands);
   // `run` needs none of them, and its start is measured in microseconds.
   if (argc < 2 || std::string_view(argv[1]) != "run") cli::add_lua_commands(commands, modules);
-  return cli::run_command_line(commands, argc, argv);
+  const int exit_code = cli::run_command_line(commands, argc, argv);
+  if (!has_stuck_threads()) return exit_code;
+  (void)std::fflush(nullptr);
+  std::quick_exit(exit_code);
 }

@@ -22,7 +22,8 @@ void delete_place(const std::string& path) {
 /// Never destroyed: a thread that hangs in the file system may still add a path while the process exits.
 TempPlaces& TempPlaces::of_this_process() {
   static TempPlaces& places = *new TempPlaces;
-  [[maybe_unused]] static const int registered = std::atexit([] { of_this_process().delete_all(); });
+  constexpr auto kAtExit = [] { of_this_process().delete_all(); };
+  [[maybe_unused]] static const int registered = std::atexit(kAtExit) + std::at_quick_exit(kAtExit);
   return places;
 }
 

@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "host/runtime/base/os/signals_held.hpp"
+#include "host/runtime/fiber/stuck_threads.hpp"
+
 namespace opshost {
 
 namespace {
@@ -98,7 +100,14 @@ struct Task {
   std::shared_ptr<Mailbox> mailbox;
 };
 
+std::atomic<bool>& threads_were_detached() {
+  static std::atomic<bool> detached{false};
+  return detached;
+}
+
 }  // namespace
+
+bool has_stuck_threads() { return threads_were_detached(); }
 
 namespace detail {
 
@@ -260,6 +269,7 @@ BlockingThreads::~BlockingThreads() {
   for (State::Pool& pool : state_->pools) {
     State::join_ended(pool);
     for (const auto& stuck : pool.workers) stuck->thread.detach();
+    if (!pool.workers.empty()) threads_were_detached() = true;
   }
   lock.unlock();
 }
