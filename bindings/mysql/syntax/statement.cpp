@@ -170,12 +170,13 @@ class Reading {
         return StatementKind::administration;
       }
     }
+    if (verb.word == "XA" && second == "RECOVER") return StatementKind::query;
     if (verb.word == "ANALYZE" && (second == "SELECT" || second == "WITH")) return StatementKind::query;
     return verb.kind;
   }
 
   void judge_reading(Classified& result) const {
-    if (result.kind != StatementKind::query || !may_only_read(result.verb)) {
+    if (result.kind != StatementKind::query || !(may_only_read(result.verb) || result.verb == "XA")) {
       result.why = result.verb + " is not SELECT, SHOW, DESCRIBE, EXPLAIN or WITH ... SELECT";
       return;
     }

@@ -38,6 +38,8 @@ TEST_CASE("what only reads is a query") {
            "/* a */ SELECT '; DELETE FROM t'",
            "(SELECT 1) UNION (SELECT 2)",
            "SHOW SLAVE STATUS",
+           "XA RECOVER",
+           "xa recover convert xid",
            "DESCRIBE t",
            "desc t",
            "EXPLAIN SELECT 1",
