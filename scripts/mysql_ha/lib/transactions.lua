@@ -1,4 +1,4 @@
--- Compares the transactions of two servers.
+-- Compares sets of GTIDs. Only `extra` queries servers.
 local mysql = require "mysql"
 
 local transactions = {}
@@ -6,11 +6,12 @@ local transactions = {}
 ---@param set string
 ---@param domain string
 ---@return number  the highest sequence number of MariaDB in that domain
-local function last_in(set, domain)
+function transactions.last_in(set, domain)
   local last = 0
   for number in ("," .. set):gmatch("," .. domain .. "%-%d+%-(%d+)") do last = math.max(last, tonumber(number) or 0) end
   return last
 end
+local last_in = transactions.last_in
 
 --- What a server has and another one lacks; empty: nothing. A MariaDB that was seeded from a dump does not know the
 --- servers that wrote before that. Their GTIDs do not count if both histories continue after them.
@@ -19,6 +20,7 @@ end
 ---@param other string
 ---@return string
 function transactions.lacking(set, id, other)
+  if set == other then return "" end
   local lacking = {}
   for part in mysql.gtid_subtract(set, other):gmatch("[^,]+") do
     local domain, origin, number = part:match("^(%d+)%-(%d+)%-(%d+)$")
@@ -29,7 +31,32 @@ function transactions.lacking(set, id, other)
   return table.concat(lacking, ",")
 end
 
---- The same for two servers, with the relay log of the first. That one is read first, so the other may be writing.
+--- Divides a set by the servers that wrote its transactions.
+---@param set string  without spaces, as the functions of `mysql` return it
+---@param origins table<string, boolean>  server_uuids of MySQL, or server_ids of MariaDB
+---@return string written  by these servers
+---@return string rest
+function transactions.divide(set, origins)
+  local written, rest = {}, {}
+  for part in set:gmatch("[^,]+") do
+    table.insert(origins[part:match("^%d+%-(%d+)%-%d+$") or part:sub(1, 36)] and written or rest, part)
+  end
+  return table.concat(written, ","), table.concat(rest, ",")
+end
+
+--- Whether a log that begins after `purged` has all transactions that follow `set`.
+---@param set string
+---@param purged string
+---@return boolean
+function transactions.reaches(set, purged)
+  if purged:find(":", 1, true) then return mysql.gtid_subtract(purged, set) == "" end
+  for domain, number in purged:gmatch("(%d+)%-%d+%-(%d+)") do
+    if last_in(set, domain) < tonumber(number) then return false end
+  end
+  return true
+end
+
+--- `lacking` for two servers, with the relay log of the first. That one is read first, so the other may be writing.
 ---@param server mysql_ha.Server
 ---@param other mysql_ha.Server
 ---@return string

@@ -1,0 +1,111 @@
+-- The one decision of the library: what is wrong, what to run next, and whether a procedure may act. It is a pure
+-- function of the facts that evidence.lua reads. `status` prints its findings, and every procedure asks it first.
+--
+--   decision/roles.lua        which server is the primary, or was the last one
+--   decision/health.lua       what is wrong, with the next command
+--   decision/failover.lua     whether to replace the primary, by which server, and what that could lose
+--   decision/history.lua      which transactions are the old primary's, and where a candidate can get them
+--   decision/repair.lua       whether to reopen a read-only primary
+--   decision/rejoin.lua       whether a server can replicate from the primary
+--   decision/switchover.lua   which replica takes over from a healthy primary
+local health, roles = require "mysql_ha.lib.decision.health", require "mysql_ha.lib.decision.roles"
+local topology = require "mysql_ha.lib.decision.topology"
+
+local RULES = {
+  failover = require("mysql_ha.lib.decision.failover").decide,
+  rejoin = require("mysql_ha.lib.decision.rejoin").decide,
+  repair = require("mysql_ha.lib.decision.repair").decide,
+  switchover = require("mysql_ha.lib.decision.switchover").decide,
+}
+
+---@class mysql_ha.Facts  Plain data. A field that could not be read is nil.
+---@field members mysql_ha.Member[]  sorted by name
+---@field selection string  what every command needs to select these servers: "" or " --servers db1,db2"
+
+---@class mysql_ha.Member  The fields from `version` to `blocked` need the state "up".
+---@field name string
+---@field state "up"|"down"|"hanging"|"unknown"  hanging: it runs, and does not answer. unknown: it refuses opshost
+---@field error string?  why it is not up
+---@field writable boolean?  may also be known of a server that hangs
+---@field id string?  its server_id
+---@field origin string?  its name in GTIDs: the server_uuid of MySQL, the server_id of MariaDB
+---@field version string
+---@field executed string  GTIDs
+---@field received string  `executed`, and its relay log
+---@field logged string?  MariaDB: gtid_binlog_state
+---@field purged string?  its binary log can send only what follows these GTIDs
+---@field may_skip boolean?  MariaDB without gtid_strict_mode, which skips what precedes an unknown position
+---@field is_empty boolean?  it lacks its databases, for example after an interrupted rebuild
+---@field errant string?  what it has executed and its source lacks
+---@field filter string?  a filter that drops data of applications
+---@field has_filters boolean?  also true for filters of system schemas
+---@field replica mysql_ha.Channel?  nil: it has no source
+---@field semi_sync mysql.SemiSync?
+---@field lock string?  describes a lock that blocks its applier, or every write
+---@field stalled string?  describes commits that have waited for long
+---@field blocked string?  describes writers that have waited for long for another session
+---@field disk string?  describes a full disk
+---@field has_ssh boolean?  its host answers, so its files can be read
+---@field is_stopped boolean?  its host shows that no server runs
+---@field is_fenced boolean?  its host shows a fence
+---@field has_keepalived boolean?
+---@field log mysql_ha.Log?  its binary log, read as files; only if that can decide something
+---@field unread string?  evidence that should be readable and is not, with the cure
+
+---@class mysql_ha.Channel
+---@field source string?  the member that it points to; nil: it is not identified
+---@field host string
+---@field port integer
+---@field origin string?  of its source; nil: it has not connected since its start
+---@field io "running"|"stopped"|"connecting"
+---@field applier "running"|"stopped"|"connecting"
+---@field io_error { errno: integer, message: string }?
+---@field applier_error { errno: integer, message: string }?
+---@field lag integer?
+---@field delay integer
+---@field file string  of the source's binary log that it reads; "": none since its relay log was deleted
+---@field position integer  in that file
+---@field applied string?  MariaDB: gtid_slave_pos
+
+---@class mysql_ha.Request  A procedure with its parameters.
+---@field procedure "failover"|"rejoin"|"repair"|"switchover"
+---@field old string?
+---@field to string?
+---@field target string?
+---@field events string[]?
+---@field accept_loss boolean?
+---@field allow_async boolean?
+---@field allow_older boolean?
+---@field wanted string?  failover, after the fence: the old primary's transactions as they were known before it
+---@field is_final boolean?  failover: the candidate gets no further transactions
+
+---@class mysql_ha.Finding
+---@field server string?
+---@field text string
+---@field command string?  nil: it needs a person, or passes by itself
+---@field is_warning boolean?  it stops no procedure
+
+---@class mysql_ha.Decision
+---@field primary string?  the server that takes the writes
+---@field findings mysql_ha.Finding[]  the most urgent one first
+---@field refusal mysql_ha.Finding?  why the requested procedure must not act
+---@field action table?  what it does otherwise; see the file of its rules
+
+local decision = {}
+
+---@param facts mysql_ha.Facts
+---@param settings { lossless: boolean, keepalived: boolean, max_lag: integer }
+---@param request mysql_ha.Request?
+---@return mysql_ha.Decision
+function decision.decide(facts, settings, request)
+  local view = topology.of(facts, settings)
+  view.roles = roles.of(view)
+  view.findings = health.findings(view)
+  local result = { primary = view.roles.primary and view.roles.primary.name, findings = view.findings }
+  if request then result.action, result.refusal = RULES[request.procedure](view, request) end
+  return result
+end
+
+decision.sentence = topology.sentence
+
+return decision

@@ -1,0 +1,257 @@
+-- Whether to replace the primary, by which server, and what that could lose.
+local list = require "ops.list"
+local history, rejoin = require "mysql_ha.lib.decision.history", require "mysql_ha.lib.decision.rejoin"
+local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+local verdict = require "mysql_ha.lib.decision.verdict"
+
+local failover = {}
+
+---@class mysql_ha.Failover
+---@field old string
+---@field new string
+---@field fence string[]  further servers to fence, because they may be writable
+---@field survivors string[]  the new primary and its future replicas
+---@field replicas string[]  in the order in which to attach them
+---@field left_behind { name: string, why: string }[]  these keep their source and their relay log
+---@field wanted string  the old primary's transactions
+---@field received string  what the new primary has after its own relay log
+---@field skips_relay_log boolean  true: it cannot apply that, so `received` is what it has executed
+---@field sources mysql_ha.Source[]  where it gets the rest
+---@field lock string?  what its applier waits for
+---@field has_semi_sync boolean
+---@field acknowledgements integer
+---@field verdict mysql_ha.Verdict
+
+---@param request mysql_ha.Request
+---@param more table  flags to add
+---@return string
+local function words_of(request, more)
+  local old, to = more.old or request.old, more.to or request.to
+  return "failover" .. (old and " --old " .. old or "") .. (to and " --to " .. to or "")
+    .. (request.events and request.events[1] and " --events " .. table.concat(request.events, ",") or "")
+    .. ((more.accept_loss or request.accept_loss) and " --accept-loss" or "")
+    .. ((more.allow_async or request.allow_async) and " --allow-async" or "")
+end
+failover.words_of = words_of
+
+---@param member mysql_ha.Member
+---@return boolean
+local function cannot_commit(member) return member.disk ~= nil or member.stalled ~= nil end
+
+--- Why no failover may begin; nil: one may.
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@param old mysql_ha.Member?
+---@return mysql_ha.Finding?
+local function obstacle(view, request, old)
+  local roles = view.roles
+
+  -- A source that is known only by another name may be the primary, and alive.
+  local listener = view:listener(nil)
+  if listener then
+    return view:finding(listener, ("%s still hears %s, which opshost cannot identify, so the primary may be alive. Add "
+      .. "that server to the inventory, or give it this address as mysql_replication_address"):format(listener.name,
+      topology.address(listener)))
+  end
+
+  local writer = roles.primary or roles.rivals[1]
+  if writer and writer ~= old or roles.rivals[2] then
+    return view:redirect((writer --[[@as mysql_ha.Member]]).name .. " is writable, so there is a primary")
+  end
+  if not old then return view:redirect "the replicas do not show which server was the primary" end
+
+  -- If only opshost has lost its connection, the fence would kill a primary that serves its clients.
+  listener = view:listener(old)
+  local is_useless = cannot_commit(old) or old.state == "up" and not roles.primary and roles.head ~= old
+  if listener and not is_useless then
+    local text = ("%s still hears the primary %s"):format(listener.name, old.name)
+    if old.state == "up" and old.writable then return view:finding(old, text, "switchover", "If it works, use") end
+    if old.state == "up" then return view:redirect(text) end
+    return view:finding(old, text .. ". A replica notices a frozen primary only after its slave_net_timeout. If the "
+      .. "primary does not serve its clients, kill it with SIGKILL, and try again")
+  end
+
+  if not request.old and (old.state == "up" or old.state == "unknown" or listener) then
+    local text = ("the primary %s answers"):format(old.name)
+    if roles.head == old and not cannot_commit(old) then
+      return view:redirect(("%s. To replace it anyway, add --old %s. Otherwise"):format(text, old.name))
+    end
+    return view:finding(old, text, words_of(request, { old = old.name }), "To replace it anyway, use")
+  end
+  return nil
+end
+
+---@class mysql_ha.Candidate
+---@field member mysql_ha.Member
+---@field reached string
+---@field sources mysql_ha.Source[]
+---@field lacks string  of the old primary's transactions, after all sources
+---@field flaw string?  why only the operator may choose it
+---@field harm string?  what promoting it does to the data
+
+---@param view mysql_ha.View
+---@param found mysql_ha.History
+---@param member mysql_ha.Member
+---@param request mysql_ha.Request
+---@return mysql_ha.Candidate
+local function candidate_of(view, found, member, request)
+  local reached, sources = history.reach(found, member, request.is_final)
+  local extra, skipped = found.extra[member], rejoin.skipped(member, found.wanted)
+  local harm = member.filter and ("%s has the filter %s"):format(member.name, member.filter)
+    or skipped ~= "" and ("%s has skipped transactions up to %s"):format(member.name, skipped)
+    or extra ~= "" and not history.is_successor(view, found, member)
+    and ("%s has %s, which would spread to all servers"):format(member.name,
+      found.is_errant[member] and "the errant transactions " .. extra or extra .. " of its own") or nil
+  return { member = member, reached = reached, sources = sources, harm = harm,
+    lacks = transactions.lacking(found.wanted, "", reached), flaw = harm or history.obstacle_to_applying(member) }
+end
+
+--- The best candidate loses nothing, can start at once, can take the clients, and needs the least help.
+---@param view mysql_ha.View
+---@param candidates mysql_ha.Candidate[]
+---@return mysql_ha.Candidate?
+local function best_of(view, candidates)
+  ---@param one mysql_ha.Candidate
+  ---@param set fun(candidate: mysql_ha.Candidate): string
+  ---@return integer
+  local function surpassed(one, set)
+    return #list.filter(candidates, function(other)
+      return transactions.lacking(set(other), "", set(one)) == ""
+    end)
+  end
+  return topology.best(candidates, function(one)
+    local member = one.member
+    local has_failed = member.replica ~= nil and member.replica.applier_error ~= nil
+    return { not one.harm, one.lacks == "", not one.flaw, surpassed(one, function(it) return it.reached end),
+      not member.lock, not view.settings.keepalived or member.has_keepalived ~= false, not has_failed,
+      surpassed(one, function(it) return it.member.received end), -topology.series(member), not member.has_filters,
+      surpassed(one, function(it) return it.member.executed end) }
+  end)
+end
+
+--- Transactions that a survivor has, that may be acknowledged writes, and that the new primary lacks.
+---@param found mysql_ha.History
+---@param chosen mysql_ha.Candidate
+---@return string[]
+local function risks_of(found, chosen)
+  local risks = { chosen.harm }
+  if chosen.lacks ~= "" then
+    risks[#risks + 1] = ("%s lacks %s of %s, and cannot get that"):format(chosen.member.name, chosen.lacks,
+      found.old.name)
+  end
+  for _, member in ipairs(found.survivors) do
+    local own = not found.is_errant[member] and transactions.lacking(found.extra[member], member.id, chosen.reached)
+    if member ~= chosen.member and own and own ~= "" then
+      risks[#risks + 1] = ("%s has %s, which it may have acknowledged as a primary"):format(member.name, own)
+    end
+  end
+  return risks
+end
+
+--- Divides the other servers. One that is locked, full or broken must not hold up the failover, or lose its relay log.
+---@param view mysql_ha.View
+---@param found mysql_ha.History
+---@param chosen mysql_ha.Candidate
+---@return mysql_ha.Member[] replicas  those without a flaw first, because the first ones have to acknowledge
+---@return { name: string, why: string }[] left_behind
+local function followers_of(view, found, chosen)
+  local good, flawed, left = {}, {}, {}
+  local new = setmetatable({ executed = chosen.reached }, { __index = chosen.member })
+  for _, member in ipairs(view:others(found.old)) do
+    -- If the new primary waits for a lock too, the others get the same time.
+    local follower = chosen.member.lock and setmetatable({ lock = false }, { __index = member }) or member
+    local is_delayed = member.replica ~= nil and member.replica.delay > 0
+    local history_part = found.is_errant[member] and select(2, topology.own(member.received, member)) or member.received
+    local extra = transactions.lacking(history_part, member.id, chosen.reached)
+    local why = rejoin.obstacle(follower, new) or not is_delayed and history.obstacle_to_applying(member)
+      or extra ~= "" and ("it has %s, which %s lacks"):format(extra, new.name)
+    if member ~= chosen.member then
+      table.insert(why and left or (is_delayed or member.lock or found.is_errant[member]) and flawed or good,
+        why and { name = member.name, why = why } or member)
+    end
+  end
+  for _, member in ipairs(flawed) do good[#good + 1] = member end
+  return good, left
+end
+
+--- Silent servers that may run as a primary: they have replicas, or an earlier failover has fenced the old one.
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@return string[]
+local function rivals_of(view, old)
+  return topology.names(list.filter(view.silent, function(member)
+    return member ~= old and not member.is_stopped and (old.is_fenced or member.writable or #view:below(member) > 0)
+  end))
+end
+
+---@param view mysql_ha.View
+---@param found mysql_ha.History
+---@param chosen mysql_ha.Candidate
+---@return mysql_ha.Failover
+local function action_of(view, found, chosen)
+  local new, lossless = chosen.member, view.settings.lossless
+  local replicas, left_behind = followers_of(view, found, chosen)
+  local state, skips_relay_log = new.semi_sync or {}, history.obstacle_to_applying(new) ~= nil
+  local acknowledging = list.filter(replicas, function(member)
+    return member.semi_sync ~= nil and (lossless or member.semi_sync.replica_enabled)
+  end)
+  local has_semi_sync = (lossless or state.replica_enabled or false) and #acknowledging >= (state.required or math.huge)
+  return { old = found.old.name, new = new.name, fence = rivals_of(view, found.old), replicas = topology.names(replicas),
+    survivors = { new.name, unpack(topology.names(replicas)) }, left_behind = left_behind, wanted = found.wanted,
+    received = skips_relay_log and new.executed or new.received, skips_relay_log = skips_relay_log, lock = new.lock,
+    sources = chosen.sources, has_semi_sync = has_semi_sync, acknowledgements = has_semi_sync and state.required or 1,
+    verdict = verdict.of(view, found.old, chosen.reached, risks_of(found, chosen)) }
+end
+
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@return mysql_ha.Failover?
+---@return mysql_ha.Finding? refusal  its command has all flags that the failover needs
+function failover.decide(view, request)
+  local old = view.by_name[request.old or ""] or view.roles.primary or view.roles.last
+  local refusal = obstacle(view, request, old)
+  if refusal then return nil, refusal end
+  ---@cast old mysql_ha.Member
+
+  -- A server without data, or without space for a write, cannot be the primary under any flag.
+  local found = history.of(view, old, request.wanted)
+  local candidates = list.map(list.filter(found.survivors, function(member) return not member.disk end),
+    function(member) return candidate_of(view, found, member, request) end)
+  local best = best_of(view, candidates)
+  local chosen = not request.to and best or list.filter(candidates, function(one) return one.member.name == request.to end)[1]
+  if not chosen then
+    local reasons = list.map(list.filter(view.members, function(member)
+      return member ~= old and (request.to or member.name) == member.name
+    end), function(member)
+      return member.name .. (member.state ~= "up" and " does not answer; start it" or member.is_empty
+        and " lacks its databases" or (" has a full disk (%s); free space there"):format(member.disk))
+    end)
+    return nil, view:finding(nil, "no replica can be promoted: " .. (reasons[1] and table.concat(reasons, "; ")
+      or request.to and request.to .. " is the old primary" or "there is none"),
+      best and words_of(request, { to = best.member.name }), best and "The best one is promoted by")
+  end
+
+  -- Each flag accepts one thing. The operator gets all reasons at once, and a command that works.
+  local action, reasons, flags = action_of(view, found, chosen), {}, {}
+  if chosen.flaw and not request.to then
+    flags.to, reasons[1] = chosen.member.name, "no replica can be promoted without --to: " .. chosen.flaw
+  end
+  if action.verdict.risks[1] and not request.accept_loss then
+    flags.accept_loss, reasons[#reasons + 1] = true, (action.verdict.text:gsub("^A", "a"):gsub("%.$", ""))
+    if best ~= chosen and best and best.lacks == "" and not best.flaw then
+      reasons[#reasons + 1] = ("%s is the better choice: `%s`"):format(best.member.name,
+        view:command(words_of(request, { to = best.member.name })))
+    end
+  end
+  if view.settings.lossless and not action.has_semi_sync and not request.allow_async then
+    flags.allow_async, reasons[#reasons + 1] = true, "too few replicas are left to acknowledge writes" .. table.concat(
+      list.map(action.left_behind, function(one) return (" (%s: %s)"):format(one.name, one.why) end))
+      .. ", so semi-sync would be off until a rejoin"
+  end
+  if not reasons[1] then return action end
+  return nil, view:finding(old, table.concat(reasons, "; and "), words_of(request, flags),
+    view.silent[old.state == "up" and 1 or 2] and "Start the servers that are down, or accept that with"
+    or "To accept that, use")
+end
+
+return failover

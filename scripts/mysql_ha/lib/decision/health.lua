@@ -1,0 +1,259 @@
+-- What is wrong, with the next command. No finding means that a write could commit, and would be replicated. Without
+-- a primary, the command comes from the rules of the procedure that it names, so that procedure will not refuse it.
+local list, semi_sync = require "ops.list", require "mysql_ha.lib.semi_sync"
+local failover, rejoin = require "mysql_ha.lib.decision.failover", require "mysql_ha.lib.decision.rejoin"
+local repair, roles = require "mysql_ha.lib.decision.repair", require "mysql_ha.lib.decision.roles"
+local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+
+local health = {}
+
+---@param member mysql_ha.Member  not up
+---@return string
+local function silence_of(member)
+  local disk = member.disk and (", and its disk is full (%s)"):format(member.disk) or ""
+  return ("%s %s%s: %s"):format(member.name, member.state == "down" and (member.is_fenced and "is fenced" or "is down")
+    or member.state == "hanging" and "hangs" or "cannot be queried", disk, member.error)
+end
+
+--- A problem with the command that cures it, or with the reason why that command needs more.
+---@param view mysql_ha.View
+---@param server mysql_ha.Member
+---@param text string
+---@param words string
+---@param refusal mysql_ha.Finding?
+---@return mysql_ha.Finding
+local function with_cure(view, server, text, words, refusal)
+  if not refusal then return view:finding(server, text, words) end
+  return { server = server.name, command = refusal.command, text = text .. "; " .. refusal.text }
+end
+
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@param text string
+---@return mysql_ha.Finding
+local function with_failover(view, old, text)
+  local is_named = old.state == "up" or old.state == "unknown" or view:listener(old) ~= nil or old ~= view.roles.last
+  local request = { procedure = "failover", old = is_named and old.name or nil }
+  return with_cure(view, old, text, failover.words_of(request, {}), select(2, failover.decide(view, request)))
+end
+
+--- Servers without a source that each have transactions of their own. Their GTIDs do not show which wrote last.
+---@param view mysql_ha.View
+---@param last mysql_ha.Member
+---@return mysql_ha.Finding?
+local function of_diverged_heads(view, last)
+  local other = list.filter(roles.heads(view), function(head)
+    return head ~= last and roles.lacks(view, last, head) ~= "" and roles.lacks(view, head, last) ~= ""
+  end)[1]
+  if not other then return nil end
+  ---@param new mysql_ha.Member
+  ---@param old mysql_ha.Member
+  ---@return string
+  local function choice(new, old)
+    local request = { procedure = "failover", old = old.name, to = new.name }
+    local _, refusal = failover.decide(view, request)
+    return ("if it was %s, run `%s`"):format(new.name, refusal and refusal.command
+      or view:command(failover.words_of(request, {})))
+  end
+  return view:finding(last, ("no server is writable, and only %s has %s, and only %s has %s. Find out which was the "
+    .. "primary last: %s; %s. A rejoin then saves the transactions of the other"):format(last.name,
+    roles.lacks(view, other, last), other.name, roles.lacks(view, last, other), choice(last, other), choice(other, last)))
+end
+
+---@param view mysql_ha.View
+---@return mysql_ha.Finding
+local function without_primary(view)
+  local last, rivals = view.roles.last, view.roles.rivals
+  if rivals[1] then
+    return view:finding(rivals[1], ("%s are writable, and each has writes that the other lacks. Choose the one that "
+      .. "stays, and rejoin the other: %s"):format(table.concat(topology.names(rivals), " and "), table.concat(
+      list.map(rivals, function(one) return "`" .. view:command("rejoin --target " .. one.name) .. "`" end), " or ")))
+  end
+  if view:listener(nil) then return with_cure(view, view:listener(nil) --[[@as table]], "no server is writable", "",
+    select(2, failover.decide(view, { procedure = "failover" }))) end
+  if not view.up[1] then return view:finding(nil, "no server answers. Start the servers, or repair the login") end
+  if not last then
+    return view:finding(nil, ("no server is writable, and no replica shows which one was the primary. Start the servers "
+      .. "that are down, or name it: `%s`"):format(view:command "failover --old NAME"))
+  end
+  if last.state ~= "up" then
+    if last.state == "unknown" or view:listener(last) and not last.disk then
+      return view:finding(last, ("the primary %s, but may be alive%s. If it does not serve its clients, kill it with "
+        .. "SIGKILL"):format(silence_of(last), view:listener(last) and ": a replica hears it" or ""))
+    end
+    return with_failover(view, last, "the primary " .. silence_of(last))
+  end
+  if last.disk then
+    return with_failover(view, last, ("the primary %s is read-only, and its disk is full (%s), so it needs space or a "
+      .. "successor"):format(last.name, last.disk))
+  end
+  if last == view.roles.head then
+    local _, refusal = repair.decide(view, { procedure = "repair" })
+    return refusal or view:finding(last, ("no server is writable; the primary %s is read-only"):format(last.name),
+      "repair")
+  end
+  return of_diverged_heads(view, last) or with_failover(view, last,
+    ("no server is writable, and the last primary %s lacks transactions of other servers"):format(last.name))
+end
+
+--- What keeps a writable primary from committing.
+---@param view mysql_ha.View
+---@param primary mysql_ha.Member
+---@return mysql_ha.Finding?
+local function of_commits(view, primary)
+  local name, state = primary.name, primary.semi_sync or {}
+  if primary.disk then
+    return with_failover(view, primary, ("%s cannot commit, because its disk is full (%s), so it needs space or a "
+      .. "successor"):format(name, primary.disk))
+  elseif primary.lock then
+    return view:finding(primary, ("writes on %s are blocked by %s"):format(name, primary.lock))
+  elseif state.primary_active and state.replicas < state.required then
+    return view:finding(primary, ("commits on %s wait: %d of %d acknowledging replicas are connected"):format(name,
+      state.replicas, state.required), "repair --allow-async", "If no replica can come back soon, use")
+  elseif primary.stalled then
+    return with_failover(view, primary, ("on %s, %s. If that lasts, it needs a successor"):format(name, primary.stalled))
+  end
+  return primary.blocked and view:finding(primary, ("on %s, %s"):format(name, primary.blocked))
+end
+
+--- What makes the commits of a primary less safe than the site declares.
+---@param view mysql_ha.View
+---@param primary mysql_ha.Member
+---@return mysql_ha.Finding?
+local function of_semi_sync(view, primary)
+  local state = primary.semi_sync or {}
+  local weakness = view.settings.lossless and semi_sync.weakness(primary.semi_sync)
+  if weakness then return view:finding(primary, ("%s is not lossless: %s"):format(primary.name, weakness)) end
+  if view.settings.lossless and not state.primary_enabled then
+    local has_replicas = #repair.acknowledgers(view, primary) >= state.required
+    return view:finding(primary, "semi-sync is off on " .. primary.name
+      .. (has_replicas and "" or ", and too few replicas can acknowledge"), has_replicas and "repair" or nil)
+  end
+  return state.primary_enabled and not state.primary_active
+    and view:finding(primary, ("semi-sync on %s has fallen back to asynchronous"):format(primary.name)) or nil
+end
+
+-- The order of the findings about replicas. Those that can acknowledge again soon come first. A server that is down
+-- comes after the replicas, because they may still point to it.
+local REPAIRABLE, DETACHED, DOWN, DAMAGED, PASSING = 1, 2, 3, 4, 5
+
+--- The threads of a replica that has the right source and the right data.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return mysql_ha.Finding?
+---@return integer? rank
+local function of_threads(view, member)
+  local name, channel = member.name, member.replica --[[@as mysql_ha.Channel]]
+  if channel.applier ~= "running" or channel.io ~= "running" then
+    local thread = channel.applier ~= "running" and "applier" or "io"
+    local failure = channel[thread .. "_error"]
+    local text = ("the %s of %s is %s%s"):format(thread == "io" and "I/O thread" or thread, name, channel[thread],
+      failure and ": " .. failure.message or "")
+    if not (failure and repair.LOG_IS_GONE[failure.errno]) then return view:finding(member, text, "repair"), REPAIRABLE end
+    local is_chained = view.source[member] ~= view.roles.primary
+    return view:finding(member, text, is_chained and "rejoin --target " .. name or rejoin.rebuild_words(view, member)),
+      DAMAGED
+  elseif member.semi_sync and member.semi_sync.primary_active and member.semi_sync.replicas == 0 then
+    return view:finding(member, ("the applier of %s waits for semi-sync replicas of its own"):format(name),
+      "rejoin --target " .. name), REPAIRABLE
+  elseif (channel.lag or 0) > view.settings.max_lag + channel.delay then
+    return view:finding(member, ("%s is %d s behind%s"):format(name, channel.lag,
+      member.lock and ", and is blocked by " .. member.lock or "")), PASSING
+  end
+  return nil
+end
+
+--- What a server has and the primary lacks. A connected replica was compared with its source in the right order.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return string
+local function extra_of(view, member)
+  local primary = view.roles.primary --[[@as mysql_ha.Member]]
+  return view:is_below(member, primary) and (member.errant or "")
+    or transactions.lacking(member.received, member.id, primary.executed)
+end
+
+--- Whether a server needs a rebuild, so that its own replicas have to leave it first.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return boolean
+local function is_damaged(view, member)
+  return member.is_empty or extra_of(view, member) ~= "" or rejoin.skipped(member, view.roles.primary.executed) ~= ""
+end
+
+--- The first problem of a server that should follow the primary.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return mysql_ha.Finding?
+---@return integer? rank
+local function of_a_replica(view, member)
+  local name, primary, source = member.name, view.roles.primary --[[@as mysql_ha.Member]], view.source[member]
+  local words = "rejoin --target " .. name
+  if member.state == "down" then
+    local can_start = not member.disk and not rejoin.exposed_replica(view, member)
+    return view:finding(member, silence_of(member), can_start and words or nil), DOWN
+  elseif member.state ~= "up" then
+    return view:finding(member, silence_of(member) .. (member.disk and ". Free space there"
+      or member.state == "hanging" and ". If that lasts, kill it with SIGKILL" or "")), DOWN
+  elseif member.disk then
+    return view:finding(member, ("the disk of %s is full (%s). Free space there"):format(name, member.disk)), DOWN
+  end
+  local extra = not member.is_empty and extra_of(view, member) or ""
+  if extra ~= "" then
+    return view:finding(member, ("%s has errant transactions: %s"):format(name, extra), words), DAMAGED
+  end
+  if view:is_below(member, primary) and not is_damaged(view, member)
+    and (source == primary or not is_damaged(view, source --[[@as mysql_ha.Member]])) then
+    return of_threads(view, member)
+  end
+  local obstacle = rejoin.finding(view, member)
+  if obstacle then return obstacle, obstacle.command and DAMAGED or PASSING end
+  if not member.replica then return view:finding(member, name .. " replicates from no server", words), DETACHED end
+  return view:finding(member, ("%s replicates from %s, not from %s"):format(name,
+    source and source.name or topology.address(member), primary.name), words), REPAIRABLE
+end
+
+--- The most urgent one comes first.
+---@param view mysql_ha.View
+---@return mysql_ha.Finding[]
+function health.findings(view)
+  local found, primary = {}, view.roles.primary
+  view.findings = found
+  ---@param finding mysql_ha.Finding?
+  local function add(finding) found[#found + 1] = finding end
+  if not primary then add(without_primary(view)) end
+  for _, member in ipairs(view.roles.strays) do
+    add(view:finding(member, primary and ("%s and %s are writable"):format(primary.name, member.name)
+      or member.name .. " is writable, and is not the primary", primary and "rejoin --target " .. member.name))
+  end
+  if primary then
+    local ranked, commits = { {}, {}, {}, {}, {} }, of_commits(view, primary)
+    for _, member in ipairs(view.members) do
+      local finding, rank
+      if member ~= primary and not member.writable or member.state ~= "up" then finding, rank = of_a_replica(view, member) end
+      if finding then table.insert(ranked[rank], finding) end
+    end
+    -- Service comes before redundancy, but a replica that can acknowledge again is better than no semi-sync.
+    local is_starved = commits and commits.command == view:command "repair --allow-async"
+    if not is_starved then add(commits) end
+    if primary.replica then
+      add(view:finding(primary, ("the primary %s replicates from %s"):format(primary.name, primary.replica.source
+        or topology.address(primary)), repair.has_stale_source(view, primary) and "repair" or nil))
+    end
+    for rank, findings in ipairs(ranked) do
+      if rank == DOWN and is_starved then add(commits) end
+      for _, finding in ipairs(findings) do add(finding) end
+    end
+    add(of_semi_sync(view, primary))
+  else
+    for _, member in ipairs(view.silent) do
+      if member ~= view.roles.last then add(view:finding(member, silence_of(member))) end
+    end
+  end
+  for _, member in ipairs(view.up) do
+    add(member.unread and { server = member.name, text = member.unread, is_warning = true })
+  end
+  return found
+end
+
+return health

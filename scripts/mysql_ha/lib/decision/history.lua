@@ -1,0 +1,161 @@
+-- For a failover: which transactions are the old primary's, and where a candidate can get those that it lacks.
+local list, mysql = require "ops.list", require "mysql"
+local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+
+local history = {}
+
+---@class mysql_ha.History
+---@field old mysql_ha.Member
+---@field survivors mysql_ha.Member[]  the other servers that are up and have data
+---@field wanted string  the old primary's transactions, as far as any copy shows them
+---@field extra table<mysql_ha.Member, string>  what a survivor has beyond these
+---@field is_errant table<mysql_ha.Member, boolean>  true: its extra transactions are provably local statements
+
+---@param one mysql_ha.Channel
+---@param other mysql_ha.Channel
+---@return boolean
+local function has_read_as_far(one, other)
+  local number, other_number = tonumber(one.file:match("%d+$")), tonumber(other.file:match("%d+$"))
+  if not number or not other_number then return false end
+  return number > other_number or number == other_number and one.position >= other.position
+end
+
+--- A replica's own transactions may be from its time as the primary, and so be acknowledged writes. They are not if
+--- the old primary lacks them, or a replica that has read as far in the old primary's log.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@param old mysql_ha.Member
+---@param survivors mysql_ha.Member[]
+---@return boolean
+local function is_errant(view, member, old, survivors)
+  if member.writable or not view:is_below(member, old) then return false end
+  if old.state == "up" or old.log and old.log.is_complete then return true end
+  return view.source[member] == old and #list.filter(survivors, function(other)
+    return other ~= member and view.source[other] == old and not other.may_skip and not other.has_filters
+      and has_read_as_far(other.replica, member.replica)
+  end) > 0
+end
+
+--- The part of a survivor's transactions that came from the old primary. A wrong DELETE on one replica must not make
+--- that replica the most advanced one.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@param old mysql_ha.Member
+---@param old_origin string
+---@param is_known boolean  true: the old primary itself shows what it had from earlier primaries
+---@return string
+local function inherited(view, member, old, old_origin, is_known)
+  if is_known or not view:is_below(member, old) then
+    return (transactions.divide(member.received, { [old_origin] = true }))
+  end
+  local local_origins = {}
+  for _, other in ipairs(view.up) do
+    if other == member or view:is_below(member, other) then local_origins[other.origin] = true end
+  end
+  return (select(2, transactions.divide(member.received, local_origins)))
+end
+
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@param earlier string?  what an earlier survey has shown to be the old primary's
+---@return mysql_ha.History
+function history.of(view, old, earlier)
+  local survivors = list.filter(view:others(old), function(member) return not member.is_empty end)
+  local logged, origin = old.log and old.log.gtids, old.origin
+  for _, member in ipairs(survivors) do origin = origin or view.source[member] == old and member.replica.origin or nil end
+  local is_known = origin ~= nil and (old.state == "up" and not old.is_empty or logged ~= nil and old.log.is_complete)
+  local wanted = mysql.gtid_union(earlier or "", mysql.gtid_union(logged or "", old.state == "up" and old.executed or ""))
+  for _, member in ipairs(survivors) do
+    wanted = mysql.gtid_union(wanted, inherited(view, member, old, origin or "", is_known))
+  end
+  local found = { old = old, survivors = survivors, wanted = wanted, extra = {}, is_errant = {} }
+  for _, member in ipairs(survivors) do
+    found.extra[member] = transactions.lacking(member.received, member.id, wanted)
+    found.is_errant[member] = found.extra[member] ~= "" and is_errant(view, member, old, survivors)
+  end
+  return found
+end
+
+--- Lock wait timeout, deadlock, and MySQL's applier after it was killed in a partial transaction.
+local PASSING_ERRORS = { [1205] = true, [1213] = true, [1756] = true }
+
+--- Why a survivor will not apply its relay log; nil: it will, or has done so.
+---@param member mysql_ha.Member
+---@return string?
+function history.obstacle_to_applying(member)
+  local channel = member.replica
+  if not channel then return nil end
+  if channel.delay > 0 then return member.name .. " is a delayed replica" end
+  local failure = member.received ~= member.executed and channel.applier ~= "running" and channel.applier_error
+  return failure and not PASSING_ERRORS[failure.errno] and member.name .. " cannot apply: " .. failure.message or nil
+end
+
+---@class mysql_ha.Source  A log that has transactions for the candidate.
+---@field server string
+---@field log "binary"|"relay"
+---@field applies_first boolean?  without ssh, a relay log can only be read after its server has applied it
+
+--- Every log that can be read, with the transactions before its start and up to its end.
+---@param found mysql_ha.History
+---@param candidate mysql_ha.Member
+---@return { source: mysql_ha.Source, after: string, up_to: string }[]
+local function logs_of(found, candidate)
+  local logs, old = {}, found.old
+  ---@param source mysql_ha.Source
+  ---@param after string?
+  ---@param up_to string
+  local function add(source, after, up_to) logs[#logs + 1] = { source = source, after = after or "", up_to = up_to } end
+  if old.log and old.log.gtids then add({ server = old.name, log = "binary" }, old.log.purged, old.log.gtids) end
+  for _, member in ipairs(found.survivors) do
+    local has_backlog = member.received ~= member.executed
+    if member ~= candidate and not member.filter then
+      local applies_first = has_backlog and not member.has_ssh and not member.lock and not member.disk
+        and not history.obstacle_to_applying(member)
+      add({ server = member.name, log = "binary", applies_first = applies_first or nil }, member.purged,
+        applies_first and member.received or member.executed)
+    end
+    if has_backlog and member.has_ssh then add({ server = member.name, log = "relay" }, member.executed, member.received) end
+  end
+  return logs
+end
+
+--- What a candidate would have after it has applied its relay log and read the logs of the others.
+---@param found mysql_ha.History
+---@param candidate mysql_ha.Member
+---@param is_final boolean?  true: it reads no further logs
+---@return string reached
+---@return mysql_ha.Source[] sources  in the order in which to try them
+function history.reach(found, candidate, is_final)
+  local start = history.obstacle_to_applying(candidate) and candidate.executed or candidate.received
+  local reached, sources, logs = start, {}, logs_of(found, candidate)
+  -- The writes of a later primary are newer than all that it lacks, which must not be applied on top of them.
+  if is_final or found.extra[candidate] ~= "" and not found.is_errant[candidate] then return reached, sources end
+  -- A log may begin only where another one ends, so each pass can make a further one usable.
+  for _ = 1, #logs do
+    for _, log in ipairs(logs) do
+      local beyond = mysql.gtid_subtract(log.up_to, found.wanted)
+      local useful = beyond == "" and log.up_to or mysql.gtid_subtract(log.up_to, beyond)
+      local before = mysql.gtid_subtract(log.after, mysql.gtid_subtract(log.after, found.wanted))
+      if not list.contains(sources, log.source) and transactions.lacking(useful, "", start) ~= ""
+        and transactions.reaches(reached, before) then
+        reached, sources[#sources + 1] = mysql.gtid_union(reached, useful), log.source
+      end
+    end
+  end
+  return reached, sources
+end
+
+--- Whether a head has replicas that show it to be a later primary, or is all that is left.
+---@param view mysql_ha.View
+---@param found mysql_ha.History
+---@param member mysql_ha.Member
+---@return boolean
+function history.is_successor(view, found, member)
+  if found.is_errant[member] then return false end
+  if #found.survivors == 1 then return true end
+  return not member.replica and #list.filter(view:below(member), function(replica)
+    return topology.own(found.extra[replica] or "", member) ~= ""
+  end) > 0
+end
+
+return history

@@ -1,0 +1,124 @@
+-- Whether a server can replicate from a primary, and what it needs otherwise.
+local list, mysql = require "ops.list", require "mysql"
+local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+
+local rejoin = {}
+
+--- Transactions that a replica has passed without applying them. Both products skip those with the replica's own
+--- server_id. Without gtid_strict_mode, MariaDB also skips up to the next GTID of the server that its position names,
+--- if the source never had that position. A server whose log begins later may have them from its seed.
+---@param member mysql_ha.Member
+---@param history string  the GTIDs of its primary
+---@return string
+function rejoin.skipped(member, history)
+  if not member.replica or member.has_filters then return "" end
+  if not member.logged then return mysql.gtid_subtract(topology.own(history, member), member.received) end
+  local skipped = {}
+  for part, domain, origin, digits in mysql.gtid_subtract(history, member.logged):gmatch("((%d+)%-(%d+)%-(%d+))") do
+    local number, position = tonumber(digits), transactions.last_in(member.replica.applied or "", domain)
+    local is_passed = origin == member.id and number <= position or member.may_skip and number < position
+    local was_logging = member.purged and number > transactions.last_in(member.purged, domain)
+      or ("," .. member.logged):find((",%s-%s-"):format(domain, origin), 1, true)
+    if is_passed and was_logging then skipped[#skipped + 1] = part end
+  end
+  return table.concat(skipped, ",")
+end
+
+--- Why a server must not be pointed to a source; nil: it may. Changing the source deletes the relay log, so the new
+--- source has to be able to send all that the server has not applied.
+---@param member mysql_ha.Member
+---@param source mysql_ha.Member
+---@return string?
+---@return boolean?  true: only a rebuild cures it
+function rejoin.obstacle(member, source)
+  if member.is_empty then return "it lacks its databases, as after an interrupted rebuild", true end
+  if member.disk then return ("its disk is full (%s); free space there"):format(member.disk) end
+  local skipped = rejoin.skipped(member, source.executed)
+  if skipped ~= "" then return ("it has skipped transactions up to %s, so its data differs"):format(skipped), true end
+  if member.lock then return "it is blocked by " .. member.lock end
+  local has_backlog = member.received ~= member.executed
+  if not source.purged then
+    local is_delayed = member.replica and member.replica.delay > 0 and has_backlog
+    return is_delayed and ("it is unknown whether %s can send its relay log again"):format(source.name) or nil
+  end
+  if transactions.reaches(member.executed, source.purged) then return nil end
+  if transactions.reaches(member.received, source.purged) and member.replica.applier == "running" then
+    return ("it first has to apply its relay log, which %s cannot send again"):format(source.name)
+  end
+  return ("%s has purged binary logs that it needs"):format(source.name), true
+end
+
+--- The command that rebuilds a member. Commits wait meanwhile if it is the last replica that acknowledges.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return string
+function rejoin.rebuild_words(view, member)
+  local primary = view.roles.primary --[[@as mysql_ha.Member]]
+  local state = primary.semi_sync or {}
+  local remaining = list.filter(view:others(member), function(other)
+    return view.source[other] == primary and other.replica.io == "running" and (other.semi_sync or {}).replica_active
+  end)
+  local stalls = state.primary_enabled and member.replica and member.replica.io == "running"
+    and #remaining < state.required
+  return "rebuild --target " .. member.name .. (stalls and " --allow-stall" or "")
+end
+
+--- The obstacle of a member as a finding.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return mysql_ha.Finding?
+function rejoin.finding(view, member)
+  local primary = view.roles.primary --[[@as mysql_ha.Member]]
+  local obstacle, needs_rebuild = rejoin.obstacle(member, primary)
+  return obstacle and view:finding(member, ("%s cannot replicate from %s: %s"):format(member.name, primary.name,
+    obstacle), needs_rebuild and rejoin.rebuild_words(view, member) or nil)
+end
+
+--- A replica that would fetch the extra transactions of a former primary as soon as that starts.
+---@param view mysql_ha.View
+---@param target mysql_ha.Member
+---@return mysql_ha.Member?
+function rejoin.exposed_replica(view, target)
+  return target.state ~= "up" and list.filter(view.up, function(member)
+    return view.source[member] == target and not member.writable and member.replica.io ~= "stopped"
+  end)[1] or nil
+end
+
+---@class mysql_ha.Rejoin
+---@field primary string
+---@field obstacle mysql_ha.Finding?  why the target is not attached, after its writes have stopped
+---@field rebuild string  the command that rebuilds the target
+---@field own string  what the target has written and lost, such as the end of its log in a crash
+
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@return mysql_ha.Rejoin?
+---@return mysql_ha.Finding? refusal
+function rejoin.decide(view, request)
+  local target = view.by_name[request.target]
+  if target == view.roles.primary then return nil, view:redirect(target.name .. " is the primary") end
+
+  -- Of two rivals, the operator chooses the one that stays by rejoining the other.
+  local rivals = list.filter(view.roles.rivals, function(member) return member ~= target end)
+  local primary = view.roles.primary or list.contains(view.roles.rivals, target) and rivals[1]
+  if not primary then return nil, view:redirect "there is no primary to replicate from" end
+  view.roles.primary = primary
+
+  local exposed = rejoin.exposed_replica(view, target)
+  if exposed then
+    return nil, view:finding(exposed, ("%s still points to %s"):format(exposed.name, target.name),
+      "rejoin --target " .. exposed.name, "Attach it first, with")
+  end
+
+  -- A rejoin starts a server that is down. It would wait in vain for one that runs and hangs.
+  if target.state == "hanging" and target.has_ssh and target.disk then
+    return nil, view:finding(target, ("%s hangs, and its disk is full (%s). Free space there"):format(target.name,
+      target.disk))
+  end
+  local is_up = target.state == "up"
+  return { primary = primary.name, obstacle = is_up and rejoin.finding(view, target) or nil,
+    rebuild = view:command(rejoin.rebuild_words(view, target)),
+    own = is_up and transactions.lacking(topology.own(primary.executed, target), "", target.executed) or "" }
+end
+
+return rejoin

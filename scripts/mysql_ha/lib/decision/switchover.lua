@@ -1,0 +1,77 @@
+-- Which replica takes over from a healthy primary.
+local list = require "ops.list"
+local rejoin, topology = require "mysql_ha.lib.decision.rejoin", require "mysql_ha.lib.decision.topology"
+
+local switchover = {}
+
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@param allow_older boolean?
+---@return string?
+local function obstacle(view, member, allow_older)
+  local old = view.roles.primary --[[@as mysql_ha.Member]]
+  if member == old then return old.name .. " is the primary already" end
+  if view.source[member] ~= old then return ("%s does not replicate directly from %s"):format(member.name, old.name) end
+  for _, other in ipairs(view.members) do
+    if topology.series(member) > topology.series(other) and not (other == old and allow_older) then
+      return ("%s (%s) could not replicate from %s (%s)%s"):format(other.name, other.version, member.name,
+        member.version, other == old and "; if you upgrade it next, add --allow-older" or "")
+    end
+  end
+  if old.semi_sync and old.semi_sync.primary_enabled and not (member.semi_sync and member.semi_sync.wait_point) then
+    return member.name .. " lacks the plugin for a semi-sync primary"
+  end
+  local filtering = old.filter and old or member.filter and member
+  return filtering and ("%s has the filter %s"):format(filtering.name, filtering.filter)
+    or member.replica.delay > 0 and member.name .. " is a delayed replica"
+    or member.lock and ("%s is blocked by %s"):format(member.name, member.lock) or nil
+end
+
+--- A replica that is down can be left out.
+---@param view mysql_ha.View
+---@param problem mysql_ha.Finding
+---@param request mysql_ha.Request
+---@return mysql_ha.Finding
+local function refusal_for(view, problem, request)
+  local member = view.by_name[problem.server or ""]
+  if not (view.roles.primary and member and member.state ~= "up") or member.name == request.to then return problem end
+  local names = topology.names(list.filter(view.members, function(other) return other ~= member end))
+  return { server = problem.server, command = problem.command, text = ("%s. To switch over without it, use "
+    .. "`opshost run mysql_ha.switchover%s --servers %s`"):format(topology.sentence(problem),
+    request.to and " --to " .. request.to or "", table.concat(names, ",")) }
+end
+
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@return { old: string, new: string, replicas: string[], sources: table<string, table> }?
+---@return mysql_ha.Finding? refusal
+function switchover.decide(view, request)
+  local problem = list.filter(view.findings, function(finding) return not finding.is_warning end)[1]
+  if problem then return nil, refusal_for(view, problem, request) end
+  local old, obstacles = view.roles.primary --[[@as mysql_ha.Member]], {}
+  local new = topology.best(list.filter(request.to and { view.by_name[request.to] } or view:others(old), function(member)
+    local why = obstacle(view, member, request.allow_older)
+    obstacles[#obstacles + 1] = why
+    return not why
+  end), function(member)
+    return { not view.settings.keepalived or member.has_keepalived ~= false, not member.has_filters,
+      -(member.replica.lag or 0) }
+  end)
+  if not new then
+    return nil, view:finding(nil, "no switchover is possible: "
+      .. (obstacles[1] and table.concat(obstacles, "; ") or "there is no replica"), "status", "See the servers with")
+  end
+
+  -- Replicas of replicas keep their source. So does a replica that the new primary could not serve, or that a backup
+  -- has locked: the old primary passes the transactions on.
+  local replicas, sources = { old.name }, {}
+  for _, member in ipairs(view:below(old)) do
+    if view.source[member] == old then
+      sources[member.name] = { host = member.replica.host, port = member.replica.port }
+      if member ~= new and not rejoin.obstacle(member, new) then replicas[#replicas + 1] = member.name end
+    end
+  end
+  return { old = old.name, new = new.name, replicas = replicas, sources = sources }
+end
+
+return switchover

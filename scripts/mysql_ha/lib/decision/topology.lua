@@ -1,0 +1,156 @@
+-- The facts as a graph of sources and replicas, for the rules in this directory.
+local list, transactions = require "ops.list", require "mysql_ha.lib.transactions"
+
+local topology = {}
+
+---@class mysql_ha.View
+---@field settings { lossless: boolean, keepalived: boolean, max_lag: integer }
+---@field selection string
+---@field members mysql_ha.Member[]
+---@field by_name table<string, mysql_ha.Member>
+---@field up mysql_ha.Member[]
+---@field silent mysql_ha.Member[]  all others
+---@field source table<mysql_ha.Member, mysql_ha.Member?>
+---@field roles mysql_ha.Roles
+---@field findings mysql_ha.Finding[]
+local View = {}
+View.__index = View
+
+---@param facts mysql_ha.Facts
+---@param settings table
+---@return mysql_ha.View
+function topology.of(facts, settings)
+  local view = setmetatable({ settings = settings, selection = facts.selection, members = facts.members, by_name = {},
+    up = {}, silent = {}, source = {} }, View)
+  for _, member in ipairs(facts.members) do
+    view.by_name[member.name] = member
+    table.insert(member.state == "up" and view.up or view.silent, member)
+  end
+  -- A dead server cannot report its id. If it is the only silent one, a source that is silent too is taken for it.
+  local only = #view.silent == 1 and view.silent[1] or nil
+  for _, member in ipairs(view.up) do
+    local channel = member.replica
+    if channel then
+      local may_be_only = only and channel.io ~= "running" and not member.writable
+        and (only.origin or channel.origin) == (channel.origin or only.origin)
+      view.source[member] = view.by_name[channel.source or ""] or may_be_only and only or nil
+    end
+  end
+  return view
+end
+
+--- The server at the top of a member's chain of sources, which may be the member itself.
+---@param member mysql_ha.Member
+---@return mysql_ha.Member?  nil: the chain is a ring, or leaves the group
+function View:top(member)
+  for _ = 1, #self.members do
+    if not member.replica then return member end
+    member = self.source[member] --[[@as mysql_ha.Member]]
+    if not member then return nil end
+  end
+  return nil
+end
+
+--- Whether a member gets its transactions from another one, also through further replicas.
+---@param member mysql_ha.Member
+---@param other mysql_ha.Member
+---@return boolean
+function View:is_below(member, other)
+  local source = self.source[member]
+  for _ = 1, #self.members do
+    if source == other or not source then return source == other end
+    source = self.source[source]
+  end
+  return false
+end
+
+---@param member mysql_ha.Member
+---@return mysql_ha.Member[]
+function View:below(member)
+  return list.filter(self.up, function(other) return other ~= member and self:is_below(other, member) end)
+end
+
+---@param member mysql_ha.Member
+---@return mysql_ha.Member[]  the other servers that are up
+function View:others(member) return list.filter(self.up, function(other) return other ~= member end) end
+
+--- A replica that is connected to this server.
+---@param source mysql_ha.Member?  nil: to a server that is not identified
+---@return mysql_ha.Member?
+function View:listener(source)
+  return list.filter(self.up, function(member)
+    return member.replica ~= nil and member.replica.io == "running" and self.source[member] == source
+  end)[1]
+end
+
+---@param words string  such as "rejoin --target db1"
+---@return string
+function View:command(words) return "opshost run mysql_ha." .. words .. self.selection end
+
+--- A finding or a refusal.
+---@param server mysql_ha.Member?
+---@param text string
+---@param words string?
+---@param advice string?  a sentence that ends with the command; default: "; run"
+---@return mysql_ha.Finding
+function View:finding(server, text, words, advice)
+  local command = words and self:command(words) or nil
+  return { server = server and server.name, command = command,
+    text = advice and ("%s. %s `%s`"):format(text, advice, command) or text }
+end
+
+--- A refusal that leads to the most urgent finding.
+---@param reason string
+---@return mysql_ha.Finding
+function View:redirect(reason)
+  local first = self.findings[1]
+  return first and { server = first.server, command = first.command, text = reason .. ": " .. first.text }
+    or { text = reason }
+end
+
+---@param finding mysql_ha.Finding
+---@return string
+function topology.sentence(finding)
+  local is_named = not finding.command or finding.text:find("`" .. finding.command .. "`", 1, true)
+  return is_named and finding.text or ("%s; run `%s`"):format(finding.text, finding.command)
+end
+
+---@param members mysql_ha.Member[]
+---@return string[]
+function topology.names(members) return list.map(members, function(member) return member.name end) end
+
+---@param member mysql_ha.Member
+---@return string  the source as the replica names it
+function topology.address(member) return ("%s:%d"):format(member.replica.host, member.replica.port) end
+
+--- The first of the best.
+---@generic T
+---@param items T[]
+---@param ranks fun(item: T): (number|boolean)[]  the most important first; higher or true is better
+---@return T?
+function topology.best(items, ranks)
+  local best, highest
+  for _, item in ipairs(items) do
+    local own = list.map(ranks(item), function(rank) return rank == true and 1 or rank or 0 end)
+    local i = 1
+    while highest and own[i] and own[i] == highest[i] do i = i + 1 end
+    if not highest or own[i] and own[i] > highest[i] then best, highest = item, own end
+  end
+  return best
+end
+
+---@param member mysql_ha.Member
+---@return number  of its series, such as 8.4. Replication works from an older series to a newer one only
+function topology.series(member)
+  local major, minor = member.version:match("^(%d+)%.(%d+)")
+  return major * 1000 + minor
+end
+
+--- The part of a set that a member has written itself, and the rest.
+---@param set string
+---@param member mysql_ha.Member
+---@return string own
+---@return string rest
+function topology.own(set, member) return transactions.divide(set, { [member.origin or ""] = true }) end
+
+return topology

@@ -1,0 +1,119 @@
+-- What a failover can promise about acknowledged writes. A setting alone is no evidence for that.
+local list, semi_sync = require "ops.list", require "mysql_ha.lib.semi_sync"
+local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+
+local verdict = {}
+
+---@class mysql_ha.Verdict
+---@field kind "compared"|"semi-sync"|"may be lost"
+---@field risks string[]  why writes may be lost
+---@field text string
+
+--- Silent servers that may have been promoted after the old primary, and have acknowledged writes of their own.
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@param reached string
+---@return mysql_ha.Member[] unread
+---@return string[] risks  of those whose log has further transactions
+local function other_primaries(view, old, reached)
+  local unread, risks = {}, {}
+  for _, member in ipairs(view.silent) do
+    local log = member ~= old and member.log
+    local extra = log and log.gtids and transactions.lacking(log.gtids, member.id or "", reached) or ""
+    if extra ~= "" then
+      risks[#risks + 1] = ("%s does not answer, and its binary log has %s"):format(member.name, extra)
+    elseif member ~= old and not (log and log.is_complete) then
+      unread[#unread + 1] = member
+    end
+  end
+  return unread, risks
+end
+
+--- Why semi-sync does not show that a survivor has received each acknowledged write; empty: it does. A dead primary
+--- does not show its semi-sync, so that takes the site's declaration, and replicas whose settings agree with it.
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@return string[]
+local function gaps_of_semi_sync(view, old)
+  if not view.settings.lossless then return { "the site does not declare lossless semi-sync in its settings" } end
+  local gaps, missing, required, witnesses = {}, {}, math.huge, 0
+  for _, member in ipairs(view.members) do
+    local state, is_direct = member.semi_sync or {}, view.source[member] == old
+    local weakness = member.state == "up" and semi_sync.weakness(member.semi_sync)
+    if weakness then gaps[#gaps + 1] = ("on %s, %s"):format(member.name, weakness) end
+    required = math.min(required, state.required or required)
+    if member == old then
+      if old.writable and not state.primary_active then gaps[#gaps + 1] = old.name .. " does not wait for replicas" end
+    elseif member.state ~= "up" then
+      missing[#missing + 1] = member.name .. " does not answer"
+    elseif member.is_empty then
+      missing[#missing + 1] = member.name .. " has no data"
+    elseif is_direct and not member.replica.origin then
+      missing[#missing + 1] = member.name .. " has restarted, which can discard its relay log"
+    elseif is_direct and member.replica.file == "" then
+      missing[#missing + 1] = member.name .. " has deleted its relay log"
+    elseif is_direct and state.replica_enabled then
+      witnesses = witnesses + 1
+    end
+  end
+  if #missing >= required then
+    gaps[#gaps + 1] = ("a write needs %d acknowledgement%s, and %s"):format(required, required == 1 and "" or "s",
+      table.concat(missing, ", and "))
+  elseif witnesses == 0 then
+    gaps[#gaps + 1] = "no replica has acknowledged the writes of " .. old.name
+  end
+  return gaps
+end
+
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@param unread mysql_ha.Member[]
+---@return string  the events that defeat semi-sync, and leave no trace on the survivors
+local function conditions(view, old, unread)
+  local all = { "semi-sync was off on " .. old.name,
+    "a clean stop or KILL QUERY ended commits that waited for a replica",
+    "a replica lost its relay log in a restart and had not fetched it again" }
+  for _, member in ipairs(unread) do all[#all + 1] = ("%s was promoted after %s"):format(member.name, old.name) end
+  local guessed = list.filter(view:below(old), function(member) return not member.replica.source end)[1]
+  all[#all + 1] = guessed and ("%s is not %s"):format(topology.address(guessed), old.name) or nil
+  return table.concat(all, "; or ")
+end
+
+--- The verdict for a new primary that has `reached`.
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@param reached string
+---@param known_risks string[]  of transactions that a survey has seen, and that it lacks
+---@return mysql_ha.Verdict
+function verdict.of(view, old, reached, known_risks)
+  local unread, risks = other_primaries(view, old, reached)
+  for i, risk in ipairs(known_risks) do table.insert(risks, i, risk) end
+  local is_complete = old.log ~= nil and old.log.is_complete
+  if not risks[1] and is_complete and not unread[1] then
+    return { kind = "compared", risks = risks, text = ("No acknowledged write is lost: the new primary has every "
+      .. "transaction in the binary log of %s, which is complete."):format(old.name) }
+  end
+  local uncompared = is_complete and unread[1] and ("%s does not answer, and may have been promoted after %s")
+    :format(unread[1].name, old.name) or not is_complete and ("the binary log of %s cannot prove more (%s)")
+    :format(old.name, old.log and old.log.why or "opshost has no ssh to it") or nil
+  local gaps = gaps_of_semi_sync(view, old)
+  if not risks[1] and not gaps[1] then
+    return { kind = "semi-sync", risks = risks, text = ("Semi-sync covers the acknowledged writes, unless %s. That "
+      .. "could not be checked, because %s."):format(conditions(view, old, unread), uncompared) }
+  end
+  if uncompared and gaps[1] then
+    for _, gap in ipairs(gaps) do risks[#risks + 1] = gap end
+    risks[#risks + 1] = uncompared
+  end
+  return verdict.of_risks(reached, risks)
+end
+
+---@param reached string
+---@param risks string[]
+---@return mysql_ha.Verdict
+function verdict.of_risks(reached, risks)
+  return { kind = "may be lost", risks = risks, text = ("Acknowledged writes after %s may be lost: %s."):format(
+    reached == "" and "the start" or reached, table.concat(risks, "; ")) }
+end
+
+return verdict
