@@ -11,6 +11,7 @@ module.exports.connect = native.internal("mysql/inventory")(route.remembering(mo
 module.exports.dump = native.internal("mysql/dump/dump")
 module.exports.dump_transactions = native.internal("mysql/dump/transactions")
 module.exports.restore = native.internal("mysql/dump/restore")
+for name, fn in pairs(native.internal("mysql/dump/binary_logs")) do module.exports[name] = fn end
 for _, name in ipairs { "gtid_compare", "gtid_subtract", "gtid_union" } do
   module.exports[name] = native.internal("mysql/gtid").exports[name]
 end

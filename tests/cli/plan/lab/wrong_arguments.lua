@@ -65,7 +65,7 @@ local CHECKED_BY_TYPES = { "Container:stop", "Container:restart", "Container:del
   -- It only passes the fields of its typed record to Database:execute.
   "Database:replicate_from",
   -- A plan and a run make the same queries, and mysqlbinlog gets only their results.
-  "mysql.dump_transactions" }
+  "mysql.dump_transactions", "mysql.copy_binary_logs", "mysql.replay" }
 
 local WRONG = { "", "a\0b", "a\nb", "relative/..", "/missing/a/.", "/missing/a/", "9x", 1.5, true, {}, { {} },
   { [""] = "a" }, unchanged, ops.secret.hide("9x") }

@@ -1,0 +1,115 @@
+-- mysql.copy_binary_logs and mysql.replay
+local native = ...
+
+local client = native.internal("mysql/dump/client")
+local replication = native.internal("mysql/replication")
+local route = native.internal("mysql/route")
+
+local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
+local refuse_plain = native.hidden("mysql")["Database:refuse_plain"]
+
+-- Arguments: FOLDER, then those of mysqlbinlog. Variables: preferred, first.
+local COPY = [[
+client=$(command -v "$preferred" || command -v mysqlbinlog) || exit 69
+folder=$1
+shift
+read_by_client "$@" --read-from-remote-server --raw --to-last-log --result-file="$folder/" -- "$first"
+]]
+
+-- Arguments: FILE, then those of mysql. Variables: preferred, comments. The query finds out whether TLS works.
+local REPLAY = [[
+client=$(command -v "$preferred" || command -v mysql || command -v mariadb) || exit 69
+file=$1
+shift
+read_by_client "$@" --execute='DO 0'
+exec "$client" --defaults-file=/dev/fd/9 $no_tls "$@" --binary-mode --batch --skip-reconnect --max-allowed-packet=1G \
+  "$comments" <"$file" >/dev/null
+]]
+
+module.record("CopyBinaryLogsOptions", "How to copy binary logs", {
+  { "first", "string", "name of the first file; default is the oldest" },
+  { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
+  { "timeout", "duration", "timeout of mysqlbinlog", default = "1h" },
+})
+module.record("ReplayOptions", "How to replay transactions", {
+  { "comments", "boolean", "false: remove comments, also those in statements; that is faster", default = true },
+  { "repeatable", "boolean", "true: the file is idempotent, so a resume may send it again", default = false },
+  { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
+  { "timeout", "duration", "timeout of mysql", default = "1h" },
+})
+
+--- Runs the client. On a jump host it works in a temporary folder.
+---@param db table
+---@param call mysql.ClientCall  before[1] is a path on this machine
+---@param options table
+---@param hooks {before: fun(via: table, path: string)?, after: fun(via: table, path: string)?}
+---@return table? ClientFailure
+local function run_client(db, call, options, hooks)
+  local via = route.via(db)
+  local result
+  if not via then
+    result = client.run(db, call, options)
+  else
+    if not via.put then client.fail(db, "usage.argument", "files cannot be copied through a pod; use an SSH host") end
+    local path = via:temp { type = hooks.before and "file" or "directory" }
+    call.before[1] = path
+    native.internal("waiting").with({ close = function() via:delete(path, { recursive = true }) end }, function()
+      if hooks.before then hooks.before(via, path) end
+      result = client.run(db, call, options)
+      if hooks.after and not native.is_plan() then hooks.after(via, path) end
+    end)
+  end
+  if native.is_plan() or result.exit_code == 0 then return nil end
+  local failure = client.failure_of(result)
+  failure.message = ("%s %s: %s"):format(call.program, client.how_it_ended(result), failure.message)
+  return failure
+end
+
+local exports = {}
+
+exports.copy_binary_logs = module.fn { "copy_binary_logs",
+  params = {
+    { "db", "Database", "the server" },
+    { "folder", "string", "an existing directory on this machine" },
+    { "options", "CopyBinaryLogsOptions?", "first file, certificates and timeout" },
+  },
+  says = "copy binary logs to {folder}",
+  effect = "change", repeatable = true, touches = "the copies", waits = true, timeout = "1h",
+  raises = { "mysql.dump", "mysql.no_client", "mysql.timeout" },
+  doc = "Copy the binary logs of a running server under their names, with mysqlbinlog. The copies of encrypted logs "
+    .. "are not encrypted. The account needs REPLICATION SLAVE",
+  run = function(db, folder, options)
+    refuse_plain(db, "copy_binary_logs")
+    local variables = { first = options.first or db:query("SHOW BINARY LOGS")[1].Log_name,
+      preferred = replication.server_of(db, {}).mariadb and "mariadb-binlog" or "mysqlbinlog" }
+    local failure = run_client(db, { program = "mysqlbinlog", script = COPY, before = { folder }, after = {},
+      repeatable = true, variables = variables }, options, { after = function(via, path)
+      for _, file in ipairs(via:list(path)) do via:get(path .. "/" .. file.name, folder .. "/" .. file.name) end
+    end })
+    if failure then client.fail(db, "mysql.dump", failure.message, { detail = failure }) end
+  end,
+}
+
+exports.replay = module.fn { "replay",
+  params = {
+    { "db", "Database", "the server" },
+    { "path", "string", "a file on this machine" },
+    { "options", "ReplayOptions?", "comments, certificates and timeout" },
+  },
+  says = "replay {path}",
+  effect = "change", waits = true, timeout = "1h",
+  raises = { "mysql.restore", "mysql.no_client", "mysql.timeout" },
+  doc = "Send the output of mysqlbinlog to a server with the mysql client, up to the first error. MySQL skips the "
+    .. "transactions that it has executed; MariaDB applies them again",
+  run = function(db, path, options)
+    refuse_plain(db, "replay")
+    local variables = { comments = options.comments and "--comments" or "--skip-comments",
+      preferred = replication.server_of(db, {}).mariadb and "mariadb" or "mysql" }
+    local failure = run_client(db, { program = "mysql", script = REPLAY, before = { path }, after = {},
+      repeatable = options.repeatable, variables = variables }, options,
+      { before = function(via, copy) via:put(path, copy, { mode = "0600" }) end })
+    if failure then client.fail(db, "mysql.restore", failure.message, { detail = failure, maybe_applied = true }) end
+  end,
+}
+
+return exports
