@@ -10,7 +10,7 @@ local semi_sync_of = native.internal("mysql/semi_sync")
 ---@field db table
 ---@field limit {timeout: number}
 ---@field error table? the first failure that left a field unknown
----@field is_blocked boolean? a query has timed out
+---@field timeouts integer number of queries that have timed out
 local Reader = {}
 Reader.__index = Reader
 
@@ -21,17 +21,19 @@ local DENIED = { ["mysql.access"] = true }
 local GONE = { ["mysql.unreachable"] = true, ["mysql.lost"] = true }
 
 --- Returns the result of fn(limit), or nil if a query fails. A full disk or a pending STOP REPLICA blocks several
---- queries on the same mutex, so after the first timeout the others get only a part of the time.
+--- queries on the same mutex, where KILL QUERY does not end them. So after the first timeout the others get only a
+--- part of the time, and after the second one none is sent.
 ---@param fn fun(limit: table): any
 ---@param harmless table<string, boolean>? error codes that are not reported
 ---@return any
 function Reader:read(fn, harmless)
+  if self.timeouts > 1 then return nil end
   local result, failure = native.globals.require("ops").try(function() return fn(self.limit) end, { "mysql.*" })
   if not failure or harmless and harmless[failure.code] then return result end
   self.error = self.error or failure
-  if failure.code == "mysql.timeout" and not self.is_blocked then
+  if failure.code == "mysql.timeout" then
     local timeout = self.limit.timeout
-    self.is_blocked, self.limit = true, { timeout = math.max(timeout / 10, math.min(timeout, 0.5)) }
+    self.timeouts, self.limit = self.timeouts + 1, { timeout = math.max(timeout / 10, math.min(timeout, 0.5)) }
   end
   return nil
 end
@@ -69,7 +71,7 @@ function Reader:filters(server, replicas, is_log_locked)
   for _, status in ipairs(replicas or {}) do
     for _, filter in ipairs(status.filters) do filters[#filters + 1] = filter end
   end
-  if is_log_locked then return filters end
+  if is_log_locked or self.timeouts > 0 then return filters end
   local log = (self:if_allowed(not server.mariadb and server.number >= 80200 and "SHOW BINARY LOG STATUS"
     or "SHOW MASTER STATUS") or {})[1]
   for _, name in ipairs(log and { "Binlog_Do_DB", "Binlog_Ignore_DB" } or {}) do
@@ -116,4 +118,6 @@ end
 ---@param db table
 ---@param options table
 ---@return mysql.MemberReader
-return function(db, options) return setmetatable({ db = db, limit = replication.limit(options) }, Reader) end
+return function(db, options)
+  return setmetatable({ db = db, limit = replication.limit(options), timeouts = 0 }, Reader)
+end

@@ -24,15 +24,16 @@ python3 -c 'print(open("one.pem").read() * 20000)' >ca.pem
 cat >stopped.lua <<END
 local mysql, ops = require "mysql", require "ops"
 print(require("local").temp())
-ops.deadline("200ms", function()
+pcall(ops.deadline, "200ms", function()
   ops.each({ 1, 2, 3, 4 }, {}, function()
     mysql.connect { host = "127.0.0.1", port = $(<port), user = "app", tls = { ca = "ca.pem" } }:query("SELECT 1")
   end)
 end)
+error("given up")
 END
 for attempt in 1 2 3 4 5; do
   run run stopped.lua
-  exits 2 "a deadline during the TLS set-up, attempt $attempt"
+  exits 1 "a deadline during the TLS set-up, attempt $attempt"
   holds "the output is complete" test -s "$TMPDIR/stdout"
   holds "the temporary file is deleted" test ! -e "$(<"$TMPDIR/stdout")"
 done

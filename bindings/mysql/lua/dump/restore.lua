@@ -337,8 +337,8 @@ return module.fn { "restore",
     { "path", "string", "the dump, on this machine or on the `via` host; plain, gzip or zstd, whatever its name" },
     { "options", "RestoreOptions?", "database, position, expected size and checksum" },
   },
-  says = "[check_only?only check that it is possible to ]run the SQL file {path}[ in {database}][, and {position} its GTID position]"
-    .. "[discard_history?, after deleting the server's binary logs]",
+  says = "[check_only?only check that it is possible to ]run the SQL file {path}[ in {database}]"
+    .. "[, and {position} its GTID position][discard_history?, after deleting the server's binary logs]",
   returns = "RestoreResult", effect = "change", touches = "the server", waits = true, timeout = "1h",
   raises = { "mysql.restore", "mysql.incomplete_dump", "mysql.incompatible_dump", "mysql.other_database",
     "mysql.cannot_seed", "mysql.no_gtid", "mysql.dump_file", "mysql.no_client", "mysql.timeout" },

@@ -13,8 +13,9 @@ t.test("a replica with a wrong password or port has not caught up", function()
   pair.reset()
   replica:replicate_from(address { password = ops.secret.hide "mistyped" })
   local failure = t.raises("mysql.replication_broken", nil, function() replica:wait_caught_up(primary, SOON) end)
-  t.equal(failure.message, ("the I/O thread cannot log in: %s [1045]; the replica gets no further transactions. Correct "
-    .. "the account on the primary, or call replicate_from() with the right one"):format(failure.detail.io_error.message))
+  t.equal(failure.message, ("the I/O thread cannot log in: %s [1045]; the replica gets no further transactions. "
+    .. "Correct the account on the primary, or call replicate_from() with the right one")
+    :format(failure.detail.io_error.message))
 
   replica:replicate_from(address { port = 9 })
   pair.wait_for("Last_IO_Errno", "2003")
@@ -26,6 +27,7 @@ t.test("a replica with a wrong password or port has not caught up", function()
 end)
 
 support.breaking_test("a replica catches up with a primary that goes down during the wait", function()
+  if support.is_mariadb then t.skip "the comparison of MariaDB's positions needs the primary until the end" end
   pair.reset()
   replica:session(function(session)
     session:execute("LOCK TABLES states.t WRITE")
