@@ -7,6 +7,8 @@ local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.ev
 local groups, promotion = require "mysql_ha.lib.group", require "mysql_ha.lib.promotion"
 local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
 local transactions, writes = require "mysql_ha.lib.transactions", require "mysql_ha.lib.writes"
+local readiness, stall = require "mysql_ha.lib.checks.readiness", require "mysql_ha.lib.checks.stall"
+local merge, sessions = require("ops.table").merge, require "mysql_ha.lib.sessions"
 local param = procedure.param
 
 ---@class mysql_ha.Switchover: mysql_ha.Promotion  The first of its replicas is the old primary.
@@ -14,24 +16,59 @@ local param = procedure.param
 ---@field events string[]
 ---@field scheduler string
 
+local ASSUMED = { "supported", "identity", "switchover privileges", "gtid", "login", "persisted" }
+
+--- Chooses the new primary, or refuses.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param p table
+---@return mysql_ha.Switchover
+local function decide(ctx, group, p)
+  local chosen = candidates.for_switchover(ctx, group, p)
+  local old = group:get(chosen.old)
+  chosen.semi_sync, chosen.channel = semi_sync.of_primary(old), replication.settings(group:get(chosen.new))
+  chosen.acknowledgements = tonumber((chosen.semi_sync or {}).source_wait_for_replica_count) or 1
+  chosen.id = tostring(old:value "@@server_id")
+  chosen.events, chosen.scheduler = events.enabled(old), old:value "@@GLOBAL.event_scheduler"
+  readiness.require(ctx, group, chosen)
+  return chosen
+end
+
+--- For a resume before writes have stopped: the recorded decision may be days old.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Switchover
+---@param p table
+local function decide_again(ctx, group, roles, p)
+  for _, row in ipairs(assumptions:check(group, ASSUMED)) do
+    if row.verdict ~= "confirmed" then ctx:refuse(("%s on %s: %s"):format(row.id, row.where, row.seen)) end
+  end
+  local now = decide(ctx, group, { to = roles.new, allow_older = p.allow_older })
+  for _, field in ipairs { "replicas", "events" } do
+    if table.concat(now[field], ",") ~= table.concat(roles[field], ",") then
+      ctx:refuse(("the %s have changed since this run began. End it with `opshost resume last --rollback`, and start "
+        .. "a new one"):format(field))
+    end
+  end
+  local can_move, seen = clients.can_move(group, group:get(roles.new))
+  if not can_move then ctx:refuse(seen) end
+end
+
 --- Checks everything that can be checked while the old primary still takes writes.
 ---@param ctx any
 ---@param group mysql_ha.Group
 ---@param p table
 ---@return mysql_ha.Switchover
+---@return boolean  false: an earlier process has decided
 local function check(ctx, group, p)
-  assumptions:require(ctx, group, { "supported", "identity", "health", "gtid", "login", "long writes", "persisted" })
+  assumptions:require(ctx, group, ASSUMED)
+  local is_fresh = false
   local roles = ctx:fact("roles", function()
-    local chosen = candidates.for_switchover(ctx, group, p)
-    local old = group:get(chosen.old)
-    chosen.semi_sync, chosen.channel = semi_sync.of_primary(old), replication.settings(group:get(chosen.new))
-    chosen.acknowledgements = tonumber((chosen.semi_sync or {}).source_wait_for_replica_count) or 1
-    chosen.id = tostring(old:value "@@server_id")
-    chosen.events, chosen.scheduler = events.enabled(old), old:value "@@GLOBAL.event_scheduler"
-    return chosen
+    is_fresh = true
+    return decide(ctx, group, p)
   end)
   ctx:require("the clients can move", function() return clients.can_move(group, group:get(roles.new)) end)
-  return roles
+  return roles, is_fresh
 end
 
 ---@param group mysql_ha.Group
@@ -40,6 +77,11 @@ end
 local function lacks(group, roles)
   return transactions.lacking(group:get(roles.old):executed(), roles.id, group:get(roles.new):executed())
 end
+
+--- Attaches each replica by the address that it had before. A certificate may be valid only for that.
+---@param roles mysql_ha.Switchover
+---@return mysql_ha.How
+local function way_back(roles) return merge(roles, { is_way_back = true }) end
 
 --- Only for the time before the promotion. The replicas come back afterwards, because one of them may hang.
 ---@param ctx any
@@ -55,33 +97,44 @@ end
 ---@param ctx any
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.Switchover
----@param limit number  seconds
-local function hand_over(ctx, group, roles, limit)
-  local old, new = group:get(roles.old), group:get(roles.new)
+---@param p table
+---@param is_fresh boolean
+local function hand_over(ctx, group, roles, p, is_fresh)
+  local old, new, limit, began = group:get(roles.old), group:get(roles.new), p.max_outage, nil
   ctx:step("stop writes", {
-    title = "stop writes and events", repeatable = true,
+    title = "stop writes and events, and end the sessions of clients", repeatable = true,
     impact = ("writes fail until the promotion; after %s the switchover is given up"):format(ops.duration_text(limit)),
     run = function()
       promotion.require_alone(ctx, group, old)
-      writes.stop(old, limit)
+      if not is_fresh and old:is_writable() then decide_again(ctx, group, roles, p) end
+      began = ops.now()
+      ops.deadline(limit, function()
+        writes.forbid(old, limit)
+        sessions.end_all(ctx, old, limit)
+      end)
     end,
     undo = function()
       reopen(ctx, group, roles)
       for _, name in ipairs { new.name, unpack(roles.replicas, 2) } do
-        if not replication.follows(group:get(name), old) then replication.follow(group, group:get(name), old, roles) end
+        local server = group:get(name)
+        if not replication.follows(server, old) then replication.follow(group, server, old, way_back(roles)) end
       end
     end,
   })
-  ctx:wait(new.name .. " has all transactions", function()
-    local extra = lacks(group, roles)
-    return extra == "", "it lacks " .. (extra == "" and "none" or extra)
-  end, { timeout = limit, every = "1ms" })
-  promotion.prepare(ctx, group, roles, function() end)  -- the undo above takes these back too
-  ctx:require("the old primary has stood still", function()
-    if ctx.planning then return true end
-    if old:is_writable() then return false, "it is writable again" end
-    local extra = lacks(group, roles)
-    return extra == "", extra == "" and "no new transactions" or "it has written " .. extra
+  ops.deadline(math.max(limit - (began and ops.now() - began or 0), 0.001), function()
+    ctx:wait(new.name .. " has all transactions", function()
+      local extra = lacks(group, roles)
+      return extra == "", "it lacks " .. (extra == "" and "none" or extra)
+    end, { timeout = limit, every = "1ms" })
+    promotion.prepare(ctx, group, roles, function() end)  -- the undo above takes these back too
+    ctx:require("the old primary has stood still", function()
+      if ctx.planning then return true end
+      if old:is_writable() then return false, "it is writable again" end
+      local has_none, seen = sessions.none_prepared(old, sessions.prepared(old))
+      if not has_none then return false, seen end
+      local extra = lacks(group, roles)
+      return extra == "", extra == "" and "no new transactions" or "it has written " .. extra
+    end)
   end)
 end
 
@@ -112,13 +165,15 @@ end
 ---@param p table
 ---@param failure table
 local function give_up(ctx, group, roles, p, failure)
-  local is_reopened_now = false
-  ctx:step("reopen", { repeatable = true, undo = function() end, run = function()
+  local old, is_reopened_now = group:get(roles.old), false
+  local reason = ctx:step("reopen", { repeatable = true, undo = function() end, run = function()
+    local found = stall.reason(old, group:get(roles.new), failure, p.max_outage)
     reopen(ctx, group, roles)
     is_reopened_now = true
-  end })
-  replication.attach_all(ctx, group, { roles.new, unpack(roles.replicas, 2) }, group:get(roles.old), roles)
-  local text = ("the switchover was given up, and %s takes writes again: %s"):format(roles.old, failure.message)
+    return found
+  end }).value
+  replication.attach_all(ctx, group, { roles.new, unpack(roles.replicas, 2) }, old, way_back(roles))
+  local text = ("the switchover was given up, and %s takes writes again: %s"):format(roles.old, reason or failure.message)
   if not p.resumable then
     ctx:found(("%s. Try again with `%s`"):format(text, group:command("switchover --to " .. roles.new)))
   elseif is_reopened_now then  -- a resume passes here, and begins the next attempt
@@ -131,10 +186,9 @@ end
 ---@param p table
 ---@return { old: string, new: string }?  nil: it was given up
 local function attempt(ctx, group, p)
-  local roles = check(ctx, group, p)
-  local _, failure = ctx:try("outage", function()
-    ops.deadline(p.max_outage, function() hand_over(ctx, group, roles, p.max_outage) end)
-  end, { "procedure.require", unpack(groups.FAILURES) })
+  local roles, is_fresh = check(ctx, group, p)
+  local _, failure = ctx:try("outage", function() hand_over(ctx, group, roles, p, is_fresh) end,
+    { "procedure.require", unpack(groups.FAILURES) })
   return promotion.with_advice(ctx, group, function()
     if failure then return give_up(ctx, group, roles, p, failure) end
     promote(ctx, group, roles)

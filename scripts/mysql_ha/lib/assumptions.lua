@@ -3,6 +3,11 @@ local doctor, list, version = require "ops.doctor", require "ops.list", require 
 local boot, findings = require "mysql_ha.lib.boot", require "mysql_ha.lib.findings"
 local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
 local ops, promotion, writes = require "ops", require "mysql_ha.lib.promotion", require "mysql_ha.lib.writes"
+local accounts, bypass = require "mysql_ha.lib.checks.accounts", require "mysql_ha.lib.checks.bypass"
+local certificates, clients = require "mysql_ha.lib.checks.certificates", require "mysql_ha.lib.clients"
+local events, login = require "mysql_ha.lib.events", require "mysql_ha.lib.login"
+local memory_tables, privileges = require "mysql_ha.lib.checks.memory_tables", require "mysql_ha.lib.checks.privileges"
+local sessions = require "mysql_ha.lib.sessions"
 local settings = require("mysql_ha.library").settings
 
 ---@param group mysql_ha.Group
@@ -15,6 +20,55 @@ end
 ---@param group mysql_ha.Group
 ---@return table[]  members of a survey
 local function members(group) return list.filter(group:survey().members, function(one) return one.reachable end) end
+
+--- Makes the check of an assumption from one that compares a replica with the primary.
+---@param compare fun(primary: mysql_ha.Server, replica: mysql_ha.Server): boolean, string
+---@return fun(server: mysql_ha.Server, group: mysql_ha.Group): boolean?, string
+local function against_primary(compare)
+  return function(server, group)
+    local writable = list.filter(answering(group), function(one) return one:is_writable() end)
+    if #writable ~= 1 then return nil, "there is no single primary to compare with" end
+    return compare(writable[1], server)
+  end
+end
+
+---@param group mysql_ha.Group
+---@return mysql_ha.Server[]
+local function read_only(group) return list.filter(answering(group), function(one) return not one:is_writable() end) end
+
+--- Makes a check unknown while the server would hide rows from opshost's account.
+---@param check function
+---@return function
+local function if_visible(check)
+  return function(server, group)
+    if not privileges.suffice(server, { "switchover" }) then return nil, "opshost's account lacks privileges" end
+    return check(server, group)
+  end
+end
+
+--- The servers that verify certificates, or would as replicas, each with its settings.
+---@param group mysql_ha.Group
+---@return { server: mysql_ha.Server, channel: table }[]
+local function verifying(group)
+  local usual = replication.usual_settings(group)
+  return list.filter(list.map(answering(group), function(server)
+    return { server = server, channel = replication.settings(server) or usual }
+  end), function(one) return certificates.are_verified(one.server, one.channel) end)
+end
+
+---@param server mysql_ha.Server
+---@param group mysql_ha.Group
+---@return boolean?
+---@return string seen
+local function has_accepted_certificate(server, group)
+  for _, other in ipairs(verifying(group)) do
+    if other.server ~= server then
+      local is_accepted, seen = certificates.are_accepted(server, other.server, other.channel)
+      if not is_accepted then return is_accepted, seen end
+    end
+  end
+  return true, server.address
+end
 
 ---@param server mysql_ha.Server
 ---@return boolean
@@ -44,8 +98,15 @@ return doctor.declare("mysql_ha", {
         if server:is_mariadb() ~= servers[1]:is_mariadb() then return false, "MySQL and MariaDB are mixed" end
         named[id] = server.name
       end
+      if #servers == 0 then return nil, "no server answers" end
       return true, #servers .. " servers"
     end },
+  { id = "privileges", text = "opshost's account can change the roles of the servers.", subjects = answering,
+    check = function(server) return privileges.suffice(server, { "roles" }) end },
+  { id = "switchover privileges", text = "It can also see and end sessions, move events, and read the accounts.",
+    subjects = answering, check = function(server) return privileges.suffice(server, { "roles", "switchover" }) end },
+  { id = "replay privileges", text = "It can also copy and apply the binary log of a failed primary.",
+    subjects = answering, check = function(server) return privileges.suffice(server, { "replay" }) end },
   { id = "health", text = "One server is writable, and the others follow without errors, lag or errant transactions.",
     check = function(group)
       local found = findings.of(group, group:survey())
@@ -58,18 +119,39 @@ return doctor.declare("mysql_ha", {
     end },
   { id = "filters", text = "No server filters the data of applications.", subjects = members,
     check = function(member) return not promotion.filter_of(member), promotion.filter_of(member) end },
-  { id = "login", text = "The replication account can log in to each server.", subjects = answering,
+  { id = "login", text = "The replication account can log in to each server.",
+    subjects = function(group) return settings.replication.check_login and answering(group) or {} end,
     setting = "settings.mysql_ha.replication",
     check = function(server, group)
       local replica = list.filter(answering(group), function(other) return other ~= server end)[1] or server
-      return replication.can_log_in(server, replica, replication.settings(replica) or replication.settings(server))
+      return login.can_log_in(server, replica, replication.settings(replica) or replication.settings(server))
     end },
   { id = "long writes", text = "No write has been open for long.", subjects = answering,
-    setting = "settings.mysql_ha.max_lag",
+    setting = "settings.mysql_ha.max_lag", check = writes.are_short },
+  { id = "prepared", text = "No XA transaction stays prepared for long.", check = sessions.prepared_ones_end,
+    subjects = function(group) return list.filter(answering(group), function(one) return one:is_writable() end) end },
+  { id = "certificates", text = "Replicas that verify certificates accept that of each server. The check needs openssl.",
+    subjects = function(group) return verifying(group)[1] and answering(group) or {} end,
+    check = has_accepted_certificate },
+  { id = "accounts", text = "Each replica has the accounts of the applications, with their privileges on data.",
+    subjects = read_only, check = if_visible(against_primary(accounts.are_on)) },
+  { id = "events", text = "Each replica has the enabled events of the primary, and a scheduler that can start.",
+    subjects = read_only, check = if_visible(against_primary(events.can_move)) },
+  { id = "keepalived", text = "With `keepalived`, the address can move to each replica that has keepalived, and to one.",
+    subjects = function(group)
+      local replicas = settings.keepalived and read_only(group) or {}
+      local found = clients.with_keepalived(replicas)
+      return found[1] and found or replicas
+    end,
+    check = function(server, group) return clients.can_move(group, server) end },
+  { id = "memory tables", text = "No server has MEMORY tables.", subjects = answering,
     check = function(server)
-      local first = server:is_writable() and writes.blockers(server)[1]
-      return not first, first and ("the session %s of %s has been writing for %s s; wait for it, or KILL it")
-        :format(first.id, first.user, first.seconds) or ""
+      local names = memory_tables.names(server)
+      if #names == 0 and not memory_tables.are_visible(server) then
+        return nil, "opshost's account does not see all tables; grant it REFERENCES or SELECT ON *.*"
+      end
+      return #names == 0, names[1] and ("a restart empties %s, which gives a replica an errant transaction; use ALTER "
+        .. "TABLE ... ENGINE = InnoDB"):format(table.concat(names, ", ")) or "none"
     end },
   { id = "persisted", text = "No server has stored read_only = OFF with SET PERSIST.", subjects = answering,
     check = function(server)
@@ -78,8 +160,10 @@ return doctor.declare("mysql_ha", {
     end },
   { id = "boot", text = "Each server starts read-only. The check needs ssh.", check = boot.is_read_only,
     subjects = function(group) return list.filter(group.servers, function(one) return one.service ~= nil end) end },
-  { id = "bypass", text = "Only administrators have accounts that bypass read_only. The check lists them.",
-    subjects = answering, check = function(server) return true, table.concat(writes.bypassing(server), ", ") end },
+  { id = "bypass", text = "Only administrators have accounts that bypass read_only.", subjects = answering,
+    check = function(server) return bypass.only_administrators(server) end },
+  { id = "routines", text = "No procedure that may write runs as an account that bypasses read_only.",
+    subjects = answering, check = function(server) return bypass.no_routines(server) end },
   { id = "lossless", setting = "settings.mysql_ha.lossless",
     text = "With `lossless`, each server acknowledges, and as a primary would wait at AFTER_SYNC without a fallback.",
     subjects = function(group) return settings.lossless and members(group) or {} end,

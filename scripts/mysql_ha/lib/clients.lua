@@ -1,5 +1,6 @@
 -- Sends the clients to a new primary: by keepalived, by the site's hook, or both.
 local keepalived, ops, ssh = require "keepalived", require "ops", require "ssh"
+local address, list = require "mysql_ha.lib.checks.address", require "ops.list"
 local library = require "mysql_ha.library"
 
 local clients = {}
@@ -19,6 +20,29 @@ local function cluster_of(servers)
   return next(hosts) and keepalived.cluster(hosts), hosts
 end
 
+---@param servers mysql_ha.Server[]
+---@param new mysql_ha.Server
+---@param absent string?
+---@return string?
+local function obstacle(servers, new, absent)
+  local cluster, hosts = cluster_of(servers)
+  if not hosts[new.name] then
+    return new.name .. " has no ssh or no /etc/keepalived/keepalived.conf; set keepalived up there, or choose another "
+      .. "server with --to"
+  end
+  local why, failure = ops.try(function() return address.obstacle(cluster, new.name, absent) end,
+    { "keepalived.*", "ssh.*" })
+  return failure and failure.message or why
+end
+
+--- The servers that answer by ssh, and have a configuration of keepalived.
+---@param servers mysql_ha.Server[]
+---@return mysql_ha.Server[]
+function clients.with_keepalived(servers)
+  local _, hosts = cluster_of(servers)
+  return list.filter(servers, function(server) return hosts[server.name] ~= nil end)
+end
+
 --- Whether the address can move to that server.
 ---@param group mysql_ha.Group
 ---@param new mysql_ha.Server
@@ -26,10 +50,17 @@ end
 ---@return string seen
 function clients.can_move(group, new)
   if not library.settings.keepalived then return true, "without keepalived" end
-  local cluster, hosts = cluster_of(group.servers)
-  if not hosts[new.name] then return false, new.name .. " has no ssh or no /etc/keepalived/keepalived.conf" end
-  if not cluster[new.name]:status().running then return false, "keepalived does not run on " .. new.name end
-  return true, ("the address is on %s"):format(cluster:find_holder() or "no host")
+  local why = obstacle(group.servers, new)
+  return not why, why or "the address can move to " .. new.name
+end
+
+--- Why the address would not move to `new` once `old` is fenced; nil: it would. The host of `old` is not contacted.
+---@param group mysql_ha.Group
+---@param old mysql_ha.Server
+---@param new mysql_ha.Server
+---@return string?
+function clients.obstacle_to_failover(group, old, new)
+  return library.settings.keepalived and obstacle(group:others(old.name), new, old.name) or nil
 end
 
 --- A step that calls a hook of the site.

@@ -41,6 +41,27 @@ function events.enabled(server) return names_of(read(server, "ENABLED")) end
 ---@return string[]
 function events.replicated(server) return names_of(read(server, "%SIDE_DISABLED")) end
 
+--- Whether a replica could run the events that its primary has enabled.
+---@param primary mysql_ha.Server
+---@param replica mysql_ha.Server
+---@return boolean
+---@return string seen
+function events.can_move(primary, replica)
+  local names = events.enabled(primary)
+  if #names == 0 then return true, "no event is enabled" end
+  if replica:value "@@GLOBAL.event_scheduler" == "DISABLED" then
+    return false, ("%s cannot run %s, because its event_scheduler is DISABLED; set that to OFF in its option file, "
+      .. "and restart it"):format(replica.name, table.concat(names, ", "))
+  end
+  local waiting, running = events.replicated(replica), events.enabled(replica)
+  local missing = list.filter(names, function(name)
+    return not list.contains(waiting, name) and not list.contains(running, name)
+  end)
+  if #missing == 0 then return true, table.concat(names, ", ") end
+  return false, ("%s lacks the event %s of %s; copy it with SHOW CREATE EVENT, after SET sql_log_bin = 0 and with "
+    .. "DISABLE ON SLAVE"):format(replica.name, table.concat(missing, ", "), primary.name)
+end
+
 --- A step that enables events on the primary. Replication then disables them on its predecessor.
 ---@param ctx any
 ---@param primary mysql_ha.Server

@@ -38,13 +38,29 @@ function writes.blockers(server)
   end)
 end
 
---- Makes a server read-only, stops its events, and ends the sessions that could still write.
+---@param server mysql_ha.Server
+---@return boolean  it has no long write
+---@return string seen
+function writes.are_short(server)
+  local first = server:is_writable() and writes.blockers(server)[1]
+  return not first, first and ("the session %s of %s has been writing for %s s on %s; wait for it, or KILL it")
+    :format(first.id, first.user, first.seconds, server.name) or ""
+end
+
+--- Makes a server read-only, and stops its events.
+---@param server mysql_ha.Server
+---@param timeout number?  for the wait behind running writes
+function writes.forbid(server, timeout)
+  if server:value "@@GLOBAL.event_scheduler" == "ON" then server.db:set_global("event_scheduler", "OFF") end
+  server.db:set_read_only(true, { timeout = timeout })
+end
+
+--- The same, and ends the sessions of accounts that bypass read_only. Those that can only read stay.
 ---@param server mysql_ha.Server
 ---@param timeout number?  for the wait behind running writes
 function writes.stop(server, timeout)
   local accounts = writes.bypassing(server)
-  if server:value "@@GLOBAL.event_scheduler" == "ON" then server.db:set_global("event_scheduler", "OFF") end
-  server.db:set_read_only(true, { timeout = timeout })
+  writes.forbid(server, timeout)
   for _, name in ipairs(accounts) do
     if name ~= settings.replication.user then
       server.db:execute(("KILL CONNECTION USER `%s`"):format((name:gsub("`", "``"))), nil, { repeatable = true })

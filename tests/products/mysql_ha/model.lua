@@ -1,6 +1,6 @@
 -- Three MySQL 8.4 servers with lossless semi-sync, for tests without servers. db1 is the primary. The model fails a
 -- test as soon as two servers are writable, or a writable one lacks an acknowledged transaction.
-local t = require "ops.test"
+local t, of_checks = require "ops.test", require "products.mysql_ha.model_of_checks"
 
 local NAMES, UUID = { "db1", "db2", "db3" }, "00000000-0000-0000-0000-000000000001"
 
@@ -60,13 +60,14 @@ local function add_server(site, model, name)
     end)
   end
   on("one", function(sql)
+    if of_checks(sql, own) then return of_checks(sql, own)[1] end
     local values = { ["1"] = 1, ["VERSION()"] = own.version, ["@@server_id"] = tonumber(own.id),
       ["@@GLOBAL.read_only"] = own.writable and 0 or 1, ["@@GLOBAL.gtid_executed"] = gtids(own.executed),
       ["@@GLOBAL.event_scheduler"] = "OFF" }
     return { value = sql:find("persisted_variables") and 0 or assert(values[sql:match("^SELECT (.*) AS value$")], sql) }
   end)
   on("query", function(sql)
-    if sql == "SHOW GRANTS" then return { { grants = "GRANT REPLICATION SLAVE ON *.* TO repl" } } end
+    if of_checks(sql, own) then return of_checks(sql, own) end
     local clients = acknowledging(model, name)
     local values = sql:find("VARIABLES LIKE") and { source_enabled = own.source_enabled, replica_enabled = "ON" }
       or sql:find("GLOBAL STATUS") and { source_status = own.source_enabled, source_clients = clients }

@@ -1,6 +1,6 @@
 -- A restart empties MEMORY tables. The server logs that at the first use of each, which on a replica is an errant
 -- transaction.
-local list = require "ops.list"
+local grants, list = require "mysql_ha.lib.checks.grants", require "ops.list"
 
 local memory_tables = {}
 
@@ -14,6 +14,14 @@ WHERE TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema') AND ENGIN
 ---@return string[]  "DATABASE.TABLE"
 function memory_tables.names(server)
   return list.map(server.db:query(QUERY), function(row) return row.db .. "." .. row.name end)
+end
+
+--- Whether that list is complete.
+---@param server mysql_ha.Server
+---@return boolean
+function memory_tables.are_visible(server)
+  local held = grants.own(server)
+  return (grants.giving(held, "SELECT", "*.*") or grants.giving(held, "REFERENCES", "*.*")) ~= nil
 end
 
 return memory_tables

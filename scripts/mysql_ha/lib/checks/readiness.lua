@@ -1,0 +1,35 @@
+-- What a switchover needs of its two servers. The doctor has the same checks, for all servers.
+local accounts, bypass = require "mysql_ha.lib.checks.accounts", require "mysql_ha.lib.checks.bypass"
+local certificates, grants = require "mysql_ha.lib.checks.certificates", require "mysql_ha.lib.checks.grants"
+local events, sessions = require "mysql_ha.lib.events", require "mysql_ha.lib.sessions"
+local writes = require "mysql_ha.lib.writes"
+
+local readiness = {}
+
+--- Refuses with all problems at once. The run would lose a write, or leave the application without its database.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Switchover
+function readiness.require(ctx, group, roles)
+  local old, new, problems = group:get(roles.old), group:get(roles.new), {}
+  ---@param holds boolean?  nil: unknown. The switchover is given up in time if it does not hold
+  ---@param seen string
+  local function note(holds, seen)
+    if holds == nil then ctx:log("Not checked: " .. seen) elseif not holds then problems[#problems + 1] = seen end
+  end
+  local known = grants.accounts(old)
+  note(bypass.only_administrators(old, known))
+  note(bypass.no_routines(old, known))
+  note(accounts.are_on(old, new, known))
+  note(events.can_move(old, new))
+  for _, name in ipairs(roles.replicas) do
+    local replica = group:get(name)
+    local channel = replica.db:replica_settings() or roles.channel
+    if certificates.are_verified(replica, channel) then note(certificates.are_accepted(new, replica, channel)) end
+  end
+  note(sessions.prepared_ones_end(old))
+  note(writes.are_short(old))
+  if #problems > 0 then ctx:refuse(table.concat(problems, ".\n")) end
+end
+
+return readiness
