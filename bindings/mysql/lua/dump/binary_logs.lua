@@ -16,14 +16,14 @@ shift
 read_by_client "$@" --read-from-remote-server --raw --to-last-log --result-file="$folder/" -- "$first"
 ]]
 
--- Arguments: FILE, then those of mysql. Variables: preferred, comments. The query finds out whether TLS works.
+-- Arguments: FILE, then those of mysql. Variable: preferred. The query finds out whether TLS works.
 local REPLAY = [[
 client=$(command -v "$preferred" || command -v mysql || command -v mariadb) || exit 69
 file=$1
 shift
 read_by_client "$@" --execute='DO 0'
 exec "$client" --defaults-file=/dev/fd/9 $no_tls "$@" --binary-mode --batch --skip-reconnect --max-allowed-packet=1G \
-  "$comments" <"$file" >/dev/null
+  --comments <"$file" >/dev/null
 ]]
 
 module.record("CopyBinaryLogsOptions", "How to copy binary logs", {
@@ -32,7 +32,6 @@ module.record("CopyBinaryLogsOptions", "How to copy binary logs", {
   { "timeout", "duration", "timeout of mysqlbinlog", default = "1h" },
 })
 module.record("ReplayOptions", "How to replay transactions", {
-  { "comments", "boolean", "false: remove comments, also those in statements; that is faster", default = true },
   { "repeatable", "boolean", "true: the file is idempotent, so a resume may send it again", default = false },
   { "ca", "string", "file with trusted certificates, on the `via` host; required there with `tls`" },
   { "timeout", "duration", "timeout of mysql", default = "1h" },
@@ -53,7 +52,8 @@ local function run_client(db, call, options, hooks)
     if not via.put then client.fail(db, "usage.argument", "files cannot be copied through a pod; use an SSH host") end
     local path = via:temp { type = hooks.before and "file" or "directory" }
     call.before[1] = path
-    native.internal("waiting").with({ close = function() via:delete(path, { recursive = true }) end }, function()
+    local function remove() via:run({ "rm", "-rf", "--", path }, { repeatable = true }) end
+    native.internal("waiting").with({ close = remove }, function()
       if hooks.before then hooks.before(via, path) end
       result = client.run(db, call, options)
       if hooks.after and not native.is_plan() then hooks.after(via, path) end
@@ -94,7 +94,7 @@ exports.replay = module.fn { "replay",
   params = {
     { "db", "Database", "the server" },
     { "path", "string", "a file on this machine" },
-    { "options", "ReplayOptions?", "comments, certificates and timeout" },
+    { "options", "ReplayOptions?", "certificates and timeout" },
   },
   says = "replay {path}",
   effect = "change", waits = true, timeout = "1h",
@@ -103,8 +103,7 @@ exports.replay = module.fn { "replay",
     .. "transactions that it has executed; MariaDB applies them again",
   run = function(db, path, options)
     refuse_plain(db, "replay")
-    local variables = { comments = options.comments and "--comments" or "--skip-comments",
-      preferred = replication.server_of(db, {}).mariadb and "mariadb" or "mysql" }
+    local variables = { preferred = replication.server_of(db, {}).mariadb and "mariadb" or "mysql" }
     local failure = run_client(db, { program = "mysql", script = REPLAY, before = { path }, after = {},
       repeatable = options.repeatable, variables = variables }, options,
       { before = function(via, copy) via:put(path, copy, { mode = "0600" }) end })
