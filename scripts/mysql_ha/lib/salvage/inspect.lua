@@ -108,8 +108,8 @@ local function read(server, log_name)
   local found, why = files.installation(server, log_name)
   if not found then return { is_complete = false, why = why } end
   local name, logs, seen = server.name, found.logs, {}
-  local state = { kind = "binary", keeps = function() return false end,
-    each = function(transaction) sets.add(seen, transaction.origin, transaction.number, transaction.number) end }
+  local state = { kind = "binary", wanted = {}, is_thorough = true, keeps = function() return false end,
+    each = function(one) sets.add(seen, one.origin, one.number, one.last or one.number) end }
   -- A crash may leave a new file without its header.
   local last, scan = #logs + 1, {}
   while last > 1 and not scan.before and not scan.problem do

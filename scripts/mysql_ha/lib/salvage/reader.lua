@@ -1,10 +1,12 @@
 -- Finds the complete transactions in binary logs and relay logs. mysqlbinlog cannot do that: it prints half a
 -- transaction like a whole one, and its text does not show reliably where a statement ends.
-local format = require "mysql_ha.lib.salvage.format"
+local format, skim = require "mysql_ha.lib.salvage.format", require "mysql_ha.lib.salvage.skim"
+local ops = require "ops"
 
 local byte, u32, HEADER = string.byte, format.u32, format.HEADER
 
-local CHUNK, FIRST_CHUNK = 16 * 2 ^ 20, 2 ^ 16
+-- More unwanted bytes than SMALL are skimmed.
+local CHUNK, SMALL = 4 * 2 ^ 20, 2 ^ 15
 local GTIDS = { [format.GTID] = true, [format.TAGGED_GTID] = true, [format.MARIADB_GTID] = true }
 local ENDS = { [format.XID] = true, [format.XA_PREPARE] = true, [format.PAYLOAD] = true }
 -- Events about the log. In a relay log they may stand inside a transaction, and have the replica's kind of checksum.
@@ -21,6 +23,7 @@ local ENCRYPTED = "is encrypted, and only a running server can read it"
 ---@class mysql_ha.Transaction
 ---@field origin string
 ---@field number integer
+---@field last integer?  it stands for the unwanted transactions from `number` to this one
 ---@field events string[]?  only if `keeps` asked for them
 ---@field description mysql_ha.LogDescription
 ---@field is_open boolean?  it needs an event that ends it; nil: its first statement will tell
@@ -42,6 +45,8 @@ local ENCRYPTED = "is encrypted, and only a running server can read it"
 ---@field kind "binary"|"relay"|"copy"  only in "binary" do the events have their own positions
 ---@field keeps fun(origin: string, number: integer): boolean
 ---@field each fun(transaction: mysql_ha.Transaction)  gets every complete one
+---@field wanted mysql_ha.Ranges?  given: the others may be skimmed
+---@field is_thorough boolean?  true: verify the checksums that mysqlbinlog verifies otherwise
 ---@field description mysql_ha.LogDescription?
 ---@field open mysql_ha.Transaction?
 
@@ -170,20 +175,34 @@ local function take(state, scan, bytes, at, size)
   end
 end
 
+--- Checksums are slow in Lua. They are verified where the reader relies on the content, and where zeros may begin.
+---@param state mysql_ha.LogReader
+---@param bytes string
+---@param at integer
+---@param size integer
+---@return boolean
+local function is_intact(state, bytes, at, size)
+  local kind = byte(bytes, at + 4)
+  if kind == format.DESCRIPTION or state.kind == "relay" and CONTROL[kind] then return true end
+  if not state.description then return false end
+  local matters = GTIDS[kind] or CONTROL[kind] or state.is_thorough and size < 1024
+    or byte(bytes, at + size - 1) == 0 and (byte(bytes, at + size + 4) or 0) == 0
+  return not matters or state.description.checksum == 0 or format.has_right_checksum(bytes, at, size)
+end
+
 --- Reads the next file of a log. A torn end is no problem.
 ---@param state mysql_ha.LogReader
 ---@param file mysql_ha.LogFile
 ---@param only_head boolean?  true: stop when the earlier GTIDs are known
 ---@return mysql_ha.LogScan
 function reader.scan(state, file, only_head)
-  local scan, chunk = {}, only_head and FIRST_CHUNK or CHUNK
-  local bytes, base, offset = reader.bytes(file, 0, chunk), 0, #format.MAGIC
+  local scan, bytes, base, offset = {}, reader.bytes(file, 0, 2 * SMALL), 0, #format.MAGIC
   if bytes:sub(1, 4) == format.ENCRYPTED_MAGIC then return { problem = ENCRYPTED, is_unreadable = true } end
   if #bytes >= 4 and bytes:sub(1, 4) ~= format.MAGIC then
     note_bad(scan, file, 0, 1)
     return scan
   end
-  local is_relay, has_positions = state.kind == "relay", state.kind == "binary"
+  local is_relay, has_positions, skim_from, count = state.kind == "relay", state.kind == "binary", SMALL, 0
   while offset + HEADER <= file.size and not scan.problem and not (only_head and scan.before) do
     local at = offset - base + 1
     local size = at + HEADER - 1 <= #bytes and u32(bytes, at + 9) or nil
@@ -197,21 +216,23 @@ function reader.scan(state, file, only_head)
       end
       break
     elseif not size or at + size - 1 > #bytes then
-      bytes, base = reader.bytes(file, offset, math.max(chunk, size or 0)), offset
+      bytes, base = reader.bytes(file, offset, math.max(CHUNK, size or 0)), offset
       if #bytes < (size or HEADER) then scan.problem = "became shorter while it was read" end
+    elseif not is_intact(state, bytes, at, size) then
+      note_bad(scan, file, offset, size)
+      break
+    elseif state.wanted and offset >= skim_from and not state.open and GTIDS[byte(bytes, at + 4)] then
+      local after = offset
+      if not state.keeps(format.gtid(bytes, at, byte(bytes, at + 4))) then after = skim(state, file, offset) end
+      offset, skim_from = after or offset, after and after + SMALL or math.huge
     else
-      local kind, description = byte(bytes, at + 4), state.description
-      local is_checked = kind ~= format.DESCRIPTION and not (is_relay and CONTROL[kind])
-      if is_checked and (not description or description.checksum > 0 and not format.has_right_checksum(bytes, at, size))
-      then
-        note_bad(scan, file, offset, size)
-        break
-      elseif CONTROL[kind] then
-        take_control(state, scan, bytes:sub(at, at + size - 1), kind)
+      if CONTROL[byte(bytes, at + 4)] then
+        take_control(state, scan, bytes:sub(at, at + size - 1), byte(bytes, at + 4))
       else
         take(state, scan, bytes, at, size)
       end
-      offset = offset + size
+      offset, count = offset + size, count + 1
+      if count % 100 == 0 then ops.sleep(0) end  -- for the other fibers
     end
   end
   scan.is_torn = state.open ~= nil or offset ~= file.size

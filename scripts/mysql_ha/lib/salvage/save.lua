@@ -60,7 +60,8 @@ local function copy(server, source, needed, options, output)
   local function refuse(problem)
     errors.raise("mysql.dump", ("the %s log of %s %s"):format(options.log, server.name, problem))
   end
-  local state = { kind = source.kind, keeps = function(origin, number) return sets.contains(needed, origin, number) end }
+  local state = { kind = source.kind, wanted = needed,
+    keeps = function(origin, number) return sets.contains(needed, origin, number) end }
   ---@param transaction mysql_ha.Transaction
   function state.each(transaction)
     local origin, number = transaction.origin, transaction.number

@@ -20,7 +20,7 @@ for folder in $folders; do
       MySQL:* | *--exclude-gtids*) continue ;;
       *--gtid-strict-mode*) set -- "$@" --skip-gtid-strict-mode ;;
     esac
-    exec "$program" --no-defaults "$@" -
+    exec "$program" --no-defaults --verify-binlog-checksum "$@" -
   done
 done
 cat >/dev/null

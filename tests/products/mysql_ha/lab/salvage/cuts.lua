@@ -5,13 +5,13 @@ local path, listed = ...
 local whole, ends = here.read_file(path), {}
 for offset in listed:gmatch("%d+") do ends[#ends + 1] = tonumber(offset) end
 
-local function scan(bytes, kind)
+local function scan(bytes)
   local count = 0
   local machine = { read = function(_, command)
     local skip = tonumber(command[5]:match("%d+"))
     return { stdout = bytes:sub(skip + 1, skip + tonumber(command[6]:match("%d+"))) }
   end }
-  local result = reader.scan({ kind = kind or "binary", keeps = function() return true end,
+  local result = reader.scan({ kind = "binary", is_thorough = true, keeps = function() return true end,
     each = function() count = count + 1 end }, { machine = machine, path = path, size = #bytes })
   return count, result.problem
 end

@@ -25,7 +25,7 @@ for statement in 'INSERT INTO app.t VALUES (2)' 'CREATE TABLE app.c AS SELECT * 
   states+=("$(gtids db1)")
   ends+=("$(q db1 "SHOW BINLOG EVENTS IN '$name'" | awk -F '\t' '$3 != "Binlog_checkpoint" { end = $5 } END { print end }')")
 done
-run run "$HERE/cuts.lua" "$file" "${ends[*]}"
+run run --jit "$HERE/cuts.lua" "$file" "${ends[*]}"
 exits 0 "a log that is cut or damaged at every offset"
 prints "8 transactions"
 

@@ -40,21 +40,31 @@ call --to db2
 exits 0 "the rest"
 is_done
 
-blocked
-rm -rf "$OPSHOST_STATE"
-"$OPSHOST" run "${CALL[@]}" --to db2 &>killed.log &
-running=$!
-wait_until is_waiting
-kill -KILL "$running"
-wait "$running" 2>/dev/null
-session() { q db2 "SELECT IS_USED_LOCK('opshost_salvage')"; }
-old=$(session)
+# The client of a killed run continues.
+killed() {
+  blocked
+  rm -rf "$OPSHOST_STATE"
+  "$OPSHOST" run "${CALL[@]}" --to db2 &>killed.log &
+  wait_until is_waiting
+  kill -KILL $!
+  wait $! 2>/dev/null
+}
+killed
 "$OPSHOST" resume last &>resumed.log &
 running=$!
-is_replaced() { [[ $(session) != @("$old"|NULL) ]] && is_waiting; }
-holds "a resume ends the session of the killed run" wait_until is_replaced
 release db2
-holds "the resume finishes" wait "$running"
+holds "a resume finishes" wait "$running"
+is_done
+
+killed
+session() { q db2 "SELECT IS_USED_LOCK('opshost_salvage')"; }
+old=$(session)
+OPSHOST_STATE=$TMPDIR/other "$OPSHOST" run "${CALL[@]}" --to db2 &>again.log &
+running=$!
+is_replaced() { [[ $(session) != @("$old"|NULL) ]] && is_waiting; }
+holds "a new run ends the session of the killed one" wait_until is_replaced
+release db2
+holds "it finishes" wait "$running"
 is_done
 
 truncate --size=-3 saved.sql.binlog

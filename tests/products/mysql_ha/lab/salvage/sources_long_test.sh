@@ -60,6 +60,29 @@ brings "the relay log of a delayed replica" 1,2,3 --log relay
 same "data" "$(data db1)" "$(data db2)"
 same "relay log" "$before" "$(relay_logs)"
 
+many() { for i in $(seq "$1" "$2"); do echo "INSERT INTO app.t VALUES ($i);"; done; }
+begin "$(many 2 400)"
+q db1 "$(many 401 800)"
+wanted=$(gtids db1)
+q db1 "$(many 801 1200)"
+all=$(gtids db1) file=$LAB_HA_DIR/db1/var/lib/mysql/$(last_log db1)
+wait_until has_gtids db3 "$all"
+call --inspect db1
+same "a log that is large enough for Perl" "$all true" "$(field gtids) $(field is_complete)"
+call --from db3 --wanted "$wanted" --has "$has" --to db2
+exits 0 "its middle"
+same "GTIDs and rows" "$wanted 800" "$(gtids db2) $(q db2 'SELECT COUNT(*) FROM app.t')"
+crash db1
+cp "$file" whole
+printf damage | dd of="$file" bs=1 seek=100000 conv=notrunc status=none
+call --inspect db1
+mentions "on db1 is damaged at byte"
+cat whole >"$file"
+"$LAB_HA_ON" db1 mv /usr/bin/perl /usr/bin/perl.away
+call --inspect db1
+"$LAB_HA_ON" db1 mv /usr/bin/perl.away /usr/bin/perl
+same "without Perl" "$all true" "$(field gtids) $(field is_complete)"
+
 begin
 insert db1 2
 wait_until has_rows db3 1,2
