@@ -22,7 +22,7 @@ SYSTEM_DATABASES = {"mysql", "sys", "information_schema", "performance_schema"}
 NOT_RESTORED = ("gtid_binlog", "gtid_current", "gtid_executed", "gtid_owned", "gtid_purged", "gtid_slave", "server_uuid",
                 "read_only", "super_read_only", "innodb_buffer_pool", "innodb_temp")
 NEW_WORDS = {"SLAVE": "REPLICA", "CHANGE MASTER": "CHANGE REPLICATION SOURCE", "MASTER_": "SOURCE_", "_master_": "_source_"}
-UNKNOWN_THREAD, READ_ONLY_VARIABLE = 1094, 1238
+UNKNOWN_THREAD, READ_ONLY_VARIABLE, UNKNOWN_XID, ROLLED_BACK = 1094, 1238, 1397, 1402
 
 
 def files_of(host):
@@ -75,6 +75,9 @@ class Server:
 
     def semi_sync_replicas(self):
         return int(self.value(self.words("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_clients'")))
+
+    def waits_for_replicas(self):
+        return self.value(self.words("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_status'")) == "ON"
 
 
 def ignoring(code, function, *arguments):
@@ -135,9 +138,25 @@ def stop_replication(server):
     server.run("STOP SLAVE", "RESET SLAVE ALL")
 
 
+def roll_back_prepared(server):
+    """An XA transaction keeps its locks without its session. It is unknown to others until that session has ended."""
+    deadline = time.monotonic() + 60
+    while prepared := server.rows("XA RECOVER"):
+        if time.monotonic() > deadline:
+            raise SystemExit(f"{server.host} keeps prepared XA transactions: {prepared}")
+        for format_id, length, _, data in prepared:
+            data = data.encode() if isinstance(data, str) else data
+            try:
+                server.rows(f"XA ROLLBACK X'{data[:length].hex()}', X'{data[length:].hex()}', {format_id}")
+            except pymysql.MySQLError as error:
+                if error.args[0] not in (UNKNOWN_XID, ROLLED_BACK):
+                    raise
+
+
 def make_empty(server):
     end_sessions(server)
     server.run("SET GLOBAL read_only = OFF")
+    roll_back_prepared(server)
     for (name,) in server.rows("SHOW DATABASES"):
         if name not in SYSTEM_DATABASES:
             server.rows("DROP DATABASE `" + name.replace("`", "``") + "`")

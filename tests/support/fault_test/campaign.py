@@ -31,7 +31,7 @@ def passes(name, scenario, seed, lengths, counts):
     if problem or os.environ.get("FAULT_TIMELINE"):
         print("\n".join(trial.timeline))
     print(f"{'not ok' if problem else 'ok':6} seed {seed}, {name}, {time.monotonic() - began:.1f} s:",
-          "; ".join(trial.faults) or "no fault", flush=True)
+          "; ".join(trial.summary + (trial.faults or ["no fault"])), flush=True)
     if problem:
         print(problem, flush=True)
     return not problem

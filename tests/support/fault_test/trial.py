@@ -12,8 +12,6 @@ import time
 from dataclasses import dataclass, field
 from typing import Optional
 
-#: Seconds after which a process of opshost counts as hanging.
-LONGEST_COMMAND = 240
 MOST_COMMANDS = 6
 ANSWER_NEEDED = 3
 
@@ -45,7 +43,11 @@ class Trial:
 
     def __init__(self, seed, folder, lengths, counts):
         self.seed, self.folder, self.random = seed, folder, random.Random(seed)
-        self.timeline, self.faults = [], []
+        self.timeline, self.faults, self.injected = [], [], []
+        #: What the scenario adds to the seed's line in the report.
+        self.summary = []
+        #: Seconds after which a process of opshost counts as hanging.
+        self.longest_command = 240
         self._lengths, self._counts, self._began = lengths, counts, time.monotonic()
         self.active, self._healing, self.on_event = [], threading.Lock(), None
 
@@ -74,6 +76,7 @@ class Trial:
     def inject(self, fault):
         self.note(f"FAULT {fault.name}")
         self.active.append(fault)
+        self.injected.append(fault)
         fault.inject()
 
     def heal(self, *faults):
@@ -190,7 +193,7 @@ class Trial:
                                        stdin=subprocess.DEVNULL, stdout=stdout, stderr=stderr,
                                        env={**os.environ, "OPSHOST_STATE": str(self.folder / "state")})
             os.close(writing)
-            began, events, watchdog = time.monotonic(), [], threading.Timer(LONGEST_COMMAND, process.kill)
+            began, events, watchdog = time.monotonic(), [], threading.Timer(self.longest_command, process.kill)
             watchdog.start()
             try:
                 # A kill may cut the last line.
@@ -209,7 +212,7 @@ class Trial:
             outcome = Outcome(process.returncode, printed, printed + stderr.read(), events)
         if not quiet:
             self.note(f"exit code {outcome.code}" + "".join("\n          | " + line for line in outcome.text.splitlines()))
-        self.check(time.monotonic() - began < LONGEST_COMMAND, f"opshost did not end within {LONGEST_COMMAND} s")
+        self.check(time.monotonic() - began < self.longest_command, f"opshost did not end within {self.longest_command} s")
         self.check(outcome.code >= 0 or outcome.code == -signal.SIGKILL, f"opshost crashed with signal {-outcome.code}")
         return outcome
 

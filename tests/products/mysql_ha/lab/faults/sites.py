@@ -1,0 +1,115 @@
+"""The site of a seed: the options of its servers, its schema, its application and its opshost project."""
+import json
+import os
+import shutil
+from dataclasses import dataclass, fields
+from pathlib import Path
+
+import topology
+from clients import POOL
+from fault_test import faults
+from topology import ADDRESSES, Server, files_of
+
+IS_MARIADB = os.environ["LAB_HA_PRODUCT"] == "MariaDB"
+#: A failed seed may leave anything, such as half of a rebuild.
+UNFINISHED = Path(os.environ["LAB_HA_DIR"], "unfinished-seed")
+OPTION_FILE = "etc/mysql/conf.d/fault-test.cnf"
+DELAYED, DELAY = "db3", 2
+#: How often a site has each trait.
+SHARES = {"lossless": 0.7, "has_ssh": 0.8, "has_power_switch": 0.3, "has_event": 0.2, "uses_names": 0.35, "has_delay": 0.2,
+          "is_strict": 0.5 if IS_MARIADB else 1, "logs_rows": 0.7 if IS_MARIADB else 1}
+
+
+@dataclass
+class Site:
+    lossless: bool = True
+    has_ssh: bool = True
+    has_power_switch: bool = False
+    has_event: bool = False
+    #: The replicas know their source by its host name, and the inventory has addresses.
+    uses_names: bool = False
+    has_delay: bool = False
+    is_strict: bool = True
+    logs_rows: bool = True
+    #: Of the routine and the trigger. `owner` has no more privileges than the application.
+    definer: str = "owner"
+    pool: tuple = ()
+
+    @classmethod
+    def draw(cls, random):
+        return cls(**{trait: random.random() < share for trait, share in SHARES.items()},
+                   definer=random.choice(["owner", "root@localhost", "root@localhost"]),
+                   pool=tuple(name for name in POOL if random.random() < 0.4))
+
+    def __str__(self):
+        return ", ".join(f"{field.name} = {getattr(self, field.name)}" for field in fields(self)
+                         if getattr(self, field.name) != field.default) or "plain"
+
+    def schema(self):
+        yield from (f"CREATE TABLE app.{name} (id BIGINT PRIMARY KEY, server CHAR(3))" for name in ("writes", "orders"))
+        yield "CREATE TABLE app.stock (id INT PRIMARY KEY, amount INT)"
+        yield "CREATE TABLE app.documents (id INT PRIMARY KEY, body TEXT)"
+        yield "INSERT INTO app.stock VALUES (0, 0), (1, 0), (2, 0), (3, 0)"
+        yield from ("CREATE USER owner IDENTIFIED BY 'lab-owner'", "GRANT ALL ON app.* TO owner")
+        if "Xa" in self.pool and os.environ["LAB_HA_VERSION"].startswith("8"):
+            yield "GRANT XA_RECOVER_ADMIN ON *.* TO app"
+        if "GrantAll" in self.pool:
+            yield from ("CREATE USER legacy IDENTIFIED BY 'lab-app'", "GRANT ALL ON *.* TO legacy")
+        if "Routine" in self.pool:
+            yield (f"CREATE DEFINER = {self.definer} PROCEDURE app.add_write(number BIGINT, name CHAR(3))"
+                   " INSERT INTO app.writes VALUES (number, name)")
+        if "Trigger" in self.pool:
+            yield (f"CREATE DEFINER = {self.definer} TRIGGER app.ordered AFTER INSERT ON app.orders FOR EACH ROW"
+                   " INSERT INTO app.writes VALUES (NEW.id, NEW.server)")
+        if self.has_event:
+            yield "SET GLOBAL event_scheduler = ON"
+            yield ("CREATE DEFINER = owner EVENT app.tick ON SCHEDULE EVERY 1 SECOND"
+                   " DO INSERT INTO app.writes VALUES (-FLOOR(1 + RAND() * 1e15), 'evt')")
+
+    def set_up_servers(self, trial):
+        if UNFINISHED.exists():
+            faults.lab("mend")
+        UNFINISHED.touch()
+        for name in ADDRESSES:
+            # What a rebuild keeps beside the data directory would fill the disk.
+            for kept in files_of(name).glob("var/lib/mysql?*"):
+                shutil.rmtree(kept) if kept.is_dir() else kept.unlink()
+        topology.reset(semi_sync=self.lossless)
+        options = ["gtid_strict_mode = OFF"] * (not self.is_strict) + ["binlog_format = MIXED"] * (not self.logs_rows)
+        with Server("db1") as primary:
+            primary.run("SET sql_log_bin = 1", *self.schema())
+            for name in ADDRESSES:
+                (files_of(name) / OPTION_FILE).write_text("\n".join(["[mysqld]", *options, ""]))
+                with Server(name) as server:
+                    server.run(*("SET GLOBAL " + option for option in options))
+                    if name != "db1":
+                        self.set_up_replica(trial, server, primary, restart=bool(options))
+
+    def set_up_replica(self, trial, replica, primary, restart):
+        position = "SELECT @@gtid_binlog_pos" if IS_MARIADB else "SELECT @@global.gtid_executed"
+        trial.wait("the schema on " + replica.host, lambda: replica.value(position) == primary.value(position))
+        changes = ["MASTER_HOST = 'db1'", "MASTER_HEARTBEAT_PERIOD = 1"] * self.uses_names
+        changes += [f"MASTER_DELAY = {DELAY}"] * (self.has_delay and replica.host == DELAYED)
+        if changes or restart:
+            replica.run("STOP SLAVE", *["CHANGE MASTER TO " + ", ".join(changes)] * bool(changes), "START SLAVE")
+            trial.wait(replica.host + " connects", lambda: replica.replica_status()["Slave_IO_Running"] == "Yes")
+
+    def write_project(self, folder):
+        """Returns the file to which the hook move_clients appends the new primary."""
+        destination = folder / "destination"
+        destination.write_text("db1\n")
+        variant = {"lossless": self.lossless, "has_ssh": self.has_ssh, "has_power_switch": self.has_power_switch,
+                   "destination": str(destination), "on": os.environ["LAB_HA_ON"], "lab": os.environ["LAB_COMMAND"]}
+        shutil.copy(Path(__file__).with_name("site.lua"), folder)
+        (folder / "variant.lua").write_text("return {%s}" % ", ".join(f"{k} = {json.dumps(v)}" for k, v in variant.items()))
+        scripts = [".", *filter(None, [os.environ.get("MYSQL_HA_SCRIPTS")])]
+        (folder / "opshost.toml").write_text(f"scripts = {json.dumps(scripts)}\n"
+                                             f"inventory = [{json.dumps(os.environ['LAB_HA_INVENTORY'])}]\n")
+        return destination
+
+
+def leave_servers():
+    """After a good seed, a reset is enough for the next one."""
+    for name in ADDRESSES:
+        (files_of(name) / OPTION_FILE).unlink()
+    UNFINISHED.unlink()
