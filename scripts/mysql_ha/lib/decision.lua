@@ -77,6 +77,7 @@ local RULES = {
 ---@field allow_async boolean?
 ---@field allow_older boolean?
 ---@field wanted string?  failover, after the fence: the old primary's transactions as they were known before it
+---@field writable string[]?  failover, after the fence: the survivors that were writable before it
 ---@field is_final boolean?  failover: the candidate gets no further transactions
 
 ---@class mysql_ha.Finding

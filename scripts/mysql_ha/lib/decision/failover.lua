@@ -14,6 +14,7 @@ local failover = {}
 ---@field replicas string[]  in the order in which to attach them
 ---@field left_behind { name: string, why: string }[]  these keep their source and their relay log
 ---@field wanted string  the old primary's transactions
+---@field writable string[]  the survivors that are writable
 ---@field received string  what the new primary has after its own relay log
 ---@field skips_relay_log boolean  true: it cannot apply that, so `received` is what it has executed
 ---@field sources mysql_ha.Source[]  where it gets the rest
@@ -100,7 +101,7 @@ local function candidate_of(view, found, member, request)
   local harm = member.filter and ("%s has the filter %s"):format(member.name, member.filter)
     or skipped ~= "" and ("%s has skipped transactions up to %s"):format(member.name, skipped)
     or extra ~= "" and not history.is_successor(view, found, member)
-    and ("%s has %s, which would spread to all servers"):format(member.name,
+    and ("%s has %s, which would become data of the primary"):format(member.name,
       found.is_errant[member] and "the errant transactions " .. extra or extra .. " of its own") or nil
   return { member = member, reached = reached, sources = sources, harm = harm,
     lacks = transactions.lacking(found.wanted, "", reached), flaw = harm or history.obstacle_to_applying(member) }
@@ -131,6 +132,14 @@ end
 
 --- Transactions that a survivor has, that may be acknowledged writes, and that the new primary lacks.
 ---@param found mysql_ha.History
+---@param member mysql_ha.Member
+---@param chosen mysql_ha.Candidate
+---@return string
+local function unproven(found, member, chosen)
+  return found.is_errant[member] and "" or transactions.lacking(found.extra[member], member.id, chosen.reached)
+end
+
+---@param found mysql_ha.History
 ---@param chosen mysql_ha.Candidate
 ---@return string[]
 local function risks_of(found, chosen)
@@ -140,8 +149,8 @@ local function risks_of(found, chosen)
       found.old.name)
   end
   for _, member in ipairs(found.survivors) do
-    local own = not found.is_errant[member] and transactions.lacking(found.extra[member], member.id, chosen.reached)
-    if member ~= chosen.member and own and own ~= "" then
+    local own = unproven(found, member, chosen)
+    if member ~= chosen.member and own ~= "" then
       risks[#risks + 1] = ("%s has %s, which it may have acknowledged as a primary"):format(member.name, own)
     end
   end
@@ -174,13 +183,14 @@ local function followers_of(view, found, chosen)
   return good, left
 end
 
---- Silent servers that may run as a primary: they have replicas, or an earlier failover has fenced the old one.
+--- Silent servers that may run as a primary. The survivors may have missed an earlier failover, or have been replicas
+--- of a replica, so the server that they point to need not be the last primary unless it is writable.
 ---@param view mysql_ha.View
 ---@param old mysql_ha.Member
 ---@return string[]
 local function rivals_of(view, old)
   return topology.names(list.filter(view.silent, function(member)
-    return member ~= old and not member.is_stopped and (old.is_fenced or member.writable or #view:below(member) > 0)
+    return member ~= old and not member.is_stopped and (not old.writable or member.writable or #view:below(member) > 0)
   end))
 end
 
@@ -199,8 +209,62 @@ local function action_of(view, found, chosen)
   return { old = found.old.name, new = new.name, fence = rivals_of(view, found.old), replicas = topology.names(replicas),
     survivors = { new.name, unpack(topology.names(replicas)) }, left_behind = left_behind, wanted = found.wanted,
     received = skips_relay_log and new.executed or new.received, skips_relay_log = skips_relay_log, lock = new.lock,
+    writable = topology.names(list.filter(found.survivors, function(member) return member.writable end)),
     sources = chosen.sources, has_semi_sync = has_semi_sync, acknowledgements = has_semi_sync and state.required or 1,
-    verdict = verdict.of(view, found.old, chosen.reached, risks_of(found, chosen)) }
+    verdict = verdict.of(view, found, chosen.reached, risks_of(found, chosen)) }
+end
+
+--- The command of a request with other values for `old` and `to`, and with all flags that it then needs.
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@param flags { old: string?, to: string? }
+---@return string?  nil: no flag makes it possible
+function failover.command(view, request, flags)
+  local _, refusal = failover.decide(view, setmetatable({ old = flags.old, to = flags.to }, { __index = request }))
+  if refusal then return refusal.command end
+  return view:command(words_of(request, flags))
+end
+
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@param old mysql_ha.Member
+---@param best mysql_ha.Candidate?
+---@return mysql_ha.Finding
+local function without_candidate(view, request, old, best)
+  local reasons = list.map(list.filter(view.members, function(member)
+    return member ~= old and (request.to or member.name) == member.name
+  end), function(member)
+    return member.name .. (member.state ~= "up" and " does not answer; start it" or member.is_empty
+      and " lacks its databases" or (" has a full disk (%s); free space there"):format(member.disk))
+  end)
+  local text = "no replica can be promoted: " .. (reasons[1] and table.concat(reasons, "; ")
+    or request.to and request.to .. " is the old primary" or "there is none")
+  if not best then
+    local cure = ({ down = ". Or start %s", hanging = ". Or kill %s with SIGKILL, and start it" })[old.state] or ""
+    return view:finding(nil, text .. cure:format(old.name))
+  end
+  local command = failover.command(view, request, { to = best.member.name })
+  return { command = command, text = ("%s. The best one is promoted by `%s`"):format(text, command) }
+end
+
+--- Other candidates that the operator should know before accepting a loss.
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@param found mysql_ha.History
+---@param chosen mysql_ha.Candidate
+---@param best mysql_ha.Candidate
+---@return string
+local function alternatives(view, request, found, chosen, best)
+  if best ~= chosen and best.lacks == "" and not best.flaw then
+    return (". %s is the better choice: `%s`"):format(best.member.name,
+      failover.command(view, request, { to = best.member.name }))
+  end
+  return table.concat(list.map(list.filter(request.to and {} or found.survivors, function(member)
+    return member ~= chosen.member and not member.disk and unproven(found, member, chosen) ~= ""
+  end), function(member)
+    return (". If clients wrote that on %s, keep it with `%s`"):format(member.name,
+      failover.command(view, request, { to = member.name }))
+  end))
 end
 
 ---@param view mysql_ha.View
@@ -214,34 +278,22 @@ function failover.decide(view, request)
   ---@cast old mysql_ha.Member
 
   -- A server without data, or without space for a write, cannot be the primary under any flag.
-  local found = history.of(view, old, request.wanted)
+  local found = history.of(view, old, request)
   local candidates = list.map(list.filter(found.survivors, function(member) return not member.disk end),
     function(member) return candidate_of(view, found, member, request) end)
   local best = best_of(view, candidates)
-  local chosen = not request.to and best or list.filter(candidates, function(one) return one.member.name == request.to end)[1]
-  if not chosen then
-    local reasons = list.map(list.filter(view.members, function(member)
-      return member ~= old and (request.to or member.name) == member.name
-    end), function(member)
-      return member.name .. (member.state ~= "up" and " does not answer; start it" or member.is_empty
-        and " lacks its databases" or (" has a full disk (%s); free space there"):format(member.disk))
-    end)
-    return nil, view:finding(nil, "no replica can be promoted: " .. (reasons[1] and table.concat(reasons, "; ")
-      or request.to and request.to .. " is the old primary" or "there is none"),
-      best and words_of(request, { to = best.member.name }), best and "The best one is promoted by")
-  end
+  local chosen = list.filter(candidates, function(one) return one.member.name == request.to end)[1]
+  chosen = chosen or not request.to and best
+  if not chosen or not best then return nil, without_candidate(view, request, old, best) end
 
   -- Each flag accepts one thing. The operator gets all reasons at once, and a command that works.
-  local action, reasons, flags = action_of(view, found, chosen), {}, {}
+  local action, reasons, flags, others = action_of(view, found, chosen), {}, {}, ""
   if chosen.flaw and not request.to then
     flags.to, reasons[1] = chosen.member.name, "no replica can be promoted without --to: " .. chosen.flaw
   end
   if action.verdict.risks[1] and not request.accept_loss then
     flags.accept_loss, reasons[#reasons + 1] = true, (action.verdict.text:gsub("^A", "a"):gsub("%.$", ""))
-    if best ~= chosen and best and best.lacks == "" and not best.flaw then
-      reasons[#reasons + 1] = ("%s is the better choice: `%s`"):format(best.member.name,
-        view:command(words_of(request, { to = best.member.name })))
-    end
+    others = alternatives(view, request, found, chosen, best)
   end
   if view.settings.lossless and not action.has_semi_sync and not request.allow_async then
     flags.allow_async, reasons[#reasons + 1] = true, "too few replicas are left to acknowledge writes" .. table.concat(
@@ -249,9 +301,9 @@ function failover.decide(view, request)
       .. ", so semi-sync would be off until a rejoin"
   end
   if not reasons[1] then return action end
-  return nil, view:finding(old, table.concat(reasons, "; and "), words_of(request, flags),
-    view.silent[old.state == "up" and 1 or 2] and "Start the servers that are down, or accept that with"
-    or "To accept that, use")
+  return nil, view:finding(old, table.concat(reasons, "; and ") .. others, words_of(request, flags),
+    view.silent[old.state == "up" and 1 or 2] and "Start the servers that are down, or accept the risk with"
+    or "To accept the risk, use")
 end
 
 return failover

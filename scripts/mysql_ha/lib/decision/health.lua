@@ -15,6 +15,16 @@ local function silence_of(member)
     or member.state == "hanging" and "hangs" or "cannot be queried", disk, member.error)
 end
 
+--- A silent server, with what a person can do about it.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@param words string?  the command that starts it
+---@return mysql_ha.Finding
+local function of_silence(view, member, words)
+  local task = member.disk and ". Free space there" or member.state == "hanging" and ". If that lasts, kill it with SIGKILL"
+  return view:finding(member, silence_of(member) .. (task or ""), not task and member.state == "down" and words or nil)
+end
+
 --- A problem with the command that cures it, or with the reason why that command needs more.
 ---@param view mysql_ha.View
 ---@param server mysql_ha.Member
@@ -37,6 +47,16 @@ local function with_failover(view, old, text)
   return with_cure(view, old, text, failover.words_of(request, {}), select(2, failover.decide(view, request)))
 end
 
+--- One branch of a choice that only a person can make.
+---@param view mysql_ha.View
+---@param primary mysql_ha.Member
+---@param flags { old: string, to: string? }
+---@return string
+local function if_it_was(view, primary, flags)
+  local command = failover.command(view, { procedure = "failover" }, flags)
+  return ("if it was %s, %s"):format(primary.name, command and "run `" .. command .. "`" or "no failover is possible")
+end
+
 --- Servers without a source that each have transactions of their own. Their GTIDs do not show which wrote last.
 ---@param view mysql_ha.View
 ---@param last mysql_ha.Member
@@ -46,18 +66,11 @@ local function of_diverged_heads(view, last)
     return head ~= last and roles.lacks(view, last, head) ~= "" and roles.lacks(view, head, last) ~= ""
   end)[1]
   if not other then return nil end
-  ---@param new mysql_ha.Member
-  ---@param old mysql_ha.Member
-  ---@return string
-  local function choice(new, old)
-    local request = { procedure = "failover", old = old.name, to = new.name }
-    local _, refusal = failover.decide(view, request)
-    return ("if it was %s, run `%s`"):format(new.name, refusal and refusal.command
-      or view:command(failover.words_of(request, {})))
-  end
   return view:finding(last, ("no server is writable, and only %s has %s, and only %s has %s. Find out which was the "
     .. "primary last: %s; %s. A rejoin then saves the transactions of the other"):format(last.name,
-    roles.lacks(view, other, last), other.name, roles.lacks(view, last, other), choice(last, other), choice(other, last)))
+    roles.lacks(view, other, last), other.name, roles.lacks(view, last, other),
+    if_it_was(view, last, { old = other.name, to = last.name }),
+    if_it_was(view, other, { old = last.name, to = other.name })))
 end
 
 ---@param view mysql_ha.View
@@ -73,8 +86,11 @@ local function without_primary(view)
     select(2, failover.decide(view, { procedure = "failover" }))) end
   if not view.up[1] then return view:finding(nil, "no server answers. Start the servers, or repair the login") end
   if not last then
-    return view:finding(nil, ("no server is writable, and no replica shows which one was the primary. Start the servers "
-      .. "that are down, or name it: `%s`"):format(view:command "failover --old NAME"))
+    local choices = list.map(view.silent[1] and view.silent or view.up, function(member)
+      return if_it_was(view, member, { old = member.name })
+    end)
+    return view:finding(nil, "no server is writable, and no replica shows which one was the primary. Start the servers "
+      .. "that are down, or name it: " .. table.concat(choices, "; "))
   end
   if last.state ~= "up" then
     if last.state == "unknown" or view:listener(last) and not last.disk then
@@ -84,8 +100,8 @@ local function without_primary(view)
     return with_failover(view, last, "the primary " .. silence_of(last))
   end
   if last.disk then
-    return with_failover(view, last, ("the primary %s is read-only, and its disk is full (%s), so it needs space or a "
-      .. "successor"):format(last.name, last.disk))
+    return with_failover(view, last, ("the primary %s is read-only, and its disk is full (%s). Free space there, "
+      .. "or replace it"):format(last.name, last.disk))
   end
   if last == view.roles.head then
     local _, refusal = repair.decide(view, { procedure = "repair" })
@@ -103,15 +119,16 @@ end
 local function of_commits(view, primary)
   local name, state = primary.name, primary.semi_sync or {}
   if primary.disk then
-    return with_failover(view, primary, ("%s cannot commit, because its disk is full (%s), so it needs space or a "
-      .. "successor"):format(name, primary.disk))
+    return with_failover(view, primary, ("%s cannot commit, because its disk is full (%s). Free space there, "
+      .. "or replace it"):format(name, primary.disk))
   elseif primary.lock then
     return view:finding(primary, ("writes on %s are blocked by %s"):format(name, primary.lock))
   elseif state.primary_active and state.replicas < state.required then
     return view:finding(primary, ("commits on %s wait: %d of %d acknowledging replicas are connected"):format(name,
       state.replicas, state.required), "repair --allow-async", "If no replica can come back soon, use")
   elseif primary.stalled then
-    return with_failover(view, primary, ("on %s, %s. If that lasts, it needs a successor"):format(name, primary.stalled))
+    return with_failover(view, primary, ("on %s, %s. Check its disk; if that lasts, it needs a successor"):format(name,
+      primary.stalled))
   end
   return primary.blocked and view:finding(primary, ("on %s, %s"):format(name, primary.blocked))
 end
@@ -144,15 +161,17 @@ local REPAIRABLE, DETACHED, DOWN, DAMAGED, PASSING = 1, 2, 3, 4, 5
 ---@return integer? rank
 local function of_threads(view, member)
   local name, channel = member.name, member.replica --[[@as mysql_ha.Channel]]
+  local primary = view.roles.primary --[[@as mysql_ha.Member]]
   if channel.applier ~= "running" or channel.io ~= "running" then
-    local thread = channel.applier ~= "running" and "applier" or "io"
+    local thread = (channel.applier == "running" or topology.has_lost_its_position(member)) and "io" or "applier"
     local failure = channel[thread .. "_error"]
     local text = ("the %s of %s is %s%s"):format(thread == "io" and "I/O thread" or thread, name, channel[thread],
       failure and ": " .. failure.message or "")
-    if not (failure and repair.LOG_IS_GONE[failure.errno]) then return view:finding(member, text, "repair"), REPAIRABLE end
-    local is_chained = view.source[member] ~= view.roles.primary
-    return view:finding(member, text, is_chained and "rejoin --target " .. name or rejoin.rebuild_words(view, member)),
-      DAMAGED
+    if not topology.has_lost_its_position(member) then return view:finding(member, text, "repair"), REPAIRABLE end
+    if view.source[member] == primary then
+      return rejoin.of_damage(view, member, text, rejoin.rebuild_words(view, member, primary)), DAMAGED
+    end
+    return rejoin.finding(view, member) or view:finding(member, text, "rejoin --target " .. name), DAMAGED
   elseif member.semi_sync and member.semi_sync.primary_active and member.semi_sync.replicas == 0 then
     return view:finding(member, ("the applier of %s waits for semi-sync replicas of its own"):format(name),
       "rejoin --target " .. name), REPAIRABLE
@@ -189,21 +208,18 @@ end
 local function of_a_replica(view, member)
   local name, primary, source = member.name, view.roles.primary --[[@as mysql_ha.Member]], view.source[member]
   local words = "rejoin --target " .. name
-  if member.state == "down" then
-    local can_start = not member.disk and not rejoin.exposed_replica(view, member)
-    return view:finding(member, silence_of(member), can_start and words or nil), DOWN
-  elseif member.state ~= "up" then
-    return view:finding(member, silence_of(member) .. (member.disk and ". Free space there"
-      or member.state == "hanging" and ". If that lasts, kill it with SIGKILL" or "")), DOWN
+  if member.state ~= "up" then
+    return of_silence(view, member, not rejoin.exposed_replica(view, member) and words or nil), DOWN
   elseif member.disk then
     return view:finding(member, ("the disk of %s is full (%s). Free space there"):format(name, member.disk)), DOWN
   end
   local extra = not member.is_empty and extra_of(view, member) or ""
   if extra ~= "" then
-    return view:finding(member, ("%s has errant transactions: %s"):format(name, extra), words), DAMAGED
+    return rejoin.of_damage(view, member, ("%s has errant transactions: %s"):format(name, extra), words), DAMAGED
   end
   if view:is_below(member, primary) and not is_damaged(view, member)
-    and (source == primary or not is_damaged(view, source --[[@as mysql_ha.Member]])) then
+    and (source == primary or not is_damaged(view, source --[[@as mysql_ha.Member]])
+      and not topology.has_lost_its_position(source --[[@as mysql_ha.Member]])) then
     return of_threads(view, member)
   end
   local obstacle = rejoin.finding(view, member)
@@ -247,7 +263,7 @@ function health.findings(view)
     add(of_semi_sync(view, primary))
   else
     for _, member in ipairs(view.silent) do
-      if member ~= view.roles.last then add(view:finding(member, silence_of(member))) end
+      if member ~= view.roles.last then add(of_silence(view, member)) end
     end
   end
   for _, member in ipairs(view.up) do

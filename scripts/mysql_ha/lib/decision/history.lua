@@ -8,6 +8,7 @@ local history = {}
 ---@field old mysql_ha.Member
 ---@field survivors mysql_ha.Member[]  the other servers that are up and have data
 ---@field wanted string  the old primary's transactions, as far as any copy shows them
+---@field is_known boolean  true: the old primary itself, or its complete log, shows what it had
 ---@field extra table<mysql_ha.Member, string>  what a survivor has beyond these
 ---@field is_errant table<mysql_ha.Member, boolean>  true: its extra transactions are provably local statements
 
@@ -20,6 +21,14 @@ local function has_read_as_far(one, other)
   return number > other_number or number == other_number and one.position >= other.position
 end
 
+--- MariaDB numbers all transactions of a domain, so it shows that a replica has written after it last applied one.
+---@param member mysql_ha.Member
+---@return boolean
+local function has_written_last(member)
+  local applied = member.replica.applied
+  return applied ~= nil and not transactions.reaches(applied, (topology.own(member.executed, member)))
+end
+
 --- A replica's own transactions may be from its time as the primary, and so be acknowledged writes. They are not if
 --- the old primary lacks them, or a replica that has read as far in the old primary's log.
 ---@param view mysql_ha.View
@@ -28,9 +37,9 @@ end
 ---@param survivors mysql_ha.Member[]
 ---@return boolean
 local function is_errant(view, member, old, survivors)
-  if member.writable or not view:is_below(member, old) then return false end
+  if not view:is_below(member, old) then return false end
   if old.state == "up" or old.log and old.log.is_complete then return true end
-  return view.source[member] == old and #list.filter(survivors, function(other)
+  return has_written_last(member) or view.source[member] == old and #list.filter(survivors, function(other)
     return other ~= member and view.source[other] == old and not other.may_skip and not other.has_filters
       and has_read_as_far(other.replica, member.replica)
   end) > 0
@@ -48,30 +57,30 @@ local function inherited(view, member, old, old_origin, is_known)
   if is_known or not view:is_below(member, old) then
     return (transactions.divide(member.received, { [old_origin] = true }))
   end
-  local local_origins = {}
-  for _, other in ipairs(view.up) do
-    if other == member or view:is_below(member, other) then local_origins[other.origin] = true end
-  end
-  return (select(2, transactions.divide(member.received, local_origins)))
+  return (select(2, transactions.divide(member.received, view:local_origins(member, old))))
 end
 
 ---@param view mysql_ha.View
 ---@param old mysql_ha.Member
----@param earlier string?  what an earlier survey has shown to be the old primary's
+---@param request mysql_ha.Request
 ---@return mysql_ha.History
-function history.of(view, old, earlier)
+function history.of(view, old, request)
   local survivors = list.filter(view:others(old), function(member) return not member.is_empty end)
   local logged, origin = old.log and old.log.gtids, old.origin
   for _, member in ipairs(survivors) do origin = origin or view.source[member] == old and member.replica.origin or nil end
   local is_known = origin ~= nil and (old.state == "up" and not old.is_empty or logged ~= nil and old.log.is_complete)
-  local wanted = mysql.gtid_union(earlier or "", mysql.gtid_union(logged or "", old.state == "up" and old.executed or ""))
+  local wanted = mysql.gtid_union(mysql.gtid_union(request.wanted or "", logged or ""), old.executed or "")
   for _, member in ipairs(survivors) do
     wanted = mysql.gtid_union(wanted, inherited(view, member, old, origin or "", is_known))
   end
-  local found = { old = old, survivors = survivors, wanted = wanted, extra = {}, is_errant = {} }
+  local found = { old = old, survivors = survivors, wanted = wanted, is_known = is_known, extra = {}, is_errant = {} }
   for _, member in ipairs(survivors) do
-    found.extra[member] = transactions.lacking(member.received, member.id, wanted)
-    found.is_errant[member] = found.extra[member] ~= "" and is_errant(view, member, old, survivors)
+    local of_replicas = transactions.divide(member.received, view:local_origins(member, old))
+    found.extra[member] = mysql.gtid_union(transactions.lacking(member.received, member.id, wanted),
+      mysql.gtid_subtract(of_replicas, wanted))
+    -- Clients may have written on a server that is writable, or was so before the fence.
+    found.is_errant[member] = found.extra[member] ~= "" and not member.writable
+      and not list.contains(request.writable or {}, member.name) and is_errant(view, member, old, survivors)
   end
   return found
 end
@@ -152,7 +161,7 @@ end
 ---@return boolean
 function history.is_successor(view, found, member)
   if found.is_errant[member] then return false end
-  if #found.survivors == 1 then return true end
+  if #found.survivors == 1 then return not (found.is_known and view:is_below(member, found.old)) end
   return not member.replica and #list.filter(view:below(member), function(replica)
     return topology.own(found.extra[replica] or "", member) ~= ""
   end) > 0

@@ -48,19 +48,37 @@ function rejoin.obstacle(member, source)
   return ("%s has purged binary logs that it needs"):format(source.name), true
 end
 
---- The command that rebuilds a member. Commits wait meanwhile if it is the last replica that acknowledges.
+--- The next command towards the rebuild of a member. Its own replicas have to leave it first, and other writable
+--- servers to stop writing. Commits wait during the rebuild if it is the last replica that acknowledges.
 ---@param view mysql_ha.View
 ---@param member mysql_ha.Member
+---@param primary mysql_ha.Member
+---@param will_connect boolean?  true: a repair first connects it, and switches semi-sync on where that is declared
 ---@return string
-function rejoin.rebuild_words(view, member)
-  local primary = view.roles.primary --[[@as mysql_ha.Member]]
+function rejoin.rebuild_words(view, member, primary, will_connect)
+  local first = view:replicas_of(member)[1]
+    or list.filter(view:others(member), function(other) return other.writable and other ~= primary end)[1]
+  if first then return first == primary and "repair" or "rejoin --target " .. first.name end
   local state = primary.semi_sync or {}
   local remaining = list.filter(view:others(member), function(other)
     return view.source[other] == primary and other.replica.io == "running" and (other.semi_sync or {}).replica_active
   end)
-  local stalls = state.primary_enabled and member.replica and member.replica.io == "running"
-    and #remaining < state.required
+  local is_connected = will_connect or member.replica and member.replica.io == "running"
+  local stalls = (state.primary_enabled or will_connect and view.settings.lossless) and is_connected
+    and #remaining < (state.required or 0)
   return "rebuild --target " .. member.name .. (stalls and " --allow-stall" or "")
+end
+
+--- A finding about a member that needs a rebuild. While it has replicas, their findings have the next command.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@param text string
+---@param words string
+---@return mysql_ha.Finding
+function rejoin.of_damage(view, member, text, words)
+  local replica = view:replicas_of(member)[1]
+  if not replica then return view:finding(member, text, words) end
+  return view:finding(member, ("%s. It can be rebuilt when %s no longer replicates from it"):format(text, replica.name))
 end
 
 --- The obstacle of a member as a finding.
@@ -70,8 +88,10 @@ end
 function rejoin.finding(view, member)
   local primary = view.roles.primary --[[@as mysql_ha.Member]]
   local obstacle, needs_rebuild = rejoin.obstacle(member, primary)
-  return obstacle and view:finding(member, ("%s cannot replicate from %s: %s"):format(member.name, primary.name,
-    obstacle), needs_rebuild and rejoin.rebuild_words(view, member) or nil)
+  if not obstacle then return nil end
+  local text = ("%s cannot replicate from %s: %s"):format(member.name, primary.name, obstacle)
+  return needs_rebuild and rejoin.of_damage(view, member, text, rejoin.rebuild_words(view, member, primary))
+    or view:finding(member, text)
 end
 
 --- A replica that would fetch the extra transactions of a former primary as soon as that starts.
@@ -117,7 +137,7 @@ function rejoin.decide(view, request)
   end
   local is_up = target.state == "up"
   return { primary = primary.name, obstacle = is_up and rejoin.finding(view, target) or nil,
-    rebuild = view:command(rejoin.rebuild_words(view, target)),
+    rebuild = view:command(rejoin.rebuild_words(view, target, primary)),
     own = is_up and transactions.lacking(topology.own(primary.executed, target), "", target.executed) or "" }
 end
 

@@ -17,15 +17,6 @@ local repair = {}
 ---@field errant string[]  replicas that have written transactions of their own
 ---@field replicas table[]  the replicas whose threads are stopped
 
---- The error of an I/O thread whose position the source does not have. The second code is that of MySQL 8.
-repair.LOG_IS_GONE = { [1236] = true, [13114] = true }
-
----@param member mysql_ha.Member
----@return boolean
-local function has_lost_its_position(member)
-  return member.replica.io_error ~= nil and repair.LOG_IS_GONE[member.replica.io_error.errno] == true
-end
-
 --- The servers that can acknowledge the writes of a primary: its replicas, and those that could become one.
 ---@param view mysql_ha.View
 ---@param primary mysql_ha.Member
@@ -36,7 +27,7 @@ function repair.acknowledgers(view, primary)
   for _, member in ipairs(view:others(primary)) do
     if member.semi_sync and not member.disk and not member.is_empty then
       if view.source[member] == primary then
-        local can_start = (member.errant or "") == "" and not has_lost_its_position(member)
+        local can_start = (member.errant or "") == "" and not topology.has_lost_its_position(member)
         if member.replica.io == "running" or can_start then connectable[#connectable + 1] = member end
       elseif not rejoin.obstacle(member, primary)
         and transactions.lacking(member.received, member.id, primary.executed) == "" then
@@ -60,7 +51,8 @@ local function stopped_replicas(view, primary, target)
     local failure = channel.applier_error or channel.io_error
     return { name = member.name, source = view.source[member].name, io = channel.io, applier = channel.applier,
       errno = failure and failure.errno, error = failure and failure.message,
-      io_errno = channel.io_error and channel.io_error.errno }
+      io_errno = channel.io_error and channel.io_error.errno,
+      rebuild = view:command(rejoin.rebuild_words(view, member, primary, true)) }
   end)
 end
 
@@ -68,7 +60,9 @@ end
 ---@param view mysql_ha.View
 ---@param primary mysql_ha.Member
 ---@return boolean
-function repair.has_stale_source(view, primary) return primary.replica ~= nil and view:top(primary) ~= nil end
+function repair.has_stale_source(view, primary)
+  return view.source[primary] ~= nil and (view:top(primary) ~= nil or primary.replica.io == "stopped")
+end
 
 ---@param view mysql_ha.View
 ---@param request mysql_ha.Request
@@ -86,8 +80,8 @@ function repair.decide(view, request)
     return not roles.is_harmless(member, primary)
   end)
   if suspects[1] and not request.accept_loss then
-    reasons[1] = ("%s does not answer, and may have writes that %s lacks; start it, or it is fenced"):format(
-      table.concat(topology.names(suspects), " and "), primary.name)
+    reasons[1] = ("%s may have writes that %s lacks. Start %s; a server that does not answer is fenced"):format(
+      table.concat(topology.names(suspects), " and "), primary.name, suspects[2] and "them" or "it")
   end
   if suspects[1] or request.accept_loss then words = words .. " --accept-loss" end
 
@@ -109,7 +103,8 @@ function repair.decide(view, request)
 
   local is_starved = state.primary_enabled and state.replicas < state.required
   local former = is_closed and list.filter(view.members, function(member)
-    return member ~= primary and not view:is_below(member, primary) and (member.is_fenced or not member.is_stopped)
+    return member ~= primary and not view:is_below(member, primary) and (member.is_fenced or not member.is_stopped
+      or list.contains(suspects, member) or not view:below(primary)[1])
   end)[1]
   return { primary = primary.name, is_closed = is_closed, former = former and former.name or nil,
     fence = topology.names(suspects), close = is_closed and topology.names(view.roles.strays) or {},

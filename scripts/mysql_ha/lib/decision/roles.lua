@@ -18,11 +18,7 @@ local roles = {}
 ---@return string
 function roles.lacks(view, member, other)
   if other.is_empty then return "" end
-  local local_origins = {}
-  for _, one in ipairs(view:below(member)) do
-    if not one.writable then local_origins[one.origin] = true end
-  end
-  local _, rest = transactions.divide(other.received, view:is_below(other, member) and local_origins or {})
+  local _, rest = transactions.divide(other.received, other.writable and {} or view:local_origins(other, member))
   return transactions.lacking(rest, other.id, member.received)
 end
 
@@ -44,8 +40,9 @@ local function is_stray(view, member)
   end
   local has_written = transactions.lacking(topology.own(member.executed, member), member.id, elsewhere) ~= ""
   if top == member then return is_behind and not has_written end
-  -- Somebody may have promoted it by hand, and left its source configured.
-  local is_fed = top.writable or member.replica.io == "running" or top.state ~= "up" and view:listener(top) ~= nil
+  -- Somebody may have promoted it by hand: stopped its replication, and left its source configured.
+  local is_fed = top.writable or member.replica.io ~= "stopped" or topology.has_lost_its_position(member)
+    or top.state ~= "up" and view:listener(top) ~= nil
   return is_fed or is_behind or not (has_replicas or has_written)
 end
 

@@ -70,6 +70,24 @@ function View:below(member)
   return list.filter(self.up, function(other) return other ~= member and self:is_below(other, member) end)
 end
 
+---@param source mysql_ha.Member
+---@return mysql_ha.Member[]  those that point to it directly
+function View:replicas_of(source)
+  return list.filter(self.up, function(member) return self.source[member] == source end)
+end
+
+--- The servers in which a member's transactions may be local statements: itself, and the replicas above it.
+---@param member mysql_ha.Member
+---@param top mysql_ha.Member  the primary
+---@return table<string, boolean>  their names in GTIDs
+function View:local_origins(member, top)
+  local origins = {}
+  for _, other in ipairs(self:below(top)) do
+    if other == member or self:is_below(member, other) then origins[other.origin] = true end
+  end
+  return origins
+end
+
 ---@param member mysql_ha.Member
 ---@return mysql_ha.Member[]  the other servers that are up
 function View:others(member) return list.filter(self.up, function(other) return other ~= member end) end
@@ -122,6 +140,15 @@ function topology.names(members) return list.map(members, function(member) retur
 ---@param member mysql_ha.Member
 ---@return string  the source as the replica names it
 function topology.address(member) return ("%s:%d"):format(member.replica.host, member.replica.port) end
+
+--- The error of an I/O thread whose position the source does not have. The second code is that of MySQL 8.
+local LOG_IS_GONE = { [1236] = true, [13114] = true }
+
+---@param member mysql_ha.Member  a replica
+---@return boolean
+function topology.has_lost_its_position(member)
+  return member.replica.io_error ~= nil and LOG_IS_GONE[member.replica.io_error.errno] == true
+end
 
 --- The first of the best.
 ---@generic T

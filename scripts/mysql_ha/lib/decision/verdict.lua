@@ -79,19 +79,30 @@ local function conditions(view, old, unread)
   return table.concat(all, "; or ")
 end
 
+--- A promise covers the writes of the primary. What somebody has written on a replica stays there.
+---@param found mysql_ha.History
+---@return string
+local function exceptions(found)
+  return table.concat(list.map(list.filter(found.survivors, function(member) return found.is_errant[member] end),
+    function(member)
+      return (" The errant transactions %s stay on %s."):format(found.extra[member], member.name)
+    end))
+end
+
 --- The verdict for a new primary that has `reached`.
 ---@param view mysql_ha.View
----@param old mysql_ha.Member
+---@param found mysql_ha.History
 ---@param reached string
 ---@param known_risks string[]  of transactions that a survey has seen, and that it lacks
 ---@return mysql_ha.Verdict
-function verdict.of(view, old, reached, known_risks)
+function verdict.of(view, found, reached, known_risks)
+  local old = found.old
   local unread, risks = other_primaries(view, old, reached)
   for i, risk in ipairs(known_risks) do table.insert(risks, i, risk) end
   local is_complete = old.log ~= nil and old.log.is_complete
   if not risks[1] and is_complete and not unread[1] then
     return { kind = "compared", risks = risks, text = ("No acknowledged write is lost: the new primary has every "
-      .. "transaction in the binary log of %s, which is complete."):format(old.name) }
+      .. "transaction in the binary log of %s, which is complete.%s"):format(old.name, exceptions(found)) }
   end
   local uncompared = is_complete and unread[1] and ("%s does not answer, and may have been promoted after %s")
     :format(unread[1].name, old.name) or not is_complete and ("the binary log of %s cannot prove more (%s)")
@@ -99,7 +110,7 @@ function verdict.of(view, old, reached, known_risks)
   local gaps = gaps_of_semi_sync(view, old)
   if not risks[1] and not gaps[1] then
     return { kind = "semi-sync", risks = risks, text = ("Semi-sync covers the acknowledged writes, unless %s. That "
-      .. "could not be checked, because %s."):format(conditions(view, old, unread), uncompared) }
+      .. "could not be checked, because %s.%s"):format(conditions(view, old, unread), uncompared, exceptions(found)) }
   end
   if uncompared and gaps[1] then
     for _, gap in ipairs(gaps) do risks[#risks + 1] = gap end

@@ -1,0 +1,132 @@
+-- Derives from the model the facts that a survey would read.
+--
+-- It assumes that a survey sees an emptied server, a lock, and where the binary log of a seeded server begins. Without
+-- ssh, it sees the full disk of a replica by the state of its threads, and that of a primary only as waiting commits.
+local mysql, servers = require "mysql", require "products.mysql_ha.states.servers"
+
+local survey = {}
+
+local function origin_of(world, id) return world.is_mariadb and id or id:rep(8) .. "-0000-0000-0000-000000000000" end
+
+local texts = { [true] = {}, [false] = {} }
+
+--- The GTIDs of transactions[first..last], and of further lists, as the product prints them.
+local function gtids(world, transactions, first, last, ...)
+  local keys = {}
+  for i = first, last do keys[#keys + 1] = transactions[i].key end
+  for _, more in ipairs { ... } do
+    for _, one in ipairs(more) do keys[#keys + 1] = one.key end
+  end
+  local key, known = table.concat(keys, ","), texts[world.is_mariadb]
+  known[key] = known[key] or mysql.gtid_union(key:gsub("(%d+)%-(%d+)", function(id, number)
+    return world.is_mariadb and ("0-%s-%s"):format(id, number) or origin_of(world, id) .. ":" .. number
+  end), "")
+  return known[key]
+end
+
+--- Whether a set of GTIDs includes a transaction.
+function survey.includes(world, set, transaction)
+  return mysql.gtid_subtract(gtids(world, { transaction }, 1, 1), set) == ""
+end
+
+local function answers(server) return server.process == "up" and not server.is_hidden end
+
+local function has_gtid(world, server, transaction)
+  if not world.is_mariadb then return servers.find(server.log, transaction.key) ~= nil end
+  return servers.highest(server.log, transaction.origin) >= transaction.number
+end
+
+--- As mysql.topology: what the source lacks; if that is silent, the server's own transactions that no other has.
+local function errant_of(world, server)
+  local source, errant = server.channel.source, {}
+  for _, one in ipairs(server.log) do
+    local is_errant = one.origin == server
+    if answers(source) then
+      is_errant = not has_gtid(world, source, one)
+        and (is_errant or not world.is_mariadb or servers.highest(source.log, one.origin) > 0)
+    end
+    for _, other in ipairs(is_errant and not answers(source) and world or {}) do
+      if other ~= server and answers(other) and has_gtid(world, other, one) then is_errant = false end
+    end
+    if is_errant then errant[#errant + 1] = one end
+  end
+  return gtids(world, errant, 1, #errant)
+end
+
+local function failure(errno) return errno and { errno = errno, message = "error " .. errno } end
+
+local function channel_of(world, server)
+  local channel = server.channel
+  local source, is_connected = channel.source, servers.is_connected(server)
+  local is_identified = not channel.has_alias or answers(source) and channel.origin ~= nil and channel.file ~= nil
+  local lag = channel.relay[1] and (server.is_locked and 1000 or channel.delay + 1) or 0
+  return {
+    source = is_identified and source.name or nil, host = channel.has_alias and "alias" or source.name, port = 3306,
+    origin = channel.origin and origin_of(world, source.id), delay = channel.delay,
+    io = not channel.io and "stopped" or (is_connected or source.is_heard) and "running" or "connecting",
+    applier = channel.applier and "running" or "stopped", lag = is_connected and channel.applier and lag or nil,
+    io_error = failure(channel.io_errno or channel.io and not is_connected and not source.is_heard and 2003 or nil),
+    applier_error = failure(channel.errno), file = channel.file and "binlog.00000" .. channel.file or "",
+    position = channel.position, applied = world.is_mariadb and gtids(world, {}, 1, 0, { server.applied }) or nil,
+  }
+end
+
+--- MariaDB has semi-sync built in. MySQL has the plugins only where the site uses them.
+local function semi_sync_of(world, server)
+  if not world.is_mariadb and not world.is_lossless then return nil end
+  return { primary_enabled = server.waits or false, primary_active = server.waits or false,
+    replicas = servers.acknowledgers(world, server), required = world.required, waits_without_replicas = true,
+    wait_point = world.is_lossless and "AFTER_SYNC" or "AFTER_COMMIT", timeout = world.is_lossless and 4294967 or 10,
+    replica_enabled = server.acknowledges, replica_active = server.acknowledges and servers.is_connected(server) }
+end
+
+local function read_server(world, server, member)
+  local log, channel = server.log, server.channel
+  local first, applied = world.is_mariadb and server.seeded + 1 or 1, { world.is_mariadb and server.applied or nil }
+  member.writable, member.version = server.is_writable or false, world.is_mariadb and "10.11.19-MariaDB" or "8.4.2"
+  member.executed = gtids(world, log, first, #log, applied)
+  member.received = channel and channel.relay[1] and gtids(world, log, first, #log, applied, channel.relay)
+    or member.executed
+  member.purged, member.is_empty = gtids(world, log, 1, server.purged), server.is_empty
+  if world.is_mariadb then member.logged, member.may_skip = gtids(world, log, first, #log), not world.is_strict end
+  if channel then member.replica, member.errant = channel_of(world, server), errant_of(world, server) end
+  member.semi_sync, member.lock = semi_sync_of(world, server), server.is_locked and "a lock of session 7" or nil
+  if server.waiting or server.is_full and server.is_writable then member.stalled = "commits have waited for 60 s" end
+  if server.is_full and not server.is_writable then member.disk = "0 bytes free" end
+end
+
+--- Binary logs are read as files only where a failover is requested or may be the advice.
+function survey.facts(world, request)
+  local members, is_failover, has_writer = {}, request ~= nil and request.procedure == "failover", false
+  for _, server in ipairs(world) do
+    if answers(server) and server.is_writable then
+      has_writer, is_failover = true, is_failover or server.is_full or server.waiting or server.channel
+    end
+  end
+  for i, server in ipairs(world) do
+    local has_ssh = world.has_ssh and server.process ~= "off" and not (server.is_hidden and server.is_cut)
+    local runs = server.process == "frozen" or server.process == "up" and has_ssh
+    local member = { name = server.name, state = answers(server) and "up" or runs and "hanging" or "down" }
+    if answers(server) then read_server(world, server, member) else member.error = "no answer" end
+    if has_ssh then
+      member.has_ssh, member.is_stopped, member.is_fenced = true, server.process == "dead", server.is_fenced
+      member.disk = server.is_full and "0 bytes free" or nil
+      if (is_failover or not has_writer)
+        and (not answers(server) or not server.channel or request and request.old == server.name) then
+        member.log = { gtids = gtids(world, server.log, world.is_mariadb and server.seeded + 1 or 1, #server.log),
+          purged = gtids(world, server.log, 1, server.purged), is_complete = not server.has_doubtful_log,
+          why = server.has_doubtful_log and "its host has rebooted" or nil }
+      end
+    end
+    if answers(server) or member.log then member.id, member.origin = server.id, origin_of(world, server.id) end
+    members[i] = member
+  end
+  -- The files of a silent server have the id that its replicas have seen.
+  for i, member in ipairs(members) do
+    local source = member.replica and member.replica.origin and members[tonumber(world[i].channel.source.id)]
+    if source and source.log and source.state ~= "up" then member.replica.source = source.name end
+  end
+  return { members = members, selection = "" }
+end
+
+return survey
