@@ -122,7 +122,8 @@ local function position_after(server, replay, is_complete)
   for gtid, origin, domain, id, digits in now.logged:gmatch("(((%d+)%-(%d+))%-(%d+))") do
     local number = tonumber(digits) or 0
     -- An interrupted run may have applied another file.
-    local is_later = tonumber(id) ~= tonumber(now.id) and number > (tonumber((by_domain[domain] or ""):match("%d+$")) or 0)
+    local is_later = tonumber(id) ~= tonumber(now.id)
+      and number > (tonumber((by_domain[domain] or ""):match("%d+$")) or 0)
     if is_later or sets.contains(replay.all, origin, number) and not sets.contains(applied, origin, number) then
       by_domain[domain] = gtid
     end
@@ -160,7 +161,7 @@ return function(server, options)
     end
   end, FAILURES)
   writer.remove_folder(folder)
-  if failure and late then failure.message = ("%s. The clean-up failed too: %s"):format(failure.message, late.message) end
+  if failure and late then failure.message = failure.message .. ". The clean-up failed too: " .. late.message end
   if failure or late then error(failure or late, 0) end
   if replay.obstacle then
     errors.raise("mysql.restore", ("%s lacks the transactions of %s from %s on: MariaDB cannot replay a CREATE TABLE "

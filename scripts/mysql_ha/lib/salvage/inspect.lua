@@ -91,12 +91,13 @@ end
 ---@return string?
 local function doubt_about_options(name, found, log_name)
   local options, newest = found.options, files.name(found.logs[#found.logs].path)
-  if log_name and (log_name:match("^.*%.") ~= newest:match("^.*%.") or files.number(log_name) > files.number(newest)) then
+  if log_name and (log_name:match("^.*%.") ~= newest:match("^.*%.")
+    or files.number(log_name) > files.number(newest)) then
     return ("a replica has read %s, but the binary log of %s ends with %s"):format(log_name, name, newest)
   elseif options.binlog_do_db or options.binlog_ignore_db then
     return ("binlog_do_db or binlog_ignore_db keeps changes out of the binary log of %s"):format(name)
   elseif (options.binlog_error_action or ""):upper() == "IGNORE_ERROR" then
-    return ("%s commits without its binary log after a write error. Set binlog_error_action = ABORT_SERVER"):format(name)
+    return name .. " commits without its binary log after a write error. Set binlog_error_action = ABORT_SERVER"
   end
   return nil
 end

@@ -24,7 +24,7 @@ sync -- "$(dirname -- "$1")"]]
 ---@return fun(origin: string, number: number, is_saved: boolean): boolean  takes each GTID; false: a gap is before it
 local function continuity(has)
   local is_joined, ends = {}, {}
-  for origin, ranges in pairs(has) do ends[(sets.domain(origin) or "") .. "-" .. ("%d"):format(ranges[1].last)] = true end
+  for origin, ranges in pairs(has) do ends[("%s-%d"):format(sets.domain(origin) or "", ranges[1].last)] = true end
   local domains = setmetatable({}, { __index = function(known, origin)
     known[origin] = sets.domain(origin) or false
     return known[origin]
@@ -89,7 +89,8 @@ local function copy(server, source, needed, options, output)
     local scan = reader.scan(state, file)
     local problem = scan.problem or scan.has_incident and "notes an incident: changes are missing in it"
     -- What comes after the last wanted transaction does not matter.
-    if problem and mysql.gtid_subtract(sets.text(needed), sets.text(saved)) ~= "" or scan.has_incident and next(saved) then
+    if problem and mysql.gtid_subtract(sets.text(needed), sets.text(saved)) ~= ""
+      or scan.has_incident and next(saved) then
       errors.raise("mysql.dump", ("%s on %s %s"):format(file.path, server.name, problem))
     end
   end
@@ -108,7 +109,8 @@ return function(server, options)
   local folder = options.path .. ".part"
   local is_run = writer.make_folder(folder)
   return ops.with({ close = function() writer.remove_folder(folder) end }, function()
-    local saved = errors.within(options.timeout, ("saving the %s log of %s"):format(options.log, server.name), function()
+    local what = ("saving the %s log of %s"):format(options.log, server.name)
+    local saved = errors.within(options.timeout, what, function()
       local needed = is_run and sets.between(options.wanted, options.has) or nil
       local source
       if options.log == "binary" then

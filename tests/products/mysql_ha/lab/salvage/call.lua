@@ -33,7 +33,9 @@ return procedure.define {
     end
     if p.to then
       member.as_administrator(ctx, group:get(p.to), "as administrator", function()
-        attempt(ctx, "apply", function() salvage.apply(group:get(p.to), { path = "saved.sql", timeout = p.seconds }) end)
+        attempt(ctx, "apply", function()
+          salvage.apply(group:get(p.to), { path = "saved.sql", timeout = p.seconds })
+        end)
       end)
     end
   end,

@@ -21,7 +21,7 @@ has_gtids() { [[ $(gtids "$1") == "$2" ]]; }
 data() {
   local table
   for table in $(q "$1" 'SHOW TABLES FROM app'); do
-    echo "$table $(q "$1" "SELECT * FROM app.$table ORDER BY 1" --max-allowed-packet=1G | cksum)"
+    echo "$table $(q "$1" "SELECT * FROM app.$table" --max-allowed-packet=1G | LC_ALL=C sort | cksum)"
   done
 }
 last_log() { q "$1" 'SHOW BINARY LOGS' | tail -n 1 | cut -f1; }
