@@ -21,7 +21,7 @@ return library.define {
     lock = param.string { default = "/locks/mysql_ha", doc = "the node of that lock" },
     max_lag = param.integer { default = 5, doc = "seconds of lag, or of an open write, that forbid a switchover" },
     administrators = param.strings { default = {},
-      doc = "accounts that no application uses, as USER or USER@HOST: they may bypass read_only, and differ on replicas" },
+      doc = "accounts of no application, as USER or USER@HOST: they may bypass read_only, and differ on replicas" },
     accepted_routines = param.strings { default = {},
       doc = "MariaDB: procedures and packages that may run as such an account, as DATABASE.NAME or DATABASE.*" },
     link = param.string { default = "/opt/mysql/current",

@@ -173,7 +173,8 @@ local function give_up(ctx, group, roles, p, failure)
     return found
   end }).value
   replication.attach_all(ctx, group, { roles.new, unpack(roles.replicas, 2) }, old, way_back(roles))
-  local text = ("the switchover was given up, and %s takes writes again: %s"):format(roles.old, reason or failure.message)
+  local text = ("the switchover was given up, and %s takes writes again: %s"):format(old.name,
+    reason or failure.message)
   if not p.resumable then
     ctx:found(("%s. Try again with `%s`"):format(text, group:command("switchover --to " .. roles.new)))
   elseif is_reopened_now then  -- a resume passes here, and begins the next attempt

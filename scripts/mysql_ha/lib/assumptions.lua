@@ -130,14 +130,14 @@ return doctor.declare("mysql_ha", {
     setting = "settings.mysql_ha.max_lag", check = writes.are_short },
   { id = "prepared", text = "No XA transaction stays prepared for long.", check = sessions.prepared_ones_end,
     subjects = function(group) return list.filter(answering(group), function(one) return one:is_writable() end) end },
-  { id = "certificates", text = "Replicas that verify certificates accept that of each server. The check needs openssl.",
+  { id = "certificates", text = "Replicas that verify certificates accept that of each server. Needs openssl.",
     subjects = function(group) return verifying(group)[1] and answering(group) or {} end,
     check = has_accepted_certificate },
   { id = "accounts", text = "Each replica has the accounts of the applications, with their privileges on data.",
     subjects = read_only, check = if_visible(against_primary(accounts.are_on)) },
   { id = "events", text = "Each replica has the enabled events of the primary, and a scheduler that can start.",
     subjects = read_only, check = if_visible(against_primary(events.can_move)) },
-  { id = "keepalived", text = "With `keepalived`, the address can move to each replica that has keepalived, and to one.",
+  { id = "keepalived", text = "With `keepalived`, some replica has it, and the address can move to each that does.",
     subjects = function(group)
       local replicas = settings.keepalived and read_only(group) or {}
       local found = clients.with_keepalived(replicas)

@@ -65,7 +65,7 @@ end
 ---@return { id: integer, user: string }[]
 function sessions.ending(server)
   return server.db:query("SELECT ID AS id, USER AS user FROM information_schema.PROCESSLIST WHERE COMMAND = 'Killed' "
-    .. "AND USER <> 'system user'")
+    .. "AND " .. is_client())
 end
 
 ---@param server mysql_ha.Server

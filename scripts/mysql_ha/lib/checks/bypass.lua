@@ -66,19 +66,22 @@ function bypass.only_administrators(server, accounts)
 end
 
 local ROUTINES = [[
-SELECT db, name, type, definer, security_type AS security, CONVERT(body USING latin1) AS body FROM mysql.proc
+SELECT db, name, type, definer, security_type AS security, CONVERT(`body` USING latin1) AS code FROM mysql.proc
 WHERE type <> 'PACKAGE' AND NOT (db = 'sys' AND security_type = 'INVOKER' AND definer = 'mariadb.sys@localhost')
 ORDER BY 1, 2]]
 local WRITING = { "insert", "update", "delete", "replace", "load", "truncate", "create", "alter", "drop", "rename",
-  "grant", "revoke", "password", "role", "analyze", "optimize", "repair", "flush", "nextval", "setval", "next",
-  "global", "call", "execute", "binlog", "xa" }
+  "grant", "revoke", "analyze", "optimize", "repair", "flush", "nextval", "setval", "call", "execute", "binlog", "xa",
+  "next value", "set password", "default role", "read_only" }
 
 --- By its words, also those in strings and comments. The server does not enforce READS SQL DATA.
 ---@param routine table
 ---@return boolean
 local function may_write(routine)
-  for word in (routine.body or "call"):lower():gsub("/%*m?!%d*", " "):gmatch("[%w_$]+") do
-    if list.contains(WRITING, word) then return true end
+  -- Three functions have the names of statements.
+  local words = (" " .. routine.code:lower() .. " "):gsub("/%*m?!%d*", " "):gsub("replace%(", "("):gsub("insert%(", "(")
+    :gsub("truncate%(", "("):gsub("[^%w_$]+", " ")
+  for _, word in ipairs(WRITING) do
+    if words:find(" " .. word .. " ", 1, true) then return true end
   end
   return false
 end

@@ -40,7 +40,8 @@ local function look(primary, replica, channel)
   for _, option in ipairs(replica.service and { { "-CAfile", channel.ca }, { "-CApath", channel.capath } } or {}) do
     if (option[2] or "") ~= "" then command[#command + 1], command[#command + 2] = option[1], option[2] end
   end
-  return (replica.service and replica:host() or here):read(command, { accept = "any", timeout = settings.times.query })
+  local options = { accept = "any", timeout = settings.times.query }
+  return replica.service and replica:host():read(command, options) or here.read(command, options)
 end
 
 ---@param primary mysql_ha.Server

@@ -27,9 +27,10 @@ local HOLDERS = {
 local function suspects(server)
   for _, condition in ipairs(HOLDERS) do
     local rows = ops.try(function() return server.db:query(SESSIONS:format(condition)) end,
-      { "mysql.access", "mysql.unknown_table" }) or {}
+      { "mysql.access", "mysql.unknown_table", "mysql.statement" }) or {}
     if #rows > 0 then
-      return "; look at the session " .. table.concat(list.map({ unpack(rows, 1, math.min(#rows, SHOWN)) }, function(row)
+      local oldest = { unpack(rows, 1, math.min(#rows, SHOWN)) }
+      return "; look at the session " .. table.concat(list.map(oldest, function(row)
         return ("%s of %s (%s for %s s)"):format(row.id, row.user, row.statement or "idle", row.seconds)
       end), ", ") .. (#rows > SHOWN and (" and %d more"):format(#rows - SHOWN) or "")
     end
