@@ -51,7 +51,7 @@ end
 function clients.can_move(group, new)
   if not library.settings.keepalived then return true, "without keepalived" end
   local why = obstacle(group.servers, new)
-  return not why, why or "the address can move to " .. new.name
+  return not why, why or ("the address can move to " .. new.name)
 end
 
 --- Why the address would not move to `new` once `old` is fenced; nil: it would. The host of `old` is not contacted.

@@ -83,12 +83,12 @@ end
 ---@param ctx any
 ---@param server mysql_ha.Server
 local function kill_on_mysql(ctx, server)
-  local newest
+  local newest = 2 ^ 53
   ---@return boolean
   ---@return string
   local function left()
     local ids = list.map(server.db:query(("SELECT ID AS id FROM information_schema.PROCESSLIST WHERE %s AND COMMAND "
-      .. "<> 'Killed' AND ID <= ? ORDER BY TIME DESC, ID"):format(is_client()), { newest or 2 ^ 53 }),
+      .. "<> 'Killed' AND ID <= ? ORDER BY TIME DESC, ID"):format(is_client()), { newest }),
       function(row) return row.id end)
     -- A session that begins after read_only cannot write.
     newest = 0

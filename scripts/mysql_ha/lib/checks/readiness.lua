@@ -24,7 +24,7 @@ function readiness.require(ctx, group, roles)
   note(events.can_move(old, new))
   for _, name in ipairs(roles.replicas) do
     local replica = group:get(name)
-    local channel = replica.db:replica_settings() or roles.channel
+    local channel = replica.db:replica_settings() or roles.channel or {}
     if certificates.are_verified(replica, channel) then note(certificates.are_accepted(new, replica, channel)) end
   end
   note(sessions.prepared_ones_end(old))

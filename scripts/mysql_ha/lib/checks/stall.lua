@@ -49,13 +49,15 @@ local function of_the_old(old)
   local session = sessions.ending(old)[1]
   if session then return ("the session %s of %s on %s has not ended"):format(session.id, session.user, old.name) end
   local status = old.db:replica_status()
-  local failure = status and (status.io_error or status.applier_error)
-  return failure and ("%s could not replicate from the new primary: %s"):format(old.name, failure.message) or nil
+  if not status then return nil end
+  local failure = status.io_error or status.applier_error
+  if failure then return ("%s could not replicate from the new primary: %s"):format(old.name, failure.message) end
+  return ("the new primary has not counted %s as its replica, whose I/O thread is %s"):format(old.name, status.io)
 end
 
 ---@param old mysql_ha.Server
 ---@param new mysql_ha.Server
----@return string?
+---@return string
 local function of_the_new(old, new)
   -- SHOW REPLICA STATUS can hang behind a STOP REPLICA that waits for the same lock.
   local waiting = new.db:query("SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE USER = 'system user' "
@@ -65,7 +67,10 @@ local function of_the_new(old, new)
   end
   local status = new.db:replica_status()
   local lacking = transactions.lacking(old:executed(), tostring(old:value "@@server_id"), new:executed())
-  if not status or lacking == "" then return nil end
+  if not status or lacking == "" then
+    return ("%s has all transactions, but the servers were too slow to exchange their roles; raise --max-outage")
+      :format(new.name)
+  end
   local failure = status.io_error or status.applier_error
   if failure then return ("the replication of %s has failed: %s"):format(new.name, failure.message) end
   return ("%s has not applied %s: its I/O thread is %s, its applier is %s, and its lag is %s s%s"):format(new.name,
@@ -91,8 +96,7 @@ function stall.reason(old, new, failure, limit)
   if silence then
     reason = silence.code == "deadline.exceeded" and asked.name .. " does not answer" or silence.message
   end
-  return ("after %s, %s"):format(ops.duration_text(limit),
-    reason or ("%s was not ready, although no server shows an error; raise --max-outage"):format(new.name))
+  return ("after %s, %s"):format(ops.duration_text(limit), reason)
 end
 
 return stall
