@@ -2,7 +2,7 @@
 local list = require "ops.list"
 local history, rejoin = require "mysql_ha.lib.decision.history", require "mysql_ha.lib.decision.rejoin"
 local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
-local verdict = require "mysql_ha.lib.decision.verdict"
+local switchover, verdict = require "mysql_ha.lib.decision.switchover", require "mysql_ha.lib.decision.verdict"
 
 local failover = {}
 
@@ -39,12 +39,38 @@ failover.words_of = words_of
 ---@return boolean
 local function cannot_commit(member) return member.disk ~= nil or member.stalled ~= nil end
 
+--- Silent servers that may run as a primary. The survivors may have missed an earlier failover, or have been replicas
+--- of a replica, so the server that they point to need not be the last primary unless it is writable.
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@return string[]
+local function rivals_of(view, old)
+  return topology.names(list.filter(view.silent, function(member)
+    return member ~= old and not member.is_stopped and (not old.writable or member.writable or #view:below(member) > 0)
+  end))
+end
+
+--- Why a server that a replica hears must not be fenced.
+---@param view mysql_ha.View
+---@param heard mysql_ha.Member
+---@param listener mysql_ha.Member
+---@param old mysql_ha.Member
+---@return mysql_ha.Finding
+local function still_heard(view, heard, listener, old)
+  local text = ("%s still hears %s%s"):format(listener.name, heard == old and "the primary " or "", heard.name)
+  if heard.state ~= "up" then
+    return view:finding(heard, text .. ". A replica notices a frozen primary only after its slave_net_timeout. If the "
+      .. "primary does not serve its clients, kill it with SIGKILL, and try again")
+  end
+  local can_switch = heard.writable and switchover.decide(view, { procedure = "switchover" })
+  return can_switch and view:finding(heard, text, "switchover", "If it works, use") or view:redirect(text)
+end
+
 --- Why no failover may begin; nil: one may.
 ---@param view mysql_ha.View
----@param request mysql_ha.Request
 ---@param old mysql_ha.Member?
 ---@return mysql_ha.Finding?
-local function obstacle(view, request, old)
+local function obstacle(view, old)
   local roles = view.roles
 
   -- A source that is known only by another name may be the primary, and alive.
@@ -55,31 +81,50 @@ local function obstacle(view, request, old)
       topology.address(listener)))
   end
 
+  -- A failover next to a writable primary would open a second one.
   local writer = roles.primary or roles.rivals[1]
   if writer and writer ~= old or roles.rivals[2] then
     return view:redirect((writer --[[@as mysql_ha.Member]]).name .. " is writable, so there is a primary")
   end
   if not old then return view:redirect "the replicas do not show which server was the primary" end
 
-  -- If only opshost has lost its connection, the fence would kill a primary that serves its clients.
-  listener = view:listener(old)
-  local is_useless = cannot_commit(old) or old.state == "up" and not roles.primary and roles.head ~= old
-  if listener and not is_useless then
-    local text = ("%s still hears the primary %s"):format(listener.name, old.name)
-    if old.state == "up" and old.writable then return view:finding(old, text, "switchover", "If it works, use") end
-    if old.state == "up" then return view:redirect(text) end
-    return view:finding(old, text .. ". A replica notices a frozen primary only after its slave_net_timeout. If the "
-      .. "primary does not serve its clients, kill it with SIGKILL, and try again")
+  -- A replica that --old names by mistake would be the measure of what must not be lost.
+  if old ~= writer and view.source[old] then
+    return view:redirect(("%s is a replica of %s, and not the primary"):format(old.name, view.source[old].name))
   end
 
-  if not request.old and (old.state == "up" or old.state == "unknown" or listener) then
-    local text = ("the primary %s answers"):format(old.name)
-    if roles.head == old and not cannot_commit(old) then
-      return view:redirect(("%s. To replace it anyway, add --old %s. Otherwise"):format(text, old.name))
-    end
-    return view:finding(old, text, words_of(request, { old = old.name }), "To replace it anyway, use")
+  -- If only opshost has lost its connection, the fence would kill a primary that serves its clients.
+  local is_useless = cannot_commit(old) or old.state == "up" and not roles.primary and roles.head ~= old
+  for _, name in ipairs { old.name, unpack(rivals_of(view, old)) } do
+    local member = view.by_name[name]
+    listener = view:listener(member)
+    if listener and not (member == old and is_useless) then return still_heard(view, member, listener, old) end
   end
   return nil
+end
+
+--- A primary that answers, or that a replica hears, is replaced only if --old names it.
+---@param view mysql_ha.View
+---@param old mysql_ha.Member
+---@return boolean
+function failover.needs_name(view, old)
+  return old.state == "up" or old.state == "unknown" or view:listener(old) ~= nil
+end
+
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@param old mysql_ha.Member
+---@return mysql_ha.Finding
+local function without_name(view, request, old)
+  local text = ("the primary %s answers"):format(old.name)
+  if view.roles.head == old and not cannot_commit(old) then
+    return view:redirect(("%s. To replace it anyway, add --old %s. Otherwise"):format(text, old.name))
+  end
+  local _, refusal = failover.decide(view, setmetatable({ old = old.name }, { __index = request }))
+  if not refusal then
+    return view:finding(old, text, words_of(request, { old = old.name }), "To replace it anyway, use")
+  end
+  return { server = old.name, command = refusal.command, text = ("%s; and %s"):format(text, refusal.text) }
 end
 
 ---@class mysql_ha.Candidate
@@ -139,11 +184,19 @@ local function unproven(found, member, chosen)
   return found.is_errant[member] and "" or transactions.lacking(found.extra[member], member.id, chosen.reached)
 end
 
+---@param view mysql_ha.View
 ---@param found mysql_ha.History
 ---@param chosen mysql_ha.Candidate
 ---@return string[]
-local function risks_of(found, chosen)
+local function risks_of(view, found, chosen)
   local risks = { chosen.harm }
+
+  -- If --old names a dead replica, its local statements would count as writes of the primary.
+  local last = view.roles.last
+  if last and view:below(last)[1] and not view:below(found.old)[1] then
+    risks[#risks + 1] = ("the replicas point to %s, so %s may not have been the primary"):format(last.name,
+      found.old.name)
+  end
   if chosen.lacks ~= "" then
     risks[#risks + 1] = ("%s lacks %s of %s, and cannot get that"):format(chosen.member.name, chosen.lacks,
       found.old.name)
@@ -183,17 +236,6 @@ local function followers_of(view, found, chosen)
   return good, left
 end
 
---- Silent servers that may run as a primary. The survivors may have missed an earlier failover, or have been replicas
---- of a replica, so the server that they point to need not be the last primary unless it is writable.
----@param view mysql_ha.View
----@param old mysql_ha.Member
----@return string[]
-local function rivals_of(view, old)
-  return topology.names(list.filter(view.silent, function(member)
-    return member ~= old and not member.is_stopped and (not old.writable or member.writable or #view:below(member) > 0)
-  end))
-end
-
 ---@param view mysql_ha.View
 ---@param found mysql_ha.History
 ---@param chosen mysql_ha.Candidate
@@ -211,7 +253,7 @@ local function action_of(view, found, chosen)
     received = skips_relay_log and new.executed or new.received, skips_relay_log = skips_relay_log, lock = new.lock,
     writable = topology.names(list.filter(found.survivors, function(member) return member.writable end)),
     sources = chosen.sources, has_semi_sync = has_semi_sync, acknowledgements = has_semi_sync and state.required or 1,
-    verdict = verdict.of(view, found, chosen.reached, risks_of(found, chosen)) }
+    verdict = verdict.of(view, found, chosen.reached, risks_of(view, found, chosen)) }
 end
 
 --- The command of a request with other values for `old` and `to`, and with all flags that it then needs.
@@ -273,9 +315,10 @@ end
 ---@return mysql_ha.Finding? refusal  its command has all flags that the failover needs
 function failover.decide(view, request)
   local old = view.by_name[request.old or ""] or view.roles.primary or view.roles.last
-  local refusal = obstacle(view, request, old)
+  local refusal = obstacle(view, old)
   if refusal then return nil, refusal end
   ---@cast old mysql_ha.Member
+  if not request.old and failover.needs_name(view, old) then return nil, without_name(view, request, old) end
 
   -- A server without data, or without space for a write, cannot be the primary under any flag.
   local found = history.of(view, old, request)

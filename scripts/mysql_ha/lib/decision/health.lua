@@ -42,7 +42,7 @@ end
 ---@param text string
 ---@return mysql_ha.Finding
 local function with_failover(view, old, text)
-  local is_named = old.state == "up" or old.state == "unknown" or view:listener(old) ~= nil or old ~= view.roles.last
+  local is_named = failover.needs_name(view, old) or old ~= view.roles.last
   local request = { procedure = "failover", old = is_named and old.name or nil }
   return with_cure(view, old, text, failover.words_of(request, {}), select(2, failover.decide(view, request)))
 end

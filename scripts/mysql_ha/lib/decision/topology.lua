@@ -11,6 +11,7 @@ local topology = {}
 ---@field up mysql_ha.Member[]
 ---@field silent mysql_ha.Member[]  all others
 ---@field source table<mysql_ha.Member, mysql_ha.Member?>
+---@field replicas table<mysql_ha.Member, mysql_ha.Member[]>
 ---@field roles mysql_ha.Roles
 ---@field findings mysql_ha.Finding[]
 local View = {}
@@ -21,7 +22,7 @@ View.__index = View
 ---@return mysql_ha.View
 function topology.of(facts, settings)
   local view = setmetatable({ settings = settings, selection = facts.selection, members = facts.members, by_name = {},
-    up = {}, silent = {}, source = {} }, View)
+    up = {}, silent = {}, source = {}, replicas = {} }, View)
   for _, member in ipairs(facts.members) do
     view.by_name[member.name] = member
     table.insert(member.state == "up" and view.up or view.silent, member)
@@ -35,6 +36,11 @@ function topology.of(facts, settings)
         and (only.origin or channel.origin) == (channel.origin or only.origin)
       view.source[member] = view.by_name[channel.source or ""] or may_be_only and only or nil
     end
+  end
+  for _, member in ipairs(facts.members) do
+    view.replicas[member] = list.filter(view.up, function(other)
+      return other ~= member and view:is_below(other, member)
+    end)
   end
   return view
 end
@@ -65,10 +71,8 @@ function View:is_below(member, other)
 end
 
 ---@param member mysql_ha.Member
----@return mysql_ha.Member[]
-function View:below(member)
-  return list.filter(self.up, function(other) return other ~= member and self:is_below(other, member) end)
-end
+---@return mysql_ha.Member[]  its replicas, and theirs
+function View:below(member) return self.replicas[member] end
 
 ---@param source mysql_ha.Member
 ---@return mysql_ha.Member[]  those that point to it directly

@@ -162,6 +162,43 @@ local function check_service(world, decision)
   end
 end
 
+local function set_of(names)
+  local set = {}
+  for _, name in ipairs(names) do set[name] = true end
+  return set
+end
+
+local IS_PLAIN = set_of { "plain", "idle", "db2 was the primary", "db2 was the primary, idle since" }
+local CAN_CATCH_UP = set_of { "healthy", "behind", "backlog", "locked", "lock wait timeout", "threads stopped", "alias",
+  "purged", "restarted with a backlog", "relay log deleted" }
+local IS_UNFIT = set_of { "errant", "delayed", "full disk", "duplicate key", "emptied", "dead" }
+
+--- The flags that the advice must do without in the plain cases.
+local function needless_flags(state)
+  local healthy, errant, fit, unfit, fate = 0, 0, 0, 0, state.fate.name
+  for _, condition in ipairs(state.conditions) do
+    local name = condition.name
+    healthy, errant = healthy + (name == "healthy" and 1 or 0), errant + (name == "errant" and 1 or 0)
+    fit, unfit = fit + (CAN_CATCH_UP[name] and 1 or 0), unfit + (IS_UNFIT[name] and 1 or 0)
+  end
+  if not IS_PLAIN[state.history.name] or fit == 0 or fit + unfit < #state.conditions then return {} end
+  local is_clean = healthy > 0 and healthy + errant == #state.conditions
+  local is_covered = state.site.is_lossless and #state.conditions > 1 and (fate == "dead" or fate == "off")
+  if is_clean and (fate == "up" or fate == "restarted" or is_covered) then
+    return { "--accept-loss", "--allow-async", "--to" }
+  end
+  local has_log = state.site.has_ssh and (fate == "dead" or fate == "dead with an unsent write" or fate == "frozen")
+  return has_log and { "--accept-loss", "--to" } or {}
+end
+
+local function check_flags(world, state)
+  for _, flag in ipairs(needless_flags(state)) do
+    for _, line in ipairs(world.path) do
+      if line:find("^opshost") and line:find(flag, 1, true) then violation("needless flag", "%s", line) end
+    end
+  end
+end
+
 local function play(world, state, options)
   if state.fate.interrupts_after then
     local command = command_of(world, procedures.decide(world).findings[1])
@@ -173,7 +210,7 @@ local function play(world, state, options)
   if options.command then run(world, "opshost run mysql_ha." .. options.command, true) end
   local decision = follow(world)
   check_service(world, decision)
-  world.steps_to_service = #world.path
+  if not options.command and not options.cannot_read_logs then check_flags(world, state) end
   for _, server in ipairs(world) do
     if server.process == "off" then
       table.insert(world.path, server.name .. " boots")
@@ -198,7 +235,8 @@ function on_call.play(decide, state, options)
   local world = space.build(state)
   world.decide, world.path, world.cannot_read_logs = decide, {}, options.cannot_read_logs
   local is_right, failure = xpcall(play, function(problem)
-    return type(problem) == "table" and problem.kind and problem or { kind = "error", text = debug.traceback(tostring(problem)) }
+    if type(problem) == "table" and problem.kind then return problem end
+    return { kind = "error", text = debug.traceback(tostring(problem)) }
   end, world, state, options)
   if is_right then return world, nil end
   world.limit = limits.that_explains(world, failure)

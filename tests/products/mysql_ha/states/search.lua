@@ -1,6 +1,16 @@
 -- Plays many states, and reports the first state of each kind of violation with its path.
 local on_call, space = require "products.mysql_ha.states.on_call", require "products.mysql_ha.states.space"
 
+local SEED = tonumber(os.getenv "STATES_SEED") or 1
+
+--- Returns a function that draws a number from 1 to its argument.
+local function generator(number)
+  return function(most)
+    number = number * 48271 % 2147483647
+    return math.floor(number / 7) % most + 1
+  end
+end
+
 local search = {}
 search.__index = search
 
@@ -19,8 +29,17 @@ function search:play(state, options)
   return world
 end
 
-function search:enumerate(size, accepts)
-  space.each(size, accepts, function(state) self:play(state, {}) end)
+--- Plays every story that `accepts(story)` takes. With `stride`, each story is played on only one of that many sites,
+--- which take turns; the seeds from 1 to `stride` together cover all sites.
+function search:enumerate(size, accepts, stride)
+  local random = generator(1)
+  space.each_story(size, function(story)
+    if not accepts(story) then return end
+    local turn = random(#space.SITES) + SEED
+    for i, site in ipairs(space.SITES) do
+      if (i + turn) % (stride or 1) == 0 then self:play(setmetatable({ site = site }, { __index = story }), {}) end
+    end
+  end)
   return self
 end
 
@@ -29,13 +48,9 @@ local IDEAS = { "failover", "failover --allow-async", "failover --to db2", "fail
   "repair", "repair --allow-async", "rejoin --target db1", "rejoin --target db2", "switchover" }
 
 --- Random states. In half of them the person begins with a command of their own. All end with a switchover.
-function search:sample(size, count, seed)
-  print(("%d random states of %d members; STATES_SEED=%d repeats them"):format(count, size, seed))
-  local number = seed
-  local function random(most)
-    number = number * 48271 % 2147483647
-    return math.floor(number / 7) % most + 1
-  end
+function search:sample(size, count)
+  print(("%d random states of %d members; STATES_SEED=%d repeats them"):format(count, size, SEED))
+  local random = generator(SEED)
   for _ = 1, count do
     self:play(space.sample(size, random), { command = IDEAS[random(2 * #IDEAS)], switches_over = true })
   end

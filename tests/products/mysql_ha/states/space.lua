@@ -236,24 +236,28 @@ function space.build(state)
   return world
 end
 
---- Calls fn with every state of that many members for which `accepts(state)` is true.
-function space.each(size, accepts, fn)
-  local function fill(site, history, fate, conditions)
-    if #conditions == size - 1 then
-      local state = { site = site, history = history, fate = fate, conditions = conditions }
-      return accepts(state) and fn(state)
-    end
-    for _, condition in ipairs(#conditions < (history.uses or 0) and { space.CONDITIONS.healthy } or space.CONDITIONS) do
+--- Calls fn with every story of that many members: a state without its site.
+function space.each_story(size, fn)
+  local function fill(history, fate, conditions)
+    if #conditions == size - 1 then return fn { history = history, fate = fate, conditions = conditions } end
+    local is_decided = #conditions < (history.uses or 0)
+    for _, condition in ipairs(is_decided and { space.CONDITIONS.healthy } or space.CONDITIONS) do
       local longer = { unpack(conditions) }
       longer[#longer + 1] = condition
-      fill(site, history, fate, longer)
+      fill(history, fate, longer)
     end
   end
-  for _, site in ipairs(space.SITES) do
-    for _, history in ipairs(space.HISTORIES) do
-      for _, fate in ipairs((history.uses or 0) < size and space.FATES or {}) do fill(site, history, fate, {}) end
-    end
+  for _, history in ipairs(space.HISTORIES) do
+    for _, fate in ipairs((history.uses or 0) < size and space.FATES or {}) do fill(history, fate, {}) end
   end
+end
+
+--- The stories of three members that are enumerated. After the plain history, where the replicas differ only in their
+--- names, those are all pairs of conditions in one order. After any other, at least one replica has no condition.
+function space.is_enumerated(story)
+  local first, second = story.conditions[1].name, story.conditions[2].name
+  if story.history.name == "plain" then return first <= second end
+  return first == "healthy" or second == "healthy"
 end
 
 --- A random state, in which about half of the replicas are healthy. `random(n)` returns a number from 1 to n.
