@@ -52,7 +52,7 @@ publish_clients() {
   from=$(mysql_clients)
   [[ -n $from ]] || return 0
   mkdir "$LAB_DIR/mysql/clients"
-  for name in mysql mysqldump mysql_config_editor mariadb mariadb-dump; do
+  for name in mysql mysqldump mysqlbinlog mysql_config_editor mariadb mariadb-dump mariadb-binlog; do
     [[ ! -e $from/$name ]] || ln -s "$from/$name" "$LAB_DIR/mysql/clients"
   done
   echo "PATH=$LAB_DIR/mysql/clients:\$PATH" >>"$PUBLISH_TO"

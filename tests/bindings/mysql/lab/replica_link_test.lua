@@ -26,7 +26,7 @@ t.test("a replica with a wrong password or port has not caught up", function()
   t.equal(replica:wait_caught_up(primary, SOON).io, "running")
 end)
 
-support.breaking_test("a replica catches up with a primary that goes down during the wait", function()
+t.test("a replica catches up with a primary that goes down during the wait", function()
   if support.is_mariadb then t.skip "the comparison of MariaDB's positions needs the primary until the end" end
   pair.reset()
   replica:session(function(session)
