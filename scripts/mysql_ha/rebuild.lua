@@ -2,9 +2,11 @@
 -- Replaces the data of a replica by a copy of another server. The old data is kept, unless the operator gives it up.
 local list, procedure = require "ops.list", require "ops.procedure"
 local assumptions, data = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.seed.data"
-local findings = require "mysql_ha.lib.findings"
+local fence, findings = require "mysql_ha.lib.fence", require "mysql_ha.lib.findings"
 local groups, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
 local methods, replication = require "mysql_ha.lib.seed.methods", require "mysql_ha.lib.replication"
+local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
+local events, xa = require "mysql_ha.lib.events", require "mysql_ha.lib.seed.xa"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
 ---@class mysql_ha.Rebuild
@@ -20,6 +22,9 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 ---@field delay integer?  its MASTER_DELAY
 ---@field directory string?  the target's data directory; nil without ssh
 ---@field outer_logs string[]  the base names of its logs outside of that directory
+---@field is_emptied boolean?  an earlier rebuild has begun to delete the target's data
+---@field own_xa string?  a prepared XA transaction that only the target has
+---@field has_checks boolean?  nil: a run of version 0.3.0, which checks neither the dump nor XA transactions
 ---@field method string
 ---@field work string  the directory for the copy and the old data; for a dump, the start of the names of its files
 ---@field size number  the bytes of the copy
@@ -37,7 +42,8 @@ local function choose_donor(ctx, survey, p)
   local donors = list.filter(survey.members, function(one)
     local status = one.source == survey.primary and one.status
     return one.name ~= p.target and status and status.io == "running" and status.applier == "running"
-      and one.errant == "" and #one.filters == 0 and (status.lag or math.huge) <= settings.max_lag and status.delay == 0
+      and not one.error and one.errant == "" and #one.filters == 0 and status.delay == 0
+      and (status.lag or math.huge) <= settings.max_lag
   end)
   local names = list.map(donors, function(one) return one.name end)
   names[#names + 1] = survey.primary
@@ -51,10 +57,47 @@ end
 ---@param ctx any
 ---@param servers mysql_ha.Group
 ---@param p table
----@return table  the first fields of a mysql_ha.Rebuild
-local function inspect(ctx, servers, p)
+local function require_dispensable(ctx, servers, p)
   local is_dispensable, seen = member.is_dispensable(servers, p.target, p.allow_stall)
   if not is_dispensable then ctx:refuse(("%s cannot be rebuilt now: %s"):format(p.target, seen)) end
+end
+
+-- Argument: SERVICE. Succeeds if a failover has blocked its start.
+local IS_FENCED = [[
+[ -e "/etc/systemd/system/${1%.service}.service.d/opshost-fence.conf" ] ||
+  { [ ! -d /run/systemd/system ] && [ -e "/etc/init.d/$1" ] && [ ! -x "/etc/init.d/$1" ]; }]]
+
+--- Starts a fenced target read-only: most methods need a server that runs.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param p table
+local function start_if_fenced(ctx, servers, p)
+  local target = servers:get(p.target)
+  local is_fenced = ctx:fact("the target is fenced", function()
+    if p.data_directory or not target.service or target:answers() or not target:host():alive() then return false end
+    return target:host():read({ "sh", "-c", IS_FENCED, "sh", target.service }, { accept = { 0, 1 } }).exit_code == 0
+  end)
+  if not is_fenced then return end
+  ctx:group("fence", function()
+    local primary = ctx:fact("primary", function()
+      require_dispensable(ctx, servers, p)
+      return servers:survey().primary
+    end)
+    fence.lift(ctx, target)
+    -- Only a former primary knows which events were enabled.
+    local ran = ctx:fact("events", function()
+      return { names = events.enabled(target), scheduler = target:value "@@GLOBAL.event_scheduler" }
+    end)
+    events.move(ctx, servers:get(primary), ran.names, #ran.names > 0 and ran.scheduler == "ON")
+  end)
+end
+
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param p table
+---@return table  the first fields of a mysql_ha.Rebuild
+local function inspect(ctx, servers, p)
+  require_dispensable(ctx, servers, p)
   local survey, target = servers:survey(), servers:get(p.target)
   local own, donor = survey.by_name[p.target], choose_donor(ctx, survey, p)
   if not own.reachable and not findings.is_down(own) then
@@ -63,7 +106,13 @@ local function inspect(ctx, servers, p)
   end
   local layout = target.service and (own.reachable and data.layout(target)
     or p.data_directory and { directory = data.real_path(target, p.data_directory), logs = {} }) or { logs = {} }
+  local primary, is_emptied = servers:get(survey.primary), own.reachable and data.is_marked(target)
+  -- Without errant transactions, the primary has prepared the same ones, and may have ended them since.
+  local prepared = own.reachable and not is_emptied and xa.prepared(target) or {}
+  local has_own = prepared[1] and transactions.extra(target, primary) ~= ""
   return {
+    is_emptied = is_emptied, own_xa = has_own and xa.without(prepared, xa.prepared(primary))[1] or nil,
+    has_checks = true,
     primary = survey.primary, from = donor, version = survey.by_name[donor].version:match("^[%d.]+"),
     target_version = own.version and own.version:match("^[%d.]+"), delay = own.status and own.status.delay,
     channel = own.status and replication.settings(target), directory = layout.directory,
@@ -83,7 +132,8 @@ local function choose_method(ctx, job, wanted)
     if not obstacle then return { name = name, skipped = reasons[1] } end
     reasons[#reasons + 1] = ("%s is not possible: %s"):format(name, obstacle)
   end
-  return ctx:refuse(table.concat(reasons, "; "))
+  return ctx:refuse(table.concat(reasons, "; ") .. (job.target_version and "" or (". `%s` starts %s, also if it is "
+    .. "fenced"):format(job.servers:command("rejoin --target " .. job.target.name), job.target.name)))
 end
 
 --- The disk that decides whether the old data can be kept: its free bytes, and the sizes of copy and old data.
@@ -109,6 +159,36 @@ local function measure(ctx, job)
   return { place = "this machine", free = free - old, size = size, old = old }
 end
 
+--- What a failover has switched off comes back with the target: semi-sync on the primary, and keepalived.
+---@param ctx any
+---@param job mysql_ha.Rebuild
+local function restore_protection(ctx, job)
+  local servers, target = job.servers, job.target
+  ---@return mysql_ha.Server
+  local function primary() return member.primary_of(ctx, servers, target, job.primary) end
+  if settings.lossless and ctx:fact("semi-sync is off", function() return not semi_sync.of_primary(primary()) end) then
+    local _, failure = ctx:try("semi-sync", function()
+      servers:locked(function()
+        ctx:step("switch semi-sync on", {
+          title = "switch semi-sync on", repeatable = true,
+          run = function() replication.acknowledge(servers, primary(), { source_enabled = "ON" }) end,
+          -- A rollback goes on to stop the target, for which commits would wait.
+          undo = function()
+            if not member.is_dispensable(servers, target.name) then
+              semi_sync.set(primary(), { source_enabled = "OFF" })
+            end
+          end,
+        })
+      end)
+    end, { "wait.timeout" })
+    if failure then
+      ctx:found(("%s is rebuilt, but semi-sync stays off: %s. `%s` names the next command"):format(target.name,
+        failure.message, servers:command "status"))
+    end
+  end
+  fence.restore_keepalived(ctx, target)
+end
+
 return procedure.define {
   summary = "Replace the data of a replica by a copy of another server", api = 1,
   forbid_skips = "a server with a part of the data could become a replica",
@@ -123,13 +203,20 @@ return procedure.define {
     save_to = param.path { default = ".", doc = "the directory for dumps" },
     allow_stall = member.ALLOW_STALL,
   },
-  uses = { mysql = "change", ssh = "destroy", ["local"] = "destroy", http = "change" },
+  uses = { mysql = "change", ssh = "destroy", ["local"] = "destroy", http = "change", zk = "change" },
   run = function(ctx, p)
     local servers = groups.of_arguments { "--servers", table.concat(p.servers, ",") }
     local target = servers:get(p.target)
+    start_if_fenced(ctx, servers, p)
     assumptions:require(ctx, servers, { "supported", "identity" })
     local job = ctx:fact("servers", function() return inspect(ctx, servers, p) end)
     job.servers, job.target, job.donor, job.allow_stall = servers, target, servers:get(job.from), p.allow_stall
+    if job.is_emptied and not job.channel then
+      -- The interrupted rebuild has detached the target, and only its journal still has these.
+      local last = ctx:last("mysql_ha.rebuild", { target = target.name })
+      local before = last and last.facts.servers or {}
+      job.channel, job.delay = before.channel, before.delay
+    end
     ctx:require("the replication account works", function()
       return replication.can_log_in(job.donor, target, job.channel or replication.usual_settings(servers))
     end)
@@ -154,7 +241,15 @@ return procedure.define {
 
     method.seed(ctx, job)
     member.replicate(ctx, servers, target, job.primary, job.channel)
+    if job.has_checks and not ctx.planning then
+      ctx:require(target.name .. " has the prepared XA transactions", function()
+        local is_complete, seen = xa.is_complete(target, member.primary_of(ctx, servers, target, job.primary))
+        return is_complete, is_complete and seen or ("%s. Run `opshost abandon last`, then `%s`"):format(seen,
+          servers:command("rebuild --target " .. target.name))
+      end)
+    end
     if (job.delay or 0) > 0 then member.delay(ctx, target, job.delay) end
+    restore_protection(ctx, job)
     if job.old_data then
       ctx:log(("The old data of %s is in %s. Delete it when you no longer need it."):format(target.name, job.old_data))
     end

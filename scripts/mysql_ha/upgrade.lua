@@ -119,7 +119,7 @@ return procedure.define {
   run = function(ctx, p)
     check_parameters(ctx, p)
     local servers = group.open(p.servers)
-    local selected, primary = rolling.check(ctx, servers, p)
+    local selected, primary = rolling.check(ctx, servers, p, p.version)
     local old = {}
     for _, name in ipairs(selected) do old[name] = check_server(ctx, servers:get(name), p) end
     local names = list.filter(selected, function(name) return old[name].version ~= p.version end)

@@ -90,7 +90,8 @@ local function start(server) service.start(server:host(), server.service, { time
 ---@param server mysql_ha.Server
 local function stop(server) service.stop(server:host(), server.service, { timeout = times.start }) end
 
---- Stops the service. A rollback starts it again, with the replication threads that ran.
+--- Stops the service. A rollback starts it again, with the replication threads that ran. The lock covers the check of
+--- the roles and the stop: afterwards other operators see a server that is down, and a failover need not wait.
 ---@param ctx any
 ---@param servers mysql_ha.Group
 ---@param server mysql_ha.Server
@@ -117,7 +118,9 @@ function M.stop(ctx, servers, server, allow_stall)
     end,
     undo_title = "start " .. server.name .. " as it was",
   }
-  M.while_dispensable(ctx, servers, server, allow_stall, function() ctx:step("stop", step) end)
+  servers:locked(function()
+    M.while_dispensable(ctx, servers, server, allow_stall, function() ctx:step("stop", step) end)
+  end)
 end
 
 --- Starts the service. `has_changed`: its files were changed, so a rollback has to stop it before it restores them.
@@ -140,6 +143,22 @@ function M.start(ctx, server, has_changed)
   })
 end
 
+--- The only writable server beside `server`. The roles may have changed since the run began.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param server mysql_ha.Server
+---@param expected string  the primary in a plan
+---@return mysql_ha.Server
+function M.primary_of(ctx, servers, server, expected)
+  if ctx.planning then return servers:get(expected) end
+  local writable = list.filter(servers:others(server.name), function(other)
+    return other:answers() and other:is_writable()
+  end)
+  if #writable == 1 then return writable[1] end
+  return ctx:fail(("%s needs one primary, and %d other servers are writable; see `%s`"):format(server.name, #writable,
+    servers:command("status")))
+end
+
 --- Makes a server a read-only replica of the present primary, and waits until it has caught up.
 ---@param ctx any
 ---@param servers mysql_ha.Group
@@ -148,25 +167,19 @@ end
 ---@param channel table?  from replication.settings, if the server has lost its own
 function M.replicate(ctx, servers, server, expected, channel)
   ---@return mysql_ha.Server
-  local function primary()
-    if ctx.planning then return servers:get(expected) end
-    local writable = list.filter(servers:others(server.name), function(other)
-      return other:answers() and other:is_writable()
-    end)
-    if #writable == 1 then return writable[1] end
-    return ctx:fail(("%s needs one primary, and %d other servers are writable; see `%s`"):format(server.name, #writable,
-      servers:command("status")))
-  end
-  ctx:step("replicate", {
-    title = "make " .. server.name .. " replicate from the primary", repeatable = true,
-    timeout = times.attach, every = "200ms",
-    run = function()
-      local source = primary()
-      replication.follow(servers, server, source, { channel = channel, semi_sync = semi_sync.of_primary(source) })
-    end,
-    verify = function() return replication.follows(server, primary()) end,
-    undo = function() end,
-  })
+  local function primary() return M.primary_of(ctx, servers, server, expected) end
+  servers:locked(function()
+    ctx:step("replicate", {
+      title = "make " .. server.name .. " replicate from the primary", repeatable = true,
+      timeout = times.attach, every = "200ms",
+      run = function()
+        local source = primary()
+        replication.follow(servers, server, source, { channel = channel, semi_sync = semi_sync.of_primary(source) })
+      end,
+      verify = function() return replication.follows(server, primary()) end,
+      undo = function() end,
+    })
+  end)
   ctx:wait(server.name .. " has caught up", function()
     if ctx.planning then return false, "only after the changes" end
     local status = server.db:replica_status()

@@ -2,6 +2,7 @@
 local assumptions, findings = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.findings"
 local group, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
 local list, param = require "ops.list", require("ops.procedure").param
+local memory_tables = require "mysql_ha.lib.checks.memory_tables"
 
 local M = {}
 
@@ -16,24 +17,46 @@ function M.params(params)
   return params
 end
 
+--- A restart empties MEMORY tables, and the server logs that as a transaction of its own, even if they were empty.
+---@param servers mysql_ha.Group
+---@param survey table
+---@param names string[]
+---@param version string?
+---@return string?
+local function memory_obstacle(servers, survey, names, version)
+  for _, name in ipairs(names) do
+    local tables = survey.by_name[name].version:match("^[%d.]+") ~= version and memory_tables.names(servers:get(name))
+    if tables and tables[1] then
+      return ("a restart would empty the MEMORY tables of %s (%s), and give it errant transactions. Drop them, or "
+        .. "convert each on %s with `ALTER TABLE %s ENGINE = InnoDB`"):format(name, table.concat(tables, ", "),
+        survey.primary, tables[1])
+    end
+  end
+  return nil
+end
+
 --- Refuses unless all servers are healthy. Returns the names of the selected ones, and of the primary.
 ---@param ctx any
 ---@param servers mysql_ha.Group
 ---@param p table
+---@param version string?  servers that have this version are not restarted
 ---@return string[]
 ---@return string
-function M.check(ctx, servers, p)
+function M.check(ctx, servers, p, version)
   for _, name in ipairs(p.only or {}) do servers:get(name) end
   if p.to then servers:get(p.to) end
   local names = list.filter(servers.names, function(name) return not p.only or list.contains(p.only, name) end)
   assumptions:require(ctx, servers, { "supported", "identity", "gtid", "login" })
   local start = ctx:fact("state at the start", function()
     local survey = servers:survey()
-    return { primary = survey.primary, finding = findings.of(servers, survey)[1] }
+    local finding = findings.of(servers, survey)[1]
+    return { primary = survey.primary, finding = finding,
+      memory = not finding and memory_obstacle(servers, survey, names, version) or nil }
   end)
   if start.finding then
     ctx:refuse("all servers must be healthy first, but " .. findings.sentence(start.finding))
   end
+  if start.memory then ctx:refuse(start.memory) end
   for _, name in ipairs(names) do member.require_restartable(ctx, servers:get(name)) end
   return names, start.primary
 end

@@ -1,10 +1,12 @@
 -- The data of a server: where it is, how large it is, and the steps that delete it.
 local list, text = require "ops.list", require "ops.text"
 local machine = require "local"
-local member = require "mysql_ha.lib.member"
+local member, version = require "mysql_ha.lib.member", require "ops.version"
+local xa = require "mysql_ha.lib.seed.xa"
 local times = require("mysql_ha.library").settings.times
 
-local M = {}
+-- A server with this schema has no usable data. Its own binary log and its replicas never see the schema.
+local M = { MARKER = "opshost_rebuilding" }
 
 ---@class mysql_ha.Layout
 ---@field directory string  the data directory, without links
@@ -106,47 +108,86 @@ function M.while_unused(ctx, job, body)
   end, body, { in_rollback = true })
 end
 
---- Refuses, unless the operator gives up the old data. --yes does not.
+--- Refuses, unless the operator gives up the old data, or an earlier rebuild has deleted it. --yes does not.
 ---@param ctx any
 ---@param job mysql_ha.Rebuild
 ---@param why string
 function M.ask_to_delete(ctx, job, why)
-  local answer = ctx:choose("the old data", { choices = { "delete it", "keep it" }, assume = "delete it",
+  local answer = job.is_emptied and "delete it" or ctx:choose("the old data", {
+    choices = { "delete it", "keep it" }, assume = "delete it",
     text = ("The old data of %s cannot be kept. %s. Transactions that only %s has are lost with it. Delete it?"):format(
       job.target.name, why, job.target.name) })
   if answer == "keep it" then ctx:refuse(("%s is not rebuilt, and keeps its data. %s"):format(job.target.name, why)) end
   job.old_data = nil
 end
 
+--- Whether a rebuild has begun to delete the data of a server that runs.
+---@param server mysql_ha.Server
+---@return boolean
+function M.is_marked(server)
+  return server.db:query("SELECT 1 FROM information_schema.schemata WHERE schema_name = ?", { M.MARKER })[1] ~= nil
+end
+
+-- Arguments: DATA MARKER. To MariaDB, each directory is a schema.
+local DELETE_FILES = [[
+set -eu
+mkdir -p "$1/$2"
+chown --reference="$1" "$1/$2"
+sync "$1"
+find "$1" -mindepth 1 -maxdepth 1 -type d ! -name "$2" -exec rm -rf {} +]]
+
+--- The order lets no interruption leave a server that claims transactions whose rows it lacks.
+---@param job mysql_ha.Rebuild
+local function drop_databases(job)
+  local server = job.target
+  -- Without this limit, a statement waits for the lock of another session for a day or a year.
+  local patience = ("SET SESSION lock_wait_timeout = %d"):format(math.ceil(times.statement))
+  member.run_unlogged(server, { patience, "CREATE DATABASE IF NOT EXISTS " .. M.MARKER })
+  xa.discard(server)
+  local statements = { patience, "SET SESSION foreign_key_checks = 0" }
+  if server:is_mariadb() then
+    if server.db:variables("log_bin").log_bin == "ON" then statements[#statements + 1] = "RESET MASTER" end
+    statements[#statements + 1] = "SET GLOBAL gtid_slave_pos = ''"
+  else
+    statements[#statements + 1] = version.compare(job.target_version, "8.2") >= 0 and "RESET BINARY LOGS AND GTIDS"
+      or "RESET MASTER"
+  end
+  for _, row in ipairs(server.db:query("SELECT schema_name AS name FROM information_schema.schemata")) do
+    if row.name ~= M.MARKER and not list.contains(SYSTEM, (row.name:gsub("^#mysql50#", ""))) then
+      statements[#statements + 1] = "DROP DATABASE IF EXISTS `" .. row.name:gsub("`", "``") .. "`"
+    end
+  end
+  member.run_unlogged(server, statements)
+end
+
 --- Deletes the databases of the target. A server that runs keeps its accounts.
 ---@param ctx any
 ---@param job mysql_ha.Rebuild
-function M.delete(ctx, job)
+local function delete(ctx, job)
   local server = job.target
   ctx:point_of_no_return("delete the old data", "the databases of " .. server.name .. " are deleted")
   if not job.target_version then
     M.while_unused(ctx, job, function()
       ctx:step("delete the files", { title = "delete the databases in " .. job.directory, run = function()
-        server:host():run({ "find", job.directory, "-mindepth", "1", "-maxdepth", "1", "-type", "d", "-exec", "rm",
-          "-rf", "{}", "+" }, { timeout = times.copy, repeatable = true })
+        server:host():run({ "sh", "-c", DELETE_FILES, "sh", job.directory, M.MARKER },
+          { timeout = times.copy, repeatable = true })
       end })
     end)
     return
   end
-  -- A server without its data must not count as a replica, or a failover could choose it.
   ctx:step("detach", { title = "stop the replication of " .. server.name,
     run = function() server.db:reset_replica { discard_relay_log = true } end })
   member.as_administrator(ctx, server, "old data", function()
-    ctx:step("drop", { title = "drop the databases of " .. server.name, repeatable = true, run = function()
-      local statements = { "SET SESSION foreign_key_checks = 0" }
-      for _, row in ipairs(server.db:query("SELECT schema_name AS name FROM information_schema.schemata")) do
-        if not list.contains(SYSTEM, (row.name:gsub("^#mysql50#", ""))) then
-          statements[#statements + 1] = "DROP DATABASE IF EXISTS `" .. row.name:gsub("`", "``") .. "`"
-        end
-      end
-      member.run_unlogged(server, statements)
-    end })
+    ctx:step("drop", { title = "drop the GTIDs and the databases of " .. server.name, repeatable = true,
+      run = function() drop_databases(job) end })
   end)
+end
+
+--- The same under the lock, so that no other operator promotes the target meanwhile.
+---@param ctx any
+---@param job mysql_ha.Rebuild
+function M.delete(ctx, job)
+  job.servers:locked(function() delete(ctx, job) end)
 end
 
 return M

@@ -1,6 +1,7 @@
 -- Seeds a replica with a dump of all databases. It needs no ssh: the dump is a file on this machine.
 local data, member = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.member"
 local machine, mysql, ops = require "local", require "mysql", require "ops"
+local xa = require "mysql_ha.lib.seed.xa"
 local times = require("mysql_ha.library").settings.times
 
 local M = { is_physical = false }
@@ -15,6 +16,10 @@ function M.obstacle(job)
   local series = job.version:match("^%d+%.%d+")
   if job.target_version:match("^%d+%.%d+") ~= series then
     return ("%s runs %s, and %s runs %s"):format(job.target.name, job.target_version, job.donor.name, job.version)
+  end
+  if job.own_xa then
+    return ("only %s has the prepared XA transaction %s, which the dump of its old data would lack. End it there with "
+      .. "`XA COMMIT` or `XA ROLLBACK` and that id"):format(job.target.name, job.own_xa)
   end
   local client = machine.read({ "sh", "-c", CLIENT_VERSION }, { accept = "any" }).stdout
   local is_mariadb = job.donor:is_mariadb()
@@ -56,10 +61,12 @@ end
 ---@param ctx any
 ---@param server mysql_ha.Server
 ---@param path string
-local function dump(ctx, server, path)
+---@param is_seed boolean?
+local function dump(ctx, server, path, is_seed)
   ctx:step("dump " .. server.name, {
     title = ("dump all databases of %s to %s"):format(server.name, path),
     run = function()
+      if is_seed then xa.await_none(ctx, server) end
       machine.mkdir(path:match("^.*/"), { parents = true })
       mysql.dump(server.db, path, { all_databases = true, position = true, timeout = times.copy,
         on_progress = progress(ctx, "dumped") })
@@ -72,11 +79,23 @@ end
 ---@param job mysql_ha.Rebuild
 function M.seed(ctx, job)
   local target, path = job.target, job.work .. "-seed.sql.gz"
+  if job.is_emptied then job.old_data = nil end
   local _, failure = ctx:try("keep the old data", function()
     if job.old_data then dump(ctx, target, job.old_data) end
   end, { "mysql.dump" })
   if failure then data.ask_to_delete(ctx, job, "Its dump has failed: " .. failure.message) end
-  dump(ctx, job.donor, path)
+  dump(ctx, job.donor, path, true)
+  -- A run of version 0.3.0 has no such check, and may have loaded and deleted its dump.
+  if job.has_checks then
+    ctx:step("check the dump", {
+      title = ("check that %s would accept the dump"):format(target.name), repeatable = true,
+      run = function()
+        mysql.restore(target.db, path, { position = "seed", discard_history = true, check_only = true,
+          timeout = times.copy })
+      end,
+      undo = function() end,
+    })
+  end
   member.while_dispensable(ctx, job.servers, target, job.allow_stall, function()
     data.delete(ctx, job)
     member.as_administrator(ctx, target, "new data", function()
@@ -85,6 +104,7 @@ function M.seed(ctx, job)
         run = function()
           mysql.restore(target.db, path, { position = "seed", discard_history = true, repeatable = true,
             timeout = times.copy, on_progress = progress(ctx, "loaded") })
+          member.run_unlogged(target, { "DROP DATABASE IF EXISTS " .. data.MARKER })
         end,
       })
     end)

@@ -1,6 +1,6 @@
 -- The methods that seed a replica, and which of them can serve a rebuild.
 local data, events = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.events"
-local list = require "ops.list"
+local list, memory_tables = require "ops.list", require "mysql_ha.lib.checks.memory_tables"
 
 local M = {
   clone = require "mysql_ha.lib.seed.clone",
@@ -38,6 +38,8 @@ local function obstacle_to_files(job)
     local variable = data.layout(server).elsewhere
     if variable then return ("%s of %s names files in another place"):format(variable, server.name) end
   end
+  local in_memory = memory_tables.names(donor)[1]
+  if in_memory then return ("the copy would lack the rows of the MEMORY table %s"):format(in_memory) end
   local event = events.enabled(donor)[1]
   return event and ("the copy would run the event %s of %s when it starts"):format(event, donor.name)
 end

@@ -13,7 +13,10 @@ diverge() {
 }
 has_old_data() { [[ $(sql db3 "SELECT text FROM app.item WHERE id = 1") == 'only on db3' ]]; }
 
+marker() { sql "$1" "SHOW DATABASES LIKE 'opshost_rebuilding'"; }
+
 is_rebuilt() {
+  same "$1: the marker" "" "$(marker db3)"
   same "$1: databases of the old data" "" "$(sql db3 "SHOW DATABASES LIKE 'stray'")"
   is_healthy "$1" db1
   run run mysql_ha.status
