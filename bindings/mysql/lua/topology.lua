@@ -269,6 +269,8 @@ module.fn { "topology",
     end)
     local members = {}
     for i, answer in ipairs(answers) do
+      -- In a plan, a server that an earlier change starts has neither an answer nor an error.
+      if not answer.ok and not answer.error then return native.unknown("the topology") end
       local member = answer.ok and answer.value or { reachable = false, error = answer.error }
       member.name = names[i]
       members[i] = member
