@@ -1,13 +1,35 @@
 -- opshost plan mysql_ha.failover
--- Replaces a dead primary by the replica that has received most. It loses no acknowledged write under lossless
--- semi-sync; in every other case it says why it might, and needs --accept-loss.
+-- Fences a failed primary, gives a replica all of its transactions that any log still has, and promotes that replica.
+-- If acknowledged writes may be lost, it says why, and needs --accept-loss. lib/decision/failover.lua has the rules.
 local list, mysql, ops, procedure = require "ops.list", require "mysql", require "ops", require "ops.procedure"
-local assumptions, candidates = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.candidates"
-local events, fence = require "mysql_ha.lib.events", require "mysql_ha.lib.fence"
-local groups, promotion = require "mysql_ha.lib.group", require "mysql_ha.lib.promotion"
-local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
-local assess, transactions = require "mysql_ha.lib.assessment", require "mysql_ha.lib.transactions"
+local assess, assumptions = require "mysql_ha.lib.assessment", require "mysql_ha.lib.assumptions"
+local catch_up, decision = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.decision"
+local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
+local fence, groups = require "mysql_ha.lib.fence", require "mysql_ha.lib.group"
+local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
+local semi_sync, writes = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.writes"
 local param, settings = procedure.param, require("mysql_ha.library").settings
+
+--- The roles of a run that began with version 0.3.0 have only the fields of a promotion, and `received`.
+---@class mysql_ha.FailoverRoles: mysql_ha.Promotion, mysql_ha.Failover
+---@field refusal string?  in place of all other fields: why no server is promoted
+
+--- The guard of the fence. A resume, or the operator's answer, may come long after the decision.
+---@param group mysql_ha.Group
+---@param found mysql_ha.Situation
+---@param decided_at number  ops.now() of that decision, if this process has made it
+---@return fun(): boolean, string
+local function is_still_needed(group, found, decided_at)
+  return function()
+    if ops.now() - decided_at > settings.times.query then
+      local request = { procedure = "failover", old = found.old, to = found.new, accept_loss = true, allow_async = true }
+      local refusal = evidence.decide(group, request).refusal
+      if refusal then return false, promotion.way_out(group, refusal.text) end
+      decided_at = ops.now()
+    end
+    return true, "no survivor is the primary, or hears " .. found.old
+  end
+end
 
 --- Ends the flow of transactions to a survivor. The applier starts first: MariaDB deletes the relay log at the next
 --- start once both threads are stopped.
@@ -15,119 +37,150 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 ---@param server mysql_ha.Server
 local function stop_receiving(ctx, server)
   ctx:step("stop receiving", { repeatable = true, title = "start the applier, and stop the I/O thread", run = function()
+    if server:is_writable() then writes.stop(server) end
     local status = server.db:replica_status()
     if not status then return end
     semi_sync.set(server, { source_enabled = "OFF" })  -- or its applier waits for replicas of its own
-    if status.applier == "stopped" and status.delay == 0 then
-      -- A replica that cannot apply still counts with what it has received.
-      ops.try(function() return server.db:apply_relay_log { timeout = settings.times.apply, every = "50ms" } end,
-        { "mysql.replication_broken", "mysql.unapplied" })
+    if status.applier == "stopped" and status.io ~= "stopped" and status.delay == 0 then
+      server.db:start_replica { thread = "applier" }
     end
     server.db:stop_replica { thread = "io" }
   end })
 end
 
---- Compares the survivors, now that none of them receives anything.
+--- A server that is left behind must not fetch from the old primary when that starts again. It may hang, so nothing
+--- waits for it.
 ---@param ctx any
----@param group mysql_ha.Group
----@param found table  of `assess`
----@param p table
----@return table
-local function choose(ctx, group, found, p)
-  local survivors = groups.open(found.survivors):survey().members
-  for _, member in ipairs(survivors) do
-    if member.error then error(member.error, 0) end
-  end
-  local chosen, why = candidates.for_failover(survivors, p)
-  local lost = chosen and transactions.lacking(found.received, "", chosen.received) or ""
-  if not chosen or lost ~= "" then
-    ctx:fail(promotion.way_out(group, chosen and "a restart has discarded the relay log with " .. lost or why))
-  end
-  ---@cast chosen table
-  return { old = found.old, new = chosen.name, received = chosen.received,
-    replicas = list.filter(found.survivors, function(name) return name ~= chosen.name end),
-    acknowledgements = found.has_semi_sync and chosen.semi_sync.required or 1,
-    channel = replication.settings(group:get(chosen.name)),
-    semi_sync = found.has_semi_sync and { source_enabled = "ON" } or nil }
+---@param server mysql_ha.Server
+local function isolate(ctx, server)
+  local _, failure = ctx:try("isolate " .. server.name, function()
+    ctx:step("stop receiving", { repeatable = true, title = "stop the I/O thread of " .. server.name, run = function()
+      local limit = settings.times.query
+      if server:is_writable() then writes.stop(server, limit) end
+      if server.db:replica_status { timeout = limit } then server.db:stop_replica { thread = "io", timeout = limit } end
+    end })
+  end, { "mysql.*" })
+  if failure then ctx:log(("%s may still connect to its source: %s"):format(server.name, failure.message)) end
 end
 
---- A resume may come long after the assessment.
+--- Decides again, now that nothing is written or received. What an earlier decision has put at risk stays at risk.
 ---@param group mysql_ha.Group
----@param found table
----@return boolean
----@return string seen
-local function is_still_needed(group, found)
-  for _, name in ipairs(found.survivors) do
-    local server = group:get(name)
-    local status = server.db:replica_status { timeout = settings.times.query }
-    local hears = status and status.io == "running" and group:source_of(status) == found.old
-    if hears or server:is_writable() then
-      return false, promotion.way_out(group, name .. (hears and " hears " .. found.old or " is writable"))
-    end
-  end
-  return true, "no survivor is writable, or hears " .. found.old
+---@param earlier mysql_ha.Situation|mysql_ha.FailoverRoles
+---@param p table
+---@param new string?  the server that has got all that the logs could give
+---@return mysql_ha.FailoverRoles
+local function choose(group, earlier, p, new)
+  local result = evidence.decide(group, { procedure = "failover", old = earlier.old, to = new or p.to, events = p.events,
+    accept_loss = p.accept_loss, allow_async = p.allow_async, wanted = earlier.wanted or earlier.received,
+    is_final = new ~= nil })
+  local roles = result.action or { refusal = decision.sentence(result.refusal) }
+  if roles.refusal then return roles end
+  roles.channel = earlier.channel or replication.settings(group:get(roles.new))
+  roles.semi_sync = roles.has_semi_sync and { source_enabled = "ON" } or nil
+  return roles
 end
 
+--- Steps that give the new primary all transactions that can be had.
 ---@param ctx any
 ---@param group mysql_ha.Group
----@param found table
+---@param roles mysql_ha.FailoverRoles
 ---@param p table
----@return mysql_ha.Server
-local function replace(ctx, group, found, p)
-  ctx:guard("there is no primary", function() return is_still_needed(group, found) end, function()
-    fence.raise(ctx, group:get(found.old))
-    ctx:each(found.survivors, {}, function(name) stop_receiving(ctx, group:get(name)) end)
-  end)
-  local roles = ctx:fact("roles", function() return choose(ctx, group, found, p) end)
+---@return mysql_ha.FailoverRoles  as they are afterwards
+local function complete(ctx, group, roles, p)
   local new = group:get(roles.new)
-  ---@return string
-  local function lacks() return mysql.gtid_subtract(roles.received, new:executed()) end
-  ctx:step("apply the relay log", { title = "apply the relay log", repeatable = true, run = function()
-    if new.db:replica_status() then new.db:apply_relay_log { timeout = settings.times.apply, every = "20ms" } end
-    if not ctx.planning and lacks() ~= "" then
-      ctx:fail(promotion.way_out(group, "a restart has discarded the relay log with " .. lacks()))
-    end
-  end })
+  if roles.lock then ctx:log(("The applier of %s is blocked by %s."):format(new.name, roles.lock)) end
+  ctx:step("apply the relay log", { repeatable = true,
+    title = roles.skips_relay_log and "stop the applier" or "apply the relay log",
+    run = function()
+      if roles.skips_relay_log then return new.db:stop_replica() end
+      if new.db:replica_status() then new.db:apply_relay_log { timeout = settings.times.apply, every = "20ms" } end
+      local lacking = ctx.planning and "" or mysql.gtid_subtract(roles.received, new:executed())
+      if lacking ~= "" then ctx:fail(promotion.way_out(group, "a restart has discarded the relay log with " .. lacking)) end
+    end })
+  if not (roles.sources and roles.sources[1]) then return roles end
+  catch_up.from_logs(ctx, group, roles, p.save_to)
+  return ctx:fact("final roles", function() return ctx.planning and roles or choose(group, roles, p, new.name) end)
+end
+
+---@param ctx any
+---@param group mysql_ha.Group
+---@param found mysql_ha.Situation
+---@param p table
+---@param decided_at number
+---@return mysql_ha.FailoverRoles
+local function replace(ctx, group, found, p, decided_at)
+  ctx:guard("there is no primary", is_still_needed(group, found, decided_at), function()
+    fence.raise(ctx, group:get(found.old))
+    fence.raise_all(ctx, group, found.fence)
+    ctx:each(found.survivors, {}, function(name) stop_receiving(ctx, group:get(name)) end)
+    for _, one in ipairs(found.left_behind or {}) do isolate(ctx, group:get(one.name)) end
+  end)
+  local roles = ctx:fact("roles", function() return choose(group, found, p) end)
+  if not roles.refusal then roles = complete(ctx, group, roles, p) end
+  if roles.refusal then return roles end
+
+  local new = group:get(roles.new)
+  if roles.verdict then ctx:log(roles.verdict.text) end
   promotion.prepare(ctx, group, roles)
-  promotion.finish(ctx, group, roles, lacks)
+  promotion.finish(ctx, group, roles, function() return mysql.gtid_subtract(roles.received, new:executed()) end)
   events.move(ctx, new, p.events, #p.events > 0)
-  return new
+  return roles
+end
+
+--- Says what is left to do.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.FailoverRoles
+---@param p table
+local function report(ctx, group, roles, p)
+  local idle = ctx:fact("idle events", function() return events.replicated(group:get(roles.new)) end)
+  if idle[1] and not p.events[1] then
+    ctx:log(("These events do not run until the rejoin of %s shows which were enabled: %s"):format(roles.old,
+      table.concat(idle, ", ")))
+  end
+  for _, one in ipairs(roles.left_behind or {}) do
+    ctx:log(("%s is left behind, with its relay log, because %s."):format(one.name, one.why))
+  end
+  for _, server in ipairs(group:others(roles.new)) do
+    if not list.contains(roles.replicas, server.name) then
+      ctx:log(("Bring %s back with `%s`"):format(server.name, group:command("rejoin --target " .. server.name)))
+    end
+  end
 end
 
 return procedure.define {
-  summary = "Replace a dead primary by its most advanced replica", api = 1,
+  summary = "Replace a failed primary by a replica, with all transactions that any log still has", api = 1,
   forbid_skips = "two servers could accept writes, or acknowledged writes could be lost",
   params = {
     servers = groups.PARAM,
     old = param.string { optional = true, doc = "the failed primary; needed if it still answers" },
-    to = param.string { optional = true, doc = "the new primary; default: the replica that has received most" },
+    to = param.string { optional = true, doc = "the new primary; default: the best replica without errant transactions" },
     accept_loss = param.boolean { default = false, doc = "continue although acknowledged writes may be lost" },
     allow_async = param.boolean { default = false, doc = "continue although no replica is left to acknowledge" },
     events = param.strings { default = {}, doc = "events to enable on the new primary, as DATABASE.EVENT" },
+    save_to = param.path { default = ".", doc = "the directory for transactions that the new primary gets from logs" },
   },
   uses = groups.USES,
   run = function(ctx, p)
     local group = groups.open(p.servers)
     return group:locked(function()
-      local found = ctx:fact("situation", function() return assess(ctx, group, p) end)
-      assumptions:require(ctx, groups.open(found.survivors), { "supported", "identity", "login" })
-      local verdict = found.risks[1] and ("Acknowledged writes after %s may be lost: %s."):format(found.received,
-        table.concat(found.risks, "; ")) or "No acknowledged write is lost: a surviving replica has received each one."
-      ctx:log(verdict)
-      ctx:point_of_no_return("failover", ("%s can only come back as a replica. %s"):format(found.old, verdict))
-      local new = promotion.with_advice(ctx, group, function() return replace(ctx, group, found, p) end)
-
-      local idle = ctx:fact("idle events", function() return events.replicated(new) end)
-      if idle[1] and not p.events[1] then
-        ctx:log(("These events do not run until the rejoin of %s shows which were enabled: %s"):format(found.old,
-          table.concat(idle, ", ")))
+      local decided_at = -math.huge
+      local found = ctx:fact("situation", function()
+        local situation = assess(ctx, group, p, true)
+        decided_at = ops.now()
+        return situation
+      end)
+      assumptions:require(ctx, groups.open(found.survivors), { "supported", "identity", "privileges", "login" })
+      ctx:point_of_no_return("failover", ("%s replaces %s, which can only come back as a replica"):format(
+        found.new or "a replica", found.old))
+      local roles = promotion.with_advice(ctx, group, function() return replace(ctx, group, found, p, decided_at) end)
+      -- The run ends as done, so that it does not hold the servers against the next command.
+      if roles.refusal then
+        return ctx:found(("%s is fenced, and no server is writable yet: %s"):format(found.old, roles.refusal))
       end
-      for _, server in ipairs(group.servers) do
-        if not list.contains(found.survivors, server.name) then
-          ctx:log(("Bring %s back with `%s`"):format(server.name, group:command("rejoin --target " .. server.name)))
-        end
-      end
-      return { old = found.old, new = new.name, lossless = not found.risks[1] }
+      report(ctx, group, roles, p)
+      local verdict = roles.verdict or { kind = found.risks[1] and "may be lost" or "semi-sync" }
+      return { old = found.old, new = roles.new, lossless = verdict.kind ~= "may be lost", verdict = verdict.kind }
     end)
   end,
 }

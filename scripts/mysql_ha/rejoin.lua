@@ -1,44 +1,24 @@
 -- opshost plan mysql_ha.rejoin --target db1
 -- Makes a former primary, or a replica that was left behind, a replica of the primary. Transactions that only the
 -- target has are saved to a file; such a server needs a rebuild.
-local list, machine, mysql = require "ops.list", require "local", require "mysql"
+local machine, mysql = require "local", require "mysql"
 local ops, procedure = require "ops", require "ops.procedure"
 local assumptions, events = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.events"
 local fence, groups = require "mysql_ha.lib.fence", require "mysql_ha.lib.group"
 local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
 local transactions, writes = require "mysql_ha.lib.transactions", require "mysql_ha.lib.writes"
+local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local promotion = require "mysql_ha.lib.promotion"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
----@param ctx any
----@param group mysql_ha.Group
----@param target mysql_ha.Server
----@return string
-local function find_primary(ctx, group, target)
-  local survey = group:survey()
-  local writers = list.filter(survey.writable, function(name) return name ~= target.name end)
-  if list.contains(writers, survey.root or "") then writers = { survey.root } end
-  local why = survey.by_name[target.name].writable and (survey.root == target.name or #writers == 0)
-    and target.name .. " is the primary" or #writers ~= 1 and "there is no single primary to replicate from"
-  if why then ctx:refuse(("%s; `%s` names the next command"):format(why, group:command "status")) end
-  -- Such a replica would fetch the extra transactions of a former primary as soon as that starts.
-  for _, member in ipairs(survey.by_name[target.name].status and {} or survey.members) do
-    if member.source == target.name and not member.writable then
-      ctx:refuse(("%s still points to %s. Attach it first, with `%s`"):format(member.name, target.name,
-        group:command("rejoin --target " .. member.name)))
-    end
-  end
-  return writers[1]
-end
-
 --- Reports a target that cannot replicate, after saving what only it has.
 ---@param ctx any
----@param group mysql_ha.Group
 ---@param target mysql_ha.Server
 ---@param primary mysql_ha.Server
 ---@param extra string
 ---@param directory string
-local function save(ctx, group, target, primary, extra, directory)
+---@param rebuild string  the command
+local function save(ctx, target, primary, extra, directory, rebuild)
   local path = ctx:fact("file", function()
     return ("%s/%s-extra-%s.sql"):format(directory:gsub("/$", ""), target.name:gsub("[^%w._-]", "_"),
       os.date("!%Y%m%d-%H%M%S"))
@@ -55,7 +35,34 @@ local function save(ctx, group, target, primary, extra, directory)
   end, { "mysql.*", "local.*", "ssh.*" })
   ctx:found(("%s has transactions that the primary lacks (%s), and stays read-only. %s. Replace its data with `%s`")
     :format(target.name, extra, failure and "They are NOT saved, so copy its binary logs first: " .. failure.message
-      or "They are saved in " .. path, group:command("rebuild --target " .. target.name)))
+      or "They are saved in " .. path, rebuild))
+end
+
+--- A crash can take the end of a primary's log, after a replica has got it. A replica skips transactions with its own
+--- server_id, so it uses another id until it has them again.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param target mysql_ha.Server
+---@param primary mysql_ha.Server
+---@param how mysql_ha.How
+---@param own string
+local function fetch_own(ctx, group, target, primary, how, own)
+  local id = ctx:fact("server_id", function() return tonumber(target:value "@@server_id") end)
+  ctx:step("fetch its own transactions", { repeatable = true,
+    title = ("fetch %s, which %s has written and lost, under another server_id"):format(own, target.name),
+    run = function()
+      if target.db:replica_status() then target.db:stop_replica() end
+      target.db:set_global("server_id", id)
+      local position = target:is_mariadb() and target:value "@@GLOBAL.gtid_current_pos" or nil
+      target.db:set_global("server_id", 2 ^ 32 - 1 - id)
+      local _, failure = ops.try(function()
+        replication.follow(group, target, primary, { channel = how.channel, position = position })
+        if not ctx.planning then target.db:wait_caught_up(primary.db, { timeout = settings.times.apply }) end
+      end, groups.FAILURES)
+      target.db:stop_replica()
+      target.db:set_global("server_id", id)
+      if failure then error(failure, 0) end
+    end })
 end
 
 ---@param ctx any
@@ -63,14 +70,18 @@ end
 ---@param target mysql_ha.Server
 ---@param primary mysql_ha.Server
 ---@param channel table?
+---@param own string
 ---@return boolean
-local function attach(ctx, group, target, primary, channel)
+local function attach(ctx, group, target, primary, channel, own)
   local how = ctx:fact("replication", function()
     return { channel = channel, semi_sync = semi_sync.of_primary(primary) }
   end)
   local _, failure = ctx:try("attach", function()
+    if own ~= "" then fetch_own(ctx, group, target, primary, how, own) end
     replication.attach(ctx, group, target, primary, how)
     ctx:step("catch up", { run = function()
+      local status = not ctx.planning and target.db:replica_status()
+      if status and status.delay > 0 then return end
       target.db:wait_caught_up(primary.db, { timeout = settings.times.apply, every = "50ms" })
     end })
   end, groups.FAILURES)
@@ -102,14 +113,28 @@ local function join(ctx, group, target, primary, channel, directory)
     if first ~= "" then ops.sleep("500ms") end
     return transactions.lacking(first, tostring(target:value "@@server_id"), primary:executed())
   end)
-  if extra ~= "" then save(ctx, group, target, primary, extra, directory) end
-  if extra ~= "" or not attach(ctx, group, target, primary, channel) then return end
+  ---@return mysql_ha.Rejoin
+  local function decide()
+    local result = evidence.decide(group, { procedure = "rejoin", target = target.name })
+    return result.action or ctx:fail(promotion.way_out(group, result.refusal.text))
+  end
+  local action = ctx:fact("decision", decide)
+  if extra ~= "" then return save(ctx, target, primary, extra, directory, action.rebuild) end
+  local obstacle = action.obstacle
+  if not obstacle then
+    if not attach(ctx, group, target, primary, channel, action.own) then return end
+    -- A replica skips transactions without an error, so only the comparison afterwards shows that.
+    obstacle = not ctx.planning and ctx:fact("result", decide).obstacle or nil
+  end
+  if obstacle then return ctx:found(decision.sentence(obstacle)) end
   if settings.lossless and ctx:fact("semi-sync is off", function() return not semi_sync.of_primary(primary) end) then
     ctx:step("switch semi-sync on", { title = "switch semi-sync on", repeatable = true,
       run = function() replication.acknowledge(group, primary, { source_enabled = "ON" }) end })
   end
   fence.restore_keepalived(ctx, target)
-  ctx:log(("%s replicates from %s, and has caught up."):format(target.name, primary.name))
+  local delay = ctx:fact("delay", function() return (target.db:replica_status() or { delay = 0 }).delay end)
+  ctx:log(("%s replicates from %s, %s."):format(target.name, primary.name,
+    delay > 0 and ("with its delay of %d s"):format(delay) or "and has caught up"))
 end
 
 return procedure.define {
@@ -125,7 +150,9 @@ return procedure.define {
     local group = groups.open(p.servers)
     local target = group:get(p.target)
     return group:locked(function()
-      local primary = group:get(ctx:fact("primary", function() return find_primary(ctx, group, target) end))
+      local primary = group:get(ctx:fact("primary", function()
+        return evidence.require_action(ctx, group, { procedure = "rejoin", target = target.name }).primary
+      end))
       -- In a pair, only the failover's journal still has the TLS options.
       local failover = ctx:last("mysql_ha.failover", { target = target.name })
       local channel = ctx:fact("replica settings", function()

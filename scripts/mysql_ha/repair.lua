@@ -1,74 +1,18 @@
 -- opshost plan mysql_ha.repair
 -- Reconnects the replicas, reopens a primary that has restarted read-only, and repairs stopped appliers. No transaction
--- is skipped, and no row is overwritten without a copy.
+-- is skipped, and no row is overwritten without a copy. lib/decision/repair.lua has the rules.
 local list, procedure = require "ops.list", require "ops.procedure"
 local applier_repair, assumptions = require "mysql_ha.lib.applier_repair", require "mysql_ha.lib.assumptions"
+local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.events"
+local evidence, fence = require "mysql_ha.lib.evidence", require "mysql_ha.lib.fence"
 local findings, groups = require "mysql_ha.lib.findings", require "mysql_ha.lib.group"
-local replication, transactions = require "mysql_ha.lib.replication", require "mysql_ha.lib.transactions"
-local writes = require "mysql_ha.lib.writes"
+local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
+local semi_sync, writes = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.writes"
 local param = procedure.param
 
 -- The codes of MariaDB and MySQL 5.7, then those of MySQL 8.
 local DAMAGED_RELAY_LOG = { [1594] = true, [13121] = true }
 local LOGIN_REFUSED = 1045
-
---- Why the read-only server at the top must not take writes; nil: it may.
----@param servers mysql_ha.Group
----@param survey table
----@return string?
-local function obstacle_to_reopening(servers, survey)
-  if not survey.root then return "the replicas do not show which server was the primary" end
-  ---@param left_out string
-  ---@return string
-  local function repair_without(left_out)
-    return groups.open(list.filter(servers.names, function(name) return name ~= left_out end)):command "repair"
-  end
-  for _, one in ipairs(survey.members) do
-    if not one.reachable then
-      return ("%s does not answer, and may be the primary. Start it. If it is lost or fenced, leave it out with `%s`")
-        :format(one.name, repair_without(one.name))
-    end
-  end
-  for _, other in ipairs(servers:others(survey.root)) do
-    local extra = transactions.extra(other, servers:get(survey.root))
-    local is_detached = extra ~= "" and not survey.by_name[other.name].source
-    if is_detached and transactions.extra(servers:get(survey.root), other) ~= "" then
-      return ("%s and %s each have transactions that the other lacks. If a failover has replaced %s, leave it out with "
-        .. "`%s`; its rejoin then saves %s")
-        :format(survey.root, other.name, other.name, repair_without(other.name), extra)
-    elseif extra ~= "" then
-      return ("%s lacks %s, which %s has. Promote the most advanced server with `%s`"):format(survey.root, extra,
-        other.name, servers:command("failover --old " .. survey.root))
-    end
-  end
-  return nil
-end
-
---- The primary, and what is wrong with each of its replicas.
----@param ctx any
----@param servers mysql_ha.Group
----@param only string?
----@return { primary: string, is_closed: boolean, replicas: table[] }
-local function diagnose(ctx, servers, only)
-  local survey, replicas = servers:survey(), {}
-  local why = #survey.writable > 1 and table.concat(survey.writable, " and ") .. " are writable"
-    or not survey.primary and obstacle_to_reopening(servers, survey)
-  if why then
-    local advice = why:find("`") and "" or ("; see `%s`"):format(servers:command "status")
-    ctx:refuse("nothing is repaired, because " .. why .. advice)
-  end
-  local primary = survey.primary or survey.root
-  for _, one in ipairs(survey.members) do
-    local status = one.source == primary and (only or one.name) == one.name and (one.errant or "") == "" and one.status
-    if status and (status.io ~= "running" or status.applier ~= "running") then
-      local failure = status.applier_error or status.io_error
-      replicas[#replicas + 1] = { name = one.name, io = status.io, applier = status.applier,
-        errno = failure and failure.errno, error = failure and failure.message,
-        io_errno = status.io_error and status.io_error.errno }
-    end
-  end
-  return { primary = primary, is_closed = not survey.primary, replicas = replicas }
-end
 
 --- Says why a replica is stopped. Returns whether to repair it.
 ---@param ctx any
@@ -83,20 +27,20 @@ local function explain(ctx, replica)
       :format(replica.name) }) == "start it"
 end
 
---- Points a replica at its primary again, with the site's login. That also fetches a damaged relay log again.
+--- Points a replica at its source again, with the site's login. That also fetches a damaged relay log again.
 ---@param ctx any
 ---@param servers mysql_ha.Group
 ---@param replica table
----@param primary mysql_ha.Server
-local function reconnect(ctx, servers, replica, primary)
+---@param source mysql_ha.Server
+local function reconnect(ctx, servers, replica, source)
   local server = servers:get(replica.name)
   local why = replica.io_errno == LOGIN_REFUSED and "with the login of the settings"
     or DAMAGED_RELAY_LOG[replica.errno] and "and fetch its relay log again"
   if not why and replica.io == "running" then return end
   ctx:step("reconnect " .. server.name, {
-    title = ("connect %s to %s%s"):format(server.name, primary.name, why and " " .. why or ""), repeatable = true,
+    title = ("connect %s to %s%s"):format(server.name, source.name, why and " " .. why or ""), repeatable = true,
     run = function()
-      if why then return replication.follow(servers, server, primary) end
+      if why then return replication.follow(servers, server, source) end
       -- A thread that waits for its next attempt would sleep for up to a minute.
       server.db:stop_replica { thread = "io" }
       server.db:start_replica { thread = "io" }
@@ -104,20 +48,45 @@ local function reconnect(ctx, servers, replica, primary)
   })
 end
 
+--- Steps that leave the primary as the only server that can take writes, and without a source.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param state mysql_ha.Repair
+local function isolate(ctx, servers, state)
+  fence.raise_all(ctx, servers, state.fence)
+  for _, name in ipairs(state.close or {}) do
+    ctx:step("stop writes on " .. name, { repeatable = true, run = function() writes.stop(servers:get(name)) end })
+  end
+  if not state.detaches then return end
+  ctx:step("detach", { title = "remove the former source of " .. state.primary, repeatable = true,
+    run = function() servers:get(state.primary).db:reset_replica() end })
+end
+
+---@param servers mysql_ha.Group
+---@param state mysql_ha.Repair
+local function set_semi_sync(servers, state)
+  local primary = servers:get(state.primary)
+  if state.semi_sync == "on" then replication.acknowledge(servers, primary, { source_enabled = "ON" }) end
+  if state.semi_sync == "off" then semi_sync.set(primary, { source_enabled = "OFF" }) end
+end
+
 ---@param ctx any
 ---@param servers mysql_ha.Group
 ---@param primary mysql_ha.Server
-local function reopen(ctx, servers, primary)
+---@param request mysql_ha.Request
+local function reopen(ctx, servers, primary, request)
   ctx:step("allow writes", {
     title = "allow writes on " .. primary.name, repeatable = true,
     done = function() return primary:is_writable() end,
     run = function()
       -- A resume may come here much later.
-      local survey = servers:survey()
-      local why = survey.root ~= primary.name and "it is no longer the primary"
-        or obstacle_to_reopening(servers, survey)
-      if why then ctx:fail(("%s stays read-only, because %s"):format(primary.name, why)) end
-      writes.open(servers, primary)
+      local result = evidence.decide(servers, request)
+      local why = result.refusal and result.refusal.text
+        or result.action.primary ~= primary.name and "it is no longer the primary"
+      if why then ctx:fail(promotion.way_out(servers, ("%s stays read-only: %s"):format(primary.name, why))) end
+      if not ctx.planning then promotion.require_alone(ctx, servers, primary) end
+      set_semi_sync(servers, result.action)
+      primary.db:set_read_only(false)
     end,
     undo = function() writes.stop(primary) end,
   })
@@ -132,6 +101,27 @@ local function reopen(ctx, servers, primary)
       end
     end,
   })
+end
+
+--- Steps that an abandoned switchover or failover has left undone. No server shows where the hook has sent the clients,
+--- so they are moved whenever another server may have been the primary.
+---@param ctx any
+---@param servers mysql_ha.Group
+---@param state mysql_ha.Repair
+local function finish_promotion(ctx, servers, state)
+  local abandoned = ctx:fact("abandoned promotion", function()
+    for _, name in ipairs { "mysql_ha.switchover", "mysql_ha.failover" } do
+      local run = ctx:last(name, { target = state.primary })
+      local roles = run and run.state == "abandoned" and run.facts.roles
+      if roles and (roles.new == state.primary or roles.old == state.primary) then
+        return { old = roles.new == state.primary and roles.old or nil, events = roles.events, scheduler = roles.scheduler }
+      end
+    end
+    return {}
+  end)
+  local primary, former = servers:get(state.primary), abandoned.old or state.former
+  if former then clients.move(ctx, servers, groups.open({ former }):get(former), primary) end
+  events.move(ctx, primary, abandoned.events or {}, abandoned.scheduler == "ON")
 end
 
 --- Reports what is still wrong, except on servers that have their report.
@@ -150,28 +140,45 @@ return procedure.define {
   params = {
     servers = groups.PARAM,
     target = param.string { optional = true, doc = "repair only this replica; default: all" },
+    accept_loss = param.boolean { default = false,
+      doc = "reopen the primary although a server does not answer, and fence that server" },
+    allow_async = param.boolean { default = false, doc = "switch semi-sync off if too few replicas can acknowledge" },
   },
   uses = groups.USES,
   run = function(ctx, p)
     local servers = groups.open(p.servers)
-    if p.target then servers:get(p.target) end
+    local request = { procedure = "repair", target = p.target, accept_loss = p.accept_loss, allow_async = p.allow_async }
     return servers:locked(function()
       assumptions:require(ctx, servers, { "supported", "identity" })
-      local state = ctx:fact("diagnosis", function() return diagnose(ctx, servers, p.target) end)
+      local state = ctx:fact("diagnosis", function() return evidence.require_action(ctx, servers, request) end)
       local primary, is_reported = servers:get(state.primary), {}
       local replicas = list.filter(state.replicas, function(replica) return explain(ctx, replica) end)
       if state.is_closed then
-        ctx:confirm("reopen", { text = ("No server is writable. %s was the last primary, and has all transactions. "
-          .. "Allow writes on it?"):format(primary.name) })
+        local errant = state.errant and state.errant[1] and (" It does not get the errant transactions of %s."):format(
+          table.concat(state.errant, ", "))
+        ctx:confirm("reopen", { text = ("No server is writable. %s was the last primary, and has all transactions of the "
+          .. "servers that answer.%s Allow writes on it?"):format(primary.name, errant or "") })
       end
 
       -- Writes come before the appliers, but with semi-sync they need a connected replica.
-      for _, replica in ipairs(replicas) do reconnect(ctx, servers, replica, primary) end
-      if state.is_closed then reopen(ctx, servers, primary) end
+      promotion.with_advice(ctx, servers, function()
+        isolate(ctx, servers, state)
+        for _, replica in ipairs(replicas) do reconnect(ctx, servers, replica, servers:get(replica.source or primary.name)) end
+        if state.attach and state.attach[1] then
+          replication.attach_all(ctx, servers, state.attach, primary, { semi_sync = { source_enabled = "ON" } })
+        end
+        if state.is_closed then
+          reopen(ctx, servers, primary, request)
+          finish_promotion(ctx, servers, state)
+        elseif state.semi_sync then
+          ctx:step("switch semi-sync " .. state.semi_sync, { title = "switch semi-sync " .. state.semi_sync,
+            repeatable = true, run = function() set_semi_sync(servers, state) end })
+        end
+      end)
       for _, replica in ipairs(replicas) do
         -- A failure ends as a finding, so that the run does not hold the servers against a rebuild or a failover.
         local is_repaired, failure = ctx:try("repair " .. replica.name, function()
-          return applier_repair.run(ctx, servers, servers:get(replica.name), primary)
+          return applier_repair.run(ctx, servers, servers:get(replica.name), servers:get(replica.source or primary.name))
         end, groups.FAILURES)
         if failure then ctx:found(("%s is not repaired: %s"):format(replica.name, failure.message)) end
         is_reported[replica.name] = not is_repaired

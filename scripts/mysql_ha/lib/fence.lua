@@ -78,6 +78,16 @@ function fence.raise(ctx, server)
   end, { timeout = settings.times.attach })
 end
 
+--- Steps that fence further servers, which do not answer and may be writable.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param names string[]?
+function fence.raise_all(ctx, group, names)
+  for _, name in ipairs(names or {}) do
+    ctx:group("fence " .. name, function() fence.raise(ctx, group:get(name)) end)
+  end
+end
+
 --- Steps that start a server which does not answer, also a fenced one.
 ---@param ctx any
 ---@param server mysql_ha.Server

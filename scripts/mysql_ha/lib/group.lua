@@ -19,8 +19,11 @@ local group = {
 ---@field address string  as the other servers reach it
 ---@field port integer
 ---@field own_port integer  where it listens
+---@field aliases table<string, boolean>  the host names and addresses by which replicas may know it
+---@field id string?  its server_id, once `replication.follows` has needed it
 ---@field service string?  nil: ssh is not used
 ---@field connection any
+---@field is_off boolean?  true: neither the server nor its host has answered the last survey
 ---@field version string?
 local Server = {}
 Server.__index = Server
@@ -83,6 +86,7 @@ function group.open(names)
       address = host.vars.mysql_replication_address or host.address,
       port = tonumber(host.vars.mysql_replication_port or host.vars.mysql_port or 3306),
       own_port = tonumber(host.vars.mysql_port or 3306),
+      aliases = { [name] = true, [host.address] = true, [host.vars.mysql_replication_address or name] = true },
       db = mysql.connect { host = host, connect_timeout = settings.times.query, timeout = settings.times.statement },
     }, Server)
   end) }, Group)
@@ -114,21 +118,25 @@ function Group:get(name)
     or error(("%s is not one of the servers: %s"):format(name, table.concat(self.names, ", ")), 0)
 end
 
----@param ... string
+---@param ... string?
 ---@return mysql_ha.Server[]  all servers without these
 function Group:others(...)
   local names = { ... }
   return list.filter(self.servers, function(server) return not list.contains(names, server.name) end)
 end
 
+--- What a command line needs to select these servers.
+---@return string
+function Group:selection()
+  local names = table.concat(self.names, ",")
+  local usual = ops.try(function() return names_of(DEFAULT) end, { "inventory.*" }) or {}
+  return table.concat(usual, ",") == names and "" or " --servers " .. names
+end
+
 --- The command line of a procedure for these servers.
 ---@param words string  such as "rejoin --target db1"
 ---@return string
-function Group:command(words)
-  local names = table.concat(self.names, ",")
-  local usual = ops.try(function() return names_of(DEFAULT) end, { "inventory.*" }) or {}
-  return "opshost run mysql_ha." .. words .. (table.concat(usual, ",") == names and "" or " --servers " .. names)
-end
+function Group:command(words) return "opshost run mysql_ha." .. words .. self:selection() end
 
 --- Calls fn under the ZooKeeper lock, if the site has one.
 ---@param fn function
@@ -138,14 +146,29 @@ function Group:locked(fn)
   return zk.connect { hosts = settings.zookeeper }:lock(settings.lock, { timeout = "2m" }, fn)
 end
 
---- The name of the server that a replica's status points to; nil: it is none of the group.
+--- The name of the server whose address a replica's status has; nil: it is none of the group.
 ---@param status mysql.ReplicaStatus
 ---@return string?
 function Group:source_of(status)
   for _, server in ipairs(self.servers) do
-    if server.address == status.primary_host and server.port == status.primary_port then return server.name end
+    local is_its_port = status.primary_port == (server.address == status.primary_host and server.port or server.own_port)
+    if server.aliases[status.primary_host] and is_its_port then return server.name end
   end
   return nil
+end
+
+--- A server is known by its id. The address counts only where no id contradicts it.
+---@param self mysql_ha.Group
+---@param survey table
+---@param member table  a replica
+---@return string?
+local function identify_source(self, survey, member)
+  local status = member.status
+  local by_id, by_address = survey.by_name[member.replicates_from or ""], survey.by_name[self:source_of(status) or ""]
+  if by_id then return by_id.name end
+  local is_connected = status.io == "running" and status.received.file ~= ""
+  local is_other = by_address and is_connected and by_address.server_id and by_address.server_id ~= status.primary_server_id
+  return by_address and not is_other and by_address.name or nil
 end
 
 --- The server at the top of most replicas. That is the last primary, even if it is dead or has restarted read-only.
@@ -165,18 +188,25 @@ local function root_of(survey)
 end
 
 --- The result of mysql.topology, with `by_name`, `primary` (the only writable server) and `root`. A replica also has
---- `status` and `source`.
+--- `status`, `source` (a name, or HOST:PORT) and `is_source_known`.
+---@param absent string?  a server that is known not to answer, so that nothing waits for it
 ---@return table
-function Group:survey()
+function Group:survey(absent)
   local databases = {}
-  for _, server in ipairs(self.servers) do databases[server.name] = server.db end
+  for _, server in ipairs(self:others(absent)) do databases[server.name] = server.db end
   ---@type table
   local seen = mysql.topology(databases, { max_lag = settings.max_lag, timeout = settings.times.query })
   local survey = { members = seen.members, writable = seen.writable, problems = seen.problems, by_name = {} }
+  if absent then
+    table.insert(survey.members, { name = absent, reachable = false,
+      error = { code = "mysql.unreachable", message = "its host does not answer" } })
+    table.sort(survey.members, function(a, b) return a.name < b.name end)
+  end
+  for _, member in ipairs(survey.members) do survey.by_name[member.name] = member end
   for _, member in ipairs(survey.members) do
     member.status = member.replicas and member.replicas[1]
-    member.source = member.status and (self:source_of(member.status) or member.replicates_from)
-    survey.by_name[member.name] = member
+    local source = member.status and identify_source(self, survey, member)
+    member.source, member.is_source_known = source or member.replicates_from, source ~= nil
   end
   survey.primary = #survey.writable == 1 and survey.writable[1] or nil
   survey.root = root_of(survey) or survey.primary

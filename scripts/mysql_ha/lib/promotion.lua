@@ -35,16 +35,19 @@ end
 ---@field new string
 ---@field acknowledgements integer  how many replicas a commit waits for; 1 without semi-sync
 ---@field replicas string[]  the future replicas of `new`
+---@field skips_relay_log boolean?  true: `new` cannot apply its relay log, and gets those transactions from a file
 
 -- What this process has done for each promotion: "detached" or "prepared". It is not read again, to keep the outage
 -- short. After a resume it is, because any server may have restarted since.
 local progress = setmetatable({}, { __mode = "k" })
+-- The replicas that it has attached before writes began. Attaching one again would discard what it has acknowledged.
+local attached_first = setmetatable({}, { __mode = "k" })
 
 ---@param new mysql_ha.Server
 ---@param roles mysql_ha.Promotion
 ---@return boolean  true: semi-sync was switched, so the replicas have to connect again
 local function detach(new, roles)
-  new.db:reset_replica()
+  new.db:reset_replica(roles.skips_relay_log and { discard_relay_log = true } or nil)
   return semi_sync.set(new, roles.semi_sync or { source_enabled = "OFF" })
 end
 
@@ -56,11 +59,12 @@ end
 local function attach_enough(ctx, group, roles)
   local new, poll = group:get(roles.new), { timeout = settings.times.attach, every = "1ms" }
   local are_new = progress[roles] == "detached" or detach(new, roles)
-  local missing, last_failure = roles.acknowledgements, nil
+  local missing, last_failure, attached = roles.acknowledgements, nil, {}
   for _, name in ipairs(roles.replicas) do
     local server = group:get(name)
     local counts, failure = ops.try(function()
       if are_new or not replication.follows(server, new) then replication.follow(group, server, new, roles) end
+      attached[name] = name ~= roles.old
       if ctx.planning then return true end
       if roles.semi_sync and not settings.lossless and semi_sync.read(server).replica_enabled ~= "ON" then
         return false
@@ -78,7 +82,7 @@ local function attach_enough(ctx, group, roles)
   if missing > 0 and roles.semi_sync then
     ctx:fail(promotion.way_out(group, "too few replicas would acknowledge the writes of " .. new.name))
   end
-  progress[roles] = "prepared"
+  progress[roles], attached_first[roles] = "prepared", attached
 end
 
 --- Steps that turn the replication around. The new primary stays read-only.
@@ -130,7 +134,7 @@ function promotion.finish(ctx, group, roles, lacks)
   end
   -- A plan would list the first replica again.
   replication.attach_all(ctx, group, { unpack(roles.replicas, ctx.planning and 2 or 1) }, new,
-    { channel = roles.channel, semi_sync = roles.semi_sync })
+    { channel = roles.channel, semi_sync = roles.semi_sync, attached = attached_first[roles] })
 end
 
 --- The message of a run that a resume cannot finish.

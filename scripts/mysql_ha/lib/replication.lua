@@ -1,6 +1,5 @@
 -- Attaches replicas to a primary. Every change here can be repeated.
-local mysql, ops, secret = require "mysql", require "ops", require "ops.secret"
-local inventory = require "ops.inventory"
+local login, ops = require "mysql_ha.lib.login", require "ops"
 local FAILURES = require("mysql_ha.lib.group").FAILURES
 local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
 local settings = require("mysql_ha.library").settings
@@ -11,50 +10,32 @@ local replication = {}
 ---@field channel table?  the settings for a server that is no replica yet
 ---@field semi_sync table<string, string>?  the primary's variables; nil: asynchronous
 ---@field old string?  the former primary, whose semi-sync the caller switches off
+---@field sources table<string, { host: string, port: integer }>?  how each replica has named the former primary
+---@field position string?  MariaDB: where to continue, if the server's own positions do not show that
+---@field attached table<string, boolean>?  replicas that have just been pointed to the primary, and need only a check
+---@field is_way_back boolean?  true: the replicas return to the former primary, by these names
 
-local password
+replication.account, replication.can_log_in = login.account, login.can_log_in
 
----@return { user: string, password: any }
-function replication.account()
-  password = password or secret.from(settings.replication.password)
-  return { user = settings.replication.user, password = password }
-end
-
---- TLS and retries of a replica's connection; nil: it has no primary.
+--- TLS and retries of a replica's connection; nil: it has no primary. The delay is left out: a replica keeps its own,
+--- and must not get that of another one.
 ---@param server mysql_ha.Server
 ---@return table?
-function replication.settings(server) return server.db:replica_settings() end
+function replication.settings(server)
+  local found = server.db:replica_settings { timeout = settings.times.query }
+  if found then found.delay = nil end
+  return found
+end
 
---- Tries the replication account on a future primary: through ssh from the host of `replica`, else from this machine.
+--- Whether a replica's status names that server: by its address, or by the id that it has reported at the login.
+---@param status mysql.ReplicaStatus
 ---@param primary mysql_ha.Server
----@param replica mysql_ha.Server
----@param channel table?  the settings that the replica will have
 ---@return boolean
----@return string seen
-function replication.can_log_in(primary, replica, channel)
-  local account, vars = replication.account(), inventory.host(primary.name).vars
-  if not settings.replication.check_login then return true, "not tried" end
-  ---@param options table
-  ---@return table[]
-  local function grants(options)
-    options.user, options.password, options.connect_timeout = account.user, account.password, settings.times.query
-    -- A replica without TLS fetches the key too. One with TLS has its certificates on its own host.
-    options.get_server_public_key = true
-    local has_own_tls = not options.via and (vars.mysql_tls or vars.mysql_defaults_file)
-    options.tls = channel and channel.tls and not has_own_tls and { verify = false } or nil
-    return ops.with(mysql.connect(options), function(db) return db:query("SHOW GRANTS") end)
-  end
-  local rows, failure = ops.try(function()
-    return replica.service and ops.try(function()
-      return grants { host = primary.address, port = primary.port, via = replica:host() }
-    end, { "ssh.*", "mysql.unreachable" }) or grants { host = inventory.host(primary.name) }
-  end, { "mysql.*" })
-  if not rows then return false, failure.message end
-  for _, row in ipairs(rows) do
-    local grant = row[row.columns[1]]
-    if grant:find("REPLICATION SLAVE") or grant:find("ALL PRIVILEGES ON %*%.%*") then return true, account.user end
-  end
-  return false, ("%s lacks REPLICATION SLAVE on %s"):format(account.user, primary.name)
+local function names(status, primary)
+  if status.primary_host == primary.address and status.primary_port == primary.port then return true end
+  if status.received.file == "" or not status.primary_server_id then return false end
+  primary.id = primary.id or tostring(primary:value "@@server_id")
+  return status.primary_server_id == primary.id
 end
 
 --- Whether a server is connected to that primary, and applies.
@@ -62,15 +43,17 @@ end
 ---@param primary mysql_ha.Server
 ---@return boolean
 ---@return string seen
+---@return boolean? has_failed  true: its applier has stopped with an error, so waiting does not help
 function replication.follows(server, primary)
   local status = server.db:replica_status { timeout = settings.times.query }
   if not status then return false, server.name .. " has no primary" end
   local failure = status.io_error or status.applier_error
   -- The I/O thread also counts as running before the primary has accepted its position.
   local is_connected = status.io == "running" and status.received.file ~= "" and status.applier == "running"
-  return is_connected and status.primary_host == primary.address and status.primary_port == primary.port,
+  return is_connected and names(status, primary),
     ("%s replicates from %s:%d; I/O thread %s, applier %s%s"):format(server.name, status.primary_host,
-      status.primary_port, status.io, status.applier, failure and ": " .. failure.message or "")
+      status.primary_port, status.io, status.applier, failure and ": " .. failure.message or ""),
+    status.applier == "stopped" and status.applier_error ~= nil
 end
 
 ---@param group mysql_ha.Group
@@ -78,7 +61,7 @@ end
 ---@return table?  the settings of the first replica that answers
 function replication.usual_settings(group, former)
   for _, other in ipairs(group.servers) do
-    local found = other:answers() and replication.settings(other)
+    local found = ops.try(function() return replication.settings(other) end, { "mysql.*" })
     if found then return found end
   end
   return former or settings.replication.ca and { tls = true, ca = settings.replication.ca } or nil
@@ -99,9 +82,10 @@ function replication.follow(group, server, primary, how)
   local sets_replica = settings.lossless or acknowledges and not own
   semi_sync.set(server, { source_enabled = server.name ~= how.old and "OFF" or nil,
     replica_enabled = sets_replica and (acknowledges and "ON" or "OFF") or nil })
-  server.db:replicate_from({ host = primary.address, port = primary.port, user = account.user,
+  local source = how.is_way_back and (how.sources or {})[server.name] or { host = primary.address, port = primary.port }
+  server.db:replicate_from({ host = source.host, port = source.port, user = account.user,
     password = account.password, settings = own or how.channel or replication.usual_settings(group) },
-    { discard_relay_log = own ~= nil and transactions.extra(server, primary) == "" })
+    { discard_relay_log = own ~= nil and transactions.extra(server, primary) == "", position = how.position })
 end
 
 --- Switches semi-sync on for a primary, once its acknowledging replicas are connected. In the other order, MariaDB
@@ -110,18 +94,26 @@ end
 ---@param primary mysql_ha.Server
 ---@param values table<string, string>
 function replication.acknowledge(group, primary, values)
+  local limit, failures = { timeout = settings.times.query }, {}
   ops.each(group:others(primary.name), {}, function(server)
-    local status = server:answers() and server.db:replica_status()
-    if not status or group:source_of(status) ~= primary.name or status.applier ~= "running" then return end
-    local changed = settings.lossless and semi_sync.set(server, { replica_enabled = "ON" })
-    -- A replica announces semi-sync only when it connects.
-    local is_announced = status.io == "running" and semi_sync.read(server, "STATUS").replica_status == "ON"
-    if is_announced and not changed or semi_sync.read(server).replica_enabled ~= "ON" then return end
-    server.db:stop_replica { thread = "io" }
-    server.db:start_replica { thread = "io" }
+    -- One replica that hangs must not keep the others from acknowledging.
+    local _, failure = ops.try(function()
+      local status = server.db:replica_status(limit)
+      local is_its_replica = status and (group:source_of(status) == primary.name or names(status, primary))
+      if not is_its_replica or status.applier ~= "running" then return end
+      local changed = settings.lossless and semi_sync.set(server, { replica_enabled = "ON" })
+      -- A replica announces semi-sync only when it connects.
+      local is_announced = status.io == "running" and semi_sync.read(server, "STATUS").replica_status == "ON"
+      if is_announced and not changed or semi_sync.read(server).replica_enabled ~= "ON" then return end
+      server.db:stop_replica { thread = "io", timeout = settings.times.attach }
+      server.db:start_replica { thread = "io", timeout = settings.times.attach }
+    end, { "mysql.*" })
+    failures[#failures + 1] = failure and "; " .. failure.message
   end)
-  ops.wait_until(function() return semi_sync.has_replicas(primary) end,
-    { timeout = settings.times.attach, every = "10ms" })
+  ops.wait_until(function()
+    local has_replicas, seen = semi_sync.has_replicas(primary)
+    return has_replicas, seen .. table.concat(failures)
+  end, { timeout = settings.times.attach, every = "10ms" })
   semi_sync.set(primary, values)
 end
 
@@ -132,13 +124,19 @@ end
 ---@param primary mysql_ha.Server
 ---@param how mysql_ha.How?
 function replication.attach(ctx, group, server, primary, how)
+  local is_pointed = how ~= nil and how.attached ~= nil and how.attached[server.name]
   ctx:step("replicate from " .. primary.name, {
     title = "replicate from " .. primary.name, repeatable = true, timeout = settings.times.attach, every = "50ms",
     done = function()
       if server:is_writable() or semi_sync.of_primary(server) then return false, server.name .. " acts as a primary" end
-      return replication.follows(server, primary)
+      local follows, seen, has_failed = replication.follows(server, primary)
+      if is_pointed and has_failed and not ctx.planning then ctx:fail(seen) end
+      return follows, seen
     end,
-    run = function() replication.follow(group, server, primary, how) end,
+    run = function()
+      if not is_pointed then replication.follow(group, server, primary, how) end
+      is_pointed = true
+    end,
   })
 end
 

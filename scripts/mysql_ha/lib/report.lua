@@ -1,7 +1,8 @@
 -- The state of a group as data, and as a tree. At the prompt: require("mysql_ha.lib.report").show "@mysql"
 local data, list, ops = require "data", require "ops.list", require "ops"
-local findings, groups = require "mysql_ha.lib.findings", require "mysql_ha.lib.group"
-local writes = require "mysql_ha.lib.writes"
+local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
+local groups, writes = require "mysql_ha.lib.group", require "mysql_ha.lib.writes"
+local settings = require("mysql_ha.library").settings
 
 local report = {}
 
@@ -9,23 +10,31 @@ local report = {}
 ---@return table
 function report.read(group)
   local survey = group:survey()
-  local found = findings.of(group, survey)
+  local facts = evidence.read(group, nil, survey)
+  local result, by_name, without_ssh = decision.decide(facts, settings), {}, {}
+  for _, member in ipairs(facts.members) do
+    by_name[member.name] = member
+    without_ssh[#without_ssh + 1] = not group:get(member.name).service and member.name or nil
+  end
   local servers = list.map(survey.members, function(member)
-    local status = member.status or {}
+    local status, own = member.status or {}, by_name[member.name]
     return { name = member.name, reachable = member.reachable, error = member.error and member.error.message,
-      version = member.version, writable = member.writable, source = member.source, io = status.io,
+      state = own.state, disk = own.disk, version = member.version, writable = member.writable,
+      source = own.replica and own.replica.source or member.source, io = status.io,
       applier = status.applier, lag = status.lag, executed = member.executed, semi_sync = member.semi_sync,
       errant = member.errant ~= "" and member.errant or nil,
-      blockers = data.list(member.writable
+      blockers = data.list(member.writable and own.state == "up"
         and ops.try(function() return writes.blockers(group:get(member.name)) end, { "mysql.*" }) or {}) }
   end)
-  return { primary = survey.primary, writable = data.list(survey.writable), healthy = #found == 0,
-    servers = servers, findings = data.list(found) }
+  return { primary = result.primary, writable = data.list(survey.writable), healthy = #result.findings == 0,
+    servers = servers, findings = data.list(result.findings), unchecked = data.list { without_ssh[1]
+      and ("the free disk space of %s, which needs ssh"):format(table.concat(without_ssh, ", ")) } }
 end
 
 ---@param server table
 ---@return string
 local function describe(server)
+  if server.state == "down" or server.state == "hanging" then return server.state == "down" and "down" or "hangs" end
   if not server.reachable then return "cannot be queried" end
   local state, words = server.semi_sync or {}, { server.writable and "writable" or "read-only" }
   ---@param text string|false|nil
@@ -38,6 +47,7 @@ local function describe(server)
     and ("semi-sync: waits for %d of %d"):format(state.required, state.replicas) or "semi-sync: fallen back"))
   add(state.replica_active and server.io == "running" and "acknowledges")
   add(server.errant and "errant " .. server.errant)
+  add(server.disk and "disk full")
   return table.concat(words, ", ")
 end
 
@@ -70,7 +80,8 @@ function report.text(state)
   end
   lines[#lines + 1] = ""
   if state.healthy then lines[#lines + 1] = "Healthy." end
-  for _, finding in ipairs(state.findings) do lines[#lines + 1] = "- " .. findings.sentence(finding) end
+  for _, finding in ipairs(state.findings) do lines[#lines + 1] = "- " .. decision.sentence(finding) end
+  for _, what in ipairs(state.unchecked or {}) do lines[#lines + 1] = ("Not checked: %s."):format(what) end
   -- A server's control characters must not reach the terminal.
   for i, line in ipairs(lines) do lines[i] = line:gsub("%c", " "):gsub("\194[\128-\159]", " ") end
   return table.concat(lines, "\n")

@@ -5,13 +5,14 @@ local t, of_checks = require "ops.test", require "products.mysql_ha.model_of_che
 local NAMES, UUID = { "db1", "db2", "db3" }, "00000000-0000-0000-0000-000000000001"
 
 local function address(name) return "192.0.2." .. name:sub(3) end
+local function uuid(own) return UUID:sub(1, -2) .. own.id end
 local function gtids(count) return UUID .. ":1-" .. count end
 
 local function status_of(model, own)
   if not own.source then return nil end
   local source = model[own.source]
   return { channel = "", primary_host = address(own.source), primary_port = 3306, primary_server_id = source.id,
-    io = not own.receives and "stopped" or source.is_down and "connecting" or "running",
+    primary_uuid = uuid(source), io = not own.receives and "stopped" or source.is_down and "connecting" or "running",
     applier = own.applies and "running" or "stopped", lag = 0, delay = 0, uses_gtid = true, filters = {},
     received = { file = "bin.000001", position = 4 } }
 end
@@ -42,7 +43,7 @@ local function member_of(model, name)
   if own.is_down then
     return { name = name, reachable = false, error = { code = "mysql.unreachable", message = "no connection" } }
   end
-  return { name = name, reachable = true, version = own.version, server_id = own.id, writable = own.writable,
+  return { name = name, reachable = true, version = own.version, server_id = own.id, server_uuid = uuid(own), writable = own.writable,
     replicas = { (status_of(model, own)) }, executed = gtids(own.executed), received = gtids(own.received),
     filters = {}, errant = "", error = false,
     semi_sync = { primary_enabled = own.source_enabled == "ON", primary_active = own.source_enabled == "ON",
@@ -87,6 +88,9 @@ local function add_server(site, model, name)
   on("gtids", function() return { executed = gtids(own.executed), received = gtids(own.received) } end)
   on("set_global", function(variable, value) own[variable:gsub("^rpl_semi_sync_", "")] = value end)
   on("stop_replica", function() own.receives = false end)
+  on("start_replica", function(options)
+    own.applies, own.receives = true, own.receives or not (options and options.thread == "applier")
+  end)
   on("apply_relay_log", function()
     own.applies, own.executed = true, own.received
     return {}
@@ -114,6 +118,9 @@ return function(site)
     model[name] = { id = tostring(i), version = "8.4.2", writable = i == 1, source = i > 1 and "db1" or nil,
       source_enabled = i == 1 and "ON" or "OFF", executed = 10, received = 10, receives = true, applies = true }
     add_server(site, model, name)
+    site:host(name):allow("read", t.like "echo keepalived", function()
+      return { stdout = (model[name].is_down and "" or "runs\n") .. "disk 99999 4096 9 9 /var/lib/mysql\n" }
+    end)
   end
   -- A primary that only seems dead counts until it is powered off.
   function model.writers()

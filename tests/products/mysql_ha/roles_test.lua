@@ -124,6 +124,7 @@ end)
 
 t.test("a failover stops if a restart discards the only copy of a transaction", function(site)
   local model = without_primary(site)
+  model.db3.is_held = true
   site:at("mysql db3"):once("apply_relay_log", t.error "mysql.lost")
   site:run(FAIL_OVER, options "procedure.failed")
   model.restart "db3"
@@ -135,7 +136,9 @@ t.test("a failover says what it could lose", function(site)
   without_primary(site).db2.is_down = true
   t.equal(site:run(FAIL_OVER, options "procedure.refused").error.message, "acknowledged writes after "
     .. "00000000-0000-0000-0000-000000000001:1-10 may be lost: a write needs 1 acknowledgement, and db2 does not "
-    .. "answer. Start the servers that are down, or accept that with `opshost run mysql_ha.failover --accept-loss`")
+    .. "answer; the binary log of db1 cannot prove more (opshost has no ssh to it); and too few replicas are left to "
+    .. "acknowledge writes, so semi-sync would be off until a rejoin. Start the servers that are down, or accept that "
+    .. "with `opshost run mysql_ha.failover --accept-loss --allow-async`")
 end)
 
 t.crash_test("a resume finishes a rejoin", function(site)

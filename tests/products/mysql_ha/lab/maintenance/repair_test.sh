@@ -68,20 +68,24 @@ holds "nothing is skipped" has_stopped db3
 new_data
 on db1 service mysql restart
 on db3 service mysql stop
+echo "return { settings = { mysql_ha = { lossless = true } } }" >site.lua
 run run --yes mysql_ha.repair
 exits 5 "a server that may be the primary does not answer"
-on db3 service mysql start
-same "the writable servers" "" "$(writers)"
+mentions "\`opshost run mysql_ha.repair --accept-loss\`"
+same "the writable servers" "" "$(writers 2>/dev/null | sed 's/db3//')"
+settings ""
 run run --yes mysql_ha.repair
-exits 0 "a primary that has restarted read-only"
+exits 2 "its binary log shows that it has nothing more"
+mentions "db3 is down"
+on db3 service mysql start
 holds "semi-sync is on again" grep -q ON <(sql db1 "SHOW STATUS WHERE Variable_name REGEXP 'semi_sync_(master|source)_status'")
 is_healthy "after the reopening" db1
 
 sql db1 'SET GLOBAL read_only = ON'
-sql db2 "SET GLOBAL read_only = OFF; INSERT INTO app.item (text) VALUES ('only here'); SET GLOBAL read_only = ON"
+sql db2 "SET GLOBAL read_only = OFF; INSERT INTO app.item (text) VALUES ('only here')"
 run run --yes mysql_ha.repair
-exits 5 "the primary lacks a transaction"
-same "the writable servers" "" "$(writers)"
+exits 5 "the primary lacks a write that a writable server has acknowledged"
+same "the writable servers" db2 "$(writers)"
 sql db1 'SET GLOBAL read_only = OFF'
 sql db2 'SET GLOBAL read_only = OFF'
 run run --yes mysql_ha.repair

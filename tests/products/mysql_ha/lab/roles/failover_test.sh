@@ -20,10 +20,9 @@ crash db1
 ha status --json
 exits 2 "status"
 mentions '"command":"opshost run mysql_ha.failover"'
-refuses "a target that is behind" "db2 lacks" failover --to db2
 refuses "a missing replica" "\`opshost run mysql_ha.failover --allow-async --servers db1,db3\`" failover --servers db1,db3
 site "$LOGIN"
-refuses "a site without lossless semi-sync, with --yes" "\`opshost run mysql_ha.failover --accept-loss\`" failover --yes
+refuses "neither ssh nor lossless semi-sync, with --yes" "\`opshost run mysql_ha.failover --accept-loss\`" failover --yes
 site "$LOGIN, lossless = true"
 q db2 'SET GLOBAL rpl_semi_sync_master_timeout = 10000'
 refuses "a fallback to asynchronous" "on db2, semi-sync falls back after 10 s" failover
@@ -47,17 +46,19 @@ serves db3 1,2,3 db1 db2
 same "its event" ENABLED "$(q db3 'SELECT STATUS FROM information_schema.EVENTS')"
 refuses "the primary as target" "db3 is the primary" rejoin --target db3
 
-# The primary still runs, with a transaction that no replica has.
+# The primary still runs, with a transaction that no replica has. Both replicas have errant ones.
 ASYNC=yes fresh
 site "$LOGIN, service = 'mysql'"
 q db2 'STOP SLAVE IO_THREAD'
 q db3 'STOP SLAVE IO_THREAD'
 insert db1 4711
 on_replica db3 'INSERT INTO app.t VALUES (3)'
-on_replica db2 'INSERT INTO app.t VALUES (2)'
-refuses "replicas that have diverged" "no replica can be promoted" failover --old db1 --accept-loss
+on_replica db2 'INSERT INTO app.t VALUES (2), (4711)'
+refuses "replicas that have diverged" "\`opshost run mysql_ha.failover --old db1 --to db2 --accept-loss\`" \
+  failover --old db1 --accept-loss
 ha failover --old db1 --to db2 --accept-loss --servers db1,db2
-exits 0 "a primary that runs is killed"
+exits 0 "a primary that runs is killed, and its last transaction cannot be applied"
+mentions "The binary log of db1 did not help"
 mentions "may be lost"
 same "writable" db2 "$(writers)"
 ha rejoin --target db1 --save-to saved --servers db1,db2

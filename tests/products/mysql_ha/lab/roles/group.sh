@@ -88,3 +88,31 @@ serves() {
   q "$1" 'DELETE FROM app.t WHERE id = 99'
   for host in "${@:3}"; do wait_until has_rows "$host" "$2"; done
 }
+
+# The primary dies, and the replicas notice.
+primary_dies() {
+  crash db1
+  wait_until is_deaf db2
+  wait_until is_deaf db3
+}
+# follows TEXT: runs the command of the first finding, which has to mention TEXT.
+follows() {
+  local words
+  ha status --json
+  holds "the first finding mentions: $1" grep -qF -- "$1" <(jq -r '.findings[0].text' "$TMPDIR/stdout")
+  read -ra words < <(jq -r '.findings[0].command' "$TMPDIR/stdout")
+  ha "${words[2]#mysql_ha.}" "${words[@]:3}" --yes
+}
+# purge HOST: its binary log begins now. A log stays until its transactions are on disk.
+purge() {
+  q "$1" 'FLUSH LOCAL BINARY LOGS'
+  wait_until has_purged "$1"
+}
+has_purged() {
+  q "$1" "PURGE BINARY LOGS TO '$(q "$1" 'SHOW BINARY LOGS' | tail -n 1 | cut -f1)'"
+  [[ $(q "$1" 'SHOW BINARY LOGS' | wc -l) == 1 ]]
+}
+delay() {
+  q "$1" "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = $2; START SLAVE"
+  wait_until has_received "$1" db1
+}

@@ -18,11 +18,13 @@ rm "$LAB_HA_DIR/db2/etc/mysql/conf.d/writable.cnf"
 
 crash db1
 wait_until is_deaf db3
+site "$LOGIN, lossless = true"
 refuses "a dead replica may have the only copy" "db2 does not answer" failover
 "$LAB_HA_ON" db2 service mysql start
 refuses "and so may a restarted one" "db2 has restarted" failover
 crash db2
-ha failover --accept-loss --allow-async
+site "$LOGIN, lossless = true, service = 'mysql'"
+ha failover --allow-async
 exits 0 "one server is left"
 insert db3 2
 ha rejoin --target db2

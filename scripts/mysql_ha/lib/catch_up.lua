@@ -1,0 +1,80 @@
+-- Gives the new primary of a failover the old primary's transactions that it lacks.
+local machine, mysql = require "local", require "mysql"
+local member, salvage = require "mysql_ha.lib.member", require "mysql_ha.lib.salvage"
+local transactions = require "mysql_ha.lib.transactions"
+local times = require("mysql_ha.library").settings.times
+
+local catch_up = {}
+
+--- What the server has. A MariaDB that was seeded does not know the servers that wrote before that, so for each server
+--- that it lacks transactions of, its position stands for the earlier ones.
+---@param server mysql_ha.Server
+---@param lacking string
+---@return string
+local function lower_bound(server, lacking)
+  local executed = server:executed()
+  if not server:is_mariadb() then return executed end
+  local position = server:value "@@GLOBAL.gtid_slave_pos"
+  for domain, origin in lacking:gmatch("(%d+)%-(%d+)%-%d+") do
+    local last = transactions.last_in(position, domain)
+    if last > 0 then executed = mysql.gtid_union(executed, ("%s-%s-%d"):format(domain, origin, last)) end
+  end
+  return executed
+end
+
+--- Steps that save the transactions of one log to a file, and apply them.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.FailoverRoles
+---@param source mysql_ha.Source
+---@param path string
+local function transfer(ctx, group, roles, source, path)
+  local new, donor = group:get(roles.new), group:get(source.server)
+  local saved = ctx:step("save", {
+    title = ("save what %s lacks from the %s log of %s to %s"):format(new.name, source.log, donor.name, path),
+    repeatable = true, assume = "some",
+    run = function()
+      if source.applies_first then donor.db:apply_relay_log { timeout = times.salvage, every = "50ms" } end
+      machine.mkdir(path:match("^.*/"), { parents = true })
+      -- In a plan, the new primary has not applied its relay log.
+      local lacking = transactions.lacking(roles.wanted, "", mysql.gtid_union(new:executed(), roles.received))
+      return salvage.save(donor, { log = source.log, wanted = lacking, path = path, timeout = times.salvage,
+        has = mysql.gtid_union(lower_bound(new, lacking), roles.received) }) or "some"
+    end,
+  }).value
+  if saved == "" then return end
+  member.as_administrator(ctx, new, "apply", function()
+    ctx:step("apply", { title = ("apply these transactions on %s, with their GTIDs"):format(new.name), repeatable = true,
+      run = function() salvage.apply(new, { path = path, timeout = times.salvage }) end })
+  end)
+  if not ctx.planning then
+    ctx:log(("%s has got %s from the %s log of %s. They are saved in %s."):format(new.name, saved, source.log,
+      donor.name, path))
+  end
+end
+
+--- Steps that read the sources in their order, until the new primary lacks nothing. A source that fails is reported;
+--- the decision then finds what is still missing.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param roles mysql_ha.FailoverRoles
+---@param directory string  for the files
+function catch_up.from_logs(ctx, group, roles, directory)
+  local new = group:get(roles.new)
+  -- A plan and its run must name the same files. A later failover begins with other transactions.
+  local label = transactions.lacking(roles.wanted, "", roles.received):gsub("%-%x+%-%x+%-%x+%-%x+:", ":"):sub(1, 80)
+  for i, source in ipairs(roles.sources) do
+    local name = ("%s log of %s"):format(source.log, source.server)
+    local is_needed = ctx:fact(name .. " is needed", function()
+      return i == 1 or not ctx.planning and transactions.lacking(roles.wanted, "", new:executed()) ~= ""
+    end)
+    if not is_needed then return end
+    local file = ("%s-%s-log-%s.sql"):format(source.server, source.log, label):gsub("[^%w._-]", "_")
+    local _, failure = ctx:try(name, function()
+      transfer(ctx, group, roles, source, directory:gsub("/$", "") .. "/" .. file)
+    end, { "mysql.*", "ssh.*", "local.*", "wait.timeout" })
+    if failure then ctx:log(("The %s did not help: %s"):format(name, failure.message)) end
+  end
+end
+
+return catch_up

@@ -1,0 +1,152 @@
+-- Reads the facts for decision.lua from the servers and their hosts. It changes nothing. Every read has a timeout, and
+-- the servers are read in parallel, so one that hangs does not hide the others.
+local list, mysql, ops = require "ops.list", require "mysql", require "ops"
+local decision, salvage = require "mysql_ha.lib.decision", require "mysql_ha.lib.salvage"
+local read_host, read_server = require "mysql_ha.lib.evidence.host", require "mysql_ha.lib.evidence.server"
+local promotion = require "mysql_ha.lib.promotion"
+local settings = require("mysql_ha.library").settings
+
+local evidence = {}
+
+local NO_ANSWER = { ["mysql.unreachable"] = true, ["mysql.timeout"] = true, ["mysql.lost"] = true }
+
+---@param seen table  a member of a survey
+---@return "up"|"down"|"hanging"|"unknown"
+local function state_of(seen)
+  if seen.received and seen.server_id then return "up" end
+  local failure = seen.error or {}
+  if not NO_ANSWER[failure.code] then return "unknown" end
+  -- The kernel accepts connections for a server that is frozen.
+  local is_frozen = failure.code == "mysql.timeout" or failure.message:find("initial communication packet.*: 110")
+  return (seen.reachable or is_frozen) and "hanging" or "down"
+end
+
+---@param failure table?
+---@return { errno: integer, message: string }?
+local function plain(failure) return failure and { errno = failure.errno, message = failure.message } end
+
+--- The facts that a survey has, without further reads.
+---@param seen table  a member of a survey
+---@return mysql_ha.Member
+function evidence.member(seen)
+  local member = { name = seen.name, state = state_of(seen), writable = seen.writable, id = seen.server_id,
+    origin = seen.mariadb and seen.server_id or seen.server_uuid }
+  if member.state ~= "up" then
+    member.error = seen.error and seen.error.message or "it does not report its GTIDs"
+    return member
+  end
+  local status = seen.status
+  member.origin = member.origin or seen.server_id
+  member.version, member.executed, member.received = seen.version, seen.executed, seen.received
+  member.logged = seen.history and mysql.gtid_union(seen.history, "")
+  member.errant, member.semi_sync = seen.errant, seen.semi_sync
+  member.filter, member.has_filters = promotion.filter_of(seen), #seen.filters > 0
+  member.replica = status and { source = seen.is_source_known and seen.source or nil, host = status.primary_host,
+    port = status.primary_port, origin = status.primary_server_id and (status.primary_uuid or status.primary_server_id),
+    io = status.io, applier = status.applier, io_error = plain(status.io_error), lag = status.lag, delay = status.delay,
+    applier_error = plain(status.applier_error), file = status.received.file, position = status.received.position,
+    applied = seen.mariadb and status.applied_gtid or nil }
+  return member
+end
+
+--- A server that an interrupted rebuild has emptied may still have its GTIDs.
+---@param members mysql_ha.Member[]
+---@param databases table<mysql_ha.Member, integer?>  how many databases of applications each one has
+local function mark_empty(members, databases)
+  for _, member in ipairs(members) do
+    for _, other in ipairs(databases[member] == 0 and not member.writable and members or {}) do
+      local is_its_replica = other.replica and other.replica.source == member.name
+      local claims_all = (databases[other] or 0) > 0 and mysql.gtid_subtract(other.executed, member.executed) == ""
+      if claims_all and not is_its_replica and (other.writable or not member.replica) then member.is_empty = true end
+    end
+  end
+end
+
+--- The servers whose binary log can decide something. Reading one takes time, so a healthy group has none.
+---@param members mysql_ha.Member[]
+---@param request mysql_ha.Request?
+---@return mysql_ha.Member[]
+local function with_decisive_log(members, request)
+  local up = list.filter(members, function(member) return member.state == "up" end)
+  local has_primary = #list.filter(up, function(member) return member.writable and not member.replica end) > 0
+  -- A failover would fence one of these: it is named, cannot commit, or has restarted without its last transactions.
+  local failing = list.filter(up, function(member)
+    return request ~= nil and member.name == request.old or not member.replica and ((member.disk or member.stalled) ~= nil
+      or not has_primary and #list.filter(up, function(other)
+        return mysql.gtid_subtract(other.received, member.executed) ~= ""
+      end) > 0)
+  end)
+  return list.filter(members, function(member)
+    local is_silent = member.state ~= "up" and (failing[1] ~= nil or not has_primary)
+    return member.has_ssh == true and (is_silent or list.contains(failing, member))
+  end)
+end
+
+---@param group mysql_ha.Group
+---@param members mysql_ha.Member[]
+---@param request mysql_ha.Request?
+local function read_logs(group, members, request)
+  ops.each(with_decisive_log(members, request), {}, function(member)
+    local reader = list.filter(members, function(other)
+      return other.replica ~= nil and other.replica.source == member.name and other.replica.file ~= ""
+    end)[1]
+    local log = salvage.inspect(group:get(member.name),
+      { log_name = reader and reader.replica.file, timeout = settings.times.salvage })
+    member.log, member.id = log, member.id or log.server_id
+    member.origin = member.origin or log.server_uuid or log.server_id
+  end)
+end
+
+--- Replicas may name a silent server in another way than the inventory. Its files have its id.
+---@param members mysql_ha.Member[]
+local function identify_sources(members)
+  for _, member in ipairs(members) do
+    local channel = member.replica
+    local matches = channel and not channel.source and channel.origin and list.filter(members, function(other)
+      return other.origin == channel.origin
+    end) or {}
+    if channel and #matches == 1 and matches[1].state ~= "up" then channel.source = matches[1].name end
+  end
+end
+
+---@param group mysql_ha.Group
+---@param request mysql_ha.Request?
+---@param survey table?  of group:survey(); default: a new one
+---@return mysql_ha.Facts
+function evidence.read(group, request, survey)
+  local databases = {}
+  -- Waiting again for a fenced host that is off would prolong the outage.
+  local absent = request and request.wanted and group:get(request.old).is_off and request.old or nil
+  local members = list.map(ops.each((survey or group:survey(absent)).members, {}, function(seen)
+    local member, server = evidence.member(seen), group:get(seen.name)
+    local more = member.state == "up" and read_server(server, member, seen) or {}
+    databases[member] = more.databases
+    if server.service and seen.name ~= absent then read_host(server, member, more.directories or {}) end
+    return member
+  end), function(result) return result.value end)
+  mark_empty(members, databases)
+  read_logs(group, members, request)
+  identify_sources(members)
+  return { members = members, selection = group:selection() }
+end
+
+--- Reads the facts, and asks the decision.
+---@param group mysql_ha.Group
+---@param request mysql_ha.Request
+---@return mysql_ha.Decision
+function evidence.decide(group, request)
+  for _, name in pairs { request.old, request.to, request.target } do group:get(name) end
+  return decision.decide(evidence.read(group, request), settings, request)
+end
+
+--- The action that the decision allows a procedure. Refuses otherwise.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param request mysql_ha.Request
+---@return table
+function evidence.require_action(ctx, group, request)
+  local result = evidence.decide(group, request)
+  return result.action or ctx:refuse(decision.sentence(result.refusal))
+end
+
+return evidence

@@ -1,0 +1,60 @@
+-- What the host of a server shows: whether the server runs, a fence, keepalived, and full disks.
+local ops = require "ops"
+local boot = require "mysql_ha.lib.boot"
+local settings = require("mysql_ha.library").settings
+
+-- Less than this does not hold the next extension of a tablespace.
+local FULL_BELOW_KIB = 4096
+
+-- Arguments: SERVICE PORT DIRECTORY... A server works in its data directory, so that is known even if it hangs.
+local PROBE = boot.FIND_SERVER .. [[
+pid=$(servers "$@" | head -n 1) service=$1
+shift 2
+[ -z "$pid" ] || { echo runs; set -- "$@" "/proc/$pid/cwd"; }
+if [ -d /run/systemd/system ]; then
+  [ ! -e "/etc/systemd/system/${service%.service}.service.d/opshost-fence.conf" ] || echo fenced
+elif [ -e "/etc/init.d/$service" ] && [ ! -x "/etc/init.d/$service" ]; then
+  echo fenced
+fi
+[ ! -e /etc/keepalived/keepalived.conf ] || echo keepalived
+[ $# -gt 0 ] || set -- /var/lib/mysql
+for directory; do
+  [ ! -d "$directory" ] || stat -f -c "disk %a %S %c %d $(readlink -f "$directory" | sed 's/%/%%/g')" "$directory"
+done]]
+
+---@param output string
+---@return string?
+local function full_disk(output)
+  for blocks, size, inodes, free_inodes, directory in output:gmatch("disk (%d+) (%d+) (%d+) (%d+) ([^\n]*)") do
+    local free = math.floor(blocks * size / 1024)
+    if free < FULL_BELOW_KIB then return ("%s has %d KiB free"):format(directory, free) end
+    if inodes ~= "0" and free_inodes == "0" then return directory .. " has no free inodes" end
+  end
+  return nil
+end
+
+--- Adds to the facts of a member.
+---@param server mysql_ha.Server
+---@param member mysql_ha.Member
+---@param directories string[]  in which the server writes
+return function(server, member, directories)
+  local result, failure = ops.try(function()
+    return ops.deadline((member.state == "down" and 1 or 2) * settings.times.query, function()
+      return server:host():read { "sh", "-c", PROBE, "sh", server.service, tostring(server.own_port), unpack(directories) }
+    end)
+  end, { "ssh.*", "deadline.exceeded" })
+  server.is_off = failure ~= nil and member.state == "down"
+  if failure then
+    member.unread = member.unread or ("the disks of %s cannot be checked, and opshost could not fence it: %s")
+      :format(member.name, failure.message)
+    return
+  end
+  local output = "\n" .. result.stdout
+  local runs = output:find("\nruns\n", 1, true) ~= nil
+  member.has_ssh, member.has_keepalived = true, output:find("\nkeepalived\n", 1, true) ~= nil
+  member.is_fenced = output:find("\nfenced\n", 1, true) ~= nil
+  member.disk = full_disk(output) or member.disk
+  if member.state == "down" or member.state == "hanging" then
+    member.state, member.is_stopped = runs and "hanging" or "down", not runs
+  end
+end
