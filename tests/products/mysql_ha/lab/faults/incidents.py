@@ -10,9 +10,10 @@ from sites import DELAYED, IS_MARIADB
 from topology import ADDRESSES, Server
 
 
-def receives(name):
+def receives(name, source):
     with contextlib.suppress(pymysql.OperationalError), Server(name) as server:
-        return (server.replica_status() or {}).get("Slave_IO_Running") == "Yes"
+        status = server.replica_status()
+        return status and status["Slave_IO_Running"] == "Yes" and status["Master_Host"] in (source, ADDRESSES[source])
 
 
 class Incident:
@@ -20,9 +21,9 @@ class Incident:
         self.trial, self.site, self.on_call, self.random = trial, site, on_call, trial.random
         self.application, self.judge = on_call.application, on_call.judge
         self.primary = self.application.last_primary()
-        self.replicas = [name for name in ADDRESSES if name != self.primary and receives(name)]
+        self.replicas = [name for name in ADDRESSES if receives(name, self.primary)]
         #: Nothing is wrong but the subject of the incident, so opshost has no reason to refuse or to warn.
-        self.is_plain = is_healthy
+        self.is_plain = is_healthy and len(self.replicas) == 2
         on_call.begin_incident()
         self.judge.unprotected_since = None
         with Server(self.primary) as primary:
@@ -60,7 +61,8 @@ class Incident:
             if IS_MARIADB:
                 server.run("SET sql_log_bin = 1", statement)
             else:
-                server.run("SET GLOBAL super_read_only = OFF", "SET sql_log_bin = 1", statement, "SET GLOBAL super_read_only = ON")
+                server.run("SET GLOBAL super_read_only = OFF", "SET sql_log_bin = 1", statement,
+                           "SET GLOBAL super_read_only = ON")
 
     def complicate(self, locks=True):
         """What may be wrong on a replica before the incident."""
@@ -100,7 +102,7 @@ class Incident:
         full = [fault.name[-3:] for fault in self.trial.active if fault.name.startswith("fill")]
         for name in self.replicas:
             if name not in full:
-                self.trial.wait(f"{name} notices", lambda: not receives(name))
+                self.trial.wait(f"{name} notices", lambda: not receives(name, self.primary))
 
     def fail_over(self, *words, has_evidence=False, with_fault=True):
         """`has_evidence`: opshost can know that no write is lost."""
@@ -148,14 +150,12 @@ class Incident:
             self.mention(cut.name)
             self.trial.inject(cut)
         if cuts:
-            self.let_clients_write(1 if self.site.lossless and lagging == self.replicas else 3)
+            self.let_clients_write(1 if self.site.lossless and len(lagging) == len(self.replicas) else 3)
         self.strike(kind(self.primary))
-        for cut in cuts:
-            # The kernel would deliver the dead server's last packets when the link is back.
-            if kind is hosts.crash:
-                self.await_alarm()
-            self.trial.heal(cut)
+        # Until the replicas give up the connection, the kernel could still deliver the last packets.
         self.await_alarm()
+        for cut in cuts:
+            self.trial.heal(cut)
         self.fail_over(has_evidence=self.site.lossless or kind is hosts.crash and self.can_read_log())
 
     def backlog(self):
@@ -172,12 +172,15 @@ class Incident:
                 timers.append(threading.Timer(1.5, self.trial.heal, locks))
                 timers[-1].start()
 
-        for lock in locks:
-            self.trial.inject(lock)
+        behind = [hosts.cut(name, ADDRESSES[self.primary]) for name in self.replicas[1:] if not self.chance(0.6)]
+        for fault in behind + locks:
+            self.trial.inject(fault)
         self.on_call.disasters += locks
         self.let_clients_write(10)
         self.strike(hosts.crash(self.primary))
         self.await_alarm()
+        for cut in behind:
+            self.trial.heal(cut)
         self.trial.on_event = on_event
         self.fail_over(has_evidence=self.site.lossless or self.can_read_log())
         self.trial.on_event = None
@@ -215,7 +218,7 @@ class Incident:
         """Only opshost loses the primary's port. The operator tries a failover, which must leave that primary alone."""
         self.strike(hosts.closed_port(self.primary))
         outcome = self.on_call.run(["run", "mysql_ha.failover", "--accept-loss", "--allow-async"])
-        self.trial.check(outcome.code == REFUSED or not self.replicas, "a failover has replaced a primary that its replicas heard")
+        self.trial.check(outcome.code == REFUSED or not self.replicas, "a failover has replaced a working primary")
 
     def full_disk(self):
         """The primary answers, but cannot commit."""

@@ -89,8 +89,8 @@ class Judge:
             with Server(host) as server:
                 status, is_writable = server.replica_status(), server.value("SELECT @@read_only + 0") == 0
                 self.trial.check(is_writable == (host == name) == (status is None),
-                                 f"the status is healthy with the primary {name}, but {host} is"
-                                 f" {'writable' if is_writable else 'read-only'}, with the source {status and status['Master_Host']}")
+                                 f"the status is healthy with the primary {name}, but {host} has read_only = {not is_writable}"
+                                 f" and the source {status and status['Master_Host']}")
                 self.trial.check(host != name or server.waits_for_replicas() or not self.site.lossless,
                                  f"the status is healthy, but {name} does not wait for its replicas")
 
@@ -106,5 +106,5 @@ class Judge:
                 differences = {host: sorted(rows[host] ^ rows[name])[:5] for host in rows if rows[host] != rows[name]}
                 if not differences:
                     return
-                self.trial.check(time.monotonic() < deadline, f"the status is healthy, but rows differ from {name}: {differences}")
+                self.trial.check(time.monotonic() < deadline, f"the status is healthy, but rows differ: {differences}")
                 time.sleep(0.1)

@@ -14,7 +14,8 @@ SCRIPT_ERROR, FINDINGS, ANSWER_NEEDED, REFUSED = 1, 2, 3, 5
 MOST_COMMANDS = 20
 #: Seconds for which a finding without a command may stay, such as a lag.
 PATIENCE = 30
-CURE = re.compile(r"REVOKE READ_ONLY ADMIN ON \*\.\* FROM \S+@['`][^'`]*['`]|ALTER (?:PROCEDURE|FUNCTION) \S+ SQL SECURITY INVOKER")
+CURE = re.compile(r"REVOKE READ_ONLY ADMIN ON \*\.\* FROM \S+@['`][^'`]*['`]"
+                  r"|ALTER (?:PROCEDURE|FUNCTION) \S+ SQL SECURITY INVOKER")
 OWN_XA = re.compile(r"only (db\d) has the prepared XA transaction (X'\w*',X'\w*',\d+)")
 #: Faults after which a replica starts again, perhaps without its relay log.
 RESTARTS = ("kill the server", "power off", "fill the disk")
@@ -58,8 +59,6 @@ class OnCall:
         self.commands += 1
         self.trial.check(self.commands <= MOST_COMMANDS, f"the printed commands lead nowhere: {MOST_COMMANDS} were not enough")
         old, began = self.application.last_primary(), time.monotonic()
-        names = {"--old": old, "--to": self.trial.random.choice([name for name in ADDRESSES if name != old])}
-        words = [names.get(before, word) if word == "NAME" else word for before, word in zip(["", *words], words)]
         self.application.is_slow = words[1] == "mysql_ha.rebuild" or words[1] == "mysql_ha.rejoin" and not fault
         outcomes = [self.trial.run([*words, "--yes"], fault)]
         self.trial.check(outcomes[0].code != SCRIPT_ERROR, "a printed command ends with an error of usage or of the script")
@@ -124,12 +123,18 @@ class OnCall:
                 primary.run("SET sql_log_bin = 1", statement)
         return True
 
+    def with_names(self, words):
+        old = self.application.last_primary()
+        names = {"--old": old, "--to": self.trial.random.choice([name for name in ADDRESSES if name != old])}
+        return [names.get(before, word) if word == "NAME" else word for before, word in zip(["", *words], words)]
+
     def carry_out(self, words, fault=None):
         """Runs a command, and those that its refusals name. Returns the last outcome."""
         tried = []
         while True:
-            outcome = self.run(words, fault)
             tried.append(words)
+            words = self.with_names(words)
+            outcome = self.run(words, fault)
             fault = None if self.faults() else fault
             if outcome.code == ANSWER_NEEDED and "Power off" in outcome.text and "--answers" not in words:
                 self.power_off(outcome)

@@ -28,7 +28,8 @@ def describe_servers(trial):
     for name in ADDRESSES:
         sessions = subprocess.run(["timeout", "3", os.environ["LAB_HA_SQL"], name, "SELECT user, time, state, LEFT(info, 100)"
                                    " FROM information_schema.processlist WHERE command <> 'Sleep' ORDER BY time DESC LIMIT 10;"
-                                   " XA RECOVER"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout.splitlines()
+                                   " XA RECOVER"],
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout.splitlines()
         log = (files_of(name) / "var/log/mysql/error.log").read_text(errors="replace").splitlines()
         log = [line for line in log if "Aborted connection" not in line][-8:]
         trial.note(f"{name} at the end:" + "".join("\n          | " + line for line in sessions + log))

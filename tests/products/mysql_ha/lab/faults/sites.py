@@ -11,6 +11,7 @@ from fault_test import faults
 from topology import ADDRESSES, Server, files_of
 
 IS_MARIADB = os.environ["LAB_HA_PRODUCT"] == "MariaDB"
+IS_MYSQL8 = os.environ["LAB_HA_VERSION"].startswith("8.")
 #: A failed seed may leave anything, such as half of a rebuild.
 UNFINISHED = Path(os.environ["LAB_HA_DIR"], "unfinished-seed")
 OPTION_FILE = "etc/mysql/conf.d/fault-test.cnf"
@@ -31,6 +32,7 @@ class Site:
     has_delay: bool = False
     is_strict: bool = True
     logs_rows: bool = True
+    can_clone: bool = True
     #: Of the routine and the trigger. `owner` has no more privileges than the application.
     definer: str = "owner"
     pool: tuple = ()
@@ -39,7 +41,7 @@ class Site:
     def draw(cls, random):
         return cls(**{trait: random.random() < share for trait, share in SHARES.items()},
                    definer=random.choice(["owner", "root@localhost", "root@localhost"]),
-                   pool=tuple(name for name in POOL if random.random() < 0.4))
+                   pool=tuple(name for name in POOL if random.random() < 0.4), can_clone=random.random() < 0.8)
 
     def __str__(self):
         return ", ".join(f"{field.name} = {getattr(self, field.name)}" for field in fields(self)
@@ -51,7 +53,9 @@ class Site:
         yield "CREATE TABLE app.documents (id INT PRIMARY KEY, body TEXT)"
         yield "INSERT INTO app.stock VALUES (0, 0), (1, 0), (2, 0), (3, 0)"
         yield from ("CREATE USER owner IDENTIFIED BY 'lab-owner'", "GRANT ALL ON app.* TO owner")
-        if "Xa" in self.pool and os.environ["LAB_HA_VERSION"].startswith("8"):
+        if self.can_clone and IS_MYSQL8:
+            yield "GRANT BACKUP_ADMIN ON *.* TO repl"
+        if "Xa" in self.pool and IS_MYSQL8:
             yield "GRANT XA_RECOVER_ADMIN ON *.* TO app"
         if "GrantAll" in self.pool:
             yield from ("CREATE USER legacy IDENTIFIED BY 'lab-app'", "GRANT ALL ON *.* TO legacy")
