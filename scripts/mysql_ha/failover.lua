@@ -72,9 +72,10 @@ end
 local function choose(group, earlier, p, new)
   local result = evidence.decide(group, { procedure = "failover", old = earlier.old, to = new or p.to, events = p.events,
     accept_loss = p.accept_loss, allow_async = p.allow_async, wanted = earlier.wanted or earlier.received,
-    is_final = new ~= nil })
+    writable = earlier.writable, is_final = new ~= nil })
   local roles = result.action or { refusal = decision.sentence(result.refusal) }
   if roles.refusal then return roles end
+  roles.writable = earlier.writable
   roles.channel = earlier.channel or replication.settings(group:get(roles.new))
   roles.semi_sync = roles.has_semi_sync and { source_enabled = "ON" } or nil
   return roles
