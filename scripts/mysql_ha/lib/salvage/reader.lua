@@ -222,7 +222,7 @@ function reader.scan(state, file, only_head)
       note_bad(scan, file, offset, size)
       break
     elseif state.wanted and offset >= skim_from and not state.open and GTIDS[byte(bytes, at + 4)] then
-      local after = offset
+      local after = offset  ---@type integer?
       if not state.keeps(format.gtid(bytes, at, byte(bytes, at + 4))) then after = skim(state, file, offset) end
       offset, skim_from = after or offset, after and after + SMALL or math.huge
     else

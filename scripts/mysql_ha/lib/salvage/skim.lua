@@ -64,7 +64,8 @@ return function(state, file, offset)
     { stdin = table.concat(lines), accept = { 0, NOT_FOUND }, max_output = "256MiB", timeout = "1h" })
   if result.exit_code == NOT_FOUND or result.stdout_dropped > 0 then return nil end
   for origin, first, last in result.stdout:gmatch("\n(%S+) (%d+) (%d+)") do
-    state.each { origin = origin, number = tonumber(first), last = tonumber(last), description = state.description }
+    state.each { origin = origin, number = tonumber(first) or 0, last = tonumber(last),
+      description = state.description }
   end
   return tonumber(result.stdout:match("^%d+"))
 end

@@ -77,6 +77,7 @@ function sources.binary(server, needed, folder)
   elseif variables.log_bin ~= "ON" then
     errors.raise("mysql.dump", server.name .. " has no binary log")
   end
+  ---@cast variables table
   local is_encrypted = variables.encrypt_binlog == "ON" or variables.binlog_encryption == "ON"
   if server.service and not is_encrypted and ops.try(function() return server:host():alive() end, { "ssh.*" }) then
     return needed and on_host(server, files.listed(server:host(), variables.datadir, variables.log_bin_index), needed)
@@ -100,6 +101,7 @@ function sources.relay(server, needed)
   end
   local status, variables = server.db:replica_status(), server.db:variables()
   if not status or not status.relay_log then errors.raise("mysql.dump", server.name .. " has no relay log") end
+  ---@cast status table
   local current, index = status.relay_log, variables.relay_log_index or ""
   if index == "" or status.channel ~= "" then
     index = (variables.relay_log_basename or ""):gsub("[^/]*$", "") .. files.name(current):gsub("%d+$", "index")

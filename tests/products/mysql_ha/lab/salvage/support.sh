@@ -14,7 +14,7 @@ call() {
 }
 field() { cat "$TMPDIR/stdout" "$TMPDIR/stderr" | sed -nE "s/^(.* )?$1=//p"; }
 gtids() {
-  if is_mariadb; then q "$1" 'SELECT @@gtid_binlog_state'; else q "$1" 'SELECT @@gtid_executed'; fi |
+  if is_mariadb; then q "$1" 'SELECT @@gtid_binlog_state'; else q "$1" 'SELECT @@GLOBAL.gtid_executed'; fi |
     sed 's/\\n//g' | tr , '\n' | LC_ALL=C sort | paste -sd,
 }
 has_gtids() { [[ $(gtids "$1") == "$2" ]]; }
