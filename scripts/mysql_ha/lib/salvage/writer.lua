@@ -7,7 +7,8 @@ local settings = require("mysql_ha.library").settings
 local BATCH, NO_PROGRAM = 8 * 2 ^ 20, 69
 
 -- Gets the product, a further folder to search, and options. Both products have a mysqlbinlog, and each misreads the
--- events of the other. It keeps large events in temporary files, and the host's disk may be full.
+-- events of the other. It keeps large events in temporary files, and the host's disk may be full. That of
+-- MySQL 5.7 cannot read a large event from a pipe.
 local RENDER = [[
 product=$1 folders=$PATH:$2/bin:/usr/local/mysql/bin IFS=:
 shift 2
@@ -16,6 +17,8 @@ for folder in $folders; do
   for program in "$folder/mariadb-binlog" "$folder/mysqlbinlog"; do
     help=$("$program" --no-defaults --help 2>/dev/null) || continue
     case $product:$help in
+      MySQL:*' Ver 3.'*--exclude-gtids*)
+        copy=$(mktemp) && exec 3>"$copy" 4<"$copy" && rm "$copy" && cat >&3 && exec <&4 || exit ;;
       MySQL:*--exclude-gtids*) ;;
       MySQL:* | *--exclude-gtids*) continue ;;
       *--gtid-strict-mode*) set -- "$@" --skip-gtid-strict-mode ;;
