@@ -30,7 +30,8 @@ call --from db1 --wanted "$(gtids db1)" --has "$wanted"
 fails "LOAD DATA" "has LOAD DATA as a statement"
 
 etc=$LAB_HA_DIR/db1/etc/mysql
-if is_mariadb; then
+# The lab's other servers do not start with these plugins.
+if [[ $LAB_HA_VERSION == 10.11 ]]; then
   echo "1;$(printf '%064d' 7)" >"$etc/keys"
   options=(plugin_load_add=file_key_management file_key_management_filename=/etc/mysql/keys encrypt_binlog)
 elif [[ $LAB_HA_VERSION == 8.0 ]]; then
