@@ -165,16 +165,14 @@ end
 ---@param p table
 ---@param failure table
 local function give_up(ctx, group, roles, p, failure)
-  local old, is_reopened_now = group:get(roles.old), false
-  local reason = ctx:step("reopen", { repeatable = true, undo = function() end, run = function()
-    local found = stall.reason(old, group:get(roles.new), failure, p.max_outage)
+  local old, reason, is_reopened_now = group:get(roles.old), failure.message, false
+  ctx:step("reopen", { repeatable = true, undo = function() end, run = function()
+    reason = stall.reason(old, group:get(roles.new), failure, p.max_outage)
     reopen(ctx, group, roles)
     is_reopened_now = true
-    return found
-  end }).value
+  end })
   replication.attach_all(ctx, group, { roles.new, unpack(roles.replicas, 2) }, old, way_back(roles))
-  local text = ("the switchover was given up, and %s takes writes again: %s"):format(old.name,
-    reason or failure.message)
+  local text = ("the switchover was given up, and %s takes writes again: %s"):format(old.name, reason)
   if not p.resumable then
     ctx:found(("%s. Try again with `%s`"):format(text, group:command("switchover --to " .. roles.new)))
   elseif is_reopened_now then  -- a resume passes here, and begins the next attempt

@@ -40,7 +40,7 @@ openssl req -x509 "${new_key[@]}" -subj /CN=other -keyout other.key -out "$LAB_H
 refuses "another CA" "db1 would reject the certificate of db2" switchover --to db2
 cp ca.pem "$LAB_HA_DIR/db1/etc/mysql"
 ha doctor
-exits 0 "the doctor, with the names"
+same "certificates that the doctor confirms" 3 "$(grep -cE '^certificates +db. +confirmed' "$TMPDIR/stdout")"
 ha switchover --to db2
 exits 0 "a switchover, with the names"
 replicated 'INSERT INTO app.t VALUES (3)' db2

@@ -4,6 +4,7 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/checks.sh"
 
 fresh
+site "$LOGIN, lossless = true"
 ha doctor
 exits 0 "the doctor on a sound site"
 

@@ -49,8 +49,9 @@ exits 10 "a plan"
 end_session
 q db1 'SET GLOBAL binlog_format = STATEMENT'
 begin_session
+send 'CREATE TEMPORARY TABLE scratch (id INT)'
 q db1 'SET GLOBAL binlog_format = ROW'
-send "CREATE TEMPORARY TABLE scratch (id INT); XA START 'z'; INSERT INTO t VALUES (4); XA END 'z'"
+send "XA START 'z'; INSERT INTO t VALUES (4); XA END 'z'"
 long run --as-planned plan.json --scripts . --inventory "$LAB_HA_INVENTORY" mysql_ha.switchover --to db2
 exits 0 "a switchover with a session that its plan has not seen"
 send "XA PREPARE 'z'; XA COMMIT 'z'"

@@ -35,8 +35,10 @@ same "the event" $'root@localhost\tON' \
 
 doctor_finds "replay privileges on db1 differs"
 replicated "$(printed "$GRANTS") GRANT REFERENCES ON *.* TO operator" db2
+site "$LOGIN, lossless = true, administrators = { 'admin' }"
 ha doctor
 exits 0 "the doctor, with the printed privileges"
+site "$LOGIN, lossless = true, service = 'mysql'"
 q db1 'STOP SLAVE IO_THREAD'
 q db3 'STOP SLAVE IO_THREAD'
 insert db2 2 2>/dev/null &
