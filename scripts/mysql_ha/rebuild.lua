@@ -62,11 +62,6 @@ local function require_dispensable(ctx, servers, p)
   if not is_dispensable then ctx:refuse(("%s cannot be rebuilt now: %s"):format(p.target, seen)) end
 end
 
--- Argument: SERVICE. Succeeds if a failover has blocked its start.
-local IS_FENCED = [[
-[ -e "/etc/systemd/system/${1%.service}.service.d/opshost-fence.conf" ] ||
-  { [ ! -d /run/systemd/system ] && [ -e "/etc/init.d/$1" ] && [ ! -x "/etc/init.d/$1" ]; }]]
-
 --- Starts a fenced target read-only: most methods need a server that runs.
 ---@param ctx any
 ---@param servers mysql_ha.Group
@@ -75,7 +70,8 @@ local function start_if_fenced(ctx, servers, p)
   local target = servers:get(p.target)
   local is_fenced = ctx:fact("the target is fenced", function()
     if p.data_directory or not target.service or target:answers() or not target:host():alive() then return false end
-    return target:host():read({ "sh", "-c", IS_FENCED, "sh", target.service }, { accept = { 0, 1 } }).exit_code == 0
+    return target:host():read({ "sh", "-c", fence.IS_RAISED .. 'is_fenced "$1"', "sh", target.service },
+      { accept = { 0, 1 } }).exit_code == 0
   end)
   if not is_fenced then return end
   ctx:group("fence", function()

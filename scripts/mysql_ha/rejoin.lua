@@ -23,19 +23,26 @@ local function save(ctx, target, primary, extra, directory, rebuild)
     return ("%s/%s-extra-%s.sql"):format(directory:gsub("/$", ""), target.name:gsub("[^%w._-]", "_"),
       os.date("!%Y%m%d-%H%M%S"))
   end)
-  local _, failure = ctx:try("save", function()
-    ctx:step("save the extra transactions", { repeatable = true, run = function()
+  local saved, failure = ctx:try("save", function()
+    local step = ctx:step("save the extra transactions", { repeatable = true, assume = {}, run = function()
+      local options = { allow_missing = true }
       machine.mkdir(directory, { parents = true })
-      if not target.service then return mysql.dump_transactions(target.db, path, primary:executed()) end
+      if not target.service then return mysql.dump_transactions(target.db, path, primary:executed(), options) end
       -- The host has the mysqlbinlog of its server's version.
       local host, copy = target:host(), "/root/" .. path:match("[^/]*$")
-      mysql.dump_transactions(mysql.connect { host = target.name, via = host }, copy, primary:executed())
+      local result = mysql.dump_transactions(mysql.connect { host = target.name, via = host }, copy, primary:executed(),
+        options)
       host:get(copy, path)
+      return result
     end })
+    -- Version 0.3.0 has recorded no value.
+    return (ops.try(function() return step.value end, { "procedure.no_value" }))
   end, { "mysql.*", "local.*", "ssh.*" })
+  local missing = saved and saved.missing or ""
   ctx:found(("%s has transactions that the primary lacks (%s), and stays read-only. %s. Replace its data with `%s`")
     :format(target.name, extra, failure and "They are NOT saved, so copy its binary logs first: " .. failure.message
-      or "They are saved in " .. path, rebuild))
+      or "They are saved in " .. path .. (missing == "" and "" or (", except %s, which its binary logs do not have")
+      :format(missing)), rebuild))
 end
 
 --- A crash can take the end of a primary's log, after a replica has got it. A replica skips transactions with its own

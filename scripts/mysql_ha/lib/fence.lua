@@ -30,6 +30,11 @@ for _ in 1 2 3 4 5 6 7 8 9 10; do
 done
 echo "$1 still runs, and not on the port $2" >&2
 exit 1]]
+--- A shell function that succeeds if the service $1 is fenced.
+fence.IS_RAISED = "is_fenced() (\n" .. FILES .. [[
+if [ -d /run/systemd/system ]; then [ -e "$block" ]; else [ -e "$script" ] && [ ! -x "$script" ]; fi
+)
+]]
 local START = FILES .. [[
 if [ ! -d /run/systemd/system ]; then chmod a+x "$script"; exec service "$1" start; fi
 rm -f "$block"

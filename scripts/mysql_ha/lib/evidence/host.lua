@@ -1,21 +1,17 @@
 -- What the host of a server shows: whether the server runs, a fence, keepalived, and full disks.
 local ops = require "ops"
-local boot = require "mysql_ha.lib.boot"
+local boot, fence = require "mysql_ha.lib.boot", require "mysql_ha.lib.fence"
 local settings = require("mysql_ha.library").settings
 
 -- Less than this does not hold the next extension of a tablespace.
 local FULL_BELOW_KIB = 4096
 
 -- Arguments: SERVICE PORT DIRECTORY... A server works in its data directory, so that is known even if it hangs.
-local PROBE = boot.FIND_SERVER .. [[
-pid=$(servers "$@" | head -n 1) service=$1
+local PROBE = boot.FIND_SERVER .. fence.IS_RAISED .. [[
+pid=$(servers "$@" | head -n 1)
+! is_fenced "$1" || echo fenced
 shift 2
 [ -z "$pid" ] || { echo runs; set -- "$@" "/proc/$pid/cwd"; }
-if [ -d /run/systemd/system ]; then
-  [ ! -e "/etc/systemd/system/${service%.service}.service.d/opshost-fence.conf" ] || echo fenced
-elif [ -e "/etc/init.d/$service" ] && [ ! -x "/etc/init.d/$service" ]; then
-  echo fenced
-fi
 [ ! -e /etc/keepalived/keepalived.conf ] || echo keepalived
 [ $# -gt 0 ] || set -- /var/lib/mysql
 for directory; do
