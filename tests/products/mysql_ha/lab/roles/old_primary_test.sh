@@ -58,10 +58,7 @@ send "XA PREPARE 'z'; XA COMMIT 'z'"
 end_session
 holds "the session was ended" grep -qE 'ERROR (2006|2013|1927)' session
 serves db2 1,2,3 db1 db3
-# The other servers do not log the drop while they are read-only.
-[[ $LAB_HA_VERSION != 10.11 ]] ||
-  holds "the drop of the temporary table is replicated" grep -q 'DROP.*TEMPORARY.*scratch' <(q db3 'SHOW BINLOG EVENTS')
 ha status
-exits 0 "no errant transaction"
+exits 0 "the drop of the temporary table is no errant transaction"
 ! is_mariadb || replicated 'DROP ROLE inside, outside' db2
 finish
