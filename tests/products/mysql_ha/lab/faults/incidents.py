@@ -12,7 +12,8 @@ from topology import ADDRESSES, Server
 
 def receives(name, source):
     with contextlib.suppress(pymysql.OperationalError), Server(name) as server:
-        status = server.replica_status()
+        # A former primary that still waits for acknowledgements would block the statements of an incident.
+        status = not server.waits_for_replicas() and server.replica_status()
         return status and status["Slave_IO_Running"] == "Yes" and status["Master_Host"] in (source, ADDRESSES[source])
 
 
@@ -206,7 +207,7 @@ class Incident:
     def partition(self):
         """The replicas lose a primary that still has its clients. Without semi-sync, only the fence stops its writes."""
         self.complicate(locks=False)
-        is_hidden = not self.chance(0.6)
+        is_hidden = not self.chance(0.75)
         self.strike(hosts.cut(self.primary, *hosts.others(self.primary), *[hosts.OPSHOST_ADDRESS] * is_hidden))
         self.await_alarm()
         if self.chance(0.4):

@@ -21,15 +21,6 @@ OWN_XA = re.compile(r"only (db\d) has the prepared XA transaction (X'\w*',X'\w*'
 RESTARTS = ("kill the server", "power off", "fill the disk")
 
 
-def procedures_in(outcome):
-    return [words for words in outcome.commands() if words[0] == "run" and words[1] not in ("mysql_ha.status", "mysql_ha.doctor")]
-
-
-def command_of(finding):
-    """Of several choices in the text, the operator takes the first."""
-    return finding.get("command") or next(iter(re.findall("`(opshost run [^`]+)`", finding["text"])), None)
-
-
 class OnCall:
     def __init__(self, trial, application, judge):
         self.trial, self.application, self.judge = trial, application, judge
@@ -53,6 +44,12 @@ class OnCall:
         """Returns whether something was broken."""
         others = [fault for fault in self.trial.active if fault not in self.disasters]
         return self.trial.heal(*others) if others else self.trial.heal()
+
+    def procedures_in(self, text):
+        """Where the choice depends on which server was the primary, the operator knows that from the application's logs."""
+        text = re.sub(f"if it was (?!{self.application.last_primary()})\\w+, run `[^`]+`", "", text)
+        commands = [shlex.split(command) for command in re.findall("`opshost (run [^`]+)`", text)]
+        return [words for words in commands if words[1] not in ("mysql_ha.status", "mysql_ha.doctor")]
 
     def run(self, words, fault=None):
         """Runs a procedure to its end, and tells the judge what it has promised."""
@@ -143,7 +140,7 @@ class OnCall:
                 continue
             if outcome.code == REFUSED and self.cure(outcome.text):
                 continue
-            named = [command for command in procedures_in(outcome) if command not in tried]
+            named = [command for command in self.procedures_in(outcome.text) if command not in tried]
             same = [command for command in named if command[1] == words[1]]
             is_open = outcome.code == FINDINGS and words[1] == "mysql_ha.failover" and same
             if outcome.code != REFUSED and not is_open or not named:
@@ -190,15 +187,16 @@ class OnCall:
                 self.trial.note("status: " + texts)
                 said = re.sub(r"\d+", "", texts)
             # The first finding without a command may be the hardware's.
-            command = next(filter(None, map(command_of, findings[:1] if self.trial.active else findings)), None)
+            command = next((words for finding in (findings[:1] if self.trial.active else findings)
+                            for words in self.procedures_in(f"`{finding.get('command')}` {finding['text']}")), None)
             # A server comes back before its rejoin, and whatever did not help the first time needs a repair.
-            needs_hardware = not command or command == tried or "rejoin" in command
+            needs_hardware = not command or command == tried or "mysql_ha.rejoin" in command
             if needs_hardware and self.repair_hardware():
                 tried, since = None, time.monotonic()
             elif command:
                 if command == tried:
                     time.sleep(1)
-                self.carry_out(shlex.split(command)[1:])
+                self.carry_out(command)
                 tried, since = command, time.monotonic()
             elif findings and "SIGKILL" in findings[0]["text"] and self.hangs(findings[0]["server"]):
                 self.trial.count("primaries killed because MariaDB missed an acknowledgement")
