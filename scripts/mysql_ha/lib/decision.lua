@@ -3,8 +3,10 @@
 --
 --   decision/roles.lua        which server is the primary, or was the last one
 --   decision/health.lua       what is wrong, with the next command
---   decision/failover.lua     whether to replace the primary, by which server, and what that could lose
+--   decision/failover.lua     whether to replace the primary, and with which flags
+--   decision/candidate.lua    which survivor is the best one, and which servers can follow it
 --   decision/history.lua      which transactions are the old primary's, and where a candidate can get them
+--   decision/verdict.lua      what a failover can promise about acknowledged writes
 --   decision/repair.lua       whether to reopen a read-only primary
 --   decision/rejoin.lua       whether a server can replicate from the primary
 --   decision/switchover.lua   which replica takes over from a healthy primary

@@ -1,7 +1,7 @@
 -- Whether to replace the primary, by which server, and what that could lose.
 local list = require "ops.list"
-local history, rejoin = require "mysql_ha.lib.decision.history", require "mysql_ha.lib.decision.rejoin"
-local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+local candidate, history = require "mysql_ha.lib.decision.candidate", require "mysql_ha.lib.decision.history"
+local topology = require "mysql_ha.lib.decision.topology"
 local switchover, verdict = require "mysql_ha.lib.decision.switchover", require "mysql_ha.lib.decision.verdict"
 
 local failover = {}
@@ -12,7 +12,7 @@ local failover = {}
 ---@field fence string[]  further servers to fence, because they may be writable
 ---@field survivors string[]  the new primary and its future replicas
 ---@field replicas string[]  in the order in which to attach them
----@field left_behind { name: string, why: string }[]  these keep their source and their relay log
+---@field left_behind mysql_ha.LeftBehind[]
 ---@field wanted string  the old primary's transactions
 ---@field writable string[]  the survivors that are writable
 ---@field received string  what the new primary has after its own relay log
@@ -127,133 +127,25 @@ local function without_name(view, request, old)
   return { server = old.name, command = refusal.command, text = ("%s; and %s"):format(text, refusal.text) }
 end
 
----@class mysql_ha.Candidate
----@field member mysql_ha.Member
----@field reached string
----@field sources mysql_ha.Source[]
----@field lacks string  of the old primary's transactions, after all sources
----@field flaw string?  why only the operator may choose it
----@field harm string?  what promoting it does to the data
-
----@param view mysql_ha.View
----@param found mysql_ha.History
----@param member mysql_ha.Member
----@param request mysql_ha.Request
----@return mysql_ha.Candidate
-local function candidate_of(view, found, member, request)
-  local reached, sources = history.reach(found, member, request.is_final)
-  local extra, skipped = found.extra[member], rejoin.skipped(member, found.wanted)
-  local harm = member.filter and ("%s has the filter %s"):format(member.name, member.filter)
-    or skipped ~= "" and ("%s has skipped transactions up to %s"):format(member.name, skipped)
-    or extra ~= "" and not history.is_successor(view, found, member)
-    and ("%s has %s, which would become data of the primary"):format(member.name,
-      found.is_errant[member] and "the errant transactions " .. extra or extra .. " of its own") or nil
-  return { member = member, reached = reached, sources = sources, harm = harm,
-    lacks = transactions.lacking(found.wanted, "", reached), flaw = harm or history.obstacle_to_applying(member) }
-end
-
---- The best candidate loses nothing, can start at once, can take the clients, and needs the least help.
----@param view mysql_ha.View
----@param candidates mysql_ha.Candidate[]
----@return mysql_ha.Candidate?
-local function best_of(view, candidates)
-  ---@param one mysql_ha.Candidate
-  ---@param set fun(candidate: mysql_ha.Candidate): string
-  ---@return integer
-  local function surpassed(one, set)
-    return #list.filter(candidates, function(other)
-      return transactions.lacking(set(other), "", set(one)) == ""
-    end)
-  end
-  return topology.best(candidates, function(one)
-    local member = one.member
-    local has_failed = member.replica ~= nil and member.replica.applier_error ~= nil
-    return { not one.harm, one.lacks == "", not one.flaw, surpassed(one, function(it) return it.reached end),
-      not member.lock, not view.settings.keepalived or member.has_keepalived ~= false, not has_failed,
-      surpassed(one, function(it) return it.member.received end), -topology.series(member), not member.has_filters,
-      surpassed(one, function(it) return it.member.executed end) }
-  end)
-end
-
---- Transactions that a survivor has, that may be acknowledged writes, and that the new primary lacks.
----@param found mysql_ha.History
----@param member mysql_ha.Member
----@param chosen mysql_ha.Candidate
----@return string
-local function unproven(found, member, chosen)
-  return found.is_errant[member] and "" or transactions.lacking(found.extra[member], member.id, chosen.reached)
-end
-
----@param view mysql_ha.View
----@param found mysql_ha.History
----@param chosen mysql_ha.Candidate
----@return string[]
-local function risks_of(view, found, chosen)
-  local risks = { chosen.harm }
-
-  -- If --old names a dead replica, its local statements would count as writes of the primary.
-  local last = view.roles.last
-  if last and view:below(last)[1] and not view:below(found.old)[1] then
-    risks[#risks + 1] = ("the replicas point to %s, so %s may not have been the primary"):format(last.name,
-      found.old.name)
-  end
-  if chosen.lacks ~= "" then
-    risks[#risks + 1] = ("%s lacks %s of %s, and cannot get that"):format(chosen.member.name, chosen.lacks,
-      found.old.name)
-  end
-  for _, member in ipairs(found.survivors) do
-    local own = unproven(found, member, chosen)
-    if member ~= chosen.member and own ~= "" then
-      risks[#risks + 1] = ("%s has %s, which it may have acknowledged as a primary"):format(member.name, own)
-    end
-  end
-  return risks
-end
-
---- Divides the other servers. One that is locked, full or broken must not hold up the failover, or lose its relay log.
----@param view mysql_ha.View
----@param found mysql_ha.History
----@param chosen mysql_ha.Candidate
----@return mysql_ha.Member[] replicas  those without a flaw first, because the first ones have to acknowledge
----@return { name: string, why: string }[] left_behind
-local function followers_of(view, found, chosen)
-  local good, flawed, left = {}, {}, {}
-  local new = setmetatable({ executed = chosen.reached }, { __index = chosen.member })
-  for _, member in ipairs(view:others(found.old)) do
-    -- If the new primary waits for a lock too, the others get the same time.
-    local follower = chosen.member.lock and setmetatable({ lock = false }, { __index = member }) or member
-    local is_delayed = member.replica ~= nil and member.replica.delay > 0
-    local history_part = found.is_errant[member] and select(2, topology.own(member.received, member)) or member.received
-    local extra = transactions.lacking(history_part, member.id, chosen.reached)
-    local why = rejoin.obstacle(follower, new) or not is_delayed and history.obstacle_to_applying(member)
-      or extra ~= "" and ("it has %s, which %s lacks"):format(extra, new.name)
-    if member ~= chosen.member then
-      table.insert(why and left or (is_delayed or member.lock or found.is_errant[member]) and flawed or good,
-        why and { name = member.name, why = why } or member)
-    end
-  end
-  for _, member in ipairs(flawed) do good[#good + 1] = member end
-  return good, left
-end
-
 ---@param view mysql_ha.View
 ---@param found mysql_ha.History
 ---@param chosen mysql_ha.Candidate
 ---@return mysql_ha.Failover
 local function action_of(view, found, chosen)
   local new, lossless = chosen.member, view.settings.lossless
-  local replicas, left_behind = followers_of(view, found, chosen)
+  local replicas, left_behind = candidate.followers(view, found, chosen)
   local state, skips_relay_log = new.semi_sync or {}, history.obstacle_to_applying(new) ~= nil
   local acknowledging = list.filter(replicas, function(member)
     return member.semi_sync ~= nil and (lossless or member.semi_sync.replica_enabled)
   end)
   local has_semi_sync = (lossless or state.replica_enabled or false) and #acknowledging >= (state.required or math.huge)
-  return { old = found.old.name, new = new.name, fence = rivals_of(view, found.old), replicas = topology.names(replicas),
-    survivors = { new.name, unpack(topology.names(replicas)) }, left_behind = left_behind, wanted = found.wanted,
+  local names = topology.names(replicas)
+  return { old = found.old.name, new = new.name, fence = rivals_of(view, found.old), wanted = found.wanted,
+    replicas = names, survivors = { new.name, unpack(names) }, left_behind = left_behind,
     received = skips_relay_log and new.executed or new.received, skips_relay_log = skips_relay_log, lock = new.lock,
     writable = topology.names(list.filter(found.survivors, function(member) return member.writable end)),
     sources = chosen.sources, has_semi_sync = has_semi_sync, acknowledgements = has_semi_sync and state.required or 1,
-    verdict = verdict.of(view, found, chosen.reached, risks_of(view, found, chosen)) }
+    verdict = verdict.of(view, found, chosen.reached, candidate.risks(view, found, chosen)) }
 end
 
 --- The command of a request with other values for `old` and `to`, and with all flags that it then needs.
@@ -262,7 +154,8 @@ end
 ---@param flags { old: string?, to: string? }
 ---@return string?  nil: no flag makes it possible
 function failover.command(view, request, flags)
-  local _, refusal = failover.decide(view, setmetatable({ old = flags.old, to = flags.to }, { __index = request }))
+  local _, refusal = failover.decide(view,
+    setmetatable({ old = flags.old, to = flags.to, is_final = false }, { __index = request }))
   if refusal then return refusal.command end
   return view:command(words_of(request, flags))
 end
@@ -302,7 +195,7 @@ local function alternatives(view, request, found, chosen, best)
       failover.command(view, request, { to = best.member.name }))
   end
   return table.concat(list.map(list.filter(request.to and {} or found.survivors, function(member)
-    return member ~= chosen.member and not member.disk and unproven(found, member, chosen) ~= ""
+    return member ~= chosen.member and not member.disk and candidate.unproven(found, member, chosen) ~= ""
   end), function(member)
     return (". If clients wrote that on %s, keep it with `%s`"):format(member.name,
       failover.command(view, request, { to = member.name }))
@@ -323,8 +216,8 @@ function failover.decide(view, request)
   -- A server without data, or without space for a write, cannot be the primary under any flag.
   local found = history.of(view, old, request)
   local candidates = list.map(list.filter(found.survivors, function(member) return not member.disk end),
-    function(member) return candidate_of(view, found, member, request) end)
-  local best = best_of(view, candidates)
+    function(member) return candidate.of(view, found, member, request) end)
+  local best = candidate.best(view, found, candidates)
   local chosen = list.filter(candidates, function(one) return one.member.name == request.to end)[1]
   chosen = chosen or not request.to and best
   if not chosen or not best then return nil, without_candidate(view, request, old, best) end

@@ -21,7 +21,8 @@ end
 ---@param words string?  the command that starts it
 ---@return mysql_ha.Finding
 local function of_silence(view, member, words)
-  local task = member.disk and ". Free space there" or member.state == "hanging" and ". If that lasts, kill it with SIGKILL"
+  local task = member.disk and ". Free space there"
+    or member.state == "hanging" and ". If that lasts, kill it with SIGKILL"
   return view:finding(member, silence_of(member) .. (task or ""), not task and member.state == "down" and words or nil)
 end
 
@@ -66,9 +67,10 @@ local function of_diverged_heads(view, last)
     return head ~= last and roles.lacks(view, last, head) ~= "" and roles.lacks(view, head, last) ~= ""
   end)[1]
   if not other then return nil end
-  return view:finding(last, ("no server is writable, and only %s has %s, and only %s has %s. Find out which was the "
-    .. "primary last: %s; %s. A rejoin then saves the transactions of the other"):format(last.name,
-    roles.lacks(view, other, last), other.name, roles.lacks(view, last, other),
+  return view:finding(last, ("no server is writable, and only %s has %s, and only %s has %s. %sFind out which was the "
+    .. "primary last: %s; %s. A rejoin then saves the transactions of the other"):format(
+    last.name, roles.lacks(view, other, last), other.name, roles.lacks(view, last, other),
+    view.silent[1] and "Start the servers that are down. " or "",
     if_it_was(view, last, { old = other.name, to = last.name }),
     if_it_was(view, other, { old = last.name, to = other.name })))
 end
@@ -197,7 +199,7 @@ end
 ---@param member mysql_ha.Member
 ---@return boolean
 local function is_damaged(view, member)
-  return member.is_empty or extra_of(view, member) ~= "" or rejoin.skipped(member, view.roles.primary.executed) ~= ""
+  return rejoin.difference(member, view.roles.primary) ~= nil or extra_of(view, member) ~= ""
 end
 
 --- The first problem of a server that should follow the primary.
@@ -245,9 +247,10 @@ function health.findings(view)
   if primary then
     local ranked, commits = { {}, {}, {}, {}, {} }, of_commits(view, primary)
     for _, member in ipairs(view.members) do
-      local finding, rank
-      if member ~= primary and not member.writable or member.state ~= "up" then finding, rank = of_a_replica(view, member) end
-      if finding then table.insert(ranked[rank], finding) end
+      if not member.writable or member.state ~= "up" then
+        local finding, rank = of_a_replica(view, member)
+        if finding then table.insert(ranked[rank], finding) end
+      end
     end
     -- Service comes before redundancy, but a replica that can acknowledge again is better than no semi-sync.
     local is_starved = commits and commits.command == view:command "repair --allow-async"

@@ -67,7 +67,7 @@ end
 function history.of(view, old, request)
   local survivors = list.filter(view:others(old), function(member) return not member.is_empty end)
   local logged, origin = old.log and old.log.gtids, old.origin
-  for _, member in ipairs(survivors) do origin = origin or view.source[member] == old and member.replica.origin or nil end
+  for _, member in ipairs(view:replicas_of(old)) do origin = origin or member.replica.origin end
   local is_known = origin ~= nil and (old.state == "up" and not old.is_empty or logged ~= nil and old.log.is_complete)
   local wanted = mysql.gtid_union(mysql.gtid_union(request.wanted or "", logged or ""), old.executed or "")
   for _, member in ipairs(survivors) do
@@ -123,7 +123,9 @@ local function logs_of(found, candidate)
       add({ server = member.name, log = "binary", applies_first = applies_first or nil }, member.purged,
         applies_first and member.received or member.executed)
     end
-    if has_backlog and member.has_ssh then add({ server = member.name, log = "relay" }, member.executed, member.received) end
+    if has_backlog and member.has_ssh then
+      add({ server = member.name, log = "relay" }, member.executed, member.received)
+    end
   end
   return logs
 end

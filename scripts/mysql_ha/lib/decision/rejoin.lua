@@ -24,6 +24,29 @@ function rejoin.skipped(member, history)
   return table.concat(skipped, ",")
 end
 
+--- Local statements that a MariaDB has received from another replica. transactions.lacking takes old GTIDs of an
+--- unknown server for history from before a seed. They are not if the primary's binary log had begun by then.
+---@param member mysql_ha.Member
+---@param primary mysql_ha.Member
+---@return string
+local function foreign(member, primary)
+  if not member.logged or not primary.purged then return "" end
+  local hidden = mysql.gtid_subtract(mysql.gtid_subtract(member.executed, primary.executed),
+    transactions.lacking(member.executed, member.id, primary.executed))
+  return transactions.reaches(primary.purged, hidden) and "" or hidden
+end
+
+--- Why the data of a member differs from the primary's, although replication may run without an error; nil: no reason.
+---@param member mysql_ha.Member
+---@param primary mysql_ha.Member
+---@return string?
+function rejoin.difference(member, primary)
+  if member.is_empty then return "it lacks its databases, as after an interrupted rebuild" end
+  local skipped, more = rejoin.skipped(member, primary.executed), foreign(member, primary)
+  return skipped ~= "" and ("it has skipped transactions up to %s, so its data differs"):format(skipped)
+    or more ~= "" and ("it has applied %s, which %s never had"):format(more, primary.name) or nil
+end
+
 --- Why a server must not be pointed to a source; nil: it may. Changing the source deletes the relay log, so the new
 --- source has to be able to send all that the server has not applied.
 ---@param member mysql_ha.Member
@@ -31,10 +54,9 @@ end
 ---@return string?
 ---@return boolean?  true: only a rebuild cures it
 function rejoin.obstacle(member, source)
-  if member.is_empty then return "it lacks its databases, as after an interrupted rebuild", true end
   if member.disk then return ("its disk is full (%s); free space there"):format(member.disk) end
-  local skipped = rejoin.skipped(member, source.executed)
-  if skipped ~= "" then return ("it has skipped transactions up to %s, so its data differs"):format(skipped), true end
+  local difference = rejoin.difference(member, source)
+  if difference then return difference, true end
   if member.lock then return "it is blocked by " .. member.lock end
   local has_backlog = member.received ~= member.executed
   if not source.purged then

@@ -56,7 +56,8 @@ local function winner(view, writers)
     function(one, other) return roles.lacks(view, one, other) == "" end,
   } do
     for _, one in ipairs(writers) do
-      if #list.filter(writers, function(other) return other ~= one and not beats(one, other) end) == 0 then return one end
+      local unbeaten = list.filter(writers, function(other) return other ~= one and not beats(one, other) end)
+      if not unbeaten[1] then return one end
     end
   end
   return nil
@@ -119,7 +120,9 @@ function roles.of(view)
   found.last = found.head or topology.best(heads, by_replicas)
 
   -- Without replicas, a read-only server may as well be a former primary, and the silent one its successor.
-  local suspects = list.filter(view.silent, function(one) return not (found.head and roles.is_harmless(one, found.head)) end)
+  local suspects = list.filter(view.silent, function(one)
+    return not (found.head and roles.is_harmless(one, found.head))
+  end)
   if #suspects == 1 and not (found.last and #view:below(found.last) > 0) then found.last = suspects[1] end
   return found
 end

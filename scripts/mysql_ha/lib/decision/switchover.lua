@@ -49,7 +49,8 @@ function switchover.decide(view, request)
   local problem = list.filter(view.findings, function(finding) return not finding.is_warning end)[1]
   if problem then return nil, refusal_for(view, problem, request) end
   local old, obstacles = view.roles.primary --[[@as mysql_ha.Member]], {}
-  local new = topology.best(list.filter(request.to and { view.by_name[request.to] } or view:others(old), function(member)
+  local candidates = request.to and { view.by_name[request.to] } or view:others(old)
+  local new = topology.best(list.filter(candidates, function(member)
     local why = obstacle(view, member, request.allow_older)
     obstacles[#obstacles + 1] = why
     return not why

@@ -157,7 +157,7 @@ end
 --- The first of the best.
 ---@generic T
 ---@param items T[]
----@param ranks fun(item: T): (number|boolean)[]  the most important first; higher or true is better
+---@param ranks fun(item: T): any[]  numbers or booleans, the most important first; higher or true is better
 ---@return T?
 function topology.best(items, ranks)
   local best, highest
@@ -171,7 +171,7 @@ function topology.best(items, ranks)
 end
 
 ---@param member mysql_ha.Member
----@return number  of its series, such as 8.4. Replication works from an older series to a newer one only
+---@return number  8004 for the series 8.4. Replication works from an older series to a newer one only
 function topology.series(member)
   local major, minor = member.version:match("^(%d+)%.(%d+)")
   return major * 1000 + minor

@@ -1,7 +1,14 @@
--- The decision in every state. space.lua has the states, on_call.lua the checks, and limits.lua what they excuse.
+-- The decision in every story of two and three members. space.lua has the stories and the sites, on_call.lua the
+-- checks, and limits.lua what they excuse. Here the sites take turns; the long test plays each story on all twelve.
 local rules, search = require "products.mysql_ha.states.rules", require "products.mysql_ha.states.search"
-local t = require "testing"
+local space, t = require "products.mysql_ha.states.space", require "testing"
 
 local decide = rules.load()
 
-t.test("every state of two members", function() search.new(decide):enumerate(2, function() return true end):check() end)
+t.test("every story of two members, on two sites", function() search.new(decide):enumerate(2, 6):check() end)
+
+t.test("every story of three members, on one site", function()
+  search.new(decide):enumerate(3, 12, space.is_enumerated):check()
+end)
+
+t.test("random states of five members", function() search.new(decide):sample(5, 300):check() end)

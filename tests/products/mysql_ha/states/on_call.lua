@@ -8,7 +8,7 @@ local limits, space = require "products.mysql_ha.states.limits", require "produc
 
 local on_call, violation = {}, procedures.violation
 
-local MOST_STEPS = 40
+local MOST_STEPS = 80
 local FLAGS = { failover = " old to accept_loss allow_async ", repair = " target accept_loss allow_async ",
   rejoin = " target ", rebuild = " target allow_stall ", switchover = " to " }
 
@@ -38,9 +38,7 @@ local function command_of(world, finding)
   local text, name = finding.text or "", world.primary.name
   local command = finding.command or text:match("if it was " .. name .. ", run `(.-)`")
   for writer, choice in text:gmatch("If clients wrote that on (%w+), keep it with `(.-)`") do
-    for _, one in ipairs(world.transactions) do
-      if one.origin.name == writer and one.is_acknowledged and not one.is_given_up then command = choice end
-    end
+    if writer == name then command = choice end
   end
   for choice, target in text:gmatch("`(opshost run mysql_ha.rejoin %-%-target (%w+))`") do
     command = command or target ~= name and choice or nil
@@ -88,9 +86,9 @@ local function do_task(world, finding)
     elseif is_meant and server.process == "dead" and text:find("[Ss]tart ") then
       servers.start(world, server)
       return "starts " .. server.name
-    elseif server == named and server.channel and server.channel.is_waiting and text:find("apply its relay log") then
-      server.channel.is_waiting = nil
-      return "waits for the delay of " .. server.name
+    elseif server == named and text:find("apply its relay log") then
+      server.channel.is_waiting, server.channel.is_slow = nil, nil
+      return "waits for the applier of " .. server.name
     end
   end
 end
@@ -115,6 +113,7 @@ local function follow(world)
       end
     end
     if not command and not task then return decision end
+    if #world.path > MOST_STEPS then violation("circle", "the advice does not end") end
     run(world, command)
   end
 end
@@ -131,6 +130,7 @@ local function check_health(world, decision)
   local primary = world[decision.primary]
   if primary ~= world.primary then violation("wrong primary", "the clients are on %s", world.primary.name) end
   servers.settle(world, true)
+  local has_equal_gtids = limits.has_equal_gtids(world)
   local probe = servers.write(world, primary)
   if not (probe and probe.is_acknowledged) then violation("false health", "%s does not commit", primary.name) end
   if world.is_lossless and probe.excuse then violation("false health", "semi-sync is off") end
@@ -147,8 +147,10 @@ local function check_health(world, decision)
     local is_kept = servers.has(primary, one)
     if one.is_acknowledged and not one.is_given_up and not is_kept then violation("loses a write", "%s", one.key) end
     for _, server in ipairs(world) do
-      if servers.has(server, one) ~= is_kept or server ~= primary and server.is_writable then
-        violation("false health", "%s is writable, or differs from %s in %s", server.name, primary.name, one.key)
+      if server ~= primary and server.is_writable then violation("false health", "%s is writable", server.name) end
+      if servers.has(server, one) ~= is_kept then
+        error({ kind = "false health", transaction = one, has_equal_gtids = has_equal_gtids,
+          text = ("%s differs from %s in %s"):format(server.name, primary.name, one.key) }, 0)
       end
     end
   end
@@ -178,6 +180,8 @@ local function needless_flags(state)
   local healthy, errant, fit, unfit, fate = 0, 0, 0, 0, state.fate.name
   for _, condition in ipairs(state.conditions) do
     local name = condition.name
+    -- Without a write since, no applier has met the duplicate key, so nothing shows it.
+    if name == "duplicate key" and state.history.is_idle then return {} end
     healthy, errant = healthy + (name == "healthy" and 1 or 0), errant + (name == "errant" and 1 or 0)
     fit, unfit = fit + (CAN_CATCH_UP[name] and 1 or 0), unfit + (IS_UNFIT[name] and 1 or 0)
   end

@@ -63,8 +63,9 @@ local function choose(world, new, request, verdict)
   local is_accepted = request.accept_loss and (not verdict or verdict.kind == "may be lost")
   for _, one in ipairs(world.transactions) do
     if one.is_acknowledged and not one.is_given_up and not servers.has(new, one) then
-      if not (is_accepted or verdict and is_excused(verdict, one) or not verdict and not servers.exists(world, one)) then
-        error({ kind = "loses a write", transaction = one, new = new, has_verdict = verdict ~= nil,
+      local is_destroyed = not verdict and not servers.exists(world, one)
+      if not (is_accepted or is_destroyed or verdict and is_excused(verdict, one)) then
+        error({ kind = "loses a write", transaction = one, new = new,
           text = ("%s lacks %s. %s"):format(new.name, one.key, verdict and verdict.text or "") }, 0)
       end
       one.is_given_up = true
@@ -76,7 +77,8 @@ end
 
 local function open(world, new)
   for _, other in ipairs(world) do
-    if other ~= new and other.is_writable and other.was_primary and other.process ~= "dead" and other.process ~= "off" then
+    local runs = other.process == "up" or other.process == "frozen"
+    if other ~= new and runs and other.is_writable and other.was_primary then
       violation("two primaries", "%s is opened while %s is writable", new.name, other.name)
     end
   end
@@ -107,9 +109,11 @@ local function read_source(world, new, source, wanted)
 end
 
 --- Whether a failover has a second copy with which to compare the new primary.
-local function facts_show_more(world, action)
-  local old = world[action.old]
-  return action.replicas[1] or old.is_fenced and not old.has_doubtful_log
+local function has_second_copy(world, old, new)
+  for _, server in ipairs(world) do
+    if server ~= new and server.process == "up" and not server.is_hidden and not server.is_empty then return true end
+  end
+  return old.is_fenced and not old.has_doubtful_log
 end
 
 --- `world.interrupts_after` names the stage after which the run is killed and abandoned.
@@ -131,7 +135,7 @@ function procedures.failover(world, request)
   if second.refusal then return second.refusal end
   action = second.action
   local new = world[action.new]
-  world.was_alone = not facts_show_more(world, action)
+  world.was_alone = not has_second_copy(world, world[action.old], new)
   if not action.skips_relay_log then apply_relay_log(world, new) end
   if not action.skips_relay_log and new.channel and new.channel.relay[1] then
     return nil -- The run fails at an error that the applier had not reached before; `status` leads on.
@@ -160,6 +164,9 @@ function procedures.failover(world, request)
   end
   new.waits = action.has_semi_sync
   open(world, new)
+  for _, one in ipairs(action.left_behind) do
+    if one.command then return { command = one.command } end
+  end
 end
 
 function procedures.repair(world, request)

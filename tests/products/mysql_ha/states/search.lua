@@ -29,15 +29,15 @@ function search:play(state, options)
   return world
 end
 
---- Plays every story that `accepts(story)` takes. With `stride`, each story is played on only one of that many sites,
---- which take turns; the seeds from 1 to `stride` together cover all sites.
-function search:enumerate(size, accepts, stride)
+--- Plays every story, or those that `accepts`, on one of every `stride` sites. The seeds from 1 to `stride` together
+--- cover all sites.
+function search:enumerate(size, stride, accepts)
   local random = generator(1)
   space.each_story(size, function(story)
-    if not accepts(story) then return end
+    if accepts and not accepts(story) then return end
     local turn = random(#space.SITES) + SEED
     for i, site in ipairs(space.SITES) do
-      if (i + turn) % (stride or 1) == 0 then self:play(setmetatable({ site = site }, { __index = story }), {}) end
+      if (i + turn) % stride == 0 then self:play(setmetatable({ site = site }, { __index = story }), {}) end
     end
   end)
   return self
