@@ -23,6 +23,16 @@ end_session() {
   exec 7>&-
   wait "$client" || true
 }
+# begin_switchover ARGUMENT...: returns when its read_only waits for a lock. end_switchover sets `status`.
+begin_switchover() {
+  { ha switchover "$@" && exit "$status"; } 7>&- &
+  switchover=$!
+  wait_until is db1 "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SET GLOBAL %read_only = ON'" 1
+}
+end_switchover() {
+  status=0
+  wait "$switchover" || status=$?
+}
 has_applied() {
   local position='SELECT @@GLOBAL.gtid_executed'
   ! is_mariadb || position='SELECT @@gtid_binlog_pos'

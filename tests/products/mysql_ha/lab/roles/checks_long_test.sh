@@ -86,8 +86,13 @@ mentions "after 1s, read_only on db1 has waited for a lock or a running write; l
 release db1
 site "$LOGIN, lossless = true, max_lag = 600"
 hold db2 'BEGIN; SELECT * FROM app.t LOCK IN SHARE MODE'
-q db1 'UPDATE app.t SET id = 2'
-ha switchover --to db2 --max-outage 1s
+# The write that meets this lock comes after the checks, while read_only waits.
+begin_session
+send 'LOCK TABLES t WRITE'
+begin_switchover --to db2 --max-outage 5s
+send 'UPDATE t SET id = 2; UNLOCK TABLES'
+end_switchover
+end_session
 exits 2 "a row lock on the candidate"
 mentions "db2 has not applied"
 mentions "look at the session $(holder_of db2) of root"

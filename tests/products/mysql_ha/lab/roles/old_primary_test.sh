@@ -31,13 +31,10 @@ site "$LOGIN, lossless = true, max_lag = 60, administrators = { 'on call' }, acc
 replicated 'CREATE TABLE app.locked (id INT)'
 send "XA START 'y'; INSERT INTO t VALUES (3); XA END 'y'"
 hold db1 'LOCK TABLES app.locked WRITE'
-(ha switchover --to db2 --max-outage 3s; exit "$status") 7>&- &
-run=$!
-wait_until is db1 "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SET GLOBAL %read_only = ON'" 1
+begin_switchover --to db2 --max-outage 3s
 send "XA PREPARE 'y'"
 release db1
-status=0
-wait "$run" || status=$?
+end_switchover
 exits 2 "a transaction that is prepared after the checks"
 mentions "takes writes again: after 3s, db1 has the prepared XA transaction 'y','',1"
 send "XA COMMIT 'y'"
