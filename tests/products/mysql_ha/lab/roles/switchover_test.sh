@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # mysql_ha.switchover: what it moves, what it refuses, and how it gives up.
 set -euo pipefail
-source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"
+source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/checks.sh"
 
 fresh
 q db1 "CREATE DEFINER = app EVENT app.\`pur'ge\` ON SCHEDULE EVERY 1 DAY DO DO 1; SET GLOBAL event_scheduler = ON;
@@ -75,9 +75,15 @@ serves db1 1 db2 db3
 
 site "$LOGIN, lossless = true, max_lag = 600"
 hold db2 'LOCK TABLES app.t READ'
-insert db1 2
-ha switchover --to db2 --max-outage 3s --resumable
+# The write that meets this lock comes after the checks, while read_only waits.
+begin_session
+send 'LOCK TABLES t WRITE'
+begin_switchover --to db2 --max-outage 3s --resumable
+send 'INSERT INTO t VALUES (2); UNLOCK TABLES'
+end_switchover
+end_session
 exits 2 "the new primary does not catch up"
+mentions 'the applier of db2 is in the state "Waiting for table'
 same "writable" db1 "$(writers)"
 release db2
 serves db1 1,2 db2 db3
