@@ -1,5 +1,6 @@
 -- Asks the decision whether a failover may begin, and refuses otherwise.
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
+local catch_up, decision = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.decision"
 local clients, list = require "mysql_ha.lib.clients", require "ops.list"
 
 ---@class mysql_ha.Situation: mysql_ha.Failover
@@ -11,8 +12,18 @@ local clients, list = require "mysql_ha.lib.clients", require "ops.list"
 ---@param reads_logs boolean?  true: the caller gives the new primary transactions from the logs of other servers
 ---@return mysql_ha.Situation
 return function(ctx, group, p, reads_logs)
-  local found = evidence.require_action(ctx, group, { procedure = "failover", old = p.old, to = p.to, events = p.events,
-    accept_loss = p.accept_loss, allow_async = p.allow_async, is_final = not reads_logs })
+  local request = { procedure = "failover", old = p.old, to = p.to, events = p.events, accept_loss = p.accept_loss,
+    allow_async = p.allow_async, is_final = not reads_logs }
+  local found = evidence.require_action(ctx, group, request)
+  if found.sources[1] then
+    local is_possible, seen = catch_up.is_possible(group:get(found.new))
+    request.is_final = true
+    local without_logs = not is_possible and evidence.decide(group, request).refusal
+    if without_logs then
+      ctx:refuse(("%s needs transactions from the %s log of %s, but %s. Without them, %s"):format(found.new,
+        found.sources[1].log, found.sources[1].server, seen, decision.sentence(without_logs)))
+    end
+  end
   for _, name in ipairs(p.events) do
     local server = group:get(found.new)
     if not list.contains(events.replicated(server), name) and not list.contains(events.enabled(server), name) then

@@ -1,10 +1,21 @@
 -- Gives the new primary of a failover the old primary's transactions that it lacks.
 local machine, mysql = require "local", require "mysql"
 local member, salvage = require "mysql_ha.lib.member", require "mysql_ha.lib.salvage"
-local transactions = require "mysql_ha.lib.transactions"
+local privileges, transactions = require "mysql_ha.lib.checks.privileges", require "mysql_ha.lib.transactions"
 local times = require("mysql_ha.library").settings.times
 
 local catch_up = {}
+
+--- Whether opshost could apply saved transactions on a server.
+---@param server mysql_ha.Server
+---@return boolean
+---@return string seen
+function catch_up.is_possible(server)
+  if machine.read({ "sh", "-c", "command -v mysql || command -v mariadb" }, { accept = "any" }).exit_code ~= 0 then
+    return false, "this machine has no mysql client; install mysql-client or mariadb-client"
+  end
+  return privileges.suffice(server, { "replay" })
+end
 
 --- What the server has. A MariaDB that was seeded does not know the servers that wrote before that, so for each server
 --- that it lacks transactions of, its position stands for the earlier ones.

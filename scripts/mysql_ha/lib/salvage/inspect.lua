@@ -102,13 +102,12 @@ local function doubt_about_options(name, found, log_name)
   return nil
 end
 
----@param server mysql_ha.Server
+---@param name string  of the server
+---@param found mysql_ha.Installation
 ---@param log_name string?
 ---@return mysql_ha.Log
-local function read(server, log_name)
-  local found, why = files.installation(server, log_name)
-  if not found then return { is_complete = false, why = why } end
-  local name, logs, seen = server.name, found.logs, {}
+local function examine(name, found, log_name)
+  local logs, seen = found.logs, {}
   local state = { kind = "binary", wanted = {}, is_thorough = true, keeps = function() return false end,
     each = function(one) sets.add(seen, one.origin, one.number, one.last or one.number) end }
   -- A crash may leave a new file without its header.
@@ -134,6 +133,24 @@ local function read(server, log_name)
     or doubt_about_earlier(name, found, last, scan, log.gtids, log_name) or nil
   log.is_complete = not log.why
   return log
+end
+
+-- A failover decides several times, and a large file takes many seconds. A log only grows, or gets a further file.
+local examined = {}
+
+---@param server mysql_ha.Server
+---@param log_name string?
+---@return mysql_ha.Log
+local function read(server, log_name)
+  local found, why = files.installation(server, log_name)
+  if not found then return { is_complete = false, why = why } end
+  local sizes = list.map(found.logs, function(file) return ("%s %d"):format(file.path, file.size) end)
+  local key, booted = table.concat({ server.name, log_name or "", table.concat(sizes, "\n") }, "\n"), found.booted or 0
+  -- The time of the boot is calculated, and can differ by a second.
+  if not examined[key] or math.abs(examined[key].booted - booted) > 1 then
+    examined[key] = { booted = booted, log = examine(server.name, found, log_name) }
+  end
+  return examined[key].log
 end
 
 --- Only reads, and needs no running server. A failure is in `why`.
