@@ -18,9 +18,11 @@ without() {
 }
 
 without "the fence" '/fence\.raise\(/d' partition "two servers acknowledged writes"
-# The binding and a later comparison would notice the unapplied transactions, so the copy overrides both.
+# The binding and a later comparison would notice the unapplied transactions, and the old primary's log would bring them
+# back, so the copy overrides all three.
 without "the wait for the relay log" \
   's/new\.db:apply_relay_log \{[^}]*\}/new.db:reset_replica { discard_relay_log = true }/
+   s/if not \(roles\.sources .*/do return roles end/
    s/mysql\.gtid_subtract\(roles\.received, new:executed\(\)\)/""/' \
   backlog "an acknowledged write was lost"
 finish

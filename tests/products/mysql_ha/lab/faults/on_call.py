@@ -101,7 +101,7 @@ class OnCall:
         fault = hosts.power_off(outcome.text.split("Power off ")[1][:3])
         self.trial.inject(fault)
         self.disasters.append(fault)
-        self.answers = {"fence": "fenced"}
+        self.answers = {re.search('the question "([^"]+)"', outcome.text)[1]: "fenced"}
 
     def cure(self, text):
         """Runs the statements of a refusal. Returns whether it has any."""
