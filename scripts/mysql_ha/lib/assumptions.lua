@@ -7,7 +7,7 @@ local accounts, bypass = require "mysql_ha.lib.checks.accounts", require "mysql_
 local certificates, clients = require "mysql_ha.lib.checks.certificates", require "mysql_ha.lib.clients"
 local events, login = require "mysql_ha.lib.events", require "mysql_ha.lib.login"
 local memory_tables, privileges = require "mysql_ha.lib.checks.memory_tables", require "mysql_ha.lib.checks.privileges"
-local sessions = require "mysql_ha.lib.sessions"
+local catch_up, sessions = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.sessions"
 local settings = require("mysql_ha.library").settings
 
 ---@param group mysql_ha.Group
@@ -105,8 +105,8 @@ return doctor.declare("mysql_ha", {
     check = function(server) return privileges.suffice(server, { "roles" }) end },
   { id = "switchover privileges", text = "It can also see and end sessions, move events, and read the accounts.",
     subjects = answering, check = function(server) return privileges.suffice(server, { "roles", "switchover" }) end },
-  { id = "replay privileges", text = "It can also copy and apply the binary log of a failed primary.",
-    subjects = answering, check = function(server) return privileges.suffice(server, { "replay" }) end },
+  { id = "replay privileges", subjects = answering, check = catch_up.is_possible,
+    text = "It can also copy and apply the binary log of a failed primary, with the mysql client of this machine." },
   { id = "health", text = "One server is writable, and the others follow without errors, lag or errant transactions.",
     check = function(group)
       local found = findings.of(group, group:survey())

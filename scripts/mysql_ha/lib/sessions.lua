@@ -121,7 +121,12 @@ function sessions.end_all(ctx, server, timeout)
   end
   ---@return boolean
   ---@return string
-  local function none_prepared() return sessions.none_prepared(server, sessions.prepared(server)) end
+  local function none_prepared()
+    local has_none, seen = sessions.none_prepared(server, sessions.prepared(server))
+    -- A read-only MariaDB refuses XA COMMIT, so waiting would only prolong the outage.
+    if not has_none and server:is_mariadb() then ctx:fail(seen) end
+    return has_none, seen
+  end
   await(none_prepared)
   if server:is_mariadb() then kill_on_mariadb(server) else kill_on_mysql(ctx, server) end
   await(function() return #sessions.ending(server) == 0, "a killed session has not ended" end)

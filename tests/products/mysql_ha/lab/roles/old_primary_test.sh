@@ -36,7 +36,7 @@ send "XA PREPARE 'y'"
 release db1
 end_switchover
 exits 2 "a transaction that is prepared after the checks"
-mentions "takes writes again: after 3s, db1 has the prepared XA transaction 'y','',1"
+mentions "takes writes again: $(is_mariadb || echo 'after 3s, ')db1 has the prepared XA transaction 'y','',1"
 send "XA COMMIT 'y'"
 same "errors of the application" "" "$(grep ERROR session || true)"
 serves db1 1,2,3 db2 db3

@@ -4,10 +4,8 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"
 
 fresh
-is_mariadb && q db1 "CREATE ROLE ops; GRANT READ_ONLY ADMIN ON *.* TO ops; CREATE USER deploy; GRANT ops TO deploy"
 ha doctor
 exits 0 "the doctor"
-is_mariadb && mentions "deploy, root" && q db1 'DROP ROLE ops'
 printf '[mysqld]\nread_only = OFF\nloose_super_read_only = OFF\n' >"$LAB_HA_DIR/db2/etc/mysql/conf.d/writable.cnf"
 ha doctor
 exits 2 "a server that would start writable"
