@@ -67,12 +67,13 @@ local function of_diverged_heads(view, last)
     return head ~= last and roles.lacks(view, last, head) ~= "" and roles.lacks(view, head, last) ~= ""
   end)[1]
   if not other then return nil end
+  local choices = list.map(roles.heads(view), function(head)
+    return if_it_was(view, head, { old = (head == last and other or last).name, to = head.name })
+  end)
   return view:finding(last, ("no server is writable, and only %s has %s, and only %s has %s. %sFind out which was the "
-    .. "primary last: %s; %s. A rejoin then saves the transactions of the other"):format(
+    .. "primary last: %s. A rejoin then saves what only another server has"):format(
     last.name, roles.lacks(view, other, last), other.name, roles.lacks(view, last, other),
-    view.silent[1] and "Start the servers that are down. " or "",
-    if_it_was(view, last, { old = other.name, to = last.name }),
-    if_it_was(view, other, { old = last.name, to = other.name })))
+    view.silent[1] and "Start the servers that are down. " or "", table.concat(choices, "; ")))
 end
 
 ---@param view mysql_ha.View
