@@ -22,7 +22,8 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 local function is_still_needed(group, found, decided_at)
   return function()
     if ops.now() - decided_at > settings.times.query then
-      local request = { procedure = "failover", old = found.old, to = found.new, accept_loss = true, allow_async = true }
+      local request = { procedure = "failover", old = found.old, to = found.new, accept_loss = true,
+        allow_async = true, wanted = found.wanted }
       local refusal = evidence.decide(group, request).refusal
       if refusal then return false, promotion.way_out(group, refusal.text) end
       decided_at = ops.now()
@@ -110,8 +111,10 @@ end
 ---@param decided_at number
 ---@return mysql_ha.FailoverRoles
 local function replace(ctx, group, found, p, decided_at)
+  local old, is_only_killed = group:get(found.old), false
   ctx:guard("there is no primary", is_still_needed(group, found, decided_at), function()
-    fence.raise(ctx, group:get(found.old))
+    is_only_killed = found.needs_old_log and fence.kill_before_hook(ctx, old) or false
+    if not is_only_killed then fence.raise(ctx, old) end
     fence.raise_all(ctx, group, found.fence)
     ctx:each(found.survivors, {}, function(name) stop_receiving(ctx, group:get(name)) end)
     for _, one in ipairs(found.left_behind or {}) do isolate(ctx, group:get(one.name)) end
@@ -121,6 +124,7 @@ local function replace(ctx, group, found, p, decided_at)
   if roles.refusal then return roles end
 
   local new = group:get(roles.new)
+  if is_only_killed then fence.raise(ctx, old) end
   if roles.verdict then ctx:log(roles.verdict.text) end
   promotion.prepare(ctx, group, roles)
   promotion.finish(ctx, group, roles, function() return mysql.gtid_subtract(roles.received, new:executed()) end)
@@ -177,7 +181,7 @@ return procedure.define {
       local roles = promotion.with_advice(ctx, group, function() return replace(ctx, group, found, p, decided_at) end)
       -- The run ends as done, so that it does not hold the servers against the next command.
       if roles.refusal then
-        return ctx:found(("%s is fenced, and no server is writable yet: %s"):format(found.old, roles.refusal))
+        return ctx:found(("%s is stopped, and no server is writable yet: %s"):format(found.old, roles.refusal))
       end
       report(ctx, group, roles, p)
       local verdict = roles.verdict or { kind = found.risks[1] and "may be lost" or "semi-sync" }

@@ -5,6 +5,7 @@ local clients, list = require "mysql_ha.lib.clients", require "ops.list"
 
 ---@class mysql_ha.Situation: mysql_ha.Failover
 ---@field risks string[]  those of the verdict
+---@field needs_old_log boolean?  the old primary's binary log has to be read after its server is killed
 
 ---@param ctx any
 ---@param group mysql_ha.Group
@@ -33,6 +34,7 @@ return function(ctx, group, p, reads_logs)
   end
   local obstacle = clients.obstacle_to_failover(group, group:get(found.old), group:get(found.new))
   if obstacle then ctx:refuse(("the clients could not move to %s: %s"):format(found.new, obstacle)) end
+  found.needs_old_log = found.verdict.kind == "compared" or (found.sources[1] or {}).server == found.old
   found.risks = found.verdict.risks
   return found
 end

@@ -122,6 +122,9 @@ function evidence.read(group, request, survey)
     local more = member.state == "up" and read_server(server, member, seen) or {}
     databases[member] = more.databases
     if server.service and seen.name ~= absent then read_host(server, member, more.directories or {}) end
+    if server.service and not member.has_ssh and member.state ~= "up" then
+      member.log = { is_complete = false, why = "its host does not answer by ssh" }
+    end
     return member
   end), function(result) return result.value end)
   mark_empty(members, databases)

@@ -1,20 +1,24 @@
 -- Keeps a failed primary from acknowledging writes, even if it thaws or its host reboots.
 local ops, service, ssh = require "ops", require "ops.service", require "ssh"
 local boot, clients = require "mysql_ha.lib.boot", require "mysql_ha.lib.clients"
-local settings = require("mysql_ha.library").settings
+local library = require "mysql_ha.library"
+local settings = library.settings
 
 local fence = {}
 
 -- The scripts get the service and the port. A clean shutdown would wait for a frozen server, and would acknowledge the
 -- commits that wait for a replica. Unlike `systemctl mask`, the drop-in also works for a unit whose file is in /etc.
+-- With a third argument, KILL does not keep the server from starting.
 local FILES = 'set -e; block=/etc/systemd/system/${1%.service}.service.d/opshost-fence.conf script=/etc/init.d/$1\n'
 local KILL = boot.FIND_SERVER .. FILES .. [[
 if [ -d /run/systemd/system ]; then
   systemctl cat -- "$1" >/dev/null
-  mkdir -p "${block%/*}"
-  printf '%s\n' '# mysql_ha.rejoin removes this fence.' '[Unit]' 'AssertPathExists=!/' >"$block"
-  sync "$block" "${block%/*}"
-  systemctl daemon-reload
+  if [ -z "$3" ]; then
+    mkdir -p "${block%/*}"
+    printf '%s\n' '# mysql_ha.rejoin removes this fence.' '[Unit]' 'AssertPathExists=!/' >"$block"
+    sync "$block" "${block%/*}"
+    systemctl daemon-reload
+  fi
   ! systemctl is-active --quiet -- "$1" || systemctl kill --signal=KILL -- "$1"
   exec systemctl stop -- "$1"
 fi
@@ -25,7 +29,11 @@ for pid in $(servers "$@"); do
 done
 while [ -n "$(servers "$@")" ]; do sleep 0.1; done
 for _ in 1 2 3 4 5 6 7 8 9 10; do
-  if [ ! -x "$script" ] || ! "$script" status >/dev/null; then chmod a-x "$script"; exec sync "$script"; fi
+  if [ ! -x "$script" ] || ! "$script" status >/dev/null; then
+    [ -z "$3" ] || exit 0
+    chmod a-x "$script"
+    exec sync "$script"
+  fi
   sleep 0.2
 done
 echo "$1 still runs, and not on the port $2" >&2
@@ -45,8 +53,10 @@ systemctl start -- "$1"]]
 ---@param server mysql_ha.Server
 ---@param script string
 ---@param timeout number
-local function run(server, script, timeout)
-  server:host():run({ "sh", "-c", script, "sh", server.service, tostring(server.own_port) }, { timeout = timeout })
+---@param argument string?
+local function run(server, script, timeout, argument)
+  server:host():run({ "sh", "-c", script, "sh", server.service, tostring(server.own_port), argument },
+    { timeout = timeout })
 end
 
 ---@param server mysql_ha.Server
@@ -81,6 +91,20 @@ function fence.raise(ctx, server)
     local is_writable = ops.try(function() return server:is_writable() end, { "mysql.*" })
     return not is_writable, is_writable and server.name .. " is still writable" or "it is down or read-only"
   end, { timeout = settings.times.attach })
+end
+
+--- The site's hook may power the host off, and its binary log with it. So these steps first kill the server by ssh,
+--- and the caller raises the fence when it has read the log.
+---@param ctx any
+---@param server mysql_ha.Server
+---@return boolean  false: nothing was killed, and the fence is needed now
+function fence.kill_before_hook(ctx, server)
+  if not library:hook("mysql_ha.fence") then return false end
+  local _, failure = ctx:try("kill before the hook", function()
+    ctx:step("kill", { title = ("kill %s on %s"):format(server.service, server.name), repeatable = true,
+      run = function() run(server, KILL, settings.times.statement, "only") end })
+  end, { "ssh.*" })
+  return not failure
 end
 
 --- Steps that fence further servers, which do not answer and may be writable.

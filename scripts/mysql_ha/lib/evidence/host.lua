@@ -35,10 +35,12 @@ end
 ---@param directories string[]  in which the server writes
 return function(server, member, directories)
   local result, failure = ops.try(function()
-    return ops.deadline((member.state == "down" and 1 or 2) * settings.times.query, function()
+    return ops.deadline((member.id and 2 or 1) * settings.times.query, function()
       return server:host():read { "sh", "-c", PROBE, "sh", server.service, tostring(server.own_port), unpack(directories) }
     end)
   end, { "ssh.*", "deadline.exceeded" })
+  -- An open connection to a host that is off ends with a timeout, as that to a frozen server does.
+  if failure and member.state == "hanging" and not member.id then member.state = "down" end
   server.is_off = failure ~= nil and member.state == "down"
   if failure then
     member.unread = member.unread or ("the disks of %s cannot be checked, and opshost could not fence it: %s")

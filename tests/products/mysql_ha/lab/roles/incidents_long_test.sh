@@ -28,6 +28,18 @@ for strict in ON OFF; do
   rm -f "$LAB_HA_DIR/db1/etc/mysql/conf.d/strict.cnf"
 done
 
+# The site fences by a power-off, which must not come before the binary log is read.
+ASYNC=yes fresh
+site "$LOGIN, service = 'mysql'" '["mysql_ha.fence"] = function(old) require("local").run { os.getenv "LAB_COMMAND", "kill", old.server } end'
+q db2 'STOP SLAVE IO_THREAD'
+q db3 'STOP SLAVE IO_THREAD'
+insert db1 2
+ha failover --old db1
+exits 0 "a fence by a hook"
+mentions "No acknowledged write is lost"
+same "the rows" 1,2 "$(rows db2)"
+holds "the host is off" test -z "$("$LAB_HA_ON" db1 echo on 2>/dev/null)"
+
 # A backup holds the first replica, which has a backlog.
 fresh
 hold db2 'FLUSH TABLES WITH READ LOCK'
