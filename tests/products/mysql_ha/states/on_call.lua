@@ -192,13 +192,15 @@ local function needless_flags(state)
     return { "--accept-loss", "--allow-async", "--to" }
   end
   local has_log = state.site.has_ssh and (fate == "dead" or fate == "dead with an unsent write" or fate == "frozen")
-  return has_log and { "--accept-loss", "--to" } or {}
+  -- A refusal after the fence repeats --to for the server that has read the logs, so only the reason for it counts.
+  return has_log and { "--accept-loss", "promoted without --to" } or {}
 end
 
 local function check_flags(world, state)
   for _, flag in ipairs(needless_flags(state)) do
     for _, line in ipairs(world.path) do
-      if line:find("^opshost") and line:find(flag, 1, true) then violation("needless flag", "%s", line) end
+      local is_checked = line:find("^opshost") or not flag:find("^%-")
+      if is_checked and line:find(flag, 1, true) then violation("needless flag", "%s", line) end
     end
   end
 end
