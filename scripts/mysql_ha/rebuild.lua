@@ -1,6 +1,6 @@
 -- opshost plan mysql_ha.rebuild --target db3
 -- Replaces the data of a replica by a copy of another server. The old data is kept, unless the operator gives it up.
-local list, procedure = require "ops.list", require "ops.procedure"
+local list, ops, procedure = require "ops.list", require "ops", require "ops.procedure"
 local assumptions, data = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.seed.data"
 local fence, findings = require "mysql_ha.lib.fence", require "mysql_ha.lib.findings"
 local groups, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
@@ -185,6 +185,40 @@ local function restore_protection(ctx, job)
   fence.restore_keepalived(ctx, target)
 end
 
+-- XAER_NOTA: the applier has to end an XA transaction that the server does not have.
+local UNKNOWN_XID = 1397
+
+--- Attaches the target. No resume can cure a copy that cannot follow the primary, so that ends the run with a finding.
+---@param ctx any
+---@param job mysql_ha.Rebuild
+---@return boolean
+local function replicates(ctx, job)
+  local servers, target, lacking = job.servers, job.target, nil
+  local _, failure = ops.try(function()
+    member.replicate(ctx, servers, target, job.primary, job.channel)
+    lacking = job.has_checks and not ctx.planning and ctx:fact("prepared XA transactions", function()
+      local is_complete, seen = xa.is_complete(target, member.primary_of(ctx, servers, target, job.primary))
+      return not is_complete and seen
+    end)
+  end, { "mysql.replication_broken", "procedure.goal" })
+  local stopped_at = failure and (target.db:replica_status() or {}).applier_error
+  if failure and not stopped_at then error(failure, 0) end
+  if stopped_at and stopped_at.errno ~= UNKNOWN_XID then
+    ctx:found(("%s has the copy, but its applier has stopped: %s; run `%s`"):format(target.name, stopped_at.message,
+      servers:command("repair --target " .. target.name)))
+  elseif stopped_at or lacking then
+    member.as_administrator(ctx, target, "incomplete copy", function()
+      ctx:step("mark", { repeatable = true,
+        run = function() member.run_unlogged(target, { "CREATE DATABASE IF NOT EXISTS " .. data.MARKER }) end })
+    end)
+    ctx:found(("the copy on %s lacks an XA transaction that was prepared when the dump began: %s. A copy of files has "
+      .. "no such gap. To try again, run `%s`"):format(target.name,
+      stopped_at and stopped_at.message or lacking,
+      servers:command("rebuild --target " .. target.name .. (job.allow_stall and " --allow-stall" or ""))))
+  end
+  return not stopped_at and not lacking
+end
+
 return procedure.define {
   summary = "Replace the data of a replica by a copy of another server", api = 1,
   forbid_skips = "a server with a part of the data could become a replica",
@@ -236,14 +270,7 @@ return procedure.define {
     end
 
     method.seed(ctx, job)
-    member.replicate(ctx, servers, target, job.primary, job.channel)
-    if job.has_checks and not ctx.planning then
-      ctx:require(target.name .. " has the prepared XA transactions", function()
-        local is_complete, seen = xa.is_complete(target, member.primary_of(ctx, servers, target, job.primary))
-        return is_complete, is_complete and seen or ("%s. Run `opshost abandon last`, then `%s`"):format(seen,
-          servers:command("rebuild --target " .. target.name))
-      end)
-    end
+    if not replicates(ctx, job) then return { method = job.method, donor = job.donor.name, old_data = job.old_data } end
     if (job.delay or 0) > 0 then member.delay(ctx, target, job.delay) end
     restore_protection(ctx, job)
     if job.old_data then

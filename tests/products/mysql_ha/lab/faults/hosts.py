@@ -77,7 +77,11 @@ def freeze(host):
 
 
 def power_off(host):
-    return Fault(f"power off {host}", lambda: faults.lab("kill", host), lambda: faults.lab("start", host), longest=4)
+    def boot():
+        # A host does not boot with a full disk.
+        faults.lab("empty", host)
+        faults.lab("start", host)
+    return Fault(f"power off {host}", lambda: faults.lab("kill", host), boot, longest=4)
 
 
 def cut(host, *addresses):
