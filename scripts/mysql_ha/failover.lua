@@ -12,7 +12,6 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 
 --- The roles of a run that began with version 0.3.0 have only the fields of a promotion, and `received`.
 ---@class mysql_ha.FailoverRoles: mysql_ha.Promotion, mysql_ha.Failover
----@field refusal string?  in place of all other fields: why no server is promoted
 
 --- The guard of the fence. A resume, or the operator's answer, may come long after the decision.
 ---@param group mysql_ha.Group
@@ -64,19 +63,27 @@ local function isolate(ctx, server)
   if failure then ctx:log(("%s may still connect to its source: %s"):format(server.name, failure.message)) end
 end
 
---- Decides again, now that nothing is written or received. What an earlier decision has put at risk stays at risk.
+--- Decides again, now that nothing is written or received. Fails if that shows a loss that is not accepted.
+---@param ctx any
 ---@param group mysql_ha.Group
 ---@param earlier mysql_ha.Situation|mysql_ha.FailoverRoles
 ---@param p table
----@param new string?  the server that has got all that the logs could give
+---@param more { locked: string[]?, to: string?, is_final: boolean? }  further fields of the request
+---@param failures string[]?  of the logs
 ---@return mysql_ha.FailoverRoles
-local function choose(group, earlier, p, new)
-  local result = evidence.decide(group, { procedure = "failover", old = earlier.old, to = new or p.to, events = p.events,
-    accept_loss = p.accept_loss, allow_async = p.allow_async, wanted = earlier.wanted or earlier.received,
-    writable = earlier.writable, is_final = new ~= nil })
-  local roles = result.action or { refusal = decision.sentence(result.refusal) }
-  if roles.refusal then return roles end
-  roles.writable = earlier.writable
+local function choose(ctx, group, earlier, p, more, failures)
+  local result = evidence.decide(group, { procedure = "failover", old = earlier.old, to = more.to or p.to,
+    events = p.events, accept_loss = p.accept_loss, allow_async = p.allow_async, writable = earlier.writable,
+    wanted = earlier.wanted or earlier.received, locked = more.locked, is_final = more.is_final })
+  local roles = result.action
+  if not roles then
+    local retry = failures and failures[1] and table.concat(failures, ". ")
+      .. ". If you can correct that, start the failover again. Otherwise "
+    ctx:fail(("%s is stopped, and no server is promoted. End this run with `opshost abandon last --reason outdated`. "
+      .. "%s%s"):format(earlier.old, retry or "Now ", decision.sentence(result.refusal)))
+  end
+  ---@cast roles mysql_ha.FailoverRoles
+  roles.writable, roles.leaves_address = earlier.writable, earlier.leaves_address
   roles.channel = earlier.channel or replication.settings(group:get(roles.new))
   roles.semi_sync = roles.has_semi_sync and { source_enabled = "ON" } or nil
   return roles
@@ -97,11 +104,14 @@ local function complete(ctx, group, roles, p)
       if roles.skips_relay_log then return new.db:stop_replica() end
       if new.db:replica_status() then new.db:apply_relay_log { timeout = settings.times.apply, every = "20ms" } end
       local lacking = ctx.planning and "" or mysql.gtid_subtract(roles.received, new:executed())
-      if lacking ~= "" then ctx:fail(promotion.way_out(group, "a restart has discarded the relay log with " .. lacking)) end
+      if lacking == "" then return end
+      ctx:fail(promotion.way_out(group, "a restart has discarded the relay log with " .. lacking))
     end })
   if not (roles.sources and roles.sources[1]) then return roles end
-  catch_up.from_logs(ctx, group, roles, p.save_to)
-  return ctx:fact("final roles", function() return ctx.planning and roles or choose(group, roles, p, new.name) end)
+  local failures = catch_up.from_logs(ctx, group, roles, p.save_to)
+  return ctx:fact("final roles", function()
+    return ctx.planning and roles or choose(ctx, group, roles, p, { to = new.name, is_final = true }, failures)
+  end)
 end
 
 ---@param ctx any
@@ -119,12 +129,15 @@ local function replace(ctx, group, found, p, decided_at)
     ctx:each(found.survivors, {}, function(name) stop_receiving(ctx, group:get(name)) end)
     for _, one in ipairs(found.left_behind or {}) do isolate(ctx, group:get(one.name)) end
   end)
-  local roles = ctx:fact("roles", function() return choose(group, found, p) end)
-  if not roles.refusal then roles = complete(ctx, group, roles, p) end
-  if roles.refusal then return roles end
+  local locked = list.filter(found.new and found.survivors or {}, function(name)
+    return writes.is_locked(ctx, group:get(name))
+  end)
+  local roles = ctx:fact("roles", function() return choose(ctx, group, found, p, { locked = locked }) end)
+  roles = complete(ctx, group, roles, p)
 
   local new = group:get(roles.new)
   if is_only_killed then fence.raise(ctx, old) end
+  if list.contains(locked, new.name) then ctx:log(("Writes on %s will wait for a backup lock."):format(new.name)) end
   if roles.verdict then ctx:log(roles.verdict.text) end
   promotion.prepare(ctx, group, roles)
   promotion.finish(ctx, group, roles, function() return mysql.gtid_subtract(roles.received, new:executed()) end)
@@ -143,11 +156,18 @@ local function report(ctx, group, roles, p)
     ctx:log(("These events do not run until the rejoin of %s shows which were enabled: %s"):format(roles.old,
       table.concat(idle, ", ")))
   end
+  local needs_rebuild = {}
   for _, one in ipairs(roles.left_behind or {}) do
-    ctx:log(("%s is left behind, with its relay log, because %s."):format(one.name, one.why))
+    local text = ("%s is left behind, with its relay log, because %s"):format(one.name, one.why)
+    needs_rebuild[one.name] = one.command
+    if one.command then
+      ctx:found(("%s. Replace its data with `%s`"):format(text, one.command))
+    else
+      ctx:log(text .. ".")
+    end
   end
   for _, server in ipairs(group:others(roles.new)) do
-    if not list.contains(roles.replicas, server.name) then
+    if not list.contains(roles.replicas, server.name) and not needs_rebuild[server.name] then
       ctx:log(("Bring %s back with `%s`"):format(server.name, group:command("rejoin --target " .. server.name)))
     end
   end
@@ -159,10 +179,11 @@ return procedure.define {
   params = {
     servers = groups.PARAM,
     old = param.string { optional = true, doc = "the failed primary; needed if it still answers" },
-    to = param.string { optional = true, doc = "the new primary; default: the best replica without errant transactions" },
+    to = param.string { optional = true, doc = "the new primary; default: the replica that loses least" },
     accept_loss = param.boolean { default = false, doc = "continue although acknowledged writes may be lost" },
     allow_async = param.boolean { default = false, doc = "continue although no replica is left to acknowledge" },
     events = param.strings { default = {}, doc = "events to enable on the new primary, as DATABASE.EVENT" },
+    leave_address = param.boolean { default = false, doc = "continue although keepalived cannot move its address" },
     save_to = param.path { default = ".", doc = "the directory for transactions that the new primary gets from logs" },
   },
   uses = groups.USES,
@@ -176,13 +197,9 @@ return procedure.define {
         return situation
       end)
       assumptions:require(ctx, groups.open(found.survivors), { "supported", "identity", "privileges", "login" })
-      ctx:point_of_no_return("failover", ("%s replaces %s, which can only come back as a replica"):format(
-        found.new or "a replica", found.old))
+      ctx:point_of_no_return("failover", ("%s replaces %s, which can only come back as a replica%s"):format(
+        found.new or "a replica", found.old, found.verdict and ". Expected: " .. found.verdict.text or ""))
       local roles = promotion.with_advice(ctx, group, function() return replace(ctx, group, found, p, decided_at) end)
-      -- The run ends as done, so that it does not hold the servers against the next command.
-      if roles.refusal then
-        return ctx:found(("%s is stopped, and no server is writable yet: %s"):format(found.old, roles.refusal))
-      end
       report(ctx, group, roles, p)
       local verdict = roles.verdict or { kind = found.risks[1] and "may be lost" or "semi-sync" }
       return { old = found.old, new = roles.new, lossless = verdict.kind ~= "may be lost", verdict = verdict.kind }

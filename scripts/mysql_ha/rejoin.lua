@@ -39,10 +39,10 @@ local function save(ctx, target, primary, extra, directory, rebuild)
     return (ops.try(function() return step.value end, { "procedure.no_value" }))
   end, { "mysql.*", "local.*", "ssh.*" })
   local missing = saved and saved.missing or ""
-  ctx:found(("%s has transactions that the primary lacks (%s), and stays read-only. %s. Replace its data with `%s`")
-    :format(target.name, extra, failure and "They are NOT saved, so copy its binary logs first: " .. failure.message
-      or "They are saved in " .. path .. (missing == "" and "" or (", except %s, which its binary logs do not have")
-      :format(missing)), rebuild))
+  local copy = failure and "They are NOT saved, so copy its binary logs first: " .. failure.message
+    or "They are saved in " .. path .. (missing == "" and "" or (", except %s, which its logs lack"):format(missing))
+  ctx:found(("%s has transactions that the primary lacks (%s), and stays read-only. %s. It needs a rebuild; "
+    .. "continue with `%s`"):format(target.name, extra, copy, rebuild))
 end
 
 --- A crash can take the end of a primary's log, after a replica has got it. A replica skips transactions with its own
@@ -126,14 +126,20 @@ local function join(ctx, group, target, primary, channel, directory)
     return result.action or ctx:fail(promotion.way_out(group, result.refusal.text))
   end
   local action = ctx:fact("decision", decide)
-  if extra ~= "" then return save(ctx, target, primary, extra, directory, action.rebuild) end
+  if extra ~= "" then
+    save(ctx, target, primary, extra, directory, action.rebuild)
+    return
+  end
   local obstacle = action.obstacle
   if not obstacle then
     if not attach(ctx, group, target, primary, channel, action.own) then return end
     -- A replica skips transactions without an error, so only the comparison afterwards shows that.
     obstacle = not ctx.planning and ctx:fact("result", decide).obstacle or nil
   end
-  if obstacle then return ctx:found(decision.sentence(obstacle)) end
+  if obstacle then
+    ctx:found(decision.sentence(obstacle))
+    return
+  end
   if settings.lossless and ctx:fact("semi-sync is off", function() return not semi_sync.of_primary(primary) end) then
     ctx:step("switch semi-sync on", { title = "switch semi-sync on", repeatable = true,
       run = function() replication.acknowledge(group, primary, { source_enabled = "ON" }) end })
@@ -174,7 +180,10 @@ return procedure.define {
         if ops.try(function() return primary:is_writable() end, { "mysql.*" }) then return true end
         return false, promotion.way_out(group, "it is down or read-only")
       end, function()
-        promotion.with_advice(ctx, group, function() join(ctx, group, target, primary, channel, p.save_to) end)
+        promotion.with_advice(ctx, group, function()
+          join(ctx, group, target, primary, channel, p.save_to)
+          promotion.finish_abandoned(ctx, group, primary)
+        end)
       end)
     end)
   end,

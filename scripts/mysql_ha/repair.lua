@@ -3,7 +3,6 @@
 -- is skipped, and no row is overwritten without a copy. lib/decision/repair.lua has the rules.
 local list, procedure = require "ops.list", require "ops.procedure"
 local applier_repair, assumptions = require "mysql_ha.lib.applier_repair", require "mysql_ha.lib.assumptions"
-local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.events"
 local evidence, fence = require "mysql_ha.lib.evidence", require "mysql_ha.lib.fence"
 local findings, groups = require "mysql_ha.lib.findings", require "mysql_ha.lib.group"
 local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
@@ -103,27 +102,6 @@ local function reopen(ctx, servers, primary, request)
   })
 end
 
---- Steps that an abandoned switchover or failover has left undone. No server shows where the hook has sent the clients,
---- so they are moved whenever another server may have been the primary.
----@param ctx any
----@param servers mysql_ha.Group
----@param state mysql_ha.Repair
-local function finish_promotion(ctx, servers, state)
-  local abandoned = ctx:fact("abandoned promotion", function()
-    for _, name in ipairs { "mysql_ha.switchover", "mysql_ha.failover" } do
-      local run = ctx:last(name, { target = state.primary })
-      local roles = run and run.state == "abandoned" and run.facts.roles
-      if roles and (roles.new == state.primary or roles.old == state.primary) then
-        return { old = roles.new == state.primary and roles.old or nil, events = roles.events, scheduler = roles.scheduler }
-      end
-    end
-    return {}
-  end)
-  local primary, former = servers:get(state.primary), abandoned.old or state.former
-  if former then clients.move(ctx, servers, groups.open({ former }):get(former), primary) end
-  events.move(ctx, primary, abandoned.events or {}, abandoned.scheduler == "ON")
-end
-
 --- Reports what is still wrong, except on servers that have their report.
 ---@param ctx any
 ---@param servers mysql_ha.Group
@@ -147,38 +125,42 @@ return procedure.define {
   uses = groups.USES,
   run = function(ctx, p)
     local servers = groups.open(p.servers)
-    local request = { procedure = "repair", target = p.target, accept_loss = p.accept_loss, allow_async = p.allow_async }
+    local request = { procedure = "repair", target = p.target, accept_loss = p.accept_loss,
+      allow_async = p.allow_async }
     return servers:locked(function()
       assumptions:require(ctx, servers, { "supported", "identity" })
       local state = ctx:fact("diagnosis", function() return evidence.require_action(ctx, servers, request) end)
       local primary, is_reported = servers:get(state.primary), {}
+      ---@param replica table
+      ---@return mysql_ha.Server
+      local function source_of(replica) return servers:get(replica.source or primary.name) end
       local replicas = list.filter(state.replicas, function(replica) return explain(ctx, replica) end)
       if state.is_closed then
         local errant = state.errant and state.errant[1] and (" It does not get the errant transactions of %s."):format(
           table.concat(state.errant, ", "))
-        ctx:confirm("reopen", { text = ("No server is writable. %s was the last primary, and has all transactions of the "
-          .. "servers that answer.%s Allow writes on it?"):format(primary.name, errant or "") })
+        ctx:confirm("reopen", { text = ("No server is writable. %s was the last primary, and has all transactions of "
+          .. "the servers that answer.%s Allow writes on it?"):format(primary.name, errant or "") })
       end
 
       -- Writes come before the appliers, but with semi-sync they need a connected replica.
       promotion.with_advice(ctx, servers, function()
         isolate(ctx, servers, state)
-        for _, replica in ipairs(replicas) do reconnect(ctx, servers, replica, servers:get(replica.source or primary.name)) end
+        for _, replica in ipairs(replicas) do reconnect(ctx, servers, replica, source_of(replica)) end
         if state.attach and state.attach[1] then
           replication.attach_all(ctx, servers, state.attach, primary, { semi_sync = { source_enabled = "ON" } })
         end
         if state.is_closed then
           reopen(ctx, servers, primary, request)
-          finish_promotion(ctx, servers, state)
         elseif state.semi_sync then
           ctx:step("switch semi-sync " .. state.semi_sync, { title = "switch semi-sync " .. state.semi_sync,
             repeatable = true, run = function() set_semi_sync(servers, state) end })
         end
+        promotion.finish_abandoned(ctx, servers, primary, state.former)
       end)
       for _, replica in ipairs(replicas) do
         -- A failure ends as a finding, so that the run does not hold the servers against a rebuild or a failover.
         local is_repaired, failure = ctx:try("repair " .. replica.name, function()
-          return applier_repair.run(ctx, servers, servers:get(replica.name), servers:get(replica.source or primary.name))
+          return applier_repair.run(ctx, servers, servers:get(replica.name), source_of(replica), replica.rebuild)
         end, groups.FAILURES)
         if failure then ctx:found(("%s is not repaired: %s"):format(replica.name, failure.message)) end
         is_reported[replica.name] = not is_repaired

@@ -59,10 +59,11 @@ end
 ---@param servers mysql_ha.Group
 ---@param server mysql_ha.Server
 ---@param source mysql_ha.Server
+---@param rebuild string?  the next command towards its rebuild
 ---@return boolean  false: a problem was reported
-function M.run(ctx, servers, server, source)
+function M.run(ctx, servers, server, source, rebuild)
   local options, is_repaired = { timeout = times.compare }, true
-  local rebuild = servers:command("rebuild --target " .. server.name)
+  rebuild = rebuild or servers:command("rebuild --target " .. server.name)
   repair.restore(ctx, {
     times = { start = times.attach, catch_up = times.apply, in_sync = times.attach, compare = times.compare },
     repairs = settings.repair.most_transactions, poll = patience.look, threads = threads, compares_all = true,

@@ -2,9 +2,11 @@
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
 local catch_up, decision = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.decision"
 local clients, list = require "mysql_ha.lib.clients", require "ops.list"
+local merge, words_of = require("ops.table").merge, require("mysql_ha.lib.decision.failover").words_of
 
 ---@class mysql_ha.Situation: mysql_ha.Failover
 ---@field risks string[]  those of the verdict
+---@field leaves_address boolean?  true: keepalived cannot move its address to the new primary
 ---@field needs_old_log boolean?  the old primary's binary log has to be read after its server is killed
 
 ---@param ctx any
@@ -14,15 +16,15 @@ local clients, list = require "mysql_ha.lib.clients", require "ops.list"
 ---@return mysql_ha.Situation
 return function(ctx, group, p, reads_logs)
   local request = { procedure = "failover", old = p.old, to = p.to, events = p.events, accept_loss = p.accept_loss,
-    allow_async = p.allow_async, is_final = not reads_logs }
+    allow_async = p.allow_async, reads_no_logs = not reads_logs }
   local found = evidence.require_action(ctx, group, request)
-  if found.sources[1] then
-    local is_possible, seen = catch_up.is_possible(group:get(found.new))
-    request.is_final = true
-    local without_logs = not is_possible and evidence.decide(group, request).refusal
-    if without_logs then
-      ctx:refuse(("%s needs transactions from the %s log of %s, but %s. Without them, %s"):format(found.new,
-        found.sources[1].log, found.sources[1].server, seen, decision.sentence(without_logs)))
+  local is_possible, seen = true, ""
+  if found.sources[1] then is_possible, seen = catch_up.is_possible(group:get(found.new), p.save_to) end
+  if not is_possible then
+    local refusal = evidence.decide(group, merge(request, { reads_no_logs = true })).refusal
+    if refusal then
+      ctx:refuse(("%s needs transactions from the %s log of %s, but %s. Correct that, and try again. Without them, %s")
+        :format(found.new, found.sources[1].log, found.sources[1].server, seen, decision.sentence(refusal)))
     end
   end
   for _, name in ipairs(p.events) do
@@ -33,7 +35,11 @@ return function(ctx, group, p, reads_logs)
     end
   end
   local obstacle = clients.obstacle_to_failover(group, group:get(found.old), group:get(found.new))
-  if obstacle then ctx:refuse(("the clients could not move to %s: %s"):format(found.new, obstacle)) end
+  if obstacle and not p.leave_address then
+    ctx:refuse(("the clients could not move to %s: %s. To move them yourself, use `%s`"):format(found.new, obstacle,
+      group:command(words_of(request, {}) .. " --leave-address")))
+  end
+  found.leaves_address = obstacle ~= nil
   found.needs_old_log = found.verdict.kind == "compared" or (found.sources[1] or {}).server == found.old
   found.risks = found.verdict.risks
   return found

@@ -105,7 +105,7 @@ return doctor.declare("mysql_ha", {
     check = function(server) return privileges.suffice(server, { "roles" }) end },
   { id = "switchover privileges", text = "It can also see and end sessions, move events, and read the accounts.",
     subjects = answering, check = function(server) return privileges.suffice(server, { "roles", "switchover" }) end },
-  { id = "replay privileges", subjects = answering, check = catch_up.is_possible,
+  { id = "replay privileges", subjects = answering, check = function(server) return catch_up.is_possible(server) end,
     text = "It can also copy and apply the binary log of a failed primary, with the mysql client of this machine." },
   { id = "health", text = "One server is writable, and the others follow without errors, lag or errant transactions.",
     check = function(group)

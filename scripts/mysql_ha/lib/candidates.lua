@@ -23,7 +23,7 @@ function candidates.for_failover(survivors, p)
   local members = list.map(survivors, evidence.member)
   members[#members + 1] = { name = "the old primary", state = "down", error = "it is fenced", is_stopped = true }
   local result = decision.decide({ members = members, selection = "" }, settings, { procedure = "failover",
-    old = "the old primary", to = p.to, accept_loss = true, allow_async = true, is_final = true })
+    old = "the old primary", to = p.to, accept_loss = true, allow_async = true, reads_no_logs = true })
   local action = result.action
   if not action then return nil, result.refusal.text end
   local lacking = transactions.lacking(action.wanted, "", action.received)

@@ -6,11 +6,17 @@ local times = require("mysql_ha.library").settings.times
 
 local catch_up = {}
 
+local IS_WRITABLE = 'until [ -e "$1" ]; do set -- "$(dirname "$1")"; done; [ -d "$1" ] && [ -w "$1" ]'
+
 --- Whether opshost could apply saved transactions on a server.
 ---@param server mysql_ha.Server
+---@param directory string?  for the files
 ---@return boolean
 ---@return string seen
-function catch_up.is_possible(server)
+function catch_up.is_possible(server, directory)
+  if directory and machine.read({ "sh", "-c", IS_WRITABLE, "sh", directory }, { accept = "any" }).exit_code ~= 0 then
+    return false, ("opshost cannot write to %s; name another directory with --save-to"):format(directory)
+  end
   if machine.read({ "sh", "-c", "command -v mysql || command -v mariadb" }, { accept = "any" }).exit_code ~= 0 then
     return false, "this machine has no mysql client; install mysql-client or mariadb-client"
   end
@@ -55,7 +61,7 @@ local function transfer(ctx, group, roles, source, path)
   }).value
   if saved == "" then return end
   member.as_administrator(ctx, new, "apply", function()
-    ctx:step("apply", { title = ("apply these transactions on %s, with their GTIDs"):format(new.name), repeatable = true,
+    ctx:step("apply", { title = ("apply them on %s, with their GTIDs"):format(new.name), repeatable = true,
       run = function() salvage.apply(new, { path = path, timeout = times.salvage }) end })
   end)
   if not ctx.planning then
@@ -70,8 +76,9 @@ end
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.FailoverRoles
 ---@param directory string  for the files
+---@return string[]  what has failed
 function catch_up.from_logs(ctx, group, roles, directory)
-  local new = group:get(roles.new)
+  local new, failures = group:get(roles.new), {}
   -- A plan and its run must name the same files. A later failover begins with other transactions.
   local label = transactions.lacking(roles.wanted, "", roles.received):gsub("%-%x+%-%x+%-%x+%-%x+:", ":"):sub(1, 80)
   for i, source in ipairs(roles.sources) do
@@ -79,13 +86,17 @@ function catch_up.from_logs(ctx, group, roles, directory)
     local is_needed = ctx:fact(name .. " is needed", function()
       return i == 1 or not ctx.planning and transactions.lacking(roles.wanted, "", new:executed()) ~= ""
     end)
-    if not is_needed then return end
+    if not is_needed then break end
     local file = ("%s-%s-log-%s.sql"):format(source.server, source.log, label):gsub("[^%w._-]", "_")
     local _, failure = ctx:try(name, function()
       transfer(ctx, group, roles, source, directory:gsub("/$", "") .. "/" .. file)
     end, { "mysql.*", "ssh.*", "local.*", "wait.timeout" })
-    if failure then ctx:log(("The %s did not help: %s"):format(name, failure.message)) end
+    if failure then
+      failures[#failures + 1] = ("The %s did not help: %s"):format(name, failure.message)
+      ctx:log(failures[#failures])
+    end
   end
+  return failures
 end
 
 return catch_up

@@ -81,8 +81,11 @@ end
 ---@param group mysql_ha.Group
 ---@param old mysql_ha.Server
 ---@param new mysql_ha.Server
-function clients.move(ctx, group, old, new)
-  if library.settings.keepalived then
+---@param leaves_address boolean?  true: the operator has accepted that keepalived cannot move its address
+function clients.move(ctx, group, old, new, leaves_address)
+  if library.settings.keepalived and leaves_address then
+    ctx:found(("the keepalived address has not moved. Send the clients to %s:%d"):format(new.address, new.port))
+  elseif library.settings.keepalived then
     ctx:step("move the address", { repeatable = true, title = "move the keepalived address to " .. new.name,
       run = function()
         local cluster, hosts = cluster_of(group.servers)

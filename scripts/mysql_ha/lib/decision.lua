@@ -61,6 +61,7 @@ local RULES = {
 ---@field origin string?  of its source; nil: it has not connected since its start
 ---@field io "running"|"stopped"|"connecting"
 ---@field applier "running"|"stopped"|"connecting"
+---@field is_paused boolean?  its I/O thread waits for disk space, or for room in the relay log
 ---@field io_error { errno: integer, message: string }?
 ---@field applier_error { errno: integer, message: string }?
 ---@field lag integer?
@@ -80,7 +81,9 @@ local RULES = {
 ---@field allow_older boolean?
 ---@field wanted string?  failover, after the fence: the old primary's transactions as they were known before it
 ---@field writable string[]?  failover, after the fence: the survivors that were writable before it
----@field is_final boolean?  failover: the candidate gets no further transactions
+---@field locked string[]?  failover, after the fence: the survivors on which a probe has found a backup lock
+---@field is_final boolean?  failover: the server of `to` gets no further transactions
+---@field reads_no_logs boolean?  failover: no server can get transactions from the logs of others
 
 ---@class mysql_ha.Finding
 ---@field server string?

@@ -3,7 +3,7 @@
 local list, mysql, ops = require "ops.list", require "mysql", require "ops"
 local decision, salvage = require "mysql_ha.lib.decision", require "mysql_ha.lib.salvage"
 local read_host, read_server = require "mysql_ha.lib.evidence.host", require "mysql_ha.lib.evidence.server"
-local promotion = require "mysql_ha.lib.promotion"
+local promotion, transactions = require "mysql_ha.lib.promotion", require "mysql_ha.lib.transactions"
 local settings = require("mysql_ha.library").settings
 
 local evidence = {}
@@ -45,7 +45,7 @@ function evidence.member(seen)
     port = status.primary_port, origin = status.primary_server_id and (status.primary_uuid or status.primary_server_id),
     io = status.io, applier = status.applier, io_error = plain(status.io_error), lag = status.lag, delay = status.delay,
     applier_error = plain(status.applier_error), file = status.received.file, position = status.received.position,
-    applied = seen.mariadb and status.applied_gtid or nil }
+    applied = seen.mariadb and status.applied_gtid or nil, is_paused = (status.io_state or ""):find("space$") ~= nil }
   return member
 end
 
@@ -71,15 +71,31 @@ local function with_decisive_log(members, request)
   local has_primary = #list.filter(up, function(member) return member.writable and not member.replica end) > 0
   -- A failover would fence one of these: it is named, cannot commit, or has restarted without its last transactions.
   local failing = list.filter(up, function(member)
-    return request ~= nil and member.name == request.old or not member.replica and ((member.disk or member.stalled) ~= nil
-      or not has_primary and #list.filter(up, function(other)
-        return mysql.gtid_subtract(other.received, member.executed) ~= ""
-      end) > 0)
+    if request and member.name == request.old then return true end
+    return not member.replica and ((member.disk or member.stalled) ~= nil or not has_primary
+      and #list.filter(up, function(other) return mysql.gtid_subtract(other.received, member.executed) ~= "" end) > 0)
   end)
   return list.filter(members, function(member)
     local is_silent = member.state ~= "up" and (failing[1] ~= nil or not has_primary)
     return member.has_ssh == true and (is_silent or list.contains(failing, member))
   end)
+end
+
+--- A log that lacks a transaction which its server has sent is not complete, whatever the option files say.
+---@param log mysql_ha.Log
+---@param owner mysql_ha.Member
+---@param members mysql_ha.Member[]
+---@return mysql_ha.Log
+local function checked(log, owner, members)
+  for _, other in ipairs(log.is_complete and members or {}) do
+    local written = transactions.divide(other.received or "", { [owner.origin or ""] = true })
+    local lost = other ~= owner and transactions.lacking(written, "", log.gtids) or ""
+    if lost ~= "" then
+      return { gtids = log.gtids, purged = log.purged, is_complete = false,
+        why = ("it has lost its end: %s has %s"):format(other.name, lost) }
+    end
+  end
+  return log
 end
 
 ---@param group mysql_ha.Group
@@ -92,8 +108,8 @@ local function read_logs(group, members, request)
     end)[1]
     local log = salvage.inspect(group:get(member.name),
       { log_name = reader and reader.replica.file, timeout = settings.times.salvage })
-    member.log, member.id = log, member.id or log.server_id
-    member.origin = member.origin or log.server_uuid or log.server_id
+    member.id, member.origin = member.id or log.server_id, member.origin or log.server_uuid or log.server_id
+    member.log = checked(log, member, members)
   end)
 end
 

@@ -151,8 +151,8 @@ end
 ---@return string?
 function Group:source_of(status)
   for _, server in ipairs(self.servers) do
-    local is_its_port = status.primary_port == (server.address == status.primary_host and server.port or server.own_port)
-    if server.aliases[status.primary_host] and is_its_port then return server.name end
+    local port = server.address == status.primary_host and server.port or server.own_port
+    if server.aliases[status.primary_host] and status.primary_port == port then return server.name end
   end
   return nil
 end
@@ -167,7 +167,8 @@ local function identify_source(self, survey, member)
   local by_id, by_address = survey.by_name[member.replicates_from or ""], survey.by_name[self:source_of(status) or ""]
   if by_id then return by_id.name end
   local is_connected = status.io == "running" and status.received.file ~= ""
-  local is_other = by_address and is_connected and by_address.server_id and by_address.server_id ~= status.primary_server_id
+  local id = by_address and by_address.server_id
+  local is_other = is_connected and id ~= nil and id ~= status.primary_server_id
   return by_address and not is_other and by_address.name or nil
 end
 

@@ -1,7 +1,8 @@
 -- What a switchover and a failover have in common: a replica becomes the primary.
 local ops, writes = require "ops", require "mysql_ha.lib.writes"
 local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
-local clients = require "mysql_ha.lib.clients"
+local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.events"
+local groups = require "mysql_ha.lib.group"
 local settings = require("mysql_ha.library").settings
 
 local promotion = {}
@@ -35,6 +36,7 @@ end
 ---@field new string
 ---@field acknowledgements integer  how many replicas a commit waits for; 1 without semi-sync
 ---@field replicas string[]  the future replicas of `new`
+---@field leaves_address boolean?  true: keepalived cannot move its address to `new`
 ---@field skips_relay_log boolean?  true: `new` cannot apply its relay log, and gets those transactions from a file
 
 -- What this process has done for each promotion: "detached" or "prepared". It is not read again, to keep the outage
@@ -122,7 +124,7 @@ function promotion.finish(ctx, group, roles, lacks)
     end,
   })
   ctx:log(("%s is the primary now."):format(new.name))
-  clients.move(ctx, group, group:get(roles.old), new)
+  clients.move(ctx, group, group:get(roles.old), new, roles.leaves_address)
   if roles.semi_sync and roles.replicas[1] == roles.old then
     -- Not during the outage, because MySQL takes up to a second for it. The next step reports a failure.
     ctx:try("demote", function()
@@ -135,6 +137,32 @@ function promotion.finish(ctx, group, roles, lacks)
   -- A plan would list the first replica again.
   replication.attach_all(ctx, group, { unpack(roles.replicas, ctx.planning and 2 or 1) }, new,
     { channel = roles.channel, semi_sync = roles.semi_sync, attached = attached_first[roles] })
+end
+
+--- Steps that an abandoned switchover or failover has left undone. No server shows where the hook has sent the clients,
+--- so this is the one thing that the library takes from the journal.
+---@param ctx any
+---@param group mysql_ha.Group
+---@param primary mysql_ha.Server
+---@param former string?  another server that may have been the primary, by the evidence
+function promotion.finish_abandoned(ctx, group, primary, former)
+  local abandoned = ctx:fact("abandoned promotion", function()
+    for _, name in ipairs { "mysql_ha.switchover", "mysql_ha.failover" } do
+      local run = ctx:last(name, { target = primary.name })
+      local roles = run and run.state == "abandoned" and run.facts.roles
+      if roles and (roles.new == primary.name or roles.old == primary.name) then
+        return { old = roles.new == primary.name and roles.old or nil, events = roles.events,
+          scheduler = roles.scheduler }
+      end
+    end
+    return {}
+  end)
+  former = abandoned.old or former
+  if not former and not abandoned.events then return end
+  ctx:group("rest of the promotion", function()
+    if former then clients.move(ctx, group, groups.open({ former }):get(former), primary) end
+    events.move(ctx, primary, abandoned.events or {}, abandoned.scheduler == "ON")
+  end)
 end
 
 --- The message of a run that a resume cannot finish.

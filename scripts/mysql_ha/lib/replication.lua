@@ -31,7 +31,7 @@ end
 ---@param status mysql.ReplicaStatus
 ---@param primary mysql_ha.Server
 ---@return boolean
-local function names(status, primary)
+local function is_source(status, primary)
   if status.primary_host == primary.address and status.primary_port == primary.port then return true end
   if status.received.file == "" or not status.primary_server_id then return false end
   primary.id = primary.id or tostring(primary:value "@@server_id")
@@ -50,7 +50,7 @@ function replication.follows(server, primary)
   local failure = status.io_error or status.applier_error
   -- The I/O thread also counts as running before the primary has accepted its position.
   local is_connected = status.io == "running" and status.received.file ~= "" and status.applier == "running"
-  return is_connected and names(status, primary),
+  return is_connected and is_source(status, primary),
     ("%s replicates from %s:%d; I/O thread %s, applier %s%s"):format(server.name, status.primary_host,
       status.primary_port, status.io, status.applier, failure and ": " .. failure.message or ""),
     status.applier == "stopped" and status.applier_error ~= nil
@@ -99,8 +99,8 @@ function replication.acknowledge(group, primary, values)
     -- One replica that hangs must not keep the others from acknowledging.
     local _, failure = ops.try(function()
       local status = server.db:replica_status(limit)
-      local is_its_replica = status and (group:source_of(status) == primary.name or names(status, primary))
-      if not is_its_replica or status.applier ~= "running" then return end
+      local is_its_replica = status and (group:source_of(status) == primary.name or is_source(status, primary))
+      if not is_its_replica or status.applier ~= "running" and status.io == "stopped" then return end
       local changed = settings.lossless and semi_sync.set(server, { replica_enabled = "ON" })
       -- A replica announces semi-sync only when it connects.
       local is_announced = status.io == "running" and semi_sync.read(server, "STATUS").replica_status == "ON"

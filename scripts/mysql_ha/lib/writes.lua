@@ -68,6 +68,22 @@ function writes.stop(server, timeout)
   end
 end
 
+--- A step that finds out whether a backup holds a MariaDB. That shows FLUSH TABLES WITH READ LOCK only to a statement
+--- that wants to write, which a survey may not send. This one changes nothing.
+---@param ctx any
+---@param server mysql_ha.Server
+---@return boolean
+function writes.is_locked(ctx, server)
+  if not ctx:fact(server.name .. " is a MariaDB", function() return server:is_mariadb() end) then return false end
+  return ctx:step("probe " .. server.name, { title = "check that no backup locks " .. server.name, repeatable = true,
+    assume = "free", undo = function() end, run = function()
+      local _, failure = ops.try(function()
+        return server.db:execute("DO (SELECT 1 FROM mysql.db LIMIT 1 FOR UPDATE NOWAIT)")
+      end, { "mysql.lock_timeout", "mysql.access" })
+      return failure and failure.code == "mysql.lock_timeout" and "locked" or "free"
+    end }).value == "locked"
+end
+
 --- Reads the roles again: no other server that answers may be writable.
 ---@param group mysql_ha.Group
 ---@param server mysql_ha.Server

@@ -114,7 +114,8 @@ t.test("a primary that has lost a transaction stays read-only", function(site)
   local model = with_hosts(site)
   model.db1.executed = 9
   model.restart "db1"
-  local run = site:run({ "mysql_ha.repair" }, { inventory = "site/hosts.ini", scripts = "site", fails = "procedure.refused" })
+  local run = site:run({ "mysql_ha.repair" },
+    { inventory = "site/hosts.ini", scripts = "site", fails = "procedure.refused" })
   t.truthy(run.error.message:find("`opshost run mysql_ha.failover --old db1`", 1, true), run.error.message)
 end)
 

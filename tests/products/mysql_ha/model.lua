@@ -43,7 +43,8 @@ local function member_of(model, name)
   if own.is_down then
     return { name = name, reachable = false, error = { code = "mysql.unreachable", message = "no connection" } }
   end
-  return { name = name, reachable = true, version = own.version, server_id = own.id, server_uuid = uuid(own), writable = own.writable,
+  return { name = name, reachable = true, version = own.version, server_id = own.id, server_uuid = uuid(own),
+    writable = own.writable,
     replicas = { (status_of(model, own)) }, executed = gtids(own.executed), received = gtids(own.received),
     filters = {}, errant = "", error = false,
     semi_sync = { primary_enabled = own.source_enabled == "ON", primary_active = own.source_enabled == "ON",

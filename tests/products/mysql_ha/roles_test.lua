@@ -137,8 +137,8 @@ t.test("a failover says what it could lose", function(site)
   t.equal(site:run(FAIL_OVER, options "procedure.refused").error.message, "acknowledged writes after "
     .. "00000000-0000-0000-0000-000000000001:1-10 may be lost: a write needs 1 acknowledgement, and db2 does not "
     .. "answer; the binary log of db1 cannot prove more (opshost has no ssh to it); and too few replicas are left to "
-    .. "acknowledge writes, so semi-sync would be off until a rejoin. Start the servers that are down, or accept that "
-    .. "with `opshost run mysql_ha.failover --accept-loss --allow-async`")
+    .. "acknowledge writes, so semi-sync would be off until a rejoin. Start the servers that are down, or accept the "
+    .. "risk with `opshost run mysql_ha.failover --accept-loss --allow-async`")
 end)
 
 t.crash_test("a resume finishes a rejoin", function(site)

@@ -71,7 +71,9 @@ function privileges.suffice(server, purposes)
   end
   if #wanted == 0 then return true, "all are granted" end
   local user, host = server:value("CURRENT_USER()"):match("^(.*)@(.*)$")
-  return false, "opshost's account lacks privileges; run on the primary: " .. table.concat(list.map(wanted,
+  local where = server:is_writable() and "run on the primary" or ("run on the primary, or without one on each server "
+    .. "after SET sql_log_bin = 0%s"):format(server:is_mariadb() and "" or " and with super_read_only = OFF")
+  return false, "opshost's account lacks privileges; " .. where .. ": " .. table.concat(list.map(wanted,
     function(what) return ("GRANT %s TO %s@%s"):format(what, grants.quoted(user), grants.quoted(host)) end), "; ")
 end
 

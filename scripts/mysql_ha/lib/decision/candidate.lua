@@ -11,6 +11,7 @@ local candidate = {}
 ---@field sources mysql_ha.Source[]
 ---@field lacks string  of the old primary's transactions, after all sources
 ---@field flaw string?  why only the operator may choose it
+---@field is_locked boolean
 ---@field harm string?  what promoting it does to the data
 
 ---@param view mysql_ha.View
@@ -19,7 +20,8 @@ local candidate = {}
 ---@param request mysql_ha.Request
 ---@return mysql_ha.Candidate
 function candidate.of(view, found, member, request)
-  local reached, sources = history.reach(found, member, request.is_final and member.name == request.to)
+  local reached, sources = history.reach(found, member,
+    request.reads_no_logs or request.is_final and member.name == request.to)
   local extra, skipped = found.extra[member], rejoin.skipped(member, found.wanted)
   local harm = member.filter and ("%s has the filter %s"):format(member.name, member.filter)
     or skipped ~= "" and ("%s has skipped transactions up to %s"):format(member.name, skipped)
@@ -27,6 +29,7 @@ function candidate.of(view, found, member, request)
     and ("%s has %s, which would become data of the primary"):format(member.name,
       found.is_errant[member] and "the errant transactions " .. extra or extra .. " of its own") or nil
   return { member = member, reached = reached, sources = sources, harm = harm,
+    is_locked = member.lock ~= nil or list.contains(request.locked or {}, member.name),
     lacks = transactions.lacking(found.wanted, "", reached), flaw = harm or history.obstacle_to_applying(member) }
 end
 
@@ -84,7 +87,7 @@ function candidate.best(view, found, candidates)
     local has_failed = member.replica ~= nil and member.replica.applier_error ~= nil
     local is_alone = view.settings.lossless and not candidate.followers(view, found, one)[1]
     return { not one.harm, one.lacks == "", not one.flaw, surpassed(one, function(it) return it.reached end),
-      not member.lock, not view.settings.keepalived or member.has_keepalived ~= false, not is_alone,
+      not one.is_locked, not view.settings.keepalived or member.has_keepalived ~= false, not is_alone,
       surpassed(one, function(it) return it.member.received end), not has_failed, -topology.series(member),
       not member.has_filters, surpassed(one, function(it) return it.member.executed end) }
   end)

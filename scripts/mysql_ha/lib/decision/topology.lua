@@ -101,7 +101,10 @@ function View:others(member) return list.filter(self.up, function(other) return 
 ---@return mysql_ha.Member?
 function View:listener(source)
   return list.filter(self.up, function(member)
-    return member.replica ~= nil and member.replica.io == "running" and self.source[member] == source
+    local channel = member.replica
+    -- An I/O thread that waits for space reads nothing, so it does not notice that its source has died.
+    return channel ~= nil and channel.io == "running" and self.source[member] == source
+      and not (channel.is_paused and source and source.state ~= "up")
   end)[1]
 end
 

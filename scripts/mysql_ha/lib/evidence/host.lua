@@ -36,7 +36,8 @@ end
 return function(server, member, directories)
   local result, failure = ops.try(function()
     return ops.deadline((member.id and 2 or 1) * settings.times.query, function()
-      return server:host():read { "sh", "-c", PROBE, "sh", server.service, tostring(server.own_port), unpack(directories) }
+      return server:host():read { "sh", "-c", PROBE, "sh", server.service, tostring(server.own_port),
+        unpack(directories) }
     end)
   end, { "ssh.*", "deadline.exceeded" })
   -- An open connection to a host that is off ends with a timeout, as that to a frozen server does.

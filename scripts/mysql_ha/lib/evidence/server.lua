@@ -40,6 +40,24 @@ local function purged_of_mariadb(query, member)
   return purged and mysql.gtid_union(purged, "")
 end
 
+--- Describes a commit that hangs. A long statement may only just have begun its commit, so that needs a second look,
+--- unless no replica can acknowledge it.
+---@param query mysql_ha.Query
+---@param member mysql_ha.Member
+---@param all mysql_ha.Session[]
+---@param is_mariadb boolean
+---@return string?
+local function stalled(query, member, all, is_mariadb)
+  local commit, state = sessions.old_commit(all), member.semi_sync or {}
+  if commit and not member.disk and not (state.primary_active and state.replicas < state.required) then
+    ops.sleep(math.max(settings.max_lag, 1))
+    local later = sessions.old_commit(sessions.read(query, is_mariadb), commit.id)
+    commit = later and later.seconds > commit.seconds and later or nil
+  end
+  return commit and ("the commit of the session %s waits for %s; its statement began %d s ago"):format(commit.id,
+    commit.state:find("semi-sync", 1, true) and "a replica" or "the disk", commit.seconds)
+end
+
 --- Adds to the facts of a member.
 ---@param server mysql_ha.Server
 ---@param member mysql_ha.Member
@@ -65,7 +83,9 @@ return function(server, member, seen)
 
   local all = sessions.read(query, seen.mariadb)
   member.disk, member.lock = sessions.disk(all) or member.disk, sessions.lock(all, member.writable or false)
-  if member.writable then member.stalled, member.blocked = sessions.stalled(all), sessions.blocked(all) end
+  if member.writable then
+    member.stalled, member.blocked = stalled(query, member, all, seen.mariadb), sessions.blocked(all)
+  end
 
   local schemas = query "SHOW DATABASES"
   local names = list.map(schemas or {}, function(row) return row.Database end)
@@ -90,6 +110,6 @@ return function(server, member, seen)
   end
   member.unread = member.unread or seen.error and not member.disk
     and ("%s cannot be checked completely: %s"):format(member.name, seen.error.message) or nil
-  return { directories = directories,
-    databases = schemas and #list.filter(names, function(name) return not list.contains(NOT_OF_APPLICATIONS, name) end) }
+  local databases = list.filter(names, function(name) return not list.contains(NOT_OF_APPLICATIONS, name) end)
+  return { directories = directories, databases = schemas and #databases }
 end

@@ -10,7 +10,6 @@ local sessions = {}
 ---@field command string
 ---@field state string  in lower case
 ---@field seconds integer
----@field statement string?
 ---@field row_wait integer?  seconds for which it has waited for a row lock
 ---@field holds ("rows"|"tables"|"server")?  what it is known to have locked
 
@@ -19,12 +18,14 @@ local TRANSACTIONS = "SELECT trx_mysql_thread_id AS id, trx_rows_locked AS locke
 
 -- Locks of FLUSH TABLES WITH READ LOCK and LOCK TABLES. MariaDB shows them only with the plugin metadata_lock_info.
 local LOCKS = {
-  mysql = "SELECT t.PROCESSLIST_ID AS id, l.OBJECT_TYPE <> 'TABLE' AS is_global FROM performance_schema.metadata_locks l "
-    .. "JOIN performance_schema.threads t ON t.THREAD_ID = l.OWNER_THREAD_ID WHERE l.LOCK_STATUS = 'GRANTED' AND "
-    .. "(l.OBJECT_TYPE IN ('GLOBAL', 'COMMIT') AND l.LOCK_TYPE = 'SHARED' "
-    .. "OR l.LOCK_TYPE IN ('SHARED_READ_ONLY', 'SHARED_NO_READ_WRITE'))",
-  mariadb = "SELECT THREAD_ID AS id, LOCK_MODE LIKE 'MDL_BACKUP%' AS is_global FROM information_schema.METADATA_LOCK_INFO "
-    .. "WHERE LOCK_MODE REGEXP 'FTWRL|BACKUP_WAIT_COMMIT|SHARED_READ_ONLY|SHARED_NO_READ_WRITE'",
+  mysql = [[
+SELECT t.PROCESSLIST_ID AS id, l.OBJECT_TYPE <> 'TABLE' AS is_global FROM performance_schema.metadata_locks l
+JOIN performance_schema.threads t ON t.THREAD_ID = l.OWNER_THREAD_ID WHERE l.LOCK_STATUS = 'GRANTED' AND
+  (l.OBJECT_TYPE IN ('GLOBAL', 'COMMIT') AND l.LOCK_TYPE = 'SHARED'
+  OR l.LOCK_TYPE IN ('SHARED_READ_ONLY', 'SHARED_NO_READ_WRITE'))]],
+  mariadb = [[
+SELECT THREAD_ID AS id, LOCK_MODE LIKE 'MDL_BACKUP%' AS is_global FROM information_schema.METADATA_LOCK_INFO
+WHERE LOCK_MODE REGEXP 'FTWRL|BACKUP_WAIT_COMMIT|SHARED_READ_ONLY|SHARED_NO_READ_WRITE']],
 }
 
 --- SHOW PROCESSLIST needs no temporary table, so it also works on a full disk.
@@ -35,9 +36,9 @@ function sessions.read(query, is_mariadb)
   local all, by_id = {}, {}
   for _, row in ipairs(query "SHOW PROCESSLIST" or {}) do
     if row.Info ~= "SHOW PROCESSLIST" then
-      by_id[tostring(row.Id)] = { id = row.Id, user = row.User, command = row.Command, state = (row.State or ""):lower(),
-        seconds = tonumber(row.Time) or 0, statement = row.Info }
-      all[#all + 1] = by_id[tostring(row.Id)]
+      all[#all + 1] = { id = row.Id, user = row.User, command = row.Command, state = (row.State or ""):lower(),
+        seconds = tonumber(row.Time) or 0 }
+      by_id[tostring(row.Id)] = all[#all]
     end
   end
   -- Without PROCESS, this query fails. The one above only leaves out the sessions of other accounts.
@@ -68,12 +69,19 @@ local function waits_for_lock(session) return session.state:find("^waiting for .
 ---@param waiter mysql_ha.Session
 ---@return string
 local function holder_of(all, waiter)
-  local clients = list.filter(all, function(one) return is_client(one) and not waits_for_lock(one) and not one.row_wait end)
-  local holders = list.filter(clients, function(one) return one.holds and (one.holds == "rows") == (waiter.row_wait ~= nil) end)
-  local names = list.map({ unpack(holders[1] and holders or clients, 1, math.min(#(holders[1] and holders or clients), 3)) },
+  local clients = list.filter(all, function(one)
+    return is_client(one) and not waits_for_lock(one) and not one.row_wait
+  end)
+  local holders = list.filter(clients, function(one)
+    return one.holds ~= nil and (one.holds == "rows") == (waiter.row_wait ~= nil)
+  end)
+  local suspects = holders[1] and holders or clients
+  local names = list.map({ unpack(suspects, 1, math.min(#suspects, 3)) },
     function(one) return ("%s of %s"):format(one.id, one.user) end)
   local lock = waiter.row_wait and "a row lock" or "a " .. waiter.state:match("^waiting for (.*)")
-  if #holders == 1 then return ("%s of the session %s. Wait for it, or KILL %s"):format(lock, names[1], holders[1].id) end
+  if #holders == 1 then
+    return ("%s of the session %s. Wait for it, or KILL %s"):format(lock, names[1], holders[1].id)
+  end
   -- A prepared XA transaction keeps its locks without a session.
   if not names[1] then return lock .. " without a session. See XA RECOVER" end
   return ("%s, probably of the session %s. Wait for it, or KILL it"):format(lock, table.concat(names, " or "))
@@ -100,29 +108,31 @@ end
 ---@param all mysql_ha.Session[]
 ---@return string?  what shows a full disk
 function sessions.disk(all)
-  local waiter = list.filter(all, function(session) return session.state:find("^waiting for .* space$") end)[1]
+  local waiter = list.filter(all, function(session)
+    return session.state == "waiting for disk space" or session.state == "waiting for someone to free space"
+  end)[1]
   return waiter and ("the session %s is %s"):format(waiter.id, waiter.state)
 end
 
 local COMMITTING = { ["commit"] = true, ["waiting for handler commit"] = true, ["query end"] = true }
 
+--- The oldest statement that commits now. Its age includes the time before its commit.
 ---@param all mysql_ha.Session[]
----@return string?  describes the commit that has waited longest
-function sessions.stalled(all)
-  for _, session in ipairs(list.filter(all, is_client)) do
-    local waits_for_replica = session.state:find("semi-sync ack", 1, true)
-    if session.seconds > settings.max_lag and (waits_for_replica or COMMITTING[session.state]) then
-      return ("a commit has waited %d s for %s"):format(session.seconds, waits_for_replica and "a replica" or "the disk")
-    end
-  end
-  return nil
+---@param id integer?  only this session
+---@return mysql_ha.Session?
+function sessions.old_commit(all, id)
+  return list.filter(all, function(session)
+    return is_client(session) and session.id == (id or session.id) and session.seconds > settings.max_lag
+      and (COMMITTING[session.state] or session.state:find("semi-sync ack", 1, true) ~= nil)
+  end)[1]
 end
 
 ---@param all mysql_ha.Session[]
 ---@return string?  describes the sessions that have waited for long for another one
 function sessions.blocked(all)
   local waiters = list.filter(all, function(session)
-    return is_client(session) and (session.row_wait or waits_for_lock(session) and session.seconds or 0) > settings.max_lag
+    local seconds = session.row_wait or waits_for_lock(session) and session.seconds or 0
+    return is_client(session) and seconds > settings.max_lag
   end)
   return waiters[1] and ("%d session%s waited up to %d s for %s"):format(#waiters, #waiters == 1 and " has" or "s have",
     waiters[1].row_wait or waiters[1].seconds, holder_of(all, waiters[1]))

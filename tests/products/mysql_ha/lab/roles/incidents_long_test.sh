@@ -96,6 +96,77 @@ exits 0 "and does not keep the old primary out"
 serves db3 1,2 db1
 "$LAB_COMMAND" mend
 
+# An I/O thread that waits for room in its relay log is no full disk, and does not notice that the primary has died.
+fresh
+printf '[mysqld]\nrelay_log_space_limit = 4096\n' >"$LAB_HA_DIR/db3/etc/mysql/conf.d/limit.cnf"
+"$LAB_HA_ON" db3 service mysql restart
+rm "$LAB_HA_DIR/db3/etc/mysql/conf.d/limit.cnf"
+q db3 'STOP SLAVE SQL_THREAD'
+q db1 'CREATE TABLE app.big (text LONGTEXT)'
+is_paused() { q db1 "INSERT INTO app.big VALUES (REPEAT('x', 9000))" && waits db3 '%relay log space'; }
+wait_until is_paused
+ha status
+mentions "the applier of db3 is stopped"
+crash db1
+wait_until is_deaf db2
+follows "the primary db1 is down"
+serves db2 1 db3
+"$LAB_HA_ON" db3 service mysql restart
+
+# A backup holds the first replica, which has applied everything.
+fresh
+hold db2 'FLUSH TABLES WITH READ LOCK'
+primary_dies
+follows "the primary db1 is down"
+same "the free replica is promoted" db3 "$(writers)"
+release db2
+
+# The primary's log has lost its end, although its options promise otherwise.
+ASYNC=yes fresh
+site "$LOGIN, service = 'mysql'"
+size=$(binlog_end db1)
+insert db1 2
+wait_until has_rows db2 1,2
+primary_dies
+truncate --size="$size" "$LAB_HA_DIR/db1/var/lib/mysql/bin.000001"
+refuses "a log that a replica contradicts" "it has lost its end: db2 has" failover
+"$LAB_COMMAND" mend
+
+# The transactions of the old primary cannot be saved, or not applied.
+ASYNC=yes fresh
+site "$LOGIN, service = 'mysql', keepalived = true"
+for host in db2 db3; do
+  q $host 'STOP SLAVE IO_THREAD'
+  on_replica $host 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
+done
+insert db1 2
+crash db1
+touch file
+refuses "a directory that cannot be written" "name another directory with --save-to" failover --save-to file/saved
+refuses "an address that cannot move" "\`opshost run mysql_ha.failover --leave-address\`" failover
+site "$LOGIN, service = 'mysql'"
+ha failover
+exits 2 "a transaction that cannot be applied"
+mentions "no server is promoted. End this run with \`opshost abandon last --reason outdated\`. The binary log of db1 did not help"
+mentions "\`opshost run mysql_ha.failover --old db1 --to db2 --accept-loss\`"
+long abandon last --reason outdated
+ha failover --old db1 --to db2 --accept-loss
+exits 0 "--accept-loss leads on"
+same "writable" db2 "$(writers)"
+
+# The hook fails after writes have begun, and the run is abandoned.
+fresh
+site "$SSH" '["mysql_ha.move_clients"] = function() return false end'
+primary_dies
+ha failover
+exits 2 "the clients have not moved"
+long abandon last --reason lost
+site "$SSH" "$MOVE"
+rm -f moved
+follows "db1 is fenced"
+same "the next command moves them" "db1 db2" "$(cat moved)"
+rm moved
+
 # A replica that is behind is writable by mistake.
 fresh
 q db3 'STOP SLAVE IO_THREAD; SET GLOBAL read_only = OFF'
