@@ -23,20 +23,37 @@ function catch_up.is_possible(server, directory)
   return privileges.suffice(server, { "replay" })
 end
 
---- What the server has. A MariaDB that was seeded does not know the servers that wrote before that, so for each server
---- that it lacks transactions of, its position stands for the earlier ones.
+--- What the server has. A MariaDB that was seeded does not know the servers that wrote before that, so its last
+--- replicated transaction stands for their earlier ones. Its own do not: an errant one has the number of the next.
 ---@param server mysql_ha.Server
 ---@param lacking string
 ---@return string
 local function lower_bound(server, lacking)
   local executed = server:executed()
   if not server:is_mariadb() then return executed end
-  local position = server:value "@@GLOBAL.gtid_slave_pos"
-  for domain, origin in lacking:gmatch("(%d+)%-(%d+)%-%d+") do
-    local last = transactions.last_in(position, domain)
-    if last > 0 then executed = mysql.gtid_union(executed, ("%s-%s-%d"):format(domain, origin, last)) end
+  local _, replicated = transactions.divide(executed, { [tostring(server:value "@@server_id")] = true })
+  for origin, domain in lacking:gmatch("((%d+)%-%d+)%-%d+") do
+    local last = transactions.last_in(replicated, domain)
+    if last > 0 and not ("," .. executed):find("," .. origin .. "-", 1, true) then
+      executed = mysql.gtid_union(executed, ("%s-%d"):format(origin, last))
+    end
   end
   return executed
+end
+
+--- In strict mode, MariaDB refuses the transaction whose number an errant one has taken. The operator has accepted
+--- the errant one, which is no reason to lose all later writes.
+---@param ctx any
+---@param server mysql_ha.Server
+local function allow_equal_numbers(ctx, server)
+  local is_needed = ctx:fact("an errant transaction is in the way", function()
+    return server:is_mariadb()
+      and server:value "@@GLOBAL.gtid_strict_mode AND @@GLOBAL.gtid_current_pos <> @@GLOBAL.gtid_slave_pos" == 1
+  end)
+  if not is_needed then return end
+  ctx:cleanup("gtid_strict_mode", function() server.db:set_global("gtid_strict_mode", "ON") end)
+  ctx:step("leave strict mode", { title = "switch gtid_strict_mode off for these transactions",
+    run = function() server.db:set_global("gtid_strict_mode", "OFF") end })
 end
 
 --- Steps that save the transactions of one log to a file, and apply them.
@@ -61,6 +78,7 @@ local function transfer(ctx, group, roles, source, path)
   }).value
   if saved == "" then return end
   member.as_administrator(ctx, new, "apply", function()
+    allow_equal_numbers(ctx, new)
     ctx:step("apply", { title = ("apply them on %s, with their GTIDs"):format(new.name), repeatable = true,
       run = function() salvage.apply(new, { path = path, timeout = times.salvage }) end })
   end)

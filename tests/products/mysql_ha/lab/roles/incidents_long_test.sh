@@ -154,6 +154,19 @@ ha failover --old db1 --to db2 --accept-loss
 exits 0 "--accept-loss leads on"
 same "writable" db2 "$(writers)"
 
+# The last replica has a harmless errant transaction. On MariaDB that has the number of the primary's next one.
+ASYNC=yes fresh
+site "$LOGIN, service = 'mysql'"
+q db2 'STOP SLAVE IO_THREAD'
+on_replica db2 'CREATE DATABASE scratch'
+insert db1 2
+insert db1 3
+crash db1
+ha failover --servers db1,db2 --to db2 --accept-loss
+exits 0 "an errant replica is promoted on request"
+same "it has all rows" 1,2,3 "$(rows db2)"
+! is_mariadb || same "gtid_strict_mode" 1 "$(q db2 'SELECT @@gtid_strict_mode')"
+
 # The hook fails after writes have begun, and the run is abandoned.
 fresh
 site "$SSH" '["mysql_ha.move_clients"] = function() return false end'

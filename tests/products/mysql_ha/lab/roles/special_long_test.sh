@@ -64,6 +64,6 @@ wait_until has_received db2 db1
 echo '{"fence": "fenced"}' >answers.json
 long resume last --answers answers.json
 exits 5 "a resume reads the roles again"
-mentions "hears db1"
+mentions "hears the primary db1"
 same "changes" 0 "$(changes)"
 finish
