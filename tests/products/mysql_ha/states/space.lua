@@ -120,6 +120,8 @@ space.CONDITIONS = {
   { "delayed", first = all(set_channel("delay", 3600), set_channel "is_waiting") },
   { "locked", first = set "is_locked" },
   { "full disk", second = set "is_full" },
+  -- A MariaDB whose relay log cannot grow does not answer a survey.
+  { "hangs on a full disk", second = set "is_full", third = set("process", "frozen") },
   { "lock wait timeout", second = all(set_channel("applier", false), set_channel("errno", 1205)) },
   { "duplicate key", second = set "has_drifted" },
   { "threads stopped", second = stop_threads },

@@ -24,6 +24,8 @@ local function gtids(world, transactions, first, last, ...)
   return known[key]
 end
 
+local function exceeds(set, other) return set ~= other and mysql.gtid_subtract(set, other) ~= "" end
+
 --- Whether a set of GTIDs includes a transaction.
 function survey.includes(world, set, transaction)
   return mysql.gtid_subtract(gtids(world, { transaction }, 1, 1), set) == ""
@@ -95,14 +97,35 @@ local function read_server(world, server, member)
   if server.is_full and not server.is_writable then member.disk = "0 bytes free" end
 end
 
---- Binary logs are read as files only where a failover is requested or may be the advice.
-function survey.facts(world, request)
-  local members, is_failover, has_writer = {}, request ~= nil and request.procedure == "failover", false
-  for _, server in ipairs(world) do
-    if answers(server) and server.is_writable then
-      has_writer, is_failover = true, is_failover or server.is_full or server.waiting or server.channel
-    end
+--- Whether a failover would fence a server that answers: it is named, cannot commit, or lacks what others have.
+local function is_failing(member, members, request, has_primary)
+  if member.state ~= "up" then return false end
+  if request and request.old == member.name then return true end
+  if member.replica then return false end
+  for _, other in ipairs(has_primary and {} or members) do
+    if other.received and exceeds(other.received, member.executed) then return true end
   end
+  return (member.disk or member.stalled) ~= nil
+end
+
+--- Binary logs are read as files only where they can decide a failover.
+local function read_logs(world, members, request)
+  local has_primary, failing = false, {}
+  for _, member in ipairs(members) do has_primary = has_primary or member.writable and not member.replica end
+  for _, member in ipairs(members) do failing[member] = is_failing(member, members, request, has_primary) or nil end
+  for i, member in ipairs(members) do
+    local server = world[i]
+    if member.has_ssh and (failing[member] or member.state ~= "up" and (next(failing) or not has_primary)) then
+      member.log = { gtids = gtids(world, server.log, world.is_mariadb and server.seeded + 1 or 1, #server.log),
+        purged = gtids(world, server.log, 1, server.purged), is_complete = not server.has_doubtful_log,
+        why = server.has_doubtful_log and "its host has rebooted" or nil }
+    end
+    if answers(server) or member.log then member.id, member.origin = server.id, origin_of(world, server.id) end
+  end
+end
+
+function survey.facts(world, request)
+  local members = {}
   for i, server in ipairs(world) do
     local has_ssh = world.has_ssh and server.process ~= "off" and not (server.is_hidden and server.is_cut)
     local runs = server.process == "frozen" or server.process == "up" and has_ssh
@@ -111,16 +134,10 @@ function survey.facts(world, request)
     if has_ssh then
       member.has_ssh, member.is_stopped, member.is_fenced = true, server.process == "dead", server.is_fenced
       member.disk = server.is_full and "0 bytes free" or nil
-      if (is_failover or not has_writer)
-        and (not answers(server) or not server.channel or request and request.old == server.name) then
-        member.log = { gtids = gtids(world, server.log, world.is_mariadb and server.seeded + 1 or 1, #server.log),
-          purged = gtids(world, server.log, 1, server.purged), is_complete = not server.has_doubtful_log,
-          why = server.has_doubtful_log and "its host has rebooted" or nil }
-      end
     end
-    if answers(server) or member.log then member.id, member.origin = server.id, origin_of(world, server.id) end
     members[i] = member
   end
+  read_logs(world, members, request)
   -- The files of a silent server have the id that its replicas have seen.
   for i, member in ipairs(members) do
     local source = member.replica and member.replica.origin and members[tonumber(world[i].channel.source.id)]
