@@ -39,8 +39,11 @@ local function has_gtid(world, server, transaction)
 end
 
 --- As mysql.topology: what the source lacks; if that is silent, the server's own transactions that no other has.
+--- It is unknown if no other server answers.
 local function errant_of(world, server)
-  local source, errant = server.channel.source, {}
+  local source, errant, is_alone = server.channel.source, {}, true
+  for _, other in ipairs(world) do is_alone = is_alone and (other == server or not answers(other)) end
+  if is_alone then return nil end
   for _, one in ipairs(server.log) do
     local is_errant = one.origin == server
     if answers(source) then
