@@ -9,6 +9,7 @@ local history = {}
 ---@field survivors mysql_ha.Member[]  the other servers that are up and have data
 ---@field wanted string  the old primary's transactions, as far as any copy shows them
 ---@field is_known boolean  true: the old primary itself, or its complete log, shows what it had
+---@field was_primary boolean?  true: there is evidence that it was the last primary
 ---@field extra table<mysql_ha.Member, string>  what a survivor has beyond these
 ---@field is_errant table<mysql_ha.Member, boolean>  true: its extra transactions are provably local statements
 
@@ -74,6 +75,13 @@ function history.of(view, old, request)
     wanted = mysql.gtid_union(wanted, inherited(view, member, old, origin or "", is_known))
   end
   local found = { old = old, survivors = survivors, wanted = wanted, is_known = is_known, extra = {}, is_errant = {} }
+  -- Without replicas, and without writes that only it has, a silent server may have been a replica. Its log then proves
+  -- nothing about the primary. Once the new primary has got those writes, they are no longer its alone.
+  local only_its_own = topology.own(logged or "", old)
+  for _, member in ipairs(request.is_final and {} or survivors) do
+    only_its_own = mysql.gtid_subtract(only_its_own, member.received)
+  end
+  found.was_primary = old.state == "up" or view:below(old)[1] ~= nil or only_its_own ~= ""
   for _, member in ipairs(survivors) do
     local of_replicas = transactions.divide(member.received, view:local_origins(member, old))
     found.extra[member] = mysql.gtid_union(transactions.lacking(member.received, member.id, wanted),

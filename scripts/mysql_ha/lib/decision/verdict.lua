@@ -100,13 +100,14 @@ function verdict.of(view, found, reached, known_risks)
   local unread, risks = other_primaries(view, old, reached)
   for i, risk in ipairs(known_risks) do table.insert(risks, i, risk) end
   local is_complete = old.log ~= nil and old.log.is_complete
-  if not risks[1] and is_complete and not unread[1] then
+  local uncompared = not is_complete and ("the binary log of %s cannot prove more (%s)"):format(old.name,
+      old.log and old.log.why or "opshost has no ssh to it")
+    or not found.was_primary and ("nothing shows that %s was the primary"):format(old.name)
+    or unread[1] and ("%s does not answer, and may have been promoted after %s"):format(unread[1].name, old.name)
+  if not risks[1] and not uncompared then
     return { kind = "compared", risks = risks, text = ("No acknowledged write is lost: the new primary has every "
       .. "transaction in the binary log of %s, which is complete.%s"):format(old.name, exceptions(found)) }
   end
-  local uncompared = is_complete and unread[1] and ("%s does not answer, and may have been promoted after %s")
-    :format(unread[1].name, old.name) or not is_complete and ("the binary log of %s cannot prove more (%s)")
-    :format(old.name, old.log and old.log.why or "opshost has no ssh to it") or nil
   local gaps = gaps_of_semi_sync(view, old)
   if not risks[1] and not gaps[1] then
     return { kind = "semi-sync", risks = risks, text = ("Semi-sync covers the acknowledged writes, unless %s. That "

@@ -92,8 +92,8 @@ return function(server, member, seen)
   member.is_empty = list.contains(names, REBUILDING) or nil
 
   local own = (query("SELECT @@datadir AS data, @@tmpdir AS temporary, @@log_bin_basename AS log, @@relay_log_basename "
-    .. "AS relay, " .. (seen.mariadb and "@@GLOBAL.gtid_strict_mode AS is_strict" or "@@GLOBAL.gtid_purged AS purged"))
-    or {})[1] or {}
+    .. "AS relay, " .. (seen.mariadb and "@@GLOBAL.gtid_strict_mode AS is_strict, @@GLOBAL.gtid_slave_pos AS applied"
+    or "@@GLOBAL.gtid_purged AS purged")) or {})[1] or {}
   local directories = {}
   for _, path in pairs { own.data, (own.temporary or ""):match("^[^:]+"), (own.log or ""):match("^.*/"),
     (own.relay or ""):match("^.*/") } do
@@ -101,6 +101,12 @@ return function(server, member, seen)
   end
   if seen.mariadb then
     member.may_skip = own.is_strict ~= 1
+    -- The status column Gtid_Slave_Pos shows gtid_current_pos, which includes the replica's own transactions. A higher
+    -- position must not replace it: that is from after the survey, and would look like skipped transactions.
+    local channel = member.replica
+    if channel and own.applied and transactions.reaches(channel.applied or "", own.applied) then
+      channel.applied = own.applied
+    end
     -- A commit that waits for a replica or for space keeps the binary log locked.
     local state = member.semi_sync or {}
     local is_log_locked = seen.error or seen.waiting or state.primary_active and state.replicas == 0

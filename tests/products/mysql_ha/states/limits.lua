@@ -65,17 +65,6 @@ local LIMITS = {
     end
     return origin.starts > 1 or failure.new.has_doubtful_log
   end },
-
-  -- A primary has lost the end of its log in a crash, with the only copy of a write. It has restarted, and no replica
-  -- that answers names it. A silent replica then counts as the old primary, and its complete log as the proof.
-  { "a silent replica counts as the primary that has lost a write", function(world, failure)
-    local transaction = failure.kind == "loses a write" and failure.transaction
-    if not (transaction and transaction.origin == failure.new and failure.new.has_doubtful_log) then return end
-    for _, server in ipairs(world) do
-      if server.process == "up" and server.channel and server.channel.source == failure.new then return end
-    end
-    return not servers.exists(world, transaction)
-  end },
 }
 
 --- The name of the limit that explains a violation; nil: it is a fault of the rules.
