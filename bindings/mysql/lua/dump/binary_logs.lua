@@ -97,7 +97,7 @@ exports.replay = module.fn { "replay",
     { "options", "ReplayOptions?", "certificates and timeout" },
   },
   says = "replay {path}",
-  effect = "change", waits = true, timeout = "1h",
+  effect = "change", touches = "the server", waits = true, timeout = "1h",
   raises = { "mysql.restore", "mysql.no_client", "mysql.timeout" },
   doc = "Send the output of mysqlbinlog to a server with the mysql client, up to the first error. MySQL skips the "
     .. "transactions that it has executed; MariaDB applies them again",

@@ -1,6 +1,5 @@
 #!/bin/bash
 # What the binary log of a dead server proves, also if it is cut or damaged, and after a reboot.
-# shellcheck source=support.sh
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage/support.sh"
 
 # finds WHAT GTIDS COMPLETE [WHY [ARGUMENT...]]

@@ -1,6 +1,5 @@
 #!/bin/bash
 # A replay that fails, runs out of time or is killed applies nothing twice, and nothing in part.
-# shellcheck source=support.sh
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage/support.sh"
 
 # The table has no key, so it shows a transaction that is applied twice. db2 blocks in the second transaction.

@@ -1,6 +1,5 @@
 #!/bin/bash
 # Transactions of every kind come from a dead primary's binary log to a replica, once.
-# shellcheck source=support.sh
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage/support.sh"
 
 begin 'CREATE TABLE app.u (id INT AUTO_INCREMENT PRIMARY KEY, b LONGBLOB, l VARCHAR(99) CHARACTER SET latin1);

@@ -1,6 +1,5 @@
 #!/bin/bash
 # Transactions come from running replicas, in the states in which a failover leaves one behind.
-# shellcheck source=support.sh
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage/support.sh"
 
 # brings WHAT ROWS ARGUMENT...: from db3 to db2.

@@ -1,6 +1,5 @@
 #!/bin/bash
 # Half a transaction in a relay log, and logs that cannot be read or replayed.
-# shellcheck source=support.sh
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage/support.sh"
 
 # The I/O threads fail at the large row, after they have stored the small one.

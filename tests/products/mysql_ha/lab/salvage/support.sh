@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # Sourced by the tests in this folder.
-# shellcheck source=../roles/group.sh
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"
 HERE=$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage
 CALL=(--scripts . --inventory "$LAB_HA_INVENTORY" "$HERE/call.lua")
