@@ -73,7 +73,8 @@ local WRITING = { "insert", "update", "delete", "replace", "load", "truncate", "
   "grant", "revoke", "analyze", "optimize", "repair", "flush", "nextval", "setval", "call", "execute", "binlog", "xa",
   "next value", "set password", "default role", "read_only" }
 
---- By its words, also those in strings and comments. The server does not enforce READS SQL DATA.
+--- Whether the routine's text has a keyword that can write, even in a string or a comment. READS SQL DATA is no
+--- evidence, because the server does not enforce it.
 ---@param routine table
 ---@return boolean
 local function may_write(routine)
