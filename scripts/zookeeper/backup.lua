@@ -13,7 +13,8 @@ while read -r length name; do
   if [ "$length" = 0 ]; then rm -f -- "$name"; else truncate -s "$length" -- "$name" && sync -- "$name"; fi
 done]]
 
---- A voter that is in sync. Observers need not write a log, and the leader has enough to do.
+--- Chooses a voter that is in sync: a stale member lacks the newest writes, and an observer need not write a log. A
+--- follower is preferred, to keep the load off the leader.
 ---@param ctx ops.procedure.Context
 ---@param ensemble zookeeper.Group
 ---@param wanted string?
@@ -47,7 +48,7 @@ local function copy(ctx, ensemble, member, directory, taken)
   end
   local function fetch(file)
     local path = directory .. "/" .. file.name
-    -- The server keeps writing, so the checksums inside the file count.
+    -- The server keeps writing, so a checksum of the transfer could fail. The checksums inside the file are verified.
     local size = member.host:get(file.path, path, { mode = "0600", checksum = false }).size
     return { name = file.name, path = path, size = size }
   end
@@ -67,6 +68,7 @@ local function copy(ctx, ensemble, member, directory, taken)
   local state, logs = health.state_of(member), {}
   if state.problem then fail("it " .. state.problem) end
   for _, log in ipairs(files.list(member, "log")) do
+    -- The last log that begins at or before the snapshot is needed too: it can contain later transactions.
     if log.zxid <= start then logs = {} end
     logs[#logs + 1] = log
   end
@@ -103,6 +105,7 @@ return procedure.define {
   },
   uses = { ssh = "observe", zk = "observe", ["local"] = "change" },
   run = function(ctx, p)
+    -- TRIM deletes all other snapshots and logs in the directory, which would destroy an earlier backup.
     ctx:require("the directory is new or empty", function()
       return not machine.exists(p.to) or #machine.list(p.to) == 0, p.to
     end)
@@ -118,6 +121,7 @@ return procedure.define {
         local copied = ctx.planning and { lengths = made.stdout, manifest = made.stdout }
           or copy(ctx, ensemble, member, p.to, taken)
         machine.run({ "sh", "-c", TRIM }, { cwd = p.to, stdin = copied.lengths, timeout = "1h" })
+        -- backup.json is written last, so that a restore refuses an interrupted backup.
         machine.write_file(p.to .. "/backup.json", copied.manifest, { mode = "0600" })
       end })
   end,

@@ -41,6 +41,7 @@ return procedure.define {
   uses = { ssh = "observe", zk = "observe", ["local"] = "change" },
   run = function(ctx, p)
     local top = nodes.require_path(ctx, "--path", p.path)
+    -- An earlier export may be the only copy of nodes that have since been deleted.
     ctx:require("the file is new", function() return not machine.exists(p.to), p.to end)
     local session = not p.from and live.session(ctx, p)
     -- Nodes often hold passwords, so their data stays out of the plan and the journal.

@@ -13,7 +13,8 @@ local function read_export(ctx, p)
   local export, checksum = file.read(p.from)
   if not export then ctx:refuse(("the export %s %s. Export the subtree again"):format(p.from, checksum)) end
   ---@cast export zookeeper.Node[]
-  -- The journal names nodes by their positions in this file.
+  -- The journal names nodes by their positions in this file. With another file, a resume or a rollback would change the
+  -- wrong nodes.
   if ctx:fact("checksum", function() return checksum end) ~= checksum then
     ctx:refuse(p.from .. " is not the export with which this run began; put that file back")
   end
@@ -149,6 +150,7 @@ return procedure.define {
 
     local save_to = p.save_to or p.from .. ".replaced"
     if to_overwrite[1] then
+      -- The step "save" skips an existing file, so a rollback would put back the values of another run.
       ctx:require("the file for the overwritten values is new; name another one with --save-to", function()
         return not machine.exists(save_to), save_to
       end)

@@ -52,8 +52,9 @@ return procedure.define {
     local hangs = ctx:fact("hangs", function() return found ~= nil and found.state == "hanging" end,
       { if_unrecorded = false })
 
-    -- Without the others' quorum, a rollback may still give a stopped member its old files, and start it as a restart
-    -- would. It must not replace a log that the member has written since.
+    -- If the others lose their quorum, the guards must not block a rollback. It may start the stopped member if the
+    -- rules of a restart allow that. It may move the old files back only if the member has no new log, which could
+    -- contain acknowledged writes.
     guard.around(ctx, ensemble, member, "stop", function()
       if hangs then
         ctx:step("kill", { title = "kill the server, which does not answer", repeatable = true, impact = "none",

@@ -23,7 +23,8 @@ local function fence(ctx, member)
   ctx:manual("fence " .. member.name, { answer = "fenced", hook = "zookeeper.fence",
     text = ("Make sure that ZooKeeper on %s is down, and does not start at a boot"):format(member.name),
     args = { server = member.name, address = member.address } })
-  -- Not as `done` of the question, which --yes would then answer: a member that does not answer may still run.
+  -- A separate check: as `done` of the question, it would let --yes confirm the fence. A member that does not answer
+  -- may still run.
   ctx:require(member.name .. " does not answer", function()
     local mode = health.state_of(member).mode
     return mode == "unreachable", mode

@@ -144,10 +144,12 @@ return procedure.define {
     end
     ctx:confirm("restore", { text = facts .. " All later writes are lost. Replace the data of all members?" })
     for _, member in ipairs(missing) do
+      -- This member keeps its old data. If it joined the restored ensemble, it could serve the discarded writes.
       ctx:manual("fence " .. member.name, { answer = "fenced", hook = "zookeeper.fence",
         text = ("Make sure that ZooKeeper on %s is down, and does not start at a boot"):format(member.name),
         args = { server = member.name, address = member.address } })
-      -- Not as `done` of the question, which --yes would then answer: a member that does not answer may still run.
+      -- A separate check: as `done` of the question, it would let --yes confirm the fence. A member that does not
+      -- answer may still run.
       ctx:require(member.name .. " does not answer", function()
         local mode = health.state_of(member).mode
         return mode == "unreachable", mode
@@ -157,6 +159,8 @@ return procedure.define {
     local job = { from = p.from, backup = backup, old = files.name_for_old(ctx, members), epoch = found.epoch }
     job.addition = ctx:fact("addition to the snapshot", function() return backups.config_addition(p.from, backup) end,
       { if_unrecorded = false })
+    -- Each phase ends on all members before the next begins. So a failed upload stops no server, and no server still
+    -- runs with the old data when the first member is cleared.
     on_all("prepare", function(member) upload(ctx, member, job) end)
     on_all("stop", function(member) member:ensure_stopped(ctx) end)
     -- The quorum may have come back while the operator was deciding.

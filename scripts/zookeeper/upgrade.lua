@@ -62,6 +62,7 @@ return procedure.define {
   },
   uses = { ssh = "change", zk = "observe", http = "observe" },
   run = function(ctx, p)
+    -- The safety checks parse the files and the answers of these versions, and could misjudge those of another one.
     if not p.version:find("^3%.[4-9]%.%d+$") then
       ctx:refuse("--version takes a version from 3.4.0 to 3.9.x", p.version)
     end

@@ -42,6 +42,7 @@ function backups.verified(ctx, directory)
   if backup.format ~= 1 then refuse("this opshost does not know its format") end
   for _, file in ipairs(backup.files) do
     local path = directory .. "/" .. file.name
+    -- A restore writes these names as root, so a name such as "../x" must not lead out of the data directory.
     local found = file.name:find("^%l+%.%x+[.%l]*$") and machine.exists(path)
     if not found or found.size ~= file.size then refuse(file.name .. " is missing, or its size has changed") end
     local problem = file.name:find("^snapshot") and format.snapshot_problem(path)
@@ -187,8 +188,9 @@ local function last_write(member)
   return zxid, time
 end
 
---- Describes a member's write that the backup lacks although it has a higher zxid; nil: none is known. An ensemble that
---- was set up anew counts its zxids from the start, so only the leader's time identifies a transaction.
+--- Describes a member's write that the backup lacks, although the backup has a higher zxid; nil: none is known. A
+--- recreated ensemble counts its zxids from the start, so a comparison of zxids alone would miss its newer data. The
+--- leader's timestamp distinguishes two transactions with the same zxid.
 ---@param member zookeeper.Member
 ---@param directory string
 ---@param backup zookeeper.Backup

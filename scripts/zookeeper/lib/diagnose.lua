@@ -15,6 +15,7 @@ local function settled(ensemble, request, patience)
     local facts = survey.read(ensemble)
     local plan = decision.decide(facts, request)
     local running = list.filter(facts.members, function(own) return own.is_voter and own.state == "waiting" end)
+    -- An election looks like a lost quorum. Without the wait, recover would stop members that are about to serve.
     local may_settle = not request.from and (#running >= health.majority(ensemble) or plan.may_serve)
     if not may_settle or ops.now() >= give_up then
       plan.members = {}
@@ -39,6 +40,7 @@ return function(ctx, ensemble, p, patience, earlier)
     ctx:refuse(plan.refusal .. (plan.risks and ". To accept that, add --accept-loss" or "")
       .. (plan.needs_backup and (": `%s`"):format(ensemble:command("restore --from BACKUP")) or ""))
   end
+  -- Checked already here, because a later refusal would leave all members stopped.
   for _, member in ipairs(plan.has_quorum and {} or revival.emptied(ensemble, plan)) do
     files.require_movable(ctx, member)
   end

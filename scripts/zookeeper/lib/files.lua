@@ -12,7 +12,8 @@ local settings = require("zookeeper.library").settings
 local files = {}
 
 -- Arguments: port in hex, user, id, name of the directory for old files, then the directories, dataDir last. Each
--- script only renames within a directory, and can be repeated.
+-- script only renames within a directory, and can be repeated. It fails while a server listens: that server would keep
+-- writing acknowledged transactions to its open log, among the files that were moved aside.
 local PRELUDE = [[
 set -eu
 port=$1 user=$2 id=$3 old=$4
@@ -143,7 +144,8 @@ function files.require_movable(ctx, member)
   for _, directory in ipairs(files.directories(member)) do require_movable(ctx, member, directory) end
 end
 
---- Chooses the name of the directory for old files, the same on all these members.
+--- Chooses the name of the directory for old files, the same on all these members. It must be new: with the directory
+--- of an earlier run, set_aside would count as done, and a rollback would move that run's files back.
 ---@param ctx ops.procedure.Context
 ---@param members zookeeper.Member[]
 ---@return string

@@ -17,6 +17,7 @@ local POLL = 0.25
 ---@return boolean
 ---@return string seen
 function guard.allows(ctx, group, member, action, is_harmless)
+  -- After a change of membership, the recorded voters would give a wrong count for the quorum.
   local change = layout.change_of(member)
   if change then return false, change end
   local give_up = ops.now() + (ctx.planning and 0 or times.election)
@@ -32,7 +33,8 @@ function guard.allows(ctx, group, member, action, is_harmless)
   end
 end
 
---- Allows the changes of `body` and their undos only while the decision allows the action.
+--- Allows the changes of `body` and their undos only while the decision allows the action. An undo can also stop the
+--- member, and another member may have failed since the run began.
 ---@param ctx ops.procedure.Context
 ---@param group zookeeper.Group
 ---@param member zookeeper.Member

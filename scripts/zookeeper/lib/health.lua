@@ -177,6 +177,7 @@ function health.survey(group)
     if state.mode == "standalone" and #group.members > 1 then state.problem = "runs standalone" end
     return LEADS[state.mode] and not state.problem
   end)
+  -- One of two leaders is stale, or leads another ensemble. A comparison with it would count the wrong votes.
   local leader = #leaders == 1 and leaders[1]
   ops.each(group.members, {}, function(member)
     local state = states[member.name]

@@ -56,6 +56,7 @@ local function use_host_paths(container, facts, own)
   for _, field in ipairs { "data_dir", "log_dir" } do
     local path, problem = container:host_path(facts, own[field])
     if not path then return problem .. ". Keep the data in a local volume or a bind mount" end
+    -- On the host, opshost would read and move the directory that this mount hides, and not the data.
     if container:host_path(facts, own[field] .. "/version-2") ~= path .. "/version-2" then
       return ("%s/version-2 of %s is a mount of its own. Mount its parent instead"):format(own[field], container.name)
     end
@@ -72,6 +73,7 @@ end
 local function read_member(member, config, facts)
   local own, servers = { config = member.config }, servers_of(config)
   own.data_dir, own.log_dir = configuration.directories(config)
+  -- A relative path depends on the server's working directory, so opshost would read and move the wrong files.
   if not own.data_dir:find("^/") or not own.log_dir:find("^/") then
     return { error = "dataDir and dataLogDir of " .. member.config .. " must be absolute paths" }
   end
@@ -99,6 +101,7 @@ end
 local function unsupported(config, own)
   local servers = servers_of(config)
   for name in pairs(config) do
+    -- The rules count a simple majority, so they could allow a stop that loses such a quorum.
     if name:find("^group%.") or name:find("^weight%.") then
       return "its servers vote in groups or with weights, which this library does not support"
     end
@@ -152,6 +155,7 @@ local function not_one_ensemble(group, members, configs)
       if other ~= id then addresses[other] = { address = servers[other].address, name = name } end
     end
   end
+  -- A member that is not named could have the newest data, and recover and restore would neither stop nor fence it.
   local count = math.max(#tables.keys(first), 1)
   if count == #group.members then return nil end
   return ("the ensemble has %d members, but --servers names %d. Name all of them, also observers"):format(count,

@@ -36,6 +36,7 @@ local function obstacle_to_copy(member, is_inside)
     return ("%s is inside the old release; name it through %s in settings.zookeeper.config"):format(member.config,
       settings.link)
   end
+  -- The copy of that directory would put the old release's programs into the new one.
   if part == "bin" or part == "lib" then
     return ("%s is among the programs of the old release; move it to %s/conf first"):format(member.config,
       settings.link)

@@ -189,6 +189,7 @@ function revival.run(ctx, group, plan, p)
         ctx:step("raise the epoch", { repeatable = true, impact = "none",
           title = ("set the epoch to %d, so that it wins the election"):format(plan.epoch),
           run = function()
+            -- A reboot may have started it, and a running server does not read its epoch files again.
             leader:stop()
             leader.host:run({ "sh", "-c", WRITE_EPOCH, "sh", leader.layout.data_dir, ("%d"):format(plan.epoch),
               leader.layout.id or "" }, { timeout = times.start })
@@ -198,7 +199,8 @@ function revival.run(ctx, group, plan, p)
     end)
   end)
 
-  -- With exactly a majority running, no quorum can form without the leader, even if that fails now.
+  -- Exactly a majority starts first. With one more voter, stale or empty members could form a quorum of their own if
+  -- the member with the newest data failed now.
   local quorum, rest = { leader }, {}
   local spare = #list.filter(plan.others, function(other) return other.is_voter end) - plan.helpers
   for _, other in ipairs(plan.others) do

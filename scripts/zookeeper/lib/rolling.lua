@@ -1,4 +1,4 @@
--- Restarts members one at a time: observers, followers, and the leader last.
+-- Restarts members one at a time: observers, followers, and the leader last, so that only one election pauses writes.
 local ensure, list, procedure = require "ops.ensure", require "ops.list", require "ops.procedure"
 local decision, guard = require "zookeeper.lib.decision", require "zookeeper.lib.guard"
 local files, health = require "zookeeper.lib.files", require "zookeeper.lib.health"
@@ -10,7 +10,8 @@ local rolling = {
   UNSET = procedure.param.strings { optional = true, doc = "settings of zoo.cfg to remove first" },
 }
 
--- These change the membership, or where the library finds a member and its data.
+-- These change the membership, or where the library finds a member and its data. The guard would count the wrong
+-- voters, the member would start without its data, or the run would never see it return.
 local FIXED = { "^server%.", "^group%.", "^weight%.", "^peerType$", "^dynamicConfigFile$", "^dataDir$", "^dataLogDir$",
   "^clientPort$" }
 
@@ -105,6 +106,7 @@ local function turn_of(ctx, group, facts, own, is_rolling)
   end
   local member = assert(group:get(own.name))
   local process, state, seen = member:process(), member:service_state()
+  -- The restart would not reach this server, and could start a second one on the same data.
   if own.zxid and not (process and state == "running") then
     ctx:refuse(("ZooKeeper serves on %s, but not as the running service %s with a socket on port %d. Check"
       .. " settings.zookeeper.service"):format(member.name, member.control.name, member.port), seen)

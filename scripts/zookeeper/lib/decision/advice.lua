@@ -118,7 +118,7 @@ function advice.of(view)
     if one.is_blocked then is_blocked = true end
     if one.action or one.choices and one.choices[1] then has_way = true end
   end
-  -- A person can bring back a host or free a disk, without an outage.
+  -- The last resort causes an outage. It is not advised while an operator can instead repair a host, a disk or a port.
   local is_open = view:select(function(one) return one.error or one.is_full or one.state == "refusing" end)[1]
   if view.leader and is_blocked and not has_way and not is_open then found[#found + 1] = last_resort(view) end
   local lasting = view:select(function(one) return one.is_voter and not view:problem_of(one) and not one.is_full end)

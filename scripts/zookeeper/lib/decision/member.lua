@@ -16,8 +16,8 @@ function rules.stop(view, member)
     return { rule = "quorum", refusal = "the others have no quorum without " .. member.name, seen = seen }
   end
 
-  -- A follower with a hole in its logs serves from memory. If it is elected, it can load the hole and hand it on, as
-  -- one with other data would hand that on.
+  -- The stop of the leader causes an election. A follower with a gap in its logs, or with other data, could win it and
+  -- replicate its wrong data to all members.
   local heir = member == view.leader and view:select(function(other)
     return other ~= member and other.is_voter and other.state == "serving"
       and (view.has(other, "damaged") or view.differs[other.name])
@@ -40,7 +40,7 @@ local function start_without_quorum(view, member, seen)
       refusal = ("the others have no quorum without %s, and %s"):format(member.name, why) }
   end
 
-  -- The member would take the history of a leader that cannot be compared with its own.
+  -- The member would sync from a leader that opshost cannot check, and could truncate writes that only it has.
   if serving(view)[1] and not view.leader then return refuse("no leader can be seen") end
 
   -- An empty or damaged member votes for any stale one. The member with the newest data then truncates its log. A
@@ -55,8 +55,8 @@ local function start_without_quorum(view, member, seen)
   if not unfit[1] and #complete < view.majority then unfit = unknown end
   if unfit[1] then return refuse(view.names(unfit) .. " may lack data") end
 
-  -- ZooKeeper elects the highest epoch, then the highest zxid, among those who run. No other member is asked, and
-  -- one on a full disk drops out.
+  -- ZooKeeper elects the running voter with the highest epoch, then the highest zxid. A voter on a full disk drops out.
+  -- Writes that the winner lacks are lost, because each member that joins later truncates its log.
   local electors = view:select(function(other)
     return other.is_voter and not other.is_full
       and (other == member or other.state == "waiting" or other.state == "serving")
@@ -114,6 +114,7 @@ end
 ---@param request zookeeper.Request
 ---@return zookeeper.Verdict
 function rules.restart(view, member, request)
+  -- With an unhealthy member, a rolling restart could be refused halfway, and leave mixed settings or versions.
   local problem = member.error or request.is_rolling
     and (view:problem_of(member) or view.suspects[member.name] and "has counted digest mismatches")
   if problem then return { rule = "health", refusal = ("%s is not healthy: %s"):format(member.name, problem) } end
@@ -136,7 +137,8 @@ function rules.restart(view, member, request)
   end
   if outdated then return { rule = "files", refusal = member.name .. " needs a rebuild", seen = outdated } end
 
-  -- A witness may have lost its logs, and got older writes again from a stale leader. So what goes is saved.
+  -- The start truncates proposals that seem unacknowledged. That evidence is wrong if a voter has lost its logs and got
+  -- older writes again from a stale leader, so the logs are copied first.
   verdict.saves_logs = view.is_ahead(member, serving(view))
   return verdict
 end

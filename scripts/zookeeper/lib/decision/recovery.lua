@@ -36,6 +36,7 @@ local function newest(view)
   local function rank(member) return (can_start(member) and 2 or 0) + (member.is_voter and 1 or 0) end
   local intact, best = view:select(function(member) return view.has(member, "intact") end), nil
   for _, member in ipairs(intact) do
+    -- A member that was fenced can have the highest zxid. Choosing it would undo the earlier restore or recovery.
     local is_given_up = false
     for _, other in ipairs(intact) do
       is_given_up = is_given_up or view.is_superseded(member, other) and view.is_ahead(member, { other })

@@ -12,7 +12,8 @@
 local View = {}
 View.__index = View
 
--- A restore, and a recovery that accepts a loss, continue this many epochs after the last known one.
+-- A restore, and a recovery that accepts a loss, continue this many epochs after the last known one, so that a fenced
+-- member cannot win an election. Keep it equal to the value in restore.lua: is_superseded detects a restore by it.
 View.EPOCH_MARGIN = 1000
 
 ---@param zxid string
@@ -90,9 +91,10 @@ function View.is_ahead(member, others)
   return is_lacked
 end
 
---- True if the member may have acknowledged writes that `others` lack. A leader that dies often leaves proposals which
---- no client saw. That is proven only if so many voters never got them that the rest is no majority. A voter that has
---- lost its files proves nothing. An observer gets only committed writes.
+--- True if the member may have acknowledged writes that `others` lack. A leader that dies often leaves proposals that
+--- were never acknowledged, and those may be dropped. A proposal counts as unacknowledged only if the voters that may
+--- have had it are no majority. A voter that has lost its files may have had it. An observer gets only committed
+--- writes.
 ---@param member zookeeper.MemberFacts
 ---@param others zookeeper.MemberFacts[]
 ---@return boolean

@@ -89,6 +89,7 @@ local function delete(job, created)
       .. " and repeat the rollback, or keep the imported nodes with --skip-step create"):format(nodes.describe(used)))
   end
   for i, present in ipairs(doomed) do doomed[i] = { path = present.path, acl = "" } end
+  -- With version 0, the server refuses to delete a node whose data a client has set since the check above.
   send(job, doomed, function(node) return { op = "delete", path = node.path, version = 0 } end)
 end
 
@@ -171,12 +172,14 @@ local function replace(job, old, new, advice)
   if foreign[1] then
     job.ctx:fail(("clients have meanwhile changed %s. %s"):format(changes.describe(foreign), advice))
   end
+  -- With the version, the server refuses to overwrite a client's write that came after the check above.
   send(job, to_set, function(node)
     return { op = "set", path = node.path, data = node.data or nil, null = not node.data or nil,
       version = tree[node.path].version }
   end)
   for i = #selected, 1, -1 do
     local node = selected[i]
+    -- ACLs come after the data, and children first: a new ACL may deny the write, or hide the children from a resume.
     if not comparison.has_acl(node, tree[node.path]) then
       job.session():set_acl(node.path, nodes.acl_entries(node.acl))
     end

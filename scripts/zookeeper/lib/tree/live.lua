@@ -39,6 +39,7 @@ function live.session(ctx, p)
     local opened = zk.connect { hosts = hosts, via = via, auth = auth, max_request = p.max_request,
       connect_timeout = times.query, session_timeout = "30s", tls = member and member:tls(),
       sasl = member and member:sasl() }
+    -- A follower can lag. Without the sync, an export or a comparison could miss acknowledged writes.
     opened:sync("/")
     return opened
   end
