@@ -90,6 +90,7 @@ local function output_of(container, state, is_unhealthy)
   if state.Error ~= "" then return { state.Error } end
   local lines = {}
   local _, failure = ops.try(function()
+    -- A log that hangs must not use up the check's time, or the container's problem would not be reported.
     ops.deadline(settings.timeout / 5, function()
       for line in container:logs { tail = 10 } do lines[#lines + 1] = line.text end
     end)
@@ -106,6 +107,7 @@ end
 local function check_container(engine, summary, now, report)
   local container, details
   local _, failure = ops.try(function()
+    -- The engine can hang on one container. Without this deadline, the check would time out and not name it.
     ops.deadline(settings.timeout / 2, function()
       container = engine:container(summary.id)
       details = container:inspect()
@@ -163,6 +165,7 @@ local function containers(host, report)
       evidence = { is_late and "no list of containers within " .. ops.duration_text(timeout) or failure.message } }
   end
   local suspects = list.filter(all, urgency)
+  -- The most urgent come first, so that old exited jobs do not push a crashing container beyond MAX_INSPECTED.
   table.sort(suspects, function(a, b)
     if urgency(a) ~= urgency(b) then return urgency(a) < urgency(b) end
     return a.name < b.name
@@ -170,6 +173,7 @@ local function containers(host, report)
   if #suspects > MAX_INSPECTED then
     report:not_seen(format.count(#suspects - MAX_INSPECTED, "further container") .. " that started or exited")
   end
+  -- The engine's times come from the host's clock. With our clock, an offset could make a recent crash look old.
   local now = host.reachable and host.survey.time or os.time()
   ops.each(suspects, { parallel = PARALLEL }, function(summary, index)
     if index <= MAX_INSPECTED then check_container(engine, summary, now, report) end

@@ -2,7 +2,7 @@
 local keepalived, list, machine, ops = require "keepalived", require "ops.list", require "local", require "ops"
 local settings = require("triage.library").settings
 
--- The share of the check's time that one command may take.
+-- The share of the check's time that one command may take, so that a host that hangs does not hide the other hosts.
 local PATIENCE = 0.6
 local LOG = { logs = "keepalived" }
 -- These problems explain a split brain, and become its evidence.
@@ -52,7 +52,8 @@ local function report_address(status, entry, report, is_partial)
   local candidates = candidates_of(status, entry.address)
   if holders[1] or not candidates[1] then return end
   local states = list.map(candidates, function(one) return one.state end)
-  -- A backup hears a primary, which is then none of these hosts. Without root, the state is unknown.
+  -- An instance stays a backup only while it receives adverts. So an unchecked host is the primary, and "no host has
+  -- it" would be a false alarm. Without root, the state is unknown.
   local is_elsewhere = list.contains(states, "backup") and not list.contains(states, "primary")
   if is_elsewhere or list.contains(states, "unknown") and (is_partial or not candidates[2]) then
     report:not_seen(("the holder of %s, which is none of the checked hosts"):format(entry.address),
@@ -128,7 +129,7 @@ local function addresses(hosts, report, site)
     places[host.name], context.is_root[host.name] = host.reachable and (host.ssh or machine) or nil, host.is_root
     if not host.reachable then report:not_seen("keepalived, because its host does not answer", host.name) end
   end
-  -- Outside of the group @keepalived, only its process shows that a host takes part.
+  -- Any unreachable host may run keepalived and have the address, even if it is not in the group @keepalived.
   for _, host in ipairs(site.hosts) do is_partial = is_partial or not host.reachable end
   if not next(places) then return end
   local status = keepalived.cluster(places, { as_user = settings.sudo and "root" or nil,

@@ -100,6 +100,7 @@ end
 local function units(host, report)
   if not host.survey.has.systemd then return report:not_seen("services, because it has no systemd") end
   local result = host:read { "sh", "-c", UNITS, "sh", PROPERTIES }
+  -- A truncated list could lack a failed unit, and the host would pass as healthy.
   if result.exit_code ~= 0 or result.stdout_dropped > 0 then
     return report:unknown { text = "systemd does not list its units", evidence = { result.stderr:match("[^\n]+") } }
   end

@@ -173,6 +173,7 @@ function run.check(options)
   local all = list.map(site.hosts, function(host) return reports.new(host.is_local and "sh" or "ssh", host.name) end)
   ops.each(site.hosts, { parallel = parallel }, function(host, index) attempt(all[index], survey.read, host, site) end)
   local groups = jobs_of(site, areas, options.only)
+  -- All checks of a host run at once. In turn, a host that hangs would delay the result by one timeout for each check.
   ops.each(groups, { parallel = parallel + 1 }, function(jobs)
     ops.each(jobs, { parallel = #jobs + 1 }, function(job) attempt(job.report, job.run, job.subject, site) end)
   end)

@@ -3,6 +3,7 @@ local format, settings = require "triage.lib.format", require("triage.library").
 
 local limits = {}
 
+-- A count lists each descriptor of a process. The limit bounds that load on a host with many suspects.
 local MAX_COUNTED = 20
 -- A few zombies are normal. This many mean that their parent never waits for its children.
 local MANY_ZOMBIES = 200

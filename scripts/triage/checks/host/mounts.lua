@@ -160,6 +160,7 @@ end
 ---@param report triage.Report
 ---@param pending triage.Mount[]
 local function probe(host, report, pending)
+  -- The probe ends before the check times out, so that the finding can name the mount that hangs.
   local argv, answered, timeout = { "sh", "-c", PROBE, "sh", PROBE_FORMAT }, 0, settings.timeout / 2
   for _, mount in ipairs(pending) do argv[#argv + 1] = mount.path end
   ---@param line string
@@ -242,6 +243,7 @@ local function can_search(host, mount, remote)
   local prefix = mount.path:gsub("/?$", "/", 1)
   for _, other in ipairs(remote) do
     if other.path:sub(1, #prefix) == prefix then
+      -- An ignored mount is not probed, so it may be dead.
       if format.matches(settings.host.ignore_mounts, other.path) then return false end
       for _, finding in ipairs(probed(host).findings) do
         if finding.cause ~= "disk" then return false end

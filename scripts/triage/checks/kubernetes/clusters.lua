@@ -56,6 +56,7 @@ function clusters.probe(cluster)
   end
   cluster.is_probed = true
   cluster.failure = select(2, ops.try(function()
+    -- The probe ends before the checks time out, so that an API server that hangs is reported as the cause.
     ops.deadline(settings.timeout * 0.7, function()
       cluster.handle = k8s.connect(cluster.entry or cluster.options)
       cluster.handle:version()

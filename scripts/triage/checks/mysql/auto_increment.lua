@@ -3,6 +3,7 @@ local ops = require "ops"
 local server, limits = require "triage.checks.mysql.server", require("triage.library").settings.mysql
 
 local BITS = { tinyint = 8, smallint = 16, mediumint = 24, int = 32, bigint = 64 }
+-- Each suspect costs the server one more query of information_schema.
 local MAX_SUSPECTS = 50
 
 local OWN_TABLES = "FROM information_schema.TABLES "
@@ -31,7 +32,7 @@ end
 ---@param report triage.Report
 ---@return nil
 local function read(db, report)
-  -- Counting needs only the names. The counters need each table to be opened.
+  -- Reading the counters opens each table, which can overload a server with many tables. Counting opens none.
   local count = db:query("SELECT COUNT(*) AS n " .. OWN_TABLES)[1].n
   if count == 0 then return report:not_seen("AUTO_INCREMENT counters (needs SELECT on the tables)") end
   if count > limits.tables then

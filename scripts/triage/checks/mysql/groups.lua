@@ -79,7 +79,8 @@ function groups.of(members)
       if #member.group == 1 and share_history(member.seen.values, other.seen.values) then join(other, member) end
     end
   end
-  -- A replica that is down or empty shows no link. It is assigned only if there is no choice.
+  -- A replica that is down or empty shows no link. It is assigned only if there is exactly one group: in the wrong
+  -- group, the advice would be to rejoin it to the wrong primary.
   local linked = list.filter(distinct(candidates), function(group) return #group > 1 end)
   for _, member in ipairs(#linked == 1 and candidates or {}) do
     local is_unlinked = #member.group == 1 and not member.channels[1]

@@ -40,6 +40,8 @@ return function(member)
   if not busy[1] then return { "its applier is idle, so check the network and the primary's clock" } end
   -- SHOW KEYS would queue behind the same lock.
   if is_blocked then return lines end
+  -- SHOW KEYS can still wait for a metadata lock. Without the deadline, the check would time out and not report the
+  -- lag.
   local _, failure = ops.try(function() ops.deadline(1, add_tables_without_key, member.seen.db, lines) end,
     { "mysql.*", "deadline.exceeded" })
   lines[#lines + 1] = failure and "its tables could not be checked: " .. failure.message

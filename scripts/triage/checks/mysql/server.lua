@@ -42,7 +42,7 @@ function server.runs_on(host)
     or server.has_login(host) and host.ports[server.port(host)] == true
 end
 
---- The timeout of one query. A frozen server leaves the rest of a check's time for the other servers.
+--- The timeout of one query. It is short, so that a frozen server does not use up the check's time and hide the others.
 ---@return number
 function server.patience() return settings.timeout * 0.35 end
 

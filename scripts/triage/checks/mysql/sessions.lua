@@ -53,6 +53,7 @@ local function lock_problem(blocker)
   if blocker.id then
     problem.text = ("%s %s, and %sblocks %s"):format(name_of(blocker.id, blocker.user, blocker.host),
       activity_of(blocker), blocker.certain and "" or "probably ", waiting)
+    -- "system user" is a replication thread, and a KILL would stop the replication.
     if blocker.certain and blocker.user ~= "system user" then problem.next = { sql = "KILL " .. blocker.id } end
   elseif blocker.transaction then
     problem.text = ("a transaction without a session (prepared XA, or a rollback) blocks %s"):format(waiting)

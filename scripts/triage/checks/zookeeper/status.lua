@@ -96,6 +96,7 @@ end
 ---@param hosts triage.Host[]
 ---@param report triage.Report
 return function(hosts, report)
+  -- The library's status must end before the check times out, so that each server's own answer is still reported.
   local ends = ops.now() + settings.timeout * 0.9
   ops.each(hosts, { parallel = settings.parallel }, server.of)
   local members = list.filter(hosts, function(host) return host:in_group "zookeeper" end)
