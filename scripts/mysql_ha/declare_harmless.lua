@@ -111,7 +111,7 @@ local function reset_logs(ctx, group, found)
   local function stop(one, is_target)
     local db = group:get(one.name).db
     if not db:replica_status() then return end
-    -- The source of a replica below the target will not be able to send anything older.
+    -- A replica below the target must catch up first: the reset deletes the binary logs that it still needs.
     if not is_target and not ctx.planning then
       start(group, one)
       db:wait_caught_up(group:get(one.source).db, { timeout = times.apply, every = "50ms" })
@@ -127,7 +127,7 @@ local function reset_logs(ctx, group, found)
         list.map(found.servers, function(one) return one.name end), ", "), found.examined.gtids),
       run = function()
         for i, one in ipairs(found.servers) do stop(one, i == 1) end
-        -- All are checked before the first one is reset.
+        -- Check all servers first: a refusal after the first RESET MASTER would leave only some of them reset.
         for _, one in ipairs(found.servers) do gtids_of(ctx, group:get(one.name), found) end
         for i = #found.servers, 1, -1 do forget(ctx, group:get(found.servers[i].name), found) end
       end })

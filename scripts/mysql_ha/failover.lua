@@ -13,7 +13,8 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 --- The roles of a run that began with version 0.3.0 have only the fields of a promotion, and `received`.
 ---@class mysql_ha.FailoverRoles: mysql_ha.Promotion, mysql_ha.Failover
 
---- The guard of the fence. A resume, or the operator's answer, may come long after the decision.
+--- The guard of the fence. A resume, or the operator's answer, may come long after the decision. Without a new
+--- decision, the fence could kill a primary that works again.
 ---@param group mysql_ha.Group
 ---@param found mysql_ha.Situation
 ---@param decided_at number  ops.now() of that decision, if this process has made it
@@ -31,12 +32,13 @@ local function is_still_needed(group, found, decided_at)
   end
 end
 
---- Ends the flow of transactions to a survivor. The applier starts first: MariaDB deletes the relay log at the next
---- start once both threads are stopped.
+--- Stops the I/O thread of a survivor, so that it receives nothing after the comparison. The applier starts first:
+--- MariaDB deletes the relay log at the next start once both threads are stopped.
 ---@param ctx ops.procedure.Context
 ---@param server mysql_ha.Server
 local function stop_receiving(ctx, server)
   ctx:step("stop receiving", { repeatable = true, title = "start the applier, and stop the I/O thread", run = function()
+    -- A writable survivor could commit after the comparison, and the new primary would lack those writes.
     if server:is_writable() then writes.stop(server) end
     local status = server.db:replica_status()
     if not status then return end
@@ -98,6 +100,7 @@ end
 local function complete(ctx, group, roles, p)
   local new = group:get(roles.new)
   if roles.lock then ctx:log(("The applier of %s is blocked by %s."):format(new.name, roles.lock)) end
+  -- The relay log may have the only copy of acknowledged writes, and the promotion deletes it.
   ctx:step("apply the relay log", { repeatable = true,
     title = roles.skips_relay_log and "stop the applier" or "apply the relay log",
     run = function()
@@ -109,6 +112,7 @@ local function complete(ctx, group, roles, p)
     end })
   if not (roles.sources and roles.sources[1]) then return roles end
   local failures = catch_up.from_logs(ctx, group, roles, p.save_to)
+  -- A transfer may have failed. The earlier verdict would then count transactions that the new primary does not have.
   return ctx:fact("final roles", function()
     return ctx.planning and roles or choose(ctx, group, roles, p, { to = new.name, is_final = true }, failures)
   end)
@@ -122,6 +126,7 @@ end
 ---@return mysql_ha.FailoverRoles
 local function replace(ctx, group, found, p, decided_at)
   local old, is_only_killed = group:get(found.old), false
+  -- Fence before the comparison: a primary that still runs could acknowledge writes that the new one never gets.
   ctx:guard("there is no primary", is_still_needed(group, found, decided_at), function()
     is_only_killed = found.needs_old_log and fence.kill_before_hook(ctx, old) or false
     if not is_only_killed then fence.raise(ctx, old) end
@@ -136,6 +141,7 @@ local function replace(ctx, group, found, p, decided_at)
   roles = complete(ctx, group, roles, p)
 
   local new = group:get(roles.new)
+  -- The kill alone does not prevent a restart, after which the old primary could take writes beside the new one.
   if is_only_killed then fence.raise(ctx, old) end
   if list.contains(locked, new.name) then ctx:log(("Writes on %s will wait for a backup lock."):format(new.name)) end
   if roles.verdict then ctx:log(roles.verdict.text) end

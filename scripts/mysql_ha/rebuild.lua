@@ -43,6 +43,7 @@ local MARGIN = 1.1
 ---@param p table
 ---@return string
 local function choose_donor(ctx, servers, survey, p)
+  -- The copy would inherit a donor's errant transactions, and would lack the rows that its filters have dropped.
   local donors = list.filter(survey.members, function(one)
     local status = one.source == survey.primary and one.status
     return one.name ~= p.target and status and status.io == "running" and status.applier == "running"
@@ -99,6 +100,7 @@ local function inspect(ctx, servers, p)
   require_dispensable(ctx, servers, p)
   local survey, target = servers:survey(), servers:get(p.target)
   local own, donor = survey.by_name[p.target], choose_donor(ctx, servers, survey, p)
+  -- A server that only refuses the login may be writable, so its data must not be replaced as if it were down.
   if not own.reachable and not findings.is_down(own) then
     ctx:refuse(("%s cannot be queried, but may run: %s. Stop it, or repair the login"):format(p.target,
       own.error.message))
@@ -174,7 +176,7 @@ local function restore_protection(ctx, job)
         ctx:step("switch semi-sync on", {
           title = "switch semi-sync on", repeatable = true,
           run = function() replication.acknowledge(servers, primary(), { source_enabled = "ON" }) end,
-          -- A rollback goes on to stop the target, for which commits would wait.
+          -- A rollback may stop the target next. If no other replica acknowledges, all commits would then hang.
           undo = function()
             if not member.is_dispensable(servers, target.name) then
               semi_sync.set(primary(), { source_enabled = "OFF" })
@@ -253,6 +255,7 @@ return procedure.define {
       local before = last and last.facts.servers or {}
       job.channel, job.delay = before.channel, before.delay
     end
+    -- Otherwise a wrong login would show only after the target's data has been replaced.
     ctx:require("the replication account works", function()
       return replication.can_log_in(job.donor, target, job.channel or replication.usual_settings(servers))
     end)

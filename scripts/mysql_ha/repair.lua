@@ -78,12 +78,13 @@ local function reopen(ctx, servers, primary, request)
     title = "allow writes on " .. primary.name, repeatable = true,
     done = function() return primary:is_writable() end,
     run = function()
-      -- A resume may come here much later.
+      -- Decide again: before a late resume, another server may have taken writes that this one lacks.
       local result = evidence.decide(servers, request)
       local why = result.refusal and result.refusal.text
         or result.action.primary ~= primary.name and "it is no longer the primary"
       if why then ctx:fail(promotion.way_out(servers, ("%s stays read-only: %s"):format(primary.name, why))) end
       if not ctx.planning then promotion.require_alone(ctx, servers, primary) end
+      -- Semi-sync comes first, or the first commits would succeed without a copy on a replica.
       set_semi_sync(servers, result.action)
       primary.db:set_read_only(false)
     end,

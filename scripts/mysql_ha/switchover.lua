@@ -34,7 +34,8 @@ local function decide(ctx, group, p)
   return chosen
 end
 
---- For a resume before writes have stopped: the recorded decision may be days old.
+--- For a resume before writes have stopped. The recorded decision may be days old: it could promote a replica that has
+--- broken since, or leave out replicas and events that were added.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.Switchover
@@ -67,6 +68,7 @@ local function check(ctx, group, p)
     is_fresh = true
     return decide(ctx, group, p)
   end)
+  -- The clients move only after the point of no return. A failure there would leave them on a read-only server.
   ctx:require("the clients can move", function() return clients.can_move(group, group:get(roles.new)) end)
   return roles, is_fresh
 end
@@ -83,7 +85,8 @@ end
 ---@return mysql_ha.How
 local function way_back(roles) return merge(roles, { is_way_back = true }) end
 
---- Only for the time before the promotion. The replicas come back afterwards, because one of them may hang.
+--- Makes the old primary writable again. Never call it after the promotion: it may lack writes of the new primary. The
+--- replicas are attached afterwards, because one that hangs would prolong the outage.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.Switchover
@@ -125,11 +128,13 @@ local function hand_over(ctx, group, roles, p, is_fresh)
     end,
   })
   ops.deadline(math.max(limit - (began and ops.now() - began or 0), 0.001), function()
+    -- Without this wait, the new primary could be detached before it has received the last acknowledged writes.
     ctx:wait(new.name .. " has all transactions", function()
       local extra = lacks(group, roles)
       return extra == "", "it lacks " .. (extra == "" and "none" or extra)
     end, { timeout = limit, every = "1ms" })
     promotion.prepare(ctx, group, roles, function() end)  -- the undo above takes these back too
+    -- An administrator or an XA transaction can write in spite of read_only. The new primary would lack that write.
     ctx:require("the old primary has stood still", function()
       if ctx.planning then return true end
       if old:is_writable() then return false, "it is writable again" end
@@ -148,7 +153,7 @@ local function promote(ctx, group, roles)
   local new = group:get(roles.new)
   ctx:point_of_no_return("promotion", new.name .. " may have taken writes; the way back is another switchover")
   promotion.finish(ctx, group, roles, function()
-    -- The old primary may have died since it stood still.
+    -- If the old primary has died since the last comparison, continue: an error here would leave no primary.
     return ops.try(function() return lacks(group, roles) end, { "mysql.*" }) or ""
   end)
   events.move(ctx, new, roles.events, roles.scheduler == "ON")

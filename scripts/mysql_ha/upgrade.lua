@@ -90,10 +90,12 @@ end
 ---@param p table
 local function upgrade_server(ctx, servers, server, old, p)
   member.stop(ctx, servers, server, p.allow_stall)
+  -- A server that starts during the installation could convert its data before the point of no return.
   local path = ctx:guard(server.name .. " is stopped", function()
     return ctx.planning or member.is_stopped(server), "if somebody has started it, stop it again"
   end, function() return install(ctx, server, old, p) end, { in_rollback = true })
   if not ctx.planning then
+    -- An option that the new version rejects keeps the server from starting. Here a rollback is still possible.
     ctx:require("the new version accepts the options", function()
       return program.is_ready(server, old, path, p.version)
     end)
@@ -103,6 +105,7 @@ local function upgrade_server(ctx, servers, server, old, p)
       p.version, server.name, old.version))
   end
   member.start(ctx, server, true)
+  -- If the service starts another program than the installed one, the old version would count as upgraded.
   ctx:wait(("%s runs %s"):format(server.name, p.version), function()
     local running = server.db:one("SELECT VERSION() AS version").version
     return running:match("^[%d.]+") == p.version, running
@@ -128,6 +131,7 @@ return procedure.define {
     for _, name in ipairs(selected) do old[name] = check_server(ctx, servers:get(name), p) end
     local names = list.filter(selected, function(name) return old[name].version ~= p.version end)
     if list.contains(names, primary) then
+      -- Replication from a newer version to an older one is not supported, and can stop the applier.
       ctx:require("no replica stays older than the primary", function()
         local left = list.filter(servers:survey().members, function(one)
           return not old[one.name] and one.version:match("^[%d.]+") ~= p.version

@@ -111,6 +111,7 @@ end
 return doctor.declare("mysql_ha", {
   { id = "supported", subjects = answering, check = is_supported,
     text = "Each server logs all transactions with GTIDs, and uses no Galera, Group Replication or named channel." },
+  -- A replica ignores transactions that have its own server_id, so equal ids can lose data without an error.
   { id = "identity", text = "The servers are of one product, and their server_ids differ.",
     check = function(group)
       local servers, named = answering(group), {}
@@ -126,6 +127,7 @@ return doctor.declare("mysql_ha", {
       if #servers == 0 then return nil, "no server answers" end
       return true, #servers .. " servers"
     end },
+  -- A missing privilege would stop a procedure halfway, for example after the old primary is fenced.
   { id = "privileges", text = "opshost's account can change the roles of the servers.", subjects = answering,
     check = function(server) return privileges.suffice(server, { "roles" }) end },
   { id = "switchover privileges", text = "It can also see and end sessions, move events, and read the accounts.",
@@ -137,6 +139,7 @@ return doctor.declare("mysql_ha", {
       local found = findings.of(group, group:survey())
       return #found == 0, found[1] and table.concat(list.map(found, findings.sentence), "; ") or "no findings"
     end },
+  -- A file and a position are valid on one source only, so they cannot be used to follow a new primary.
   { id = "gtid", text = "Each replica finds its position by GTID.", subjects = members,
     check = cured_by_prepare(function(member)
       local uses_gtid = not member.status or member.status.uses_gtid
@@ -149,10 +152,12 @@ return doctor.declare("mysql_ha", {
       end)
     end,
     check = cured_by_prepare(function() return false, "only its option files have log_slave_updates" end) },
+  -- A filter drops changes without an error. They are lost when a server that lacks them is promoted.
   { id = "filters", text = "No server filters the data of applications.", subjects = members,
     check = cured_by_prepare(function(member)
       return not promotion.filter_of(member), promotion.filter_of(member)
     end) },
+  -- Any server may become the primary. If it refuses the account, it has no replicas after its promotion.
   { id = "login", text = "The replication account can log in to each server.",
     subjects = function(group) return settings.replication.check_login and answering(group) or {} end,
     check = function(server, group)
@@ -213,6 +218,7 @@ return doctor.declare("mysql_ha", {
         or member.status and not member.semi_sync.replica_enabled and "it does not acknowledge"
       return not weakness, weakness or "AFTER_SYNC"
     end) },
+  -- Otherwise a power failure can remove acknowledged commits from the server's binary log or from its tables.
   { id = "durable", text = "With `lossless`, each server writes every commit to disk.",
     subjects = function(group) return settings.lossless and answering(group) or {} end,
     check = cured_by_prepare(function(server)

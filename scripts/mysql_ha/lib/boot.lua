@@ -1,4 +1,4 @@
--- Checks that a server would start read-only.
+-- Checks that a server would start read-only. One that starts writable could take writes beside the primary.
 local container, list = require "mysql_ha.lib.container", require "ops.list"
 
 local boot = {}

@@ -23,8 +23,9 @@ function catch_up.is_possible(server, directory)
   return privileges.suffice(server, { "replay" })
 end
 
---- What the server has. A MariaDB that was seeded does not know the servers that wrote before that, so its last
---- replicated transaction stands for their earlier ones. Its own do not: an errant one has the number of the next.
+--- The GTIDs that must not be applied again. A seeded MariaDB has no GTIDs of the servers that wrote before the seed,
+--- so their transactions would be applied twice. They count as present up to its last replicated sequence number. Its
+--- own GTIDs are ignored: an errant one has the same number as the primary's next transaction, which would be left out.
 ---@param server mysql_ha.Server
 ---@param lacking string
 ---@return string

@@ -50,7 +50,8 @@ function evidence.member(seen)
   return member
 end
 
---- A server that an interrupted rebuild has emptied may still have its GTIDs.
+--- A server that an interrupted rebuild has emptied may still have its GTIDs. By those alone it would look complete,
+--- and could be promoted without data.
 ---@param members mysql_ha.Member[]
 ---@param databases table<mysql_ha.Member, integer?>  how many databases of applications each one has
 local function mark_empty(members, databases)

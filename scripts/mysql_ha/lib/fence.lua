@@ -9,6 +9,7 @@ local fence = {}
 -- The scripts get the service and the port. A clean shutdown would wait for a frozen server, and would acknowledge the
 -- commits that wait for a replica. Unlike `systemctl mask`, the drop-in also works for a unit whose file is in /etc.
 -- With a third argument, KILL does not keep the server from starting.
+-- Without systemd, KILL ends mysqld_safe first, because that would restart the server.
 local FILES = 'set -e; block=/etc/systemd/system/${1%.service}.service.d/opshost-fence.conf script=/etc/init.d/$1\n'
 local KILL = boot.FIND_SERVER .. FILES .. [[
 if [ -d /run/systemd/system ]; then
@@ -90,6 +91,7 @@ function fence.raise(ctx, server)
             else
               run(server, KILL, settings.times.statement)
             end
+            -- Otherwise the virtual address could stay on the host of the killed server.
             if settings.keepalived then service.stop(server:host(), "keepalived") end
           end,
         })
@@ -102,6 +104,7 @@ function fence.raise(ctx, server)
         :format(failure and failure.message .. ". " or "", server.name) })
     end
   end
+  -- A hook or the operator may report a fence that has not worked. A promotion would then give two primaries.
   ctx:wait(server.name .. " takes no writes", function()
     local is_writable = ops.try(function() return server:is_writable() end, { "mysql.*" })
     return not is_writable, is_writable and server.name .. " is still writable" or "it is down or read-only"
@@ -161,6 +164,7 @@ function fence.lift(ctx, server, before)
   if ctx:fact(server.name .. " answers", function() return (server:answers()) end) then return end
   if before and library:hook("mysql_ha.unfence") then before() end
   if not clients.hook(ctx, "unfence", hook_arguments(server)) then
+    -- A former primary that starts writable would take writes beside the new one.
     ctx:require(server.name .. " can start read-only", function()
       if not server.runner then
         return server:answers(), "it does not answer, and opshost has no ssh to it. Start it with --read-only, then "

@@ -179,7 +179,7 @@ end
 ---@return string
 function Group:command(words) return "opshost run mysql_ha." .. words .. self:selection() end
 
---- Calls fn under the ZooKeeper lock, if the site has one.
+--- Calls fn under the ZooKeeper lock, if the site has one. It keeps two operators from promoting different servers.
 ---@param fn function
 ---@return any
 function Group:locked(fn)
@@ -198,7 +198,8 @@ function Group:source_of(status)
   return nil
 end
 
---- A server is known by its id. The address counts only where no id contradicts it.
+--- Identifies a replica's source by its id. The address counts only if no id contradicts it: a proxy or a virtual
+--- address may lead to another server, which would give a wrong topology.
 ---@param self mysql_ha.Group
 ---@param survey table
 ---@param member table  a replica

@@ -44,7 +44,8 @@ function M.is_dispensable(servers, name, allow_stall)
   return true, survey.primary .. " is the primary"
 end
 
---- Runs steps that disturb a server. The roles are read again before each change, also in a resume.
+--- Runs steps that disturb a server. The roles are read again before each change, also in a resume: the server may have
+--- been promoted since, and the steps would then stop or empty the primary.
 ---@param ctx ops.procedure.Context
 ---@param servers mysql_ha.Group
 ---@param server mysql_ha.Server
@@ -191,6 +192,7 @@ function M.replicate(ctx, servers, server, expected, channel, is_pair)
       undo = function() end,
     })
   end)
+  -- Without this wait, a rolling restart could stop the next replica while this one still lags or cannot apply.
   ctx:wait(server.name .. " has caught up", function()
     if ctx.planning then return false, "only after the changes" end
     local status = server.db:replica_status()

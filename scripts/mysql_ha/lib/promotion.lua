@@ -54,8 +54,8 @@ local function detach(new, roles)
   return semi_sync.set(new, roles.semi_sync or { source_enabled = "OFF" })
 end
 
---- Attaches replicas in their order, until commits would be acknowledged. One is always attached, so that the topology
---- shows the new primary even if that dies next.
+--- Attaches replicas in their order, until enough of them acknowledge: with fewer, the first commits would hang. One is
+--- always attached, so that the topology shows the new primary even if that dies next.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.Promotion
@@ -118,6 +118,7 @@ function promotion.finish(ctx, group, roles, lacks)
     run = function()
       if not ctx.planning then
         promotion.require_alone(ctx, group, new)
+        -- Before a resume, the new primary may have crashed and lost transactions, or the old one may have written.
         local lacking = lacks()
         if lacking ~= "" then ctx:fail(promotion.way_out(group, ("%s lacks %s"):format(new.name, lacking))) end
         if progress[roles] ~= "prepared" then attach_enough(ctx, group, roles) end
@@ -132,6 +133,7 @@ function promotion.finish(ctx, group, roles, lacks)
     ctx:try("demote", function()
       ctx:step("switch semi-sync off", { title = "switch semi-sync off", repeatable = true, run = function()
         local old = group:get(roles.old)
+        -- On a server that is writable again, this would acknowledge commits that no replica has.
         if ctx.planning or not old:is_writable() then semi_sync.set(old, { source_enabled = "OFF" }) end
       end })
     end, { "mysql.*" })
@@ -176,7 +178,8 @@ function promotion.way_out(group, reason)
     :format(reason, group:command "status")
 end
 
---- Reads the roles again, just before a server gets writes.
+--- Reads the roles again, just before a server gets writes. Another server may have become writable since the decision,
+--- by a restart or by hand, and there would be two primaries.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
 ---@param server mysql_ha.Server

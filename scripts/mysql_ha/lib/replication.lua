@@ -83,13 +83,14 @@ function replication.follow(group, server, primary, how)
   semi_sync.set(server, { source_enabled = server.name ~= how.old and "OFF" or nil,
     replica_enabled = sets_replica and (acknowledges and "ON" or "OFF") or nil })
   local source = how.is_way_back and (how.sources or {})[server.name] or { host = primary.address, port = primary.port }
+  -- The relay log is discarded only if the primary has all its transactions. Otherwise it may be their last copy.
   server.db:replicate_from({ host = source.host, port = source.port, user = account.user,
     password = account.password, settings = own or how.channel or replication.usual_settings(group) },
     { discard_relay_log = own ~= nil and transactions.extra(server, primary) == "", position = how.position })
 end
 
---- Switches semi-sync on for a primary, once its acknowledging replicas are connected. In the other order, MariaDB
---- waits for good for a commit that a replica has received before it connected again.
+--- Switches semi-sync on for a primary, once its acknowledging replicas are connected. In the other order, MariaDB can
+--- wait forever for the acknowledgement of a commit that a replica received before it reconnected.
 ---@param group mysql_ha.Group
 ---@param primary mysql_ha.Server
 ---@param values table<string, string>
@@ -100,6 +101,7 @@ function replication.acknowledge(group, primary, values)
     local _, failure = ops.try(function()
       local status = server.db:replica_status(limit)
       local is_its_replica = status and (group:source_of(status) == primary.name or is_source(status, primary))
+      -- A stopped replica stays stopped: with both threads stopped, MariaDB deletes the relay log at the next start.
       if not is_its_replica or status.applier ~= "running" and status.io == "stopped" then return end
       local changed = settings.lossless and semi_sync.set(server, { replica_enabled = "ON" })
       -- A replica announces semi-sync only when it connects.
@@ -128,6 +130,7 @@ function replication.attach(ctx, group, server, primary, how)
   ctx:step("replicate from " .. primary.name, {
     title = "replicate from " .. primary.name, repeatable = true, timeout = settings.times.attach, every = "50ms",
     done = function()
+      -- A writable replica could diverge. With a primary's semi-sync, its applier would wait for replicas of its own.
       if server:is_writable() or semi_sync.of_primary(server) then return false, server.name .. " acts as a primary" end
       local follows, seen, has_failed = replication.follows(server, primary)
       if is_pointed and has_failed and not ctx.planning then ctx:fail(seen) end

@@ -53,6 +53,8 @@ function M.check(ctx, servers, p, version)
     return { primary = survey.primary, finding = finding,
       memory = not finding and memory_obstacle(servers, survey, names, version) or nil }
   end)
+  -- With one replica broken, stopping another could leave the primary without any. The switchover would also refuse,
+  -- but only after the replicas have been restarted.
   if start.finding then
     ctx:refuse("all servers must be healthy first, but " .. findings.sentence(start.finding))
   end

@@ -6,7 +6,8 @@ local semi_sync = {}
 
 local OF_A_PRIMARY = { "source_enabled", "source_timeout", "source_wait_point", "source_wait_no_replica",
   "source_wait_for_replica_count" }
--- A primary that has waited for an hour has long been reported.
+-- The shortest safe timeout, in seconds. After its timeout, a primary acknowledges commits that no replica has. An hour
+-- gives an operator time to react before that.
 local NO_FALLBACK = 3600
 
 --- The variables, or with "STATUS" the counters. Empty without the plugins.
@@ -23,7 +24,8 @@ function semi_sync.read(server, kind)
   return values, names
 end
 
---- Sets the variables that the server has with another value. The switch comes last.
+--- Sets the variables that the server has with another value. source_enabled comes after the timeout and the wait
+--- point, or the first commits could use the old values and succeed without a replica.
 ---@param server mysql_ha.Server
 ---@param wanted table<string, string?>
 ---@return boolean changed

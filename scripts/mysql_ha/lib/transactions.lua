@@ -56,7 +56,8 @@ function transactions.reaches(set, purged)
   return true
 end
 
---- `lacking` for two servers, with the relay log of the first. That one is read first, so the other may be writing.
+--- `lacking` for two servers, with the relay log of the first. `server` is read first: in the other order, a
+--- transaction that `other` commits between the two reads would look errant.
 ---@param server mysql_ha.Server
 ---@param other mysql_ha.Server
 ---@return string

@@ -55,7 +55,7 @@ function writes.are_short(server)
     :format(first.id, first.user, first.seconds, server.name) or ""
 end
 
---- Makes a server read-only, and stops its events.
+--- Makes a server read-only, and stops its events. On MariaDB, an administrator's event writes in spite of read_only.
 ---@param server mysql_ha.Server
 ---@param timeout number?  for the wait behind running writes
 function writes.forbid(server, timeout)
@@ -115,6 +115,7 @@ function writes.resume(server, values, scheduler, is_pair)
   if server.db:replica_status() then
     server.db[is_pair and "start_replica" or "reset_replica"](server.db, { discard_relay_log = true })
   end
+  -- Semi-sync comes before writes, or the first commits would succeed without a copy on a replica.
   if values then semi_sync.set(server, values) end
   -- The statement of a killed opshost may still wait for a lock, and would take effect later.
   for _, row in ipairs(server.db:query("SELECT ID AS id FROM information_schema.PROCESSLIST WHERE INFO LIKE "

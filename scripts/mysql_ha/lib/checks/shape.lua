@@ -19,6 +19,7 @@ end
 shape.NO_UPDATES = "log_slave_updates is OFF"
 
 --- The first option that a server lacks; nil: it logs all transactions with GTIDs.
+--- Without these options, its replicas could not get all transactions from it after its promotion.
 ---@param v table<string, string>
 ---@return string?
 function shape.lacking(v)

@@ -114,7 +114,8 @@ function errant.decide(view, request)
   if gtids == "" then return nil, view:redirect(target.name .. " has no errant transactions") end
   if obstacle(view, target) then return nil, errant.finding(view, target) end
 
-  -- MySQL's replicas get the empty transactions from the primary, unless the real ones must not reach them first.
+  -- MySQL's replicas get the empty transactions from the primary. For CREATE DATABASE and time zone loads, each server
+  -- also commits them itself: one that lags could later fetch the real statements from the target, and repeat them.
   local members = { target.logged and target or primary }
   for _, member in ipairs(members) do
     for _, replica in ipairs(target.logged and view:replicas_of(member) or {}) do table.insert(members, replica) end

@@ -88,7 +88,8 @@ local function obstacle(view, old)
   end
   if not old then return view:redirect "the replicas do not show which server was the primary" end
 
-  -- A replica that --old names by mistake would be the measure of what must not be lost.
+  -- If --old names a replica by mistake, the loss would be measured against that replica, and the last writes of the
+  -- real primary could be lost without a warning.
   if old ~= writer and view.source[old] then
     return view:redirect(("%s is a replica of %s, and not the primary"):format(old.name, view.source[old].name))
   end
@@ -103,7 +104,8 @@ local function obstacle(view, old)
   return nil
 end
 
---- A primary that answers, or that a replica hears, is replaced only if --old names it.
+--- A primary that answers, or that a replica is connected to, may still serve clients. It is replaced only if --old
+--- names it, so that a failover that is started by mistake does not kill it.
 ---@param view mysql_ha.View
 ---@param old mysql_ha.Member
 ---@return boolean

@@ -41,6 +41,7 @@ local function is_errant(view, member, old, survivors)
   -- The other side of a pair points to the old one also while it is itself the primary.
   if not view:is_below(member, old) or view:partner(old) == member then return false end
   if old.state == "up" or old.log and old.log.is_complete then return true end
+  -- A replica with filters, or one that may skip transactions, proves nothing: it can lack real writes of a primary.
   return has_written_last(member) or view.source[member] == old and #list.filter(survivors, function(other)
     return other ~= member and view.source[other] == old and not other.may_skip and not other.has_filters
       and has_read_as_far(other.replica, member.replica)
@@ -126,6 +127,7 @@ local function logs_of(found, candidate)
   if old.log and old.log.gtids then add({ server = old.name, log = "binary" }, old.log.purged, old.log.gtids) end
   for _, member in ipairs(found.survivors) do
     local has_backlog = member.received ~= member.executed
+    -- The binary log of a filtered replica lacks the changes that the filter has dropped.
     if member ~= candidate and not member.filter then
       local applies_first = has_backlog and not member.has_ssh and not member.lock and not member.disk
         and not history.obstacle_to_applying(member)
@@ -153,9 +155,11 @@ function history.reach(found, candidate, is_final)
   -- A log may begin only where another one ends, so each pass can make a further one usable.
   for _ = 1, #logs do
     for _, log in ipairs(logs) do
+      -- Only the old primary's transactions count, or the errant ones in this log would become data of the new primary.
       local beyond = mysql.gtid_subtract(log.up_to, found.wanted)
       local useful = beyond == "" and log.up_to or mysql.gtid_subtract(log.up_to, beyond)
       local before = mysql.gtid_subtract(log.after, mysql.gtid_subtract(log.after, found.wanted))
+      -- A log that begins after `reached` would leave a gap, and its transactions would be applied to the wrong rows.
       if not list.contains(sources, log.source) and transactions.lacking(useful, "", start) ~= ""
         and transactions.reaches(reached, before) then
         reached, sources[#sources + 1] = mysql.gtid_union(reached, useful), log.source

@@ -44,6 +44,7 @@ end
 ---@param target string?
 ---@return table[]
 local function stopped_replicas(view, primary, target)
+  -- A replica with errant transactions or incomplete data is not started: it would apply changes to the wrong rows.
   return list.map(list.filter(view:below(primary), function(member)
     return (target or member.name) == member.name and (member.errant or "") == "" and not member.is_empty
       and not member.disk and (member.replica.io ~= "running" or member.replica.applier ~= "running")
@@ -78,6 +79,8 @@ end
 ---@return mysql_ha.Finding? refusal  its command has all flags that the repair needs
 function repair.decide(view, request)
   local primary, is_closed = view.roles.primary or view.roles.head, not view.roles.primary
+  -- A second writable server, or an unidentified source that a replica is connected to, may be the real primary. A
+  -- repair could then attach replicas to the wrong server, or open a second primary.
   if not primary or not is_closed and view.roles.strays[1] or is_closed and (primary.disk or view:listener(nil)) then
     return nil, view:redirect "nothing is repaired"
   end

@@ -101,7 +101,8 @@ function roles.of(view)
   local writable = list.filter(view.up, function(member) return member.writable end)
   local writers = list.filter(writable, function(member) return not is_stray(view, member) end)
   local primary = winner(view, writers)
-  -- One side of a ring may have all writes only for the moment. Closing it would shut its clients out.
+  -- In a ring with two writable sides, either can have all writes for a moment. A choice by that could make the side
+  -- that has the clients read-only.
   if primary and view:is_undecided() and view:partner(primary) then primary = nil end
   local found = { primary = primary, rivals = primary and {} or writers }
   found.strays = list.filter(writable, function(one) return one ~= primary and not list.contains(found.rivals, one) end)

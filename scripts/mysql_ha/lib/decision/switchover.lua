@@ -23,9 +23,11 @@ local function obstacle(view, member, allow_older)
         member.version, other == old and "; if you upgrade it next, add --allow-older" or "")
     end
   end
+  -- Without the plugin, the new primary would acknowledge commits that no replica has.
   if old.semi_sync and old.semi_sync.primary_enabled and not (member.semi_sync and member.semi_sync.wait_point) then
     return member.name .. " lacks the plugin for a semi-sync primary"
   end
+  -- With a filter, the new primary would lack data. A delayed or locked one could not catch up during the outage.
   local filtering = old.filter and old or member.filter and member
   return filtering and ("%s has the filter %s"):format(filtering.name, filtering.filter)
     or member.replica.delay > 0 and member.name .. " is a delayed replica"
@@ -52,6 +54,7 @@ end
 ---@return { old: string, new: string, replicas: string[], sources: table<string, table>, is_pair: boolean? }?
 ---@return mysql_ha.Finding? refusal
 function switchover.decide(view, request)
+  -- A replica that lags, is stopped or has errant transactions could prolong the outage, or fail to follow afterwards.
   local problem = list.filter(view.findings, function(finding)
     -- A replica that is down for maintenance is expected. Commits that wait for it are a finding of the primary.
     local member = view.roles.primary and view.by_name[finding.server or ""]
@@ -85,7 +88,8 @@ function switchover.decide(view, request)
       end
     end
   end
-  -- The site's chain stays too, unless commits on the new primary would then wait for good.
+  -- A replica with mysql_source keeps that source too, unless the new primary would have too few replicas to
+  -- acknowledge, so that its commits would hang.
   local required = old.semi_sync and old.semi_sync.primary_enabled and old.semi_sync.required or 1
   for _, name in ipairs(#replicas < required and chained or {}) do replicas[#replicas + 1] = name end
   return { old = old.name, new = new.name, replicas = replicas, sources = sources,

@@ -56,6 +56,7 @@ local function gaps_of_semi_sync(view, old)
       witnesses = witnesses + 1
     end
   end
+  -- The missing replicas alone could have acknowledged a write, so no survivor has to have it.
   if #missing >= required then
     gaps[#gaps + 1] = ("a write needs %d acknowledgement%s, and %s"):format(required, required == 1 and "" or "s",
       table.concat(missing, ", and "))

@@ -58,7 +58,8 @@ local function drain(job)
   if changes.sources[changes.primary] then job:each("drain again", changes.order, visit) end
 end
 
---- Stores one step for the next start, then takes it. A server that restarts in between has only taken it early.
+--- Stores one step of gtid_mode for the next start, then sets it. In the other order, a restart in between would undo
+--- the step, and replication would stop when the other servers take the next one.
 ---@param job mysql_ha.Job
 ---@param server mysql_ha.Server
 ---@param name string
@@ -82,6 +83,7 @@ function gtids.switch_on(job)
   local ctx = job.ctx
   for _, mode in ipairs(job.changes.modes) do
     if mode.value == "ON_PERMISSIVE" then
+      -- Checked again, because a reader that has connected since the decision would stop at the first GTID.
       ctx:require("only the listed servers read binary logs", function()
         local survey = job.group:survey()
         for _, member in ipairs(survey.members) do
@@ -138,7 +140,7 @@ function gtids.use_for_positions(job)
     -- The primary of a two-way pair writes meanwhile, which moves its own GTID position.
     if server == job.primary then return ring.connect(ctx, job.group, server, source) end
     if not server:is_mariadb() then
-      -- The change deletes the relay log.
+      -- The change deletes the relay log. Transactions in it that the source has purged could not be fetched again.
       ctx:wait("its source can send the relay log again", function()
         local purged = mysql.gtid_subtract(source:value "@@GLOBAL.gtid_purged", server:executed())
         return purged == "", purged == "" and "it can" or ("it has yet to apply %s, which is purged"):format(purged)

@@ -19,7 +19,8 @@ local SOURCE_ENABLED = "rpl_semi_sync_source_enabled"
 local Job = {}
 Job.__index = Job
 
---- Runs steps that are right only for the roles that the decision has seen. A resume may come days later.
+--- Runs steps that are right only for the roles that the decision has seen. A resume may come after a promotion, and
+--- would then make the new primary read-only, or switch its semi-sync off.
 ---@param body function
 function Job:with_these_roles(body)
   self.ctx:guard(self.primary.name .. " is still the primary", function()
@@ -144,7 +145,7 @@ function Job:reconnect(name)
   db:start_replica { thread = "io", timeout = times.attach }
 end
 
---- Switches semi-sync on once the primary has its replicas. In the other order, MariaDB can wait for good.
+--- Switches semi-sync on once the primary has its replicas. In the other order, a commit on MariaDB can hang forever.
 function Job:wait_for_replicas()
   if not self.ctx.planning then
     ops.wait_until(function() return semi_sync.has_replicas(self.primary) end,
@@ -153,7 +154,7 @@ function Job:wait_for_replicas()
   self.primary.db:set_global(options.spelling(self.setups[self.primary.name], SOURCE_ENABLED), "ON")
 end
 
---- The primary comes last: it waits without a fallback only once replicas acknowledge.
+--- The primary comes last. With its long semi-sync timeout, commits would hang while no replica acknowledges.
 function Job:set_variables()
   local primary, setup = self.primary, self.setups[self.primary.name]
   ---@param is_of_primary boolean

@@ -16,7 +16,7 @@ options.LOSSLESS_BOOT = { rpl_semi_sync_source_enabled = "OFF" }
 local DEFAULTS = { innodb_flush_log_at_trx_commit = "1", rpl_semi_sync_source_wait_no_replica = "ON",
   rpl_semi_sync_source_enabled = "OFF", rpl_semi_sync_replica_enabled = "OFF", rpl_semi_sync_source_timeout = "10000" }
 local DEFAULTS_OF_MYSQL = { sync_binlog = "1", rpl_semi_sync_source_wait_point = "AFTER_SYNC" }
--- As semi_sync.weakness: a primary that has waited for an hour has long been reported.
+-- The limit of semi_sync.weakness. After a shorter timeout, a primary would soon acknowledge commits without a replica.
 local NO_FALLBACK_MS = 3600 * 1000
 
 ---@param name string

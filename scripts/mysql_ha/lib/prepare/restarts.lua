@@ -7,7 +7,8 @@ local times = settings.times
 
 local restarts = {}
 
---- The roles are read again just before the restart, also in a resume or a rollback.
+--- The roles are read again just before the restart, also in a resume or a rollback. With outdated roles, the step
+--- would restart a new primary as a read-only replica, or make a former primary writable.
 ---@param job mysql_ha.Job
 ---@param server mysql_ha.Server
 ---@param primary mysql_ha.Server
@@ -79,6 +80,7 @@ local function restore(job, server, is_primary, before)
   -- The next attempt of a replica would come only after a minute.
   for _, name in ipairs(is_former_primary and {} or job:replicas_of(server.name)) do job:reconnect(name) end
   if not is_primary then return end
+  -- Semi-sync comes before read_only = OFF, or the first commits would succeed without a copy on a replica.
   if waits then
     set "source_timeout"
     set "source_wait_point"
@@ -180,6 +182,7 @@ function restarts.rest(job, servers, successor)
   local ctx, changes, primary = job.ctx, job.changes, job.primary
   if changes.unfilter[1] then
     ctx:point_of_no_return("filters", "the replicas may get transactions that the filters have kept from them")
+    -- Mark first: once the filters are gone, nothing else shows that these replicas lack data.
     job:with_these_roles(function() job:mark() end)
   end
   -- An applier may stop at data that it lacks, so nothing waits for these.

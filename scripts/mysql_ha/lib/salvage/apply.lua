@@ -6,7 +6,8 @@ local reader, sets = require "mysql_ha.lib.salvage.reader", require "mysql_ha.li
 local writer = require "mysql_ha.lib.salvage.writer"
 local times = require("mysql_ha.library").settings.times
 
--- The session that replays holds this lock. A client may outlive an opshost that was killed.
+-- The session that replays holds this lock. Its client may outlive an opshost that was killed, and a resume would then
+-- apply the same transactions a second time.
 local LOCK = "'opshost_salvage'"
 local UNKNOWN_THREAD, LARGEST_PACKET = 1094, 2 ^ 30
 local FAILURES = { "mysql.*", "ssh.*", "local.*" }
@@ -56,6 +57,7 @@ local function prelude(packet, logged, replay)
   local lines = { ("SET GLOBAL max_allowed_packet = %d"):format(packet), "SET autocommit = 1, completion_type = 0",
     "SET sql_log_bin = IF(GET_LOCK(" .. LOCK .. ", 0), 'ON', 'another session applies saved transactions')" }
   if logged then
+    -- A commit since the transactions were chosen may be one of them, and MariaDB would apply it twice.
     lines[#lines + 1] = ("SET sql_log_bin = IF(@@GLOBAL.gtid_binlog_pos = '%s', 'ON', "
       .. "'the server has committed something meanwhile')"):format(logged)
     -- In another format than its source's, MariaDB may log a transaction as two, or not at all.
@@ -105,7 +107,8 @@ local function prepare(server, path, sql, packet, replay)
   output:flush()
 end
 
---- The gtid_slave_pos behind what a session has applied for other servers. MariaDB advances it only for its applier.
+--- The gtid_slave_pos that includes the replayed transactions. MariaDB advances it only for its applier, so as a
+--- replica the server would fetch them again, and apply them twice.
 ---@param server mysql_ha.Server
 ---@param replay mysql_ha.Replay
 ---@param is_complete boolean  also a transaction that has logged nothing was applied

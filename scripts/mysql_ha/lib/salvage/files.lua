@@ -52,7 +52,8 @@ function files.name(path) return (path:match("[^/]*$")) end
 ---@return number  of a log file; 0 if it has none
 function files.number(path) return tonumber(path:match("%.(%d+)$")) or 0 end
 
---- The files that an index names, from the newest missing one on. Somebody may have deleted old ones with rm.
+--- The files that an index names. Somebody may have deleted some with rm, so only those after the newest missing one
+--- count: a gap would hide missing transactions.
 ---@param machine any
 ---@param folder string  for relative paths
 ---@param index string

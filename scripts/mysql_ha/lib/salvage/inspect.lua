@@ -52,7 +52,8 @@ end
 local function doubt_about_crash(name, found, file, description)
   local is_mariadb = description.version:find("MariaDB", 1, true)
   local sync_binlog = found.options.sync_binlog or (is_mariadb and "0" or "1")
-  -- Crash recovery writes to the file, so only the time of its creation tells.
+  -- Without sync_binlog = 1, a reboot can lose the end of a file that was open. Crash recovery writes to the file, so
+  -- only its creation time shows whether it is older than the boot.
   if sync_binlog ~= "1" and not (found.booted and description.created >= found.booted) then
     return ("the host of %s has rebooted since %s was begun, and with sync_binlog = %s the end of that file may be "
       .. "lost. Set sync_binlog = 1 in the option files"):format(name, files.name(file.path), sync_binlog)

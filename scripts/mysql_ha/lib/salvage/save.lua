@@ -4,6 +4,7 @@ local errors, reader = require "mysql_ha.lib.salvage.errors", require "mysql_ha.
 local sets, sources = require "mysql_ha.lib.salvage.sets", require "mysql_ha.lib.salvage.sources"
 local writer = require "mysql_ha.lib.salvage.writer"
 
+-- The files get their final names only after the sync, so that a crash cannot leave a partial file under such a name.
 local PUBLISH = [[
 set -e
 sync -- "$1.part/sql" "$1.part/events"
@@ -39,6 +40,7 @@ local function continuity(has)
 end
 
 --- The GTIDs of MySQL that are needed and not saved, although a later one is.
+--- MySQL accepts such a gap, and would apply the later transactions to the wrong rows.
 ---@param needed mysql_ha.Ranges
 ---@param saved string
 ---@return string

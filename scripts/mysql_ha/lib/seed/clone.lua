@@ -16,7 +16,7 @@ function M.obstacle(job)
   return not granted[1] and ("the replication account %s lacks the privilege BACKUP_ADMIN"):format(user) or nil
 end
 
---- A clone continues on the server when opshost is killed.
+--- A clone continues on the server when opshost is killed, in the directory that a resume or a rollback deletes.
 ---@param job mysql_ha.Rebuild
 function M.cancel(job)
   local db = job.target.db
@@ -58,6 +58,7 @@ function M.seed(ctx, job)
   install_plugin(ctx, job.target)
   files.stage(ctx, job, M)
   files.swap(ctx, job)
+  -- A clone has the donor's replication settings but not its relay log, so replication may fail to start with them.
   ctx:step("forget the donor's source", {
     title = "remove the replication settings that came with the copy",
     run = function() job.target.db:reset_replica { discard_relay_log = true } end,

@@ -94,7 +94,8 @@ function M.disk(server, directory)
   return 1024 * tonumber(free), mount
 end
 
---- Runs steps that move or delete the target's files, if no server works in them.
+--- Runs steps that move or delete the target's files, if no server works in them. A server that was started meanwhile
+--- would keep writing to the files, and could corrupt the old data or the copy.
 ---@param ctx ops.procedure.Context
 ---@param job mysql_ha.Rebuild
 ---@param body function
@@ -140,6 +141,7 @@ function M.was_filtered(server)
 end
 
 -- Arguments: DATA MARKER. To MariaDB, each directory is a schema.
+-- The marker is synced first, so that an interruption cannot leave partial data that looks complete.
 local DELETE_FILES = [[
 set -eu
 mkdir -p "$1/$2"
@@ -154,6 +156,7 @@ local function drop_databases(job)
   -- Without this limit, a statement waits for the lock of another session for a day or a year.
   local patience = ("SET SESSION lock_wait_timeout = %d"):format(math.ceil(times.statement))
   member.run_unlogged(server, { patience, "CREATE DATABASE IF NOT EXISTS " .. M.MARKER })
+  -- A prepared XA transaction keeps its locks, so DROP DATABASE would wait for it.
   xa.discard(server)
   local statements = { patience, "SET SESSION foreign_key_checks = 0" }
   if server:is_mariadb() then
@@ -186,6 +189,7 @@ local function delete(ctx, job)
     end)
     return
   end
+  -- An applier that still runs would write into the databases while they are dropped and loaded.
   ctx:step("detach", { title = "stop the replication of " .. server.name,
     run = function() server.db:reset_replica { discard_relay_log = true } end })
   member.as_administrator(ctx, server, "old data", function()

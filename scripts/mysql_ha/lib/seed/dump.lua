@@ -31,7 +31,7 @@ function M.obstacle(job)
     is_mariadb and "MariaDB" or "MySQL", series) or nil
 end
 
---- The start of file names that no earlier rebuild has left.
+--- A prefix for file names that no earlier rebuild has used, so that its dump of the old data is not overwritten.
 ---@param job mysql_ha.Rebuild
 ---@param directory string
 ---@return string
@@ -98,6 +98,7 @@ function M.seed(ctx, job)
   local losses = dump(ctx, job.donor, path, true)
   -- A run of version 0.3.0 has no such check, and may have loaded and deleted its dump.
   if job.has_checks then
+    -- Before the deletion: a dump that the target rejects would leave it without any data.
     ctx:step("check the dump", {
       title = ("check that %s would accept the dump"):format(target.name), repeatable = true,
       run = function()
@@ -115,6 +116,7 @@ function M.seed(ctx, job)
         run = function()
           mysql.restore(target.db, path, { position = "seed", discard_history = true, repeatable = true,
             timeout = times.copy, on_progress = progress(ctx, "loaded"), local_file = target.route and true })
+          -- The marker is dropped last, so that a server with a partly loaded dump is never promoted.
           member.run_unlogged(target, { "DROP DATABASE IF EXISTS " .. data.MARKER })
         end,
       })

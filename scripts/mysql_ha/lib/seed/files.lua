@@ -92,6 +92,7 @@ function M.stage(ctx, job, method)
       host:mkdir(job.work, { mode = "0700", owner = owner[1], group = owner[2] })
       with_progress(ctx, job.size, function() return data.size(job.target, { job.work }) end,
         function() method.copy(job, new) end)
+      -- Written last, so that a resume does not start the server on a partial copy.
       host:write_file(mark, "")
     end,
     undo = function()
@@ -123,6 +124,7 @@ function M.swap(ctx, job)
   if not job.target_version then fence.lift(ctx, job.target) end
   member.start(ctx, job.target, true)
   if ctx.planning then return end
+  -- With a wrong --data-directory, the server has started on its old data, which would then count as rebuilt.
   ctx:require(job.target.name .. " runs on the copy", function()
     local directory = data.layout(job.target).directory
     return directory == job.directory, "its data directory is " .. directory

@@ -34,6 +34,7 @@ function M.obstacle(job)
     if missing then return ("programs on %s are %s"):format(server.name, missing) end
     local said = server:host():read { "mariadb-backup", "--version" }
     local found = (said.stdout .. said.stderr):match("(%d+%.%d+%.%d+)%-MariaDB")
+    -- Another version may not understand the server's redo log, and the copy would be unusable.
     if found ~= job.version then
       return ("mariadb-backup on %s has the version %s, not %s"):format(server.name, found or "unknown", job.version)
     end
@@ -89,6 +90,7 @@ function M.seed(ctx, job)
   local history = ctx:fact("history", function() return job.donor:value "@@GLOBAL.gtid_binlog_state" end)
   files.stage(ctx, job, M)
   files.swap(ctx, job)
+  -- The copied gtid_slave_pos lacks what the donor has written itself. From there, transactions would be applied twice.
   ctx:step("set the position", {
     title = "give " .. job.target.name .. " the GTID position of the copy", repeatable = true,
     run = function()

@@ -25,6 +25,7 @@ local function obstacle_to_files(job)
   local donor, target = job.donor, job.target
   if not (donor.runner and target.runner) then return "it needs ssh, and so settings.mysql_ha.service" end
   if donor.container or target.container then return (target.container and target or donor):why_no_files() end
+  -- A server may refuse to start on the data files of another version, or need an upgrade of them.
   if job.target_version and job.target_version ~= job.version then
     return ("%s runs %s, and %s runs %s"):format(target.name, job.target_version, donor.name, job.version)
   end
@@ -35,6 +36,7 @@ local function obstacle_to_files(job)
   if select(2, data.disk(target, job.directory)) == job.directory then
     return ("%s on %s is a mount point, so it cannot be renamed"):format(job.directory, target.name)
   end
+  -- The swap replaces only the data directory and the logs. Files elsewhere would not match the copy.
   for _, server in ipairs { donor, job.target_version and target or nil } do
     local variable = data.layout(server).elsewhere
     if variable then return ("%s of %s names files in another place"):format(variable, server.name) end

@@ -80,6 +80,7 @@ local function by_repeating(pair, of, where)
 end
 
 --- MySQL releases the locks of a transaction before gtid_executed has it. Until then, gtid_owned has it.
+--- Without this wait, the replica could be read before it has that transaction, and the row would look different.
 ---@param pair mysql_ha.Pair
 local function await_commits(pair)
   local owned = pair.primary:is_mariadb() and "" or pair.primary:value("@@GLOBAL.gtid_owned"):gsub("#%d+", "")
