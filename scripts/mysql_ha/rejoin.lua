@@ -114,12 +114,13 @@ local function join(ctx, group, target, primary, channel, directory, pair)
   local ran = ctx:fact("events", function()
     return { names = events.enabled(target), scheduler = target:value "@@GLOBAL.event_scheduler" }
   end)
+  -- Writes stop before the comparison, or a later write on the target would be neither found nor saved.
   ctx:step("stop writes", { title = "stop writes and events", repeatable = true,
     run = function() writes.stop(target) end })
   if pair and pair.is_closed then ring.drain(ctx, primary, target) end
   events.move(ctx, primary, ran.names, #ran.names > 0 and ran.scheduler == "ON")
   local extra = ctx:fact("extra transactions", function()
-    -- MySQL sends a transaction a moment before it counts as executed.
+    -- MySQL sends a transaction just before it is in gtid_executed. Without the pause, it could look errant.
     local first = transactions.extra(target, primary)
     if first ~= "" then ops.sleep("500ms") end
     return transactions.lacking(first, tostring(target:value "@@server_id"), primary:executed())
@@ -131,7 +132,11 @@ local function join(ctx, group, target, primary, channel, directory, pair)
     return assert(result.action)
   end
   local action = ctx:fact("decision", decide)
+  -- Otherwise the primary could still apply the target's extra transactions.
   if action.ring and action.ring.is_closed and extra ~= "" then ring.cut(ctx, primary, target, true) end
+  if action.stale_source and (extra ~= "" or action.obstacle) then
+    ring.cut(ctx, target, group:get(action.stale_source), true)
+  end
   if extra ~= "" then
     local is_harmless = ctx:fact("they are harmless", function()
       local request = { procedure = "declare_harmless", target = target.name, examines = true }
@@ -198,6 +203,7 @@ return procedure.define {
       ctx:require("the replication account works", function()
         return replication.can_log_in(primary, target, replication.settings(target) or channel)
       end)
+      -- Before a resume, the primary may have been replaced. The target could be the new one, and must stay writable.
       ctx:guard(primary.name .. " is still the primary", function()
         if ops.try(function() return primary:is_writable() end, { "mysql.*" }) then return true end
         return false, promotion.way_out(group, "it is down or read-only")

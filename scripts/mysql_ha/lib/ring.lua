@@ -16,20 +16,22 @@ function ring.is_declared(one, other)
   return #settings.two_way == 2 and list.contains(settings.two_way, one) and list.contains(settings.two_way, other)
 end
 
---- A step that removes the channel. A stopped one would start again with the server, and fetch what was to stay out.
+--- A step that removes the channel of one side. A channel that is only stopped would start again with the server, and
+--- fetch the errant transactions of the other side.
 ---@param ctx ops.procedure.Context
----@param primary mysql_ha.Server
----@param passive mysql_ha.Server
+---@param replica mysql_ha.Server  the side that loses its channel
+---@param source mysql_ha.Server
 ---@param discards boolean?  true: what it has received is errant. Otherwise that may be the last copy, and is applied
-function ring.cut(ctx, primary, passive, discards)
+function ring.cut(ctx, replica, source, discards)
   ctx:step("cut the ring", { repeatable = true,
-    title = ("remove the channel by which %s replicates from %s"):format(primary.name, passive.name),
-    run = function() primary.db:reset_replica { discard_relay_log = discards } end,
+    title = ("remove the channel by which %s replicates from %s"):format(replica.name, source.name),
+    run = function() replica.db:reset_replica { discard_relay_log = discards } end,
     -- Only a rejoin may close the ring again, because it compares the servers first.
     undo = function() end })
 end
 
 --- A step that waits until the primary has what clients wrote on the passive side, unless its channel is stopped.
+--- Without it, writes that are still in transit would count as errant, and be discarded with the channel.
 ---@param ctx ops.procedure.Context
 ---@param primary mysql_ha.Server
 ---@param passive mysql_ha.Server
@@ -140,7 +142,7 @@ function ring.connect(ctx, group, primary, passive)
         return follows and primary.db:replica_status().uses_gtid, seen
       end,
       run = function()
-        -- A resume may come after another change of the roles.
+        -- Before a resume, the roles may have changed. A channel from a writable server brings unchecked writes.
         if not ctx.planning and (passive:is_writable() or not primary:is_writable()) then
           ctx:fail(("%s is no longer the only writable side"):format(primary.name))
         end

@@ -1,7 +1,7 @@
 -- Whether to replace the primary, by which server, and what that could lose.
 local list = require "ops.list"
 local candidate, history = require "mysql_ha.lib.decision.candidate", require "mysql_ha.lib.decision.history"
-local topology = require "mysql_ha.lib.decision.topology"
+local pair, topology = require "mysql_ha.lib.decision.pair", require "mysql_ha.lib.decision.topology"
 local switchover, verdict = require "mysql_ha.lib.decision.switchover", require "mysql_ha.lib.decision.verdict"
 
 local failover = {}
@@ -95,7 +95,8 @@ local function obstacle(view, old)
   end
 
   -- If only opshost has lost its connection, the fence would kill a primary that serves its clients.
-  local is_useless = cannot_commit(old) or old.state == "up" and not roles.primary and roles.head ~= old
+  local is_useless = cannot_commit(old) or old.state == "up" and not roles.primary
+    and (roles.head ~= old or pair.obstacle_to_reopening(view, old) ~= nil)
   for _, name in ipairs { old.name, unpack(rivals_of(view, old)) } do
     local member = view.by_name[name]
     listener = view:listener(member)

@@ -77,6 +77,14 @@ local function of_diverged_heads(view, last)
     view.silent[1] and "Start the servers that are down. " or "", table.concat(choices, "; ")))
 end
 
+--- Whether the last primary may also have been the passive side of a pair, whose other side still works.
+---@param view mysql_ha.View
+---@return boolean
+local function is_in_doubt(view)
+  local writer = view.pair and view.by_name[view.pair.doubtful or ""]
+  return writer ~= nil and view.roles.last == view:partner(writer)
+end
+
 ---@param view mysql_ha.View
 ---@return mysql_ha.Finding
 local function without_primary(view)
@@ -84,6 +92,7 @@ local function without_primary(view)
   if view:is_undecided() and (not rivals[1] and not last or rivals[1] and view:partner(rivals[1])) then
     return pair.without_head(view)
   end
+  if is_in_doubt(view) then return pair.in_doubt(view, silence_of(last --[[@as mysql_ha.Member]])) end
   if rivals[1] then
     return view:finding(rivals[1], ("%s are writable, and each has writes that the other lacks. Choose the one that "
       .. "stays, and rejoin the other: %s"):format(table.concat(topology.names(rivals), " and "), table.concat(
@@ -243,8 +252,12 @@ function health.findings(view)
   local function add(finding) found[#found + 1] = finding end
   if not primary then add(without_primary(view)) end
   for _, member in ipairs(view.roles.strays) do
-    add(view:finding(member, primary and ("%s and %s are writable"):format(primary.name, member.name)
-      or member.name .. " is writable, and is not the primary", primary and "rejoin --target " .. member.name))
+    if primary then
+      add(view:finding(member, ("%s and %s are writable"):format(primary.name, member.name),
+        "rejoin --target " .. member.name))
+    elseif not (is_in_doubt(view) and member.name == view.pair.doubtful) then
+      add(view:finding(member, member.name .. " is writable, and is not the primary"))
+    end
   end
   if primary then
     local ranked, commits = { {}, {}, {}, {}, {} }, of_commits(view, primary)

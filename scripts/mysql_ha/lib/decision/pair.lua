@@ -12,6 +12,7 @@ local pair = {}
 ---@field is_ring boolean  true: both sides answer, and point to each other
 ---@field head string?  the side that counts as having no source; nil: the facts do not show one
 ---@field channel mysql_ha.Channel?  by which the head replicates from the other side
+---@field doubtful string?  without a head: a writable side, of which only the operator knows whether it has the clients
 
 ---@param member mysql_ha.Member
 ---@param other mysql_ha.Member
@@ -48,6 +49,16 @@ local function sides_of(members, declared)
   return nil, nil, false
 end
 
+---@param members mysql_ha.Member[]
+---@param source mysql_ha.Member
+---@param partner mysql_ha.Member
+---@return mysql_ha.Member[]  the servers outside of the pair that point to this side
+local function followers(members, source, partner)
+  return list.filter(members, function(member)
+    return member ~= partner and member.replica ~= nil and member.replica.source == source.name
+  end)
+end
+
 --- A writable server whose partner is silent may be a passive side that was never read-only, next to a dead primary.
 --- That needs a failover, or the last writes of the partner would be left out.
 ---@param members mysql_ha.Member[]
@@ -57,12 +68,27 @@ end
 ---@return boolean
 local function may_have_been_primary(members, writer, silent, request)
   if request.old == silent.name or silent.writable then return true end
+  -- Unapplied transactions in its relay log may be the last acknowledged writes of the silent side.
   if transactions.lacking(writer.received, "", writer.executed) ~= "" then return true end
   local logged = silent.log and silent.log.gtids
   if logged and transactions.lacking(logged, silent.id or "", writer.received) ~= "" then return true end
-  return #list.filter(members, function(member)
-    return member ~= writer and member.replica ~= nil and member.replica.source == silent.name
+  return #list.filter(followers(members, silent, writer), function(member)
+    local _, replicated = topology.own(member.received, member)
+    return transactions.lacking(replicated, member.id, writer.received) ~= ""
   end) > 0
+end
+
+--- Replicas usually follow the primary, but a site may also keep them below the passive side. So replicas of the silent
+--- side alone prove nothing: a failover could interrupt a working primary, and a rejoin could overlook a dead one.
+---@param members mysql_ha.Member[]
+---@param one mysql_ha.Member
+---@param other mysql_ha.Member
+---@param request mysql_ha.Request
+---@return boolean
+local function is_doubtful(members, one, other, request)
+  return one.writable == true and other.state ~= "up" and points_to(one, other)
+    and #followers(members, other, one) > 0 and #followers(members, one, other) == 0
+    and not may_have_been_primary(members, one, other, request)
 end
 
 ---@param members mysql_ha.Member[]
@@ -72,7 +98,9 @@ end
 ---@return boolean
 local function is_head(members, one, other, request)
   if not points_to(one, other) then return false end
-  if other.state ~= "up" then
+  if is_doubtful(members, one, other, request) then
+    return request.procedure == "rejoin" and request.target ~= one.name
+  elseif other.state ~= "up" then
     return one.writable == true and not may_have_been_primary(members, one, other, request)
   end
   if not points_to(other, one) then return false end
@@ -99,7 +127,11 @@ function pair.open(facts, settings, request)
     is_ring = points_to(first, second) and points_to(second, first) }
   return { selection = facts.selection, members = list.map(facts.members, function(member)
     local other = member == first and second or member == second and first
-    if not other or not is_head(facts.members, member, other, request or {}) then return member end
+    if not other then return member end
+    if not is_head(facts.members, member, other, request or {}) then
+      if is_doubtful(facts.members, member, other, request or {}) then found.doubtful = member.name end
+      return member
+    end
     found.head, found.channel = member.name, member.replica
     local head = {}
     for field, value in pairs(member) do head[field] = value end
@@ -123,13 +155,14 @@ function pair.obstacle_to_reopening(view, head)
   return lacking ~= "" and ("%s lacks %s of %s"):format(head.name, lacking, other.name) or nil
 end
 
---- The command for a read-only side that was the primary: it is reopened, or replaced if it lacks transactions.
+--- The command for a side that was the primary: it is reopened, or replaced if it is silent or lacks transactions.
 ---@param view mysql_ha.View
 ---@param name string
 ---@return string
 local function if_it_was(view, name)
-  local words, refusal = "repair --primary " .. name, view.reconsider({ procedure = "repair", primary = name }).refusal
-  if refusal and not (refusal.command or ""):find(words, 1, true) then
+  local is_up, words = view.by_name[name].state == "up", "repair --primary " .. name
+  local refusal = is_up and view.reconsider({ procedure = "repair", primary = name }).refusal or nil
+  if not is_up or refusal and not (refusal.command or ""):find(words, 1, true) then
     words, refusal = "failover --old " .. name, view.reconsider({ procedure = "failover", old = name }).refusal
   end
   if refusal and not refusal.command then return ("if it was %s, %s"):format(name, refusal.text) end
@@ -151,6 +184,19 @@ function pair.without_head(view)
   local choices = list.map(names, function(name) return if_it_was(view, name) end)
   return view:finding(first, ("no server is writable, and %s. Find out which was the primary: %s"):format(text,
     table.concat(choices, "; ")))
+end
+
+--- The finding of a pair with a doubtful side.
+---@param view mysql_ha.View
+---@param silence string  describes the other side
+---@return mysql_ha.Finding
+function pair.in_doubt(view, silence)
+  local writer = view.by_name[view.pair.doubtful]
+  local silent = view:partner(writer) --[[@as mysql_ha.Member]]
+  local follower = followers(view.up, silent, writer)[1].name
+  return view:finding(silent, ("%s. %s is writable, but %s replicates from %s, so either side may be the primary. Find "
+    .. "out which one the clients use: if it is %s, run `%s`; %s"):format(silence, writer.name, follower, silent.name,
+    writer.name, view:command("rejoin --target " .. follower), if_it_was(view, silent.name)))
 end
 
 --- What is wrong with the channel of the primary. No write depends on that channel, so this stops no procedure.

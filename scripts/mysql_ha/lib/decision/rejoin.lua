@@ -57,6 +57,7 @@ function rejoin.obstacle(member, source)
   if member.disk then return ("its disk is full (%s); free space there"):format(member.disk) end
   local difference = rejoin.difference(member, source)
   if difference then return difference, true end
+  -- A change of the source stops the applier, and that would wait for the lock.
   if member.lock then return "it is blocked by " .. member.lock end
   local has_backlog = member.received ~= member.executed
   if not source.purged then
@@ -91,6 +92,15 @@ function rejoin.rebuild_words(view, member, primary, will_connect)
   return "rebuild --target " .. member.name .. (stalls and " --allow-stall" or "")
 end
 
+--- Whether a member is in a ring without the primary, as a pair is after a failover to a third server. A rebuild
+--- refuses a server that has replicas, so neither side could be rebuilt unless a rejoin opens that ring.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return boolean
+local function is_in_stale_ring(view, member)
+  return view:is_below(member, member) and not view:is_below(member, view.roles.primary)
+end
+
 --- A finding about a member that needs a rebuild. While it has replicas, their findings have the next command.
 ---@param view mysql_ha.View
 ---@param member mysql_ha.Member
@@ -99,7 +109,7 @@ end
 ---@return mysql_ha.Finding
 function rejoin.of_damage(view, member, text, words)
   local replica = view:replicas_of(member)[1]
-  if not replica then return view:finding(member, text, words) end
+  if not replica or is_in_stale_ring(view, member) then return view:finding(member, text, words) end
   return view:finding(member, ("%s. It can be rebuilt when %s no longer replicates from it"):format(text, replica.name))
 end
 
@@ -131,6 +141,7 @@ end
 ---@field obstacle mysql_ha.Finding?  why the target is not attached, after its writes have stopped
 ---@field rebuild string  the command that rebuilds the target
 ---@field own string  what the target has written and lost, such as the end of its log in a crash
+---@field stale_source string?  a replica of the target that is also its source; a target that is not attached leaves it
 ---@field ring { is_closed: boolean }?  the two are a pair. is_closed: the primary has its channel from the target
 
 ---@param view mysql_ha.View
@@ -160,6 +171,7 @@ function rejoin.decide(view, request)
   end
   local is_up = target.state == "up"
   return { ring = view:partner(primary) == target and { is_closed = view.pair.head == primary.name } or nil,
+    stale_source = is_in_stale_ring(view, target) and view.source[target].name or nil,
     primary = primary.name, obstacle = is_up and rejoin.finding(view, target) or nil,
     rebuild = view:command(rejoin.rebuild_words(view, target, primary)),
     own = is_up and transactions.lacking(topology.own(primary.executed, target), "", target.executed) or "" }

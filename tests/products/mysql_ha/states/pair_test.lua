@@ -13,7 +13,7 @@ t.test("every fate of the primary ends with a closed ring, or with a primary out
   local found, turn = search.new(decide), 0
   for _, fate in ipairs(space.FATES) do
     for _, name in ipairs(CONDITIONS) do
-      for _, third in ipairs { false, space.CONDITIONS.healthy } do
+      for _, third in ipairs { false, space.CONDITIONS.healthy, space.CONDITIONS.chained } do
         turn = turn + 5
         found:play({ site = space.SITES[turn % #space.SITES + 1], history = space.HISTORIES.pair, fate = fate,
           conditions = { space.CONDITIONS[name], third or nil } }, { switches_over = true })
@@ -54,6 +54,24 @@ t.test("the writes of a primary are not errant because it points to its dead pas
   servers.write(world, world.db1)
   world.db1.is_writable = false
   t.equal(procedures.decide(world, { procedure = "failover" }).action.new, "db1")
+end)
+
+t.test("a replica below the dead side does not decide which side was the primary", function()
+  for _, site in ipairs(space.SITES) do
+    local pair = site.name .. " | pair | "
+    t.equal(commands(pair .. "db1: up | db2: dead | db3: chained"), { "rejoin --target db3", "rejoin --target db2" })
+    t.equal(commands(pair .. "db1: up | db2: dead | db3: chained | db4: healthy"),
+      { "rejoin --target db3", "rejoin --target db2" })
+    t.equal(commands(pair .. "db1: dead | db2: writable | db3: healthy")[1]:match("^%l+"), "failover")
+  end
+end)
+
+t.test("a replica that has more than the writable side shows that the dead one was the primary", function()
+  local world = space.build(space.parse(
+    "MySQL, asynchronous, no ssh | pair | db1: dead | db2: writable and behind | db3: healthy"))
+  world.decide = decide
+  t.equal(require("products.mysql_ha.states.procedures").decide(world).findings[1].command,
+    "opshost run mysql_ha.failover --accept-loss")
 end)
 
 t.test("a writable side with a backlog from the dead one needs a failover", function()

@@ -219,7 +219,9 @@ function procedures.rejoin(world, request)
   local action, facts = result.action, survey.facts(world)
   local primary, member = world[action.primary], facts.members[tonumber(target.id)]
   local lacking = require("mysql_ha.lib.transactions").lacking
-  if lacking(member.received, member.id, facts.members[tonumber(primary.id)].executed) ~= "" then
+  local has_extra = lacking(member.received, member.id, facts.members[tonumber(primary.id)].executed) ~= ""
+  if action.stale_source and (has_extra or action.obstacle) then target.channel = nil end
+  if has_extra then
     if action.ring and action.ring.is_closed then primary.channel = nil end
     local is_harmless = decide(world, { procedure = "declare_harmless", target = target.name }).action
     return { command = is_harmless and "opshost run mysql_ha.declare_harmless --target " .. target.name

@@ -185,6 +185,46 @@ passive_fails() {
   end_writing db1 db2 db3
 }
 
+passive_with_a_replica_fails() {
+  ring
+  q db3 "STOP SLAVE; CHANGE MASTER TO MASTER_HOST = '$LAB_HA_DB2'; START SLAVE"
+  site "$LOGIN, service = 'mysql', two_way = { 'db1', 'db2' }"
+  q db1 "SET GLOBAL $(q db1 "SHOW VARIABLES LIKE 'rpl_semi_sync_%_enabled'" | grep -Eo '^\w*(master|source)_enabled') = OFF"
+  begin_writing
+  crash db2
+  for host in db1 db3; do wait_until is_deaf $host; done
+  ha status
+  mentions "if it is db1, run \`opshost run mysql_ha.rejoin --target db3\`; if it was db2, run \`opshost run mysql_ha.failover --old db2"
+  as_planned rejoin --target db3
+  follows "db2 is down"
+  exits 0 "the passive side is started"
+  is_ring db1 "after its start"
+  end_writing db1 db2 db3
+}
+
+# db1 fetches the errant write of db2 when it starts, so each side needs a rebuild and has the other as a replica.
+both_sides_are_replaced() {
+  ring
+  crash db1
+  for host in db2 db3; do wait_until is_deaf $host; done
+  on_replica db2 'INSERT INTO app.t VALUES (66)'
+  ha failover --to db3 --allow-async --accept-loss --yes
+  exits 0 "a failover to the third server"
+  insert db3 2
+  ha rejoin --target db1
+  mentions "continue with \`opshost run mysql_ha.rejoin --target db2\`"
+  ha rejoin --target db2
+  mentions "continue with \`opshost run mysql_ha.rebuild --target db2\`"
+  ha rebuild --target db2 --yes
+  exits 0 "a rebuild of db2"
+  follows "db1 has errant transactions"
+  mentions "continue with \`opshost run mysql_ha.rebuild --target db1\`"
+  ha rebuild --target db1 --yes
+  exits 0 "a rebuild of db1"
+  is_healthy "after both rebuilds"
+  serves db3 1,2 db1 db2
+}
+
 # On MariaDB, the ANALYZE and the INSERT have one number, which stops both appliers.
 analyzed() {
   DOMAINS="0 0" ring
@@ -267,7 +307,8 @@ with_keepalived() {
 }
 
 for part in ${PARTS:-switches gives_up fails_over keeps_the_tail_out fails_over_in_one_domain both_writable \
-  primary_restarts passive_fails analyzed outside chain killed with_keepalived}; do
+  primary_restarts passive_fails passive_with_a_replica_fails both_sides_are_replaced analyzed outside chain killed \
+  with_keepalived}; do
   echo "-- $part"
   "$part"
 done
