@@ -125,7 +125,7 @@ return function(target, path, options, spec)
 
   local function read()
     return probe.path(target, path, { follow = spec.follow, limit = spec.limit, owner = options.owner,
-      group = options.group, timeout = options.timeout })
+      group = options.group, timeout = options.timeout, ignores_acl = options.mode ~= nil })
   end
 
   local function read_path()

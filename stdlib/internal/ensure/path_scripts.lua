@@ -20,6 +20,13 @@ gid_of() {
     if has getent; then getent group "$1"; else cat /etc/group; fi | awk -F: -v g="$1" '$1 == g { print $3; exit }';;
   *) echo "$1";; esac
 }
+# Every step needs the effective ids, and reading them saves two programs.
+own_uid= own_gid=
+if [ -r /proc/self/status ]; then
+  while read -r field _ effective _; do
+    case $field in Uid:) own_uid=$effective;; Gid:) own_gid=$effective; break;; esac
+  done </proc/self/status
+fi
 ]]
 
 --- Lists a directory without what a step has staged there, and without the lost+found of its file system.
@@ -35,8 +42,7 @@ entries() {
 }
 ]]
 
---- Arguments: path, "follow" or "", the largest size whose content is printed, owner, group.
-scripts.PROBE = IDS .. scripts.ENTRIES .. [[
+local PROBE = IDS .. scripts.ENTRIES .. [[
 case $1 in /*) path=$1;; *) path=$PWD/$1;; esac
 links=0
 while [ -n "$2" ] && [ -L "$path" ]; do
@@ -51,11 +57,10 @@ while [ ! -d "$top/" ]; do
 done
 cd -P "$top/" 2>/dev/null || fail 1 "$top: Permission denied"
 path=${PWD%/}${path#"$top"}
-printf '%s\n' "$path" "${PWD%/}" "${4:+$(uid_of "$4")}" "${5:+$(gid_of "$5")}"
-id -u
+printf '%s\n' "$path" "${PWD%/}" "${4:+$(uid_of "$4")}" "${5:+$(gid_of "$5")}" "${own_uid:-$(id -u)}"
 if [ ! -e "$path" ] && [ ! -L "$path" ]; then
-  if [ -g . ]; then stat -c 'absent %g' .; echo setgid; else echo "absent $(id -g)"; fi
-  case $(ls -ld .) in ??????????+*) echo acl;; esac
+  if [ -g . ]; then stat -c 'absent %g' .; echo setgid; else echo "absent ${own_gid:-$(id -g)}"; fi
+  report_acl
   exit
 fi
 info=$(stat -c '%a %u %g %U:%G %i.%Y/%s' "$path")
@@ -68,6 +73,12 @@ elif [ ! -f "$path" ]; then printf 'special %s\n' "$info"
 elif [ "${info##*/}" -le "$3" ]; then printf 'file %s\n' "$info"; exec cat "$path"
 else printf 'large %s\n' "$info"; sha256sum <"$path"; fi
 ]]
+
+--- Arguments: path, "follow" or "", the largest size whose content is printed, owner, group.
+scripts.PROBE = "report_acl() { case $(ls -ld .) in ??????????+*) echo acl;; esac; }\n" .. PROBE
+
+--- The same with one program less, for a path that does not inherit its mode from the directory above it.
+scripts.PROBE_WITHOUT_ACL = "report_acl() { :; }\n" .. PROBE
 
 --- Arguments: the backup, the staging directory. Prints `before`, whether anything is staged, $access and `after`.
 scripts.READ_BACKUP = backups.INSPECT .. [[
@@ -258,9 +269,10 @@ state "$new"; save "cp -a" "$state"; commit
 scripts.DIRECTORY = scripts.FORWARD .. [[
 if [ "$expected" = absent ]; then
   open_stage; (umask 022; mkdir "$new"); own "$new"
-  if [ "$mode" = inherit ]; then state "$new"; save "" "$state"; commit; exit; fi
-  chmod "0000$mode" "$new"; state "$new"; made=$state
+  [ "$mode" = inherit ] || chmod "0000$mode" "$new"
+  state "$new"; made=$state
   # Only a writable directory can be moved.
+  case $mode in inherit|*[2367]??) save "" "$made"; commit; exit;; esac
   chmod u+w "$new"; state "$new"; save "" "$made" "$state"; commit
 else
   set -- $expected

@@ -44,6 +44,7 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field owner string?
 ---@field group string?
 ---@field timeout number?
+---@field ignores_acl boolean?  true: the caller does not need `has_acl`
 ---@field extend fun(command: ensure.Command)?  changes the command into one that reads more
 
 local probe = {}
@@ -81,8 +82,8 @@ end
 ---@param touches string?
 ---@return ensure.Probe
 local function read(target, path, options, touches)
-  local command = { script = scripts.PROBE, what = "read " .. path, touches = touches,
-    timeout = options.timeout,
+  local command = { script = options.ignores_acl and scripts.PROBE_WITHOUT_ACL or scripts.PROBE,
+    what = "read " .. path, touches = touches, timeout = options.timeout,
     args = { "probe", path, options.follow and "follow" or "", tostring(options.limit or 0), options.owner or "",
       options.group or "" } }
   if options.extend then options.extend(command) end
