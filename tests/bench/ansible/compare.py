@@ -6,6 +6,7 @@ run. The second run finds the files unchanged, and Ansible still has its connect
 import asyncio
 import os
 import pathlib
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -78,6 +79,13 @@ def new_root():
     return root
 
 
+def median_times(work):
+    """Of the first run, the second run, and a run with only the login and the command."""
+    rounds = [[opshost(work, procedure, root)[0] for procedure in ("tasks.lua", "tasks.lua", "login.lua")]
+              for root in [new_root() for _ in range(7)]]
+    return [statistics.median(times) for times in zip(*rounds)]
+
+
 def files_of(root):
     return {path.relative_to(root): (path.lstat().st_mode, path.read_bytes()) for path in root.glob("*/*")}
 
@@ -102,8 +110,9 @@ def measure(work):
                 give_up(f"the files in {our_root} and {their_root} differ")
             yield report(f"five tasks on 20 hosts, {label}, {run}", ours, theirs / RECORDED[label][run], "s",
                          f"Ansible {theirs:.1f} s (1/{theirs / ours:.1f}); load {os.getloadavg()[0]:.1f}")
-        least, _ = opshost(work, "login.lua", our_root)
-        print(f"{'only the login and the command, ' + label:52} {least:10.2f} s", flush=True)
+        first, second, least = median_times(work)
+        print(f"{'only the login and the command, ' + label:52} {least:10.2f} s   five tasks: first run "
+              f"{first / least:.2f} x, second run {second / least:.2f} x", flush=True)
     seconds = []
     for port in PORT, start_proxy(22902, 0.4):
         configure(work, port)
