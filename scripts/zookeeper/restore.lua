@@ -29,6 +29,34 @@ local function position_of(member)
   return last, math.max(tonumber(last:sub(1, 8), 16), tonumber(accepted or "") or 0)
 end
 
+--- What the restore would discard of a serving quorum; nil: there is none.
+---@param ensemble zookeeper.Group
+---@param backup zookeeper.Backup
+---@return string? loss
+---@return boolean? is_current  the quorum has reached the backup's position, so --accept-loss does not replace it
+local function quorum_loss(ensemble, backup)
+  local survey = health.survey(ensemble)
+  if not survey.leader then return nil end
+  if survey.by_name[survey.leader].zxid < backup.zxid then
+    return survey.leader .. " leads a quorum that has started again from older data or none", false
+  end
+  return ("the ensemble has a quorum, led by %s. For one damaged member use zookeeper.rebuild. To replace the data of a"
+    .. " working ensemble, stop its members first"):format(survey.leader), true
+end
+
+--- What the restore would discard of a member's files; nil: the backup has all of its writes.
+---@param member zookeeper.Member
+---@param directory string
+---@param backup zookeeper.Backup
+---@return string? loss
+---@return integer epoch  the highest one that it has accepted
+local function member_loss(member, directory, backup)
+  if member.layout.error then return member.name .. " cannot be read, and may have newer data", 0 end
+  local last, accepted = position_of(member)
+  return last > backup.zxid and member.name .. " has newer data, up to " .. health.zxid_text(last)
+    or backups.other_history(member, directory, backup), accepted
+end
+
 --- What the restore would discard, and the epoch in which it continues.
 ---@param ctx ops.procedure.Context
 ---@param ensemble zookeeper.Group
@@ -36,25 +64,31 @@ end
 ---@param backup zookeeper.Backup
 ---@return { losses: string[], epoch: integer }
 local function compare(ctx, ensemble, directory, backup)
-  local survey, losses, epoch = health.survey(ensemble), {}, tonumber(backup.zxid:sub(1, 8), 16)
+  local quorum, is_current = quorum_loss(ensemble, backup)
+  if quorum and is_current then ctx:refuse(quorum) end
+  local losses, epoch = { quorum }, tonumber(backup.zxid:sub(1, 8), 16)
   for _, member in ipairs(ensemble.members) do
-    local state = survey.by_name[member.name]
-    if member.name == survey.leader and state.zxid >= backup.zxid then
-      ctx:refuse(("the ensemble has a quorum, led by %s. For one damaged member use zookeeper.rebuild. To replace"
-        .. " the data of a working ensemble, stop its members first"):format(member.name))
-    elseif member.name == survey.leader then
-      losses[#losses + 1] = member.name .. " leads a quorum that has started again from older data or none"
-    end
-    if member.layout.error then
-      losses[#losses + 1] = member.name .. " cannot be read, and may have newer data"
-    else
-      local last, accepted = position_of(member)
-      epoch = math.max(epoch, accepted)
-      losses[#losses + 1] = last > backup.zxid and member.name .. " has newer data, up to " .. health.zxid_text(last)
-        or backups.other_history(member, directory, backup)
-    end
+    local loss, accepted = member_loss(member, directory, backup)
+    losses[#losses + 1], epoch = loss, math.max(epoch, accepted)
   end
   return { losses = losses, epoch = epoch + EPOCH_MARGIN }
+end
+
+--- Allows the changes of `body` only while a new run would be allowed too. Members can boot, form a quorum and
+--- acknowledge writes while the operator is deciding, or between an interruption and its resume.
+---@param ctx ops.procedure.Context
+---@param ensemble zookeeper.Group
+---@param job { from: string, backup: zookeeper.Backup, accept_loss: boolean }
+---@param replaced zookeeper.Member?  whose files `body` replaces. Those of the others are being moved at the same time
+---@param body function
+local function guard(ctx, ensemble, job, replaced, body)
+  ctx:guard(replaced and "no quorum has formed, and no data is newer" or "no quorum has formed", function()
+    local loss, is_current = quorum_loss(ensemble, job.backup)
+    if is_current then return false, loss end
+    if job.accept_loss then return true, loss or "none" end
+    loss = loss or replaced and member_loss(replaced, job.from, job.backup)
+    return not loss, loss and loss .. ". To discard that, abandon this run and restore with --accept-loss" or "none"
+  end, body)
 end
 
 --- Refuses a backup with which a member would not start: that would show only after the point of no return.
@@ -156,22 +190,27 @@ return procedure.define {
       end)
     end
 
-    local job = { from = p.from, backup = backup, old = files.name_for_old(ctx, members), epoch = found.epoch }
+    local job = { from = p.from, backup = backup, old = files.name_for_old(ctx, members), epoch = found.epoch,
+      accept_loss = p.accept_loss }
     job.addition = ctx:fact("addition to the snapshot", function() return backups.config_addition(p.from, backup) end,
       { if_unrecorded = false })
     -- Each phase ends on all members before the next begins. So a failed upload stops no server, and no server still
     -- runs with the old data when the first member is cleared.
     on_all("prepare", function(member) upload(ctx, member, job) end)
-    on_all("stop", function(member) member:ensure_stopped(ctx) end)
-    -- The quorum may have come back while the operator was deciding.
+    on_all("stop", function(member) guard(ctx, ensemble, job, nil, function() member:ensure_stopped(ctx) end) end)
+    -- All members are compared before the first one is cleared, so that a refusal leaves all files in place.
     ctx:require("no member has got newer data", function()
       local losses = p.accept_loss and {} or compare(ctx, ensemble, p.from, backup).losses
       return losses[1] == nil, losses[1] or "none"
     end)
-    on_all("clear", function(member) files.set_aside(ctx, member, job.old) end)
+    on_all("clear", function(member)
+      guard(ctx, ensemble, job, member, function() files.set_aside(ctx, member, job.old) end)
+    end)
     on_all("install", function(member)
-      ctx:step("install", { title = "make the backup the member's data", repeatable = true, impact = "none",
-        run = function() files.install(member, job.old) end, undo = function() end })
+      guard(ctx, ensemble, job, member, function()
+        ctx:step("install", { title = "make the backup the member's data", repeatable = true, impact = "none",
+          run = function() files.install(member, job.old) end, undo = function() end })
+      end)
     end)
 
     ctx:point_of_no_return("start", "the restored ensemble then acknowledges writes that the old files lack")

@@ -112,3 +112,23 @@ t.test("no member starts before all have the backup", function(site)
   site:run(RESTORE, YES)
   t.equal(state.all "starts", { 1, 1, 1 })
 end)
+
+t.test("a quorum that returns after the comparison is not stopped, also with --accept-loss", function(site)
+  local state = lost_quorum(site, 4)
+  site:run({ "zookeeper.restore", from = "/backup", accept_loss = true },
+    { inventory = SITE.inventory, fails = "answer.needed" })
+  for i = 2, 3 do state[i].host.services.zookeeper, state[i].was_running = "running", true end
+  contains(site:resume({ yes = true, fails = "procedure.guard" }).error.message, "has a quorum, led by zk1")
+  t.equal(state.stops, {})
+end)
+
+for phase, script in pairs { clear = "touch ", install = "incoming.*sync" } do
+  t.test("a resume in the phase " .. phase .. " keeps writes that came after the last comparison", function(site)
+    local state, newer = lost_quorum(site, 4), samples.log("own", { 1, 1, 9 })
+    state[3].host:once("run", t.like(script), t.error "ssh.exit")
+    site:run(RESTORE, { inventory = SITE.inventory, yes = true, fails = "ssh.exit" })
+    state[3].host.files[LOG] = newer
+    contains(site:resume({ yes = true, fails = "procedure.guard" }).error.message, "zk3 has newer data")
+    t.equal(state[3].host.files[LOG], newer)
+  end)
+end
