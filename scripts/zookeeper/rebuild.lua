@@ -52,21 +52,25 @@ return procedure.define {
     local hangs = ctx:fact("hangs", function() return found ~= nil and found.state == "hanging" end,
       { if_unrecorded = false })
 
+    -- Between an interruption and its resume, stale and empty members can form a quorum. So the guards apply all rules
+    -- of a rebuild until the files are moved.
+    local rebuild = { action = "rebuild", accept_loss = p.accept_loss }
+    local function restart(facts) return decision.decide(facts, { action = "restart", target = member.name }) end
     -- If the others lose their quorum, the guards must not block a rollback. It may start the stopped member if the
     -- rules of a restart allow that. It may move the old files back only if the member has no new log, which could
-    -- contain acknowledged writes.
-    guard.around(ctx, ensemble, member, "stop", function()
+    -- contain acknowledged writes, and no snapshot with the only copy of a write.
+    guard.around(ctx, ensemble, member, rebuild, function()
       if hangs then
         ctx:step("kill", { title = "kill the server, which does not answer", repeatable = true, impact = "none",
           run = function() member:kill() end, undo = function() member:start() end })
       end
       member:ensure_stopped(ctx)
-    end, function(_, facts) return not decision.decide(facts, { action = "restart", target = member.name }).refusal end)
-    guard.around(ctx, ensemble, member, "stop", function() files.set_aside(ctx, member, old) end,
-      function() return not files.has_log(member) end)
+    end, function(_, facts) return not restart(facts).refusal end)
+    guard.around(ctx, ensemble, member, rebuild, function() files.set_aside(ctx, member, old) end,
+      function(_, facts) return not files.has_log(member) and restart(facts).rule ~= "copy" end)
 
     ctx:point_of_no_return("start empty", member.name .. " then acknowledges writes that its old files lack")
-    guard.around(ctx, ensemble, member, "stop", function()
+    guard.around(ctx, ensemble, member, { action = "stop" }, function()
       ctx:step("start", { repeatable = true, timeout = settings.times.start, every = 0.5,
         run = function() member:start() end,
         verify = function() return health.stay_in_sync(ensemble, { member }) end })

@@ -262,7 +262,7 @@ end
 ---@param is_harmless (fun(member: zookeeper.Member): boolean)?  allows them without that quorum, if the member is down
 function health.guard(ctx, group, member, body, is_harmless)
   -- guard.lua needs this module.
-  require("zookeeper.lib.guard").around(ctx, group, member, "stop", body, is_harmless)
+  require("zookeeper.lib.guard").around(ctx, group, member, { action = "stop" }, body, is_harmless)
 end
 
 return health

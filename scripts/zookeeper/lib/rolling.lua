@@ -166,7 +166,7 @@ local function restart_one(ctx, group, turn, how)
     return health.stay_in_sync(group, { member })
   end
   local impact = "its clients reconnect; the leader's restart pauses writes for an election"
-  guard.around(ctx, group, member, "restart", function()
+  guard.around(ctx, group, member, { action = "restart" }, function()
     if turn.doomed then files.copy_logs(ctx, member, turn.doomed, health.zxid_text(turn.doomed.zxid)) end
     local handled = ctx:handler("restart with the changes", { run = restart, verify = is_back, undo = restart,
       verify_undo = was_back, timeout = times.start, every = 0.5, impact = impact },

@@ -69,6 +69,25 @@ t.test("a member that stale and empty ones have outvoted is neither started nor 
   site:run({ "zookeeper.rebuild", target = "zk3", accept_loss = true }, SITE)
 end)
 
+for _, has_log in ipairs { true, false } do
+  t.test("a resumed rebuild keeps what has become the only copy, in a " .. (has_log and "log" or "snapshot"),
+    function(site)
+      local state = files_model.ensemble(site)
+      state[3].host:once("run", t.like "touch ", t.error "ssh.exit")
+      site:run({ "zookeeper.rebuild", target = "zk3" }, { inventory = SITE.inventory, fails = "ssh.exit" })
+      for i = 1, 2 do give(state[i], 2, { { 1, 1, 2 } }, { { 2, 1, 1 } }) end
+      give(state[2], 2)
+      state[2].host.files[CURRENT .. "snapshot.200000001"] = samples.snapshot "tree"
+      if not has_log then
+        give(state[3], 1)
+        state[3].host.files[CURRENT .. "snapshot.100000005"] = samples.snapshot "tree"
+      end
+      local result = site:resume { fails = "procedure.guard" }
+      contains(result.error.message, "zk3 may have the only copy of some writes")
+      t.equal(result.changes, {})
+    end)
+end
+
 t.test("settings that zoo.cfg cannot set are refused, and a whitelist needs no srvr", function(site)
   files_model.ensemble(site)
   t.equal(refused(site, { "zookeeper.restart", set = "jute.maxbuffer=4194304" }), "jute.maxbuffer has no effect in "
