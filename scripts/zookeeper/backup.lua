@@ -3,7 +3,8 @@ local data, list, machine = require "data", require "ops.list", require "local"
 local procedure = require "ops.procedure"
 local files, format = require "zookeeper.lib.files", require "zookeeper.lib.format"
 local group, health = require "zookeeper.lib.group", require "zookeeper.lib.health"
-local layout = require "zookeeper.lib.layout"
+local decision, layout = require "zookeeper.lib.decision", require "zookeeper.lib.layout"
+local survey = require "zookeeper.lib.survey"
 local param = procedure.param
 
 -- Reads lines "LENGTH NAME". It cuts off the preallocated or torn end of each log, and deletes unused copies.
@@ -13,33 +14,65 @@ while read -r length name; do
   if [ "$length" = 0 ]; then rm -f -- "$name"; else truncate -s "$length" -- "$name" && sync -- "$name"; fi
 done]]
 
---- Chooses a voter that is in sync: a stale member lacks the newest writes, and an observer need not write a log. A
---- follower is preferred, to keep the load off the leader.
+--- Why a member cannot be the source; nil: it can.
+---@param facts zookeeper.Facts
+---@param member zookeeper.Member
+---@param wanted string?  --from
+---@return string?
+local function objection(facts, member, wanted)
+  local verdict = decision.decide(facts, { action = "backup", target = member.name, from = wanted })
+  return verdict.seen or verdict.refusal
+end
+
+--- Chooses among the members that the rules allow. A follower is preferred, to keep the load off the leader.
 ---@param ctx ops.procedure.Context
 ---@param ensemble zookeeper.Group
 ---@param wanted string?
 ---@return string
 local function choose_source(ctx, ensemble, wanted)
-  local survey, best, best_rank = health.survey(ensemble), nil, 0
-  local votes, seen = health.votes(ensemble, survey)
-  for _, member in ipairs(wanted and { ensemble:named(ctx, wanted) } or ensemble.members) do
-    if votes >= health.majority(ensemble) and member.layout.is_voter and not survey.by_name[member.name].problem then
-      local rank = (files.list(member, "snapshot")[1] and 3 or 1) + (member.name == survey.leader and 0 or 1)
+  local candidates = wanted and { ensemble:named(ctx, wanted) } or ensemble.members
+  local facts, seen, best, best_rank = survey.read(ensemble), {}, nil, 0
+  for _, member in ipairs(candidates) do
+    local reason = objection(facts, member, wanted)
+    if not reason then
+      local rank = (files.list(member, "snapshot")[1] and 3 or 1) + (member.name == facts.leader and 0 or 1)
       if rank > best_rank then best, best_rank = member.name, rank end
+    elseif reason ~= seen[#seen] then
+      seen[#seen + 1] = reason
     end
   end
-  if not best then ctx:refuse("a backup needs a voter that is in sync with a quorum", seen) end
+  if not best then
+    ctx:refuse(("a backup needs a voter that is in sync with a quorum, and has intact data. See `%s`"):format(
+      ensemble:command("status")), table.concat(seen, "; "))
+  end
   return assert(best)
+end
+
+--- The transaction that the files of a server must reach. The zxid at the beginning of an epoch names none, so the
+--- last one before it is taken from the members that are in sync.
+---@param facts zookeeper.Facts
+---@param zxid string  as the server reports it
+---@return string
+local function last_applied(facts, zxid)
+  if not health.begins_epoch(zxid) then return zxid end
+  local last = health.zxid("0")
+  for _, own in ipairs(facts.members) do
+    for _, other in ipairs(not own.problem and { own.zxid, own.disk and own.disk.zxid } or {}) do
+      if other > last and other < zxid and not health.begins_epoch(other) then last = other end
+    end
+  end
+  return last
 end
 
 --- Copies the newest complete snapshot and the logs after it, and verifies them.
 ---@param ctx ops.procedure.Context
 ---@param ensemble zookeeper.Group
 ---@param member zookeeper.Member
----@param directory string
+---@param p { to: string, from: string? }
 ---@param taken integer  the time at which the backup began
 ---@return { lengths: string, manifest: string }
-local function copy(ctx, ensemble, member, directory, taken)
+local function copy(ctx, ensemble, member, p, taken)
+  local directory = p.to
   local function fail(problem)
     local advice = problem:find("snappy") and "Set snapshot.compression.method=gz on the servers"
       or ("If a resume fails again, back up another member with --from and a new directory, and see `%s`")
@@ -64,6 +97,11 @@ local function copy(ctx, ensemble, member, directory, taken)
     if i < #snapshots or i == 1 then fail(copied.name .. " " .. problem) end
   end
 
+  -- A resume can come long after the choice of the source.
+  local facts = survey.read(ensemble)
+  local reason = objection(facts, member, p.from)
+  if reason then fail(reason) end
+
   -- A snapshot also has parts of later transactions, so the logs must reach beyond its end.
   local state, logs = health.state_of(member), {}
   if state.problem then fail("it " .. state.problem) end
@@ -76,10 +114,11 @@ local function copy(ctx, ensemble, member, directory, taken)
     fail("it has no snapshot, and its logs do not begin with the first transaction")
   end
   logs = list.map(logs, fetch)
-  local last, lengths, problem = format.check_logs(logs, start)
+  local last, lengths, problem = format.check_logs(logs, start, health.begins_epoch(state.zxid))
   if problem then fail(problem) end
-  if last < state.zxid and not health.begins_epoch(state.zxid) then
-    fail(("they end at %s, but the server has applied %s"):format(health.zxid_text(last), health.zxid_text(state.zxid)))
+  local applied = last_applied(facts, state.zxid)
+  if last < applied then
+    fail(("they end at %s, but the ensemble has applied %s"):format(health.zxid_text(last), health.zxid_text(applied)))
   end
 
   for _, log in ipairs(logs) do
@@ -119,7 +158,7 @@ return procedure.define {
         local made = machine.run { "install", "-d", "-m", "0700", "--", p.to }
         -- A plan downloads nothing. The result of a planned command is unknown, as these two values are then.
         local copied = ctx.planning and { lengths = made.stdout, manifest = made.stdout }
-          or copy(ctx, ensemble, member, p.to, taken)
+          or copy(ctx, ensemble, member, p, taken)
         machine.run({ "sh", "-c", TRIM }, { cwd = p.to, stdin = copied.lengths, timeout = "1h" })
         -- backup.json is written last, so that a restore refuses an interrupted backup.
         machine.write_file(p.to .. "/backup.json", copied.manifest, { mode = "0600" })

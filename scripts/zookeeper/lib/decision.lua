@@ -4,10 +4,10 @@ local advice, member_rules = require "zookeeper.lib.decision.advice", require "z
 local recovery, view_of = require "zookeeper.lib.decision.recovery", require "zookeeper.lib.decision.view"
 
 ---@class zookeeper.Request
----@field action "status"|"stop"|"restart"|"rebuild"|"recover"
----@field target string?  the member of a stop, restart or rebuild
+---@field action "status"|"stop"|"restart"|"rebuild"|"recover"|"backup"
+---@field target string?  the member of a stop, restart, rebuild or backup
 ---@field is_rolling boolean?  restart: as one of all members, so it has to be healthy
----@field from string?  recover: the member whose data the operator has chosen
+---@field from string?  recover, backup: the member whose data the operator has chosen
 ---@field accept_loss boolean?
 ---@field earlier zookeeper.Recovery?  recover: the plan from before the members were stopped
 
@@ -25,7 +25,7 @@ local decision = {}
 ---@return any  a zookeeper.Advice for "status", a zookeeper.Recovery for "recover", else a zookeeper.Verdict
 function decision.decide(facts, request)
   -- A server can count a mismatch during its start, so such a count alone does not end a rolling restart.
-  local view = view_of(facts, request.action == "status" or request.action == "rebuild")
+  local view = view_of(facts, request.action == "status" or request.action == "rebuild" or request.action == "backup")
   if request.action == "status" then return advice.of(view) end
   if request.action == "recover" then return recovery.plan(view, request) end
   return member_rules[request.action](view, assert(view:get(request.target)), request)

@@ -144,10 +144,11 @@ end
 --- Checks that local logs continue a snapshot without a gap. The last log may end in a torn write of a running server.
 ---@param logs { name: string, path: string, size: integer }[]  the oldest first
 ---@param start string  the zxid of the snapshot
+---@param is_idle boolean?  the server was not writing, so a wrong checksum in the last log is damage too
 ---@return string last  the zxid that the files reach
 ---@return table<string, integer> lengths  of the intact part of each log
 ---@return string? problem
-function format.check_logs(logs, start)
+function format.check_logs(logs, start, is_idle)
   local last, lengths, problem = start, {}, nil
   for i, log in ipairs(logs) do
     local length, is_damaged = format.scan_log(log, nil, function(zxid)
@@ -155,7 +156,9 @@ function format.check_logs(logs, start)
       problem = problem or format.gap(last, zxid, log.name)
       last = zxid
     end)
-    if is_damaged and i < #logs then problem = problem or ("%s is damaged after byte %d"):format(log.name, length) end
+    if is_damaged and (is_idle or i < #logs) then
+      problem = problem or ("%s is damaged after byte %d"):format(log.name, length)
+    end
     lengths[log.name] = length
   end
   return last, lengths, problem

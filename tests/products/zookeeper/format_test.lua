@@ -58,6 +58,8 @@ t.test("half a transaction at the end is left out, and damage in an earlier log 
   end
   t.equal(select(3, check("0000000000000000", flipped(log, #log - 2), samples.log("", { 2, 1, 1 }))),
     "log.1 is damaged after byte 116")
+  t.equal(select(3, format.check_logs({ file("log.1", flipped(log, #log - 2)) }, "0000000000000000", true)),
+    "log.1 is damaged after byte 116")
 end)
 
 t.test("a snapshot of 3.4 gets /zookeeper/config, once, and a right checksum", function()

@@ -1,4 +1,4 @@
--- May one member stop, restart, or be rebuilt? The rules, in their order.
+-- May one member stop, restart, be rebuilt, or be backed up? The rules, in their order.
 local rules = {}
 
 ---@param view zookeeper.View
@@ -173,6 +173,24 @@ function rules.rebuild(view, member, request)
       .. " settings.zookeeper.min_free is %d MiB"):format(member.free / 2 ^ 20, view.min_free / 2 ^ 20) }
   end
   return verdict
+end
+
+--- The member's files may be copied as the data of the ensemble.
+---@param view zookeeper.View
+---@param member zookeeper.MemberFacts
+---@param request zookeeper.Request
+---@return zookeeper.Verdict
+function rules.backup(view, member, request)
+  local votes, seen = view:votes()
+  if votes < view.majority then return { rule = "quorum", refusal = "no quorum is in sync", seen = seen } end
+
+  -- A stale member lacks the newest writes, and an observer need not write a log.
+  local problem = view:problem_of(member) or not member.is_voter and "is an observer"
+    or view.has(member, "damaged") and "has damaged files: " .. member.disk.problem
+    -- No evidence says whose data is right. The operator may still want a copy before the repair.
+    or view.suspects[member.name] and request.from ~= member.name
+      and "has counted digest mismatches, and is copied only with --from"
+  return problem and { rule = "health", refusal = member.name .. " " .. problem } or {}
 end
 
 return rules
