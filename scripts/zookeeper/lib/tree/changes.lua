@@ -50,14 +50,26 @@ end
 ---@return string
 function changes.describe(selected) return nodes.describe(list.map(selected, function(node) return node.path end)) end
 
---- True if the ACL of a node is the export's with the import's login before it, as changes.create leaves it.
+--- With the version, the server refuses to replace an ACL that a client has set since `tree` was read.
+---@param job zookeeper.Import
+---@param node zookeeper.Node
+---@param tree table<string, zookeeper.Node>  in a plan it lacks the nodes that the import creates
+local function set_acl(job, node, tree)
+  local version = tree[node.path] and tree[node.path].acl_version or 0
+  job.session():set_acl(node.path, nodes.acl_entries(node.acl), { version = version })
+end
+
+--- True if the ACL of a node is the export's with the import's login, as changes.create leaves it. ZooKeeper 3.4
+--- moves that entry to the end.
 ---@param job zookeeper.Import
 ---@param wanted zookeeper.Node
 ---@param present zookeeper.Node
 ---@return boolean
 local function has_login(job, wanted, present)
-  local first, rest = present.acl:match("^digest:([^: ]*):%S+ (.*)$")
-  return rest == wanted.acl and first == nodes.escape(job.login or ""):match("^[^:]*")
+  local user = nodes.escape(job.login or ""):match("^[^:]*")
+  local first, after = present.acl:match("^digest:([^: ]*):%S+ (.*)$")
+  local before, last = present.acl:match("^(.*) digest:([^: ]*):%S+$")
+  return first == user and after == wanted.acl or last == user and before == wanted.acl
 end
 
 --- A client may have created a node after the comparison, or written to it since the import.
@@ -139,9 +151,9 @@ function changes.finish_acls(job, guarded)
     title = "remove the import's login from the ACL of " .. changes.describe(guarded),
     done = function() return not open()[1] end,
     run = function()
-      local selected = open()
+      local tree, selected = changes.tree(job), open()
       job.tree = nil
-      for i = #selected, 1, -1 do job.session():set_acl(selected[i].path, nodes.acl_entries(selected[i].acl)) end
+      for i = #selected, 1, -1 do set_acl(job, selected[i], tree) end
     end })
 end
 
@@ -157,7 +169,7 @@ local function differing(job, wanted)
   end)
 end
 
---- Changes nodes from the values of `old` to those of `new`. Any other data is a client's write, and stops it.
+--- Changes nodes from the values of `old` to those of `new`. Any other data or ACL is a client's write, and stops it.
 ---@param job zookeeper.Import
 ---@param old zookeeper.Node[]
 ---@param new zookeeper.Node[]
@@ -166,8 +178,11 @@ local function replace(job, old, new, advice)
   local tree, known, selected = changes.tree(job), {}, differing(job, new)
   for _, node in ipairs(old) do known[node.path] = node end
   local to_set = list.filter(selected, function(node) return tree[node.path].data ~= node.data end)
-  local foreign = list.filter(to_set, function(node)
-    return not known[node.path] or tree[node.path].data ~= known[node.path].data
+  local foreign = list.filter(selected, function(node)
+    -- Data and ACL are set separately, so an interrupted step can leave one of them old and the other one new.
+    local present, before = tree[node.path], known[node.path]
+    return not before or present.data ~= node.data and present.data ~= before.data
+      or not comparison.has_acl(node, present) and not comparison.has_acl(before, present)
   end)
   if foreign[1] then
     job.ctx:fail(("clients have meanwhile changed %s. %s"):format(changes.describe(foreign), advice))
@@ -180,9 +195,7 @@ local function replace(job, old, new, advice)
   for i = #selected, 1, -1 do
     local node = selected[i]
     -- ACLs come after the data, and children first: a new ACL may deny the write, or hide the children from a resume.
-    if not comparison.has_acl(node, tree[node.path]) then
-      job.session():set_acl(node.path, nodes.acl_entries(node.acl))
-    end
+    if not comparison.has_acl(node, tree[node.path]) then set_acl(job, node, tree) end
   end
 end
 

@@ -88,7 +88,7 @@ function live.read(client, top)
       if not prune(node) then
         list[#list + 1] = node.denied and { path = node.path, is_denied = true }
           or { path = node.path, data = not node.null and node.data, acl = nodes.acl_text(node.acl),
-            version = node.stat.version, is_ephemeral = node.stat.ephemeral or nil,
+            version = node.stat.version, acl_version = node.stat.acl_version, is_ephemeral = node.stat.ephemeral or nil,
             next_number = (node.stat.children_version + node.stat.children_count) / 2 }
       end
     end

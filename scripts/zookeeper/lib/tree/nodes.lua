@@ -6,6 +6,7 @@ local nodes = {}
 ---@field data string|false  false: null, which Java clients distinguish from empty data
 ---@field acl string  "SCHEME:ID:PERMISSIONS" for each entry, separated by spaces, with escapes
 ---@field version integer?  of a node of the ensemble
+---@field acl_version integer?  the same for its ACL
 ---@field next_number integer?  of its next sequential child: how many children it has ever had
 ---@field is_ephemeral boolean?
 ---@field is_denied boolean?  the login may not read it, so its other fields are unknown

@@ -142,6 +142,34 @@ def changed_meanwhile(trial):
         trial.check(not session.exists("/jobs"), "the login that the ACL names cannot roll back")
 
 
+def changed_acl(trial):
+    """A client sets an ACL after the import has saved the present values, and another one before the rollback."""
+    ensemble.install(trial, VERSION)
+    with ensemble.client() as session:
+        def admit(address):
+            session.set_acls("/app", OPEN_ACL_UNSAFE + [make_acl("ip", address, read=True)])
+            return subtree(session, "/app")
+
+        session.create("/app", b"exported")
+        run(trial, 0, "", "export", "--path", "/app", "--to", "app")
+        session.set("/app", b"newer")
+        # Without the permission to write, the import fails between its steps "save" and "overwrite".
+        session.set_acls("/app", [make_acl("world", "anyone", read=True, admin=True)])
+        run(trial, 2, "overwrite", "import", "--from", "app", "--overwrite")
+        changed = admit("10.0.0.1")
+        expect(trial, 2, "clients have meanwhile changed 1 node (/app)", ["resume", "last"])
+        trial.check(subtree(session, "/app") == changed, "the import has overwritten a client's ACL")
+        expect(trial, 0, "", ["abandon", "last", "--reason", "superseded"])
+
+        run(trial, 0, "", "import", "--from", "app", "--overwrite", "--save-to", "second")
+        later = admit("10.0.0.2")
+        expect(trial, 2, "clients have meanwhile changed 1 node (/app)", ["resume", "last", "--rollback"])
+        trial.check(subtree(session, "/app") == later, "the rollback has overwritten a client's ACL")
+        session.set_acls("/app", OPEN_ACL_UNSAFE)
+        expect(trial, 0, "", ["resume", "last", "--rollback"])
+        trial.check(subtree(session, "/app") == changed, "the rollback has not put the overwritten values back")
+
+
 def killed_import(trial):
     """Three transactions, and a kill at every third point of the journal."""
     ensemble.install(trial, VERSION)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Killed imports, an export from a compressed snapshot, a restore onto an ensemble with another history, and a recovery
-# with db.autocreate=false.
+# ACLs that clients set during an import, killed imports, an export from a compressed snapshot, a restore onto an
+# ensemble with another history, and a recovery with db.autocreate=false. PARTS chooses among them.
 set -euo pipefail
+read -ra parts <<<"${PARTS:-changed_acl killed_import compressed_snapshot other_history without_autocreate}"
 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$OPSHOST_SOURCE/tests/support exec /usr/bin/python3 "${0%/*}/data.py" \
-  killed_import compressed_snapshot other_history without_autocreate
+  "${parts[@]}"
