@@ -253,12 +253,14 @@ def released_runs(trial):
         shutil.rmtree(scripts / "zookeeper", ignore_errors=True)
         return run
 
+    # The copied scripts are deleted, so that this version's library continues the run. The real program needs no flag.
+    edited = [] if "RELEASED_OPSHOST" in os.environ else ["--edited"]
     ensemble.install(trial, VERSION)
     with ensemble.writing("/w") as ledger:
         for words, flags in ((["restart", "--set", "maxClientCnxns=77"], ["--rollback"]), (["rebuild", "--target", "zoo1"], ["--rollback"]),
                              (["rebuild", "--target", "zoo2"], []), (["restart", "--set", "maxClientCnxns=78"], [])):
             ensemble.await_serving(trial)
-            trial.check(trial.opshost(["resume", killed(*words), "--yes", *flags]).code == 0, f"{words} {flags} has failed")
+            trial.check(trial.opshost(["resume", killed(*words), "--yes", *edited, *flags]).code == 0, f"{words} {flags} has failed")
     ensemble.check_writes(trial, ledger, "/w")
     trial.check([ensemble.field(name, "maxClientCnxns") for name in NAMES] == ["78"] * 3, "the setting has not changed")
 
