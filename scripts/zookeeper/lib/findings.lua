@@ -94,7 +94,7 @@ function findings.read(group)
   ops.each(group.members, {}, function(member, i) rows[i] = row_of(member, facts.members[i]) end)
   local advice = decision.decide(facts, { action = "status" })
   local state = { leader = facts.leader, voters = group.voters, in_sync = advice.in_sync, servers = rows,
-    healthy = false, findings = { { text = read.problem } }, problem = read.problem }
+    healthy = false, findings = { { text = read.problem } }, problem = read.problem, has_conflict = read.has_conflict }
   -- The answers may then be those of other servers.
   if read.problem then return state end
 

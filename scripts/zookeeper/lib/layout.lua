@@ -28,6 +28,7 @@ local roles, servers_of = configuration.roles, configuration.servers
 ---@field members table<string, zookeeper.MemberLayout>
 ---@field voters integer
 ---@field problem string?  why no procedure can work with this ensemble
+---@field has_conflict boolean?  that problem is a contradiction between the members, which no setting of opshost causes
 
 local layout = {}
 
@@ -129,12 +130,11 @@ local function tls_problem(member, config)
     .. "zk_server_name"):format(member.own_port, failure.message)
 end
 
---- Why the members are not exactly one ensemble; nil: they are.
----@param group zookeeper.Group
+--- How the members contradict each other about their ensemble; nil: they agree.
 ---@param members table<string, zookeeper.MemberLayout>
 ---@param configs table<string, zookeeper.Config>
 ---@return string?
-local function not_one_ensemble(group, members, configs)
+local function conflict_of(members, configs)
   local names, owners, addresses = tables.keys(configs), {}, {}
   local first = servers_of(configs[names[1]])
   for _, name in ipairs(names) do
@@ -155,8 +155,14 @@ local function not_one_ensemble(group, members, configs)
       if other ~= id then addresses[other] = { address = servers[other].address, name = name } end
     end
   end
-  -- A member that is not named could have the newest data, and recover and restore would neither stop nor fence it.
-  local count = math.max(#tables.keys(first), 1)
+end
+
+--- A member that is not named could have the newest data, and recover and restore would neither stop nor fence it.
+---@param group zookeeper.Group
+---@param servers table<string, table>  the server.N lines
+---@return string?
+local function wrong_count(group, servers)
+  local count = math.max(#tables.keys(servers), 1)
   if count == #group.members then return nil end
   return ("the ensemble has %d members, but --servers names %d. Name all of them, also observers"):format(count,
     #group.members)
@@ -206,8 +212,9 @@ function layout.read(group)
   guess_ports(group, members, members[first])
   local servers = servers_of(configs[first])
   local voters = #list.filter(tables.keys(servers), function(id) return servers[id].is_voter end)
-  return { members = members, voters = math.max(voters, 1),
-    problem = bad and bad .. ": " .. problems[bad] or not_one_ensemble(group, members, configs) }, configs
+  local conflict = not bad and conflict_of(members, configs)
+  return { members = members, voters = math.max(voters, 1), has_conflict = conflict and true or nil,
+    problem = bad and bad .. ": " .. problems[bad] or conflict or wrong_count(group, servers) }, configs
 end
 
 ---@param group zookeeper.Group

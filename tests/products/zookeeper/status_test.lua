@@ -58,6 +58,7 @@ t.test("hosts that are not exactly one ensemble with a majority rule are refused
   contains(refused(site, { "zookeeper.restart" }), "it runs with the servers 1, 3")
   state[3].conf, state[3].host.files[model.DATA .. "/myid"] = nil, "2"
   contains(refused(site, { "zookeeper.restart" }), "zk2 and zk3 both have the id 2")
+  t.equal(status(site).has_conflict, true)
 end)
 
 t.test("a dynamic configuration, and 0.0.0.0 as a member's own address, are understood", function(site)

@@ -70,6 +70,10 @@ end
 local function report_library(members, report)
   local group = require("zookeeper.lib.group").open(list.map(members, function(host) return host.name end))
   local state = require("zookeeper.lib.findings").read(group)
+  if state.has_conflict then
+    report:problem { text = "the members disagree about the ensemble", evidence = { state.problem },
+      next = { run = { "zookeeper.status" } } }
+  end
   if state.problem then return state.problem end
   local rows, hosts = {}, {}
   for _, host in ipairs(members) do hosts[host.name] = host end
@@ -93,6 +97,18 @@ local function report_library(members, report)
   end
 end
 
+--- Each part of a split ensemble looks healthy by itself, and acknowledges writes that the other parts never get.
+---@param members triage.Host[]
+---@param report triage.Report
+local function report_leaders(members, report)
+  local leaders = list.filter(members, function(host) return server.of(host).mode == "leader" end)
+  if not leaders[2] then return end
+  report:problem { next = { run = { "zookeeper.status" } },
+    text = ("@zookeeper is split into several ensembles: %s are leaders"):format(
+      table.concat(list.map(leaders, function(host) return host.name end), ", ")),
+    evidence = { "if that is intended, keep only one ensemble in the group @zookeeper" } }
+end
+
 ---@param hosts triage.Host[]
 ---@param report triage.Report
 return function(hosts, report)
@@ -111,9 +127,9 @@ return function(hosts, report)
     report:unknown { text = "the ensemble was not checked completely", evidence = { advice.reason(failure) },
       next = { run = { "zookeeper.status" } } }
   end
-  local has_peers = #list.filter(members, function(host) return server.of(host).mode == "leader" end) > 0
+  if reason or failure then report_leaders(members, report) end
   for _, host in ipairs(hosts) do
     local is_member = host:in_group "zookeeper"
-    if reason or failure or not is_member then report_answer(host, report, is_member and has_peers) end
+    if reason or failure or not is_member then report_answer(host, report, is_member and #members > 1) end
   end
 end
