@@ -27,6 +27,30 @@ local PROBE_FORMAT = "%S %b %f %a %c %d opshost-triage"
 -- One stat at a time: a dead server with a hundred mounts holds only one process.
 local PROBE = [[export LC_ALL=C; format=$1; shift
 for path; do result=$(stat -f -c "$format" "$path" 2>&1); printf '%s\n' "${result##*: }"; done]]
+-- Arguments: the mounts that may hang, "--", then paths. Prints all mount points, then each path without its links.
+-- readlink -f would enter those mounts, and each run would leave a stuck process. Below them, links are not followed.
+local RESOLVE = [[
+awk '{ print "mount", $5 }' /proc/self/mountinfo || exit
+is_safe() {
+  for mount; do
+    [ "$mount" != -- ] || return 0
+    case $real/ in "$mount"/) return 1 ;; "$mount"/*) state=unsure; return 1 ;; esac
+  done
+}
+number=
+for rest; do
+  [ -n "$number" ] || { [ "$rest" != -- ] || number=0; continue; }
+  number=$((number + 1)) real= links=0 state=resolved
+  while [ -n "$rest" ]; do
+    name=${rest%%/*}; rest=${rest#"$name"}; rest=${rest#/}
+    case $name in '' | .) continue ;; ..) real=${real%/*}; continue ;; esac
+    real=$real/$name
+    is_safe "$@" && [ "$links" -lt 40 ] && [ -L "$real" ] || continue
+    rest=$(readlink "$real")/$rest links=$((links + 1))
+    case $rest in /*) real= ;; *) real=${real%/*} ;; esac
+  done
+  printf '%s %s %s\n' "$state" "$number" "${real:-/}"
+done]]
 -- Read-only mounts here are usually meant so, even if /etc/fstab does not list them.
 local OFTEN_READ_ONLY = { "/mnt*", "/media/*", "/run/*", "/usr*", "/boot*", "/sysroot*", "/etc/*", "/nix*", "/snap/*",
   "*/.snapshots/*", "*/.zfs/*", "/var/lib/kubelet/*" }
@@ -188,24 +212,6 @@ local function probe(host, report, pending)
   end
 end
 
----@param host triage.Host
----@param report triage.Report
-local function missing(host, report)
-  for _, line in ipairs(host.survey.lines.unmounted) do
-    local escaped, options = line:match("^(%S+) (%S+)")
-    local path = unescaped(escaped)
-    local is_optional = has(options, "noauto") or has(options, "nofail")
-    if not is_optional and not format.matches(settings.host.ignore_mounts, path) then
-      -- The kernel lists a mount point without its symbolic links.
-      local real = host:evidence({ "readlink", "-f", path }):match("[^\n]+") or path
-      if real == path then
-        report:problem { stage = "resource", cause = "mount", text = path .. " is in /etc/fstab, but is not mounted",
-          next = { sh = { "findmnt", "--verify", "--verbose" } } }
-      end
-    end
-  end
-end
-
 --- Probes the mounts that the survey has left out or could not read, once for all checks.
 ---@param host triage.Host
 ---@return triage.Report
@@ -225,13 +231,71 @@ local function probed(host)
   end)
 end
 
+--- False if the probes have shown that a network or FUSE mount answers.
+---@param host triage.Host
+---@param mount triage.Mount
+---@return boolean
+local function may_hang(host, mount)
+  -- An ignored mount is not probed, so it may be dead.
+  return format.matches(settings.host.ignore_mounts, mount.path)
+    or list.filter(probed(host).findings, function(finding) return finding.cause ~= "disk" end)[1] ~= nil
+end
+
+--- The kernel lists a mount point without its symbolic links, so a path of /etc/fstab may be mounted under another one.
+---@param host triage.Host
+---@param paths string[]
+---@return table<integer, { path: string, is_mounted: boolean, is_sure: boolean }>  lacks those without an answer
+---@return string? failure
+local function resolve(host, paths)
+  local argv, is_mounted, targets = { "sh", "-c", RESOLVE, "sh" }, {}, {}
+  for _, mount in ipairs(mounts.of(host)) do
+    argv[#argv + 1] = mount.remote and may_hang(host, mount) and mount.path or nil
+  end
+  for _, word in ipairs { "--", unpack(paths) } do argv[#argv + 1] = word end
+  local output, failure = host:evidence(argv)
+  for kind, rest in output:gmatch("(%l+) ([^\n]*)\n") do
+    local number, path = rest:match("^(%d+) (.*)")
+    if kind == "mount" then
+      is_mounted[unescaped(rest)] = true
+    elseif number then
+      targets[tonumber(number)] = { path = path, is_mounted = is_mounted[path] == true, is_sure = kind == "resolved" }
+    end
+  end
+  return targets, failure
+end
+
+---@param host triage.Host
+---@param report triage.Report
+local function missing(host, report)
+  local paths, ignored = {}, settings.host.ignore_mounts
+  for _, line in ipairs(host.survey.lines.unmounted) do
+    local escaped, options = line:match("^(%S+) (%S+)")
+    local path, is_optional = unescaped(escaped), has(options, "noauto") or has(options, "nofail")
+    paths[#paths + 1] = not is_optional and not format.matches(ignored, path) and path or nil
+  end
+  if not paths[1] then return end
+  local targets, failure = resolve(host, paths)
+  for i, path in ipairs(paths) do
+    local target, verify = targets[i], { sh = { "findmnt", "--verify", "--verbose" } }
+    local is_fine = target and (target.is_mounted or format.matches(ignored, target.path))
+    if target and target.is_sure and not is_fine then
+      report:problem { stage = "resource", cause = "mount", text = path .. " is in /etc/fstab, but is not mounted",
+        evidence = { target.path ~= path and "it resolves to " .. target.path or nil }, next = verify }
+    elseif not is_fine then
+      -- findmnt --verify would enter the mount that hangs.
+      report:unknown { text = path .. " is in /etc/fstab, and may not be mounted", next = { sh = "cat /proc/mounts" },
+        evidence = { target and "its symbolic links were not followed into a mount that may hang" or failure } }
+    end
+  end
+end
+
 ---@param host triage.Host
 ---@param report triage.Report
 function mounts.answer(host, report)
-  missing(host, report)
   local result = probed(host)
   for _, finding in ipairs(result.findings) do report[finding.kind](report, finding) end
   for _, unseen in ipairs(result.unseen) do report:not_seen(unseen.text) end
+  missing(host, report)
 end
 
 --- du calls stat() on a mount point even if it is excluded. On a dead mount, each run would leave a stuck du.
@@ -242,13 +306,7 @@ end
 local function can_search(host, mount, remote)
   local prefix = mount.path:gsub("/?$", "/", 1)
   for _, other in ipairs(remote) do
-    if other.path:sub(1, #prefix) == prefix then
-      -- An ignored mount is not probed, so it may be dead.
-      if format.matches(settings.host.ignore_mounts, other.path) then return false end
-      for _, finding in ipairs(probed(host).findings) do
-        if finding.cause ~= "disk" then return false end
-      end
-    end
+    if other.path:sub(1, #prefix) == prefix and may_hang(host, other) then return false end
   end
   return true
 end
