@@ -43,6 +43,7 @@ local RULES = {
 ---@field purged string?  its binary log can send only what follows these GTIDs
 ---@field may_skip boolean?  MariaDB without gtid_strict_mode, which skips what precedes an unknown position
 ---@field is_empty boolean?  it lacks its databases, for example after an interrupted rebuild
+---@field unchecked string?  says that `is_empty` could not be read
 ---@field errant string?  what it has executed and its source lacks
 ---@field examined mysql_ha.Examined?  its errant transactions, as its binary log shows them
 ---@field filter string?  a filter that drops data of applications

@@ -25,7 +25,7 @@ function candidate.of(view, found, member, request)
   local reached, sources = history.reach(found, member,
     request.reads_no_logs or request.is_final and member.name == request.to)
   local extra, skipped = found.extra[member], rejoin.skipped(member, found.wanted)
-  local harm = member.filter and ("%s has the filter %s"):format(member.name, member.filter)
+  local harm = member.filter and ("%s has the filter %s"):format(member.name, member.filter) or member.unchecked
     or skipped ~= "" and ("%s has skipped transactions up to %s"):format(member.name, skipped)
     or extra ~= "" and not history.is_successor(view, found, member)
     and ("%s has %s, which would become data of the primary"):format(member.name,
@@ -135,6 +135,8 @@ function candidate.risks(view, found, chosen)
       found.old.name)
   end
   for _, member in ipairs(found.survivors) do
+    -- Another attempt may read that server, and then lose nothing.
+    if member ~= chosen.member and chosen.lacks ~= "" then risks[#risks + 1] = member.unchecked end
     local own = candidate.unproven(found, member, chosen)
     if member ~= chosen.member and own ~= "" then
       risks[#risks + 1] = ("%s has %s, which it may have acknowledged as a primary"):format(member.name, own)

@@ -128,7 +128,7 @@ local function logs_of(found, candidate)
   for _, member in ipairs(found.survivors) do
     local has_backlog = member.received ~= member.executed
     -- The binary log of a filtered replica lacks the changes that the filter has dropped.
-    if member ~= candidate and not member.filter then
+    if member ~= candidate and not member.filter and not member.unchecked then
       local applies_first = has_backlog and not member.has_ssh and not member.lock and not member.disk
         and not history.obstacle_to_applying(member)
       add({ server = member.name, log = "binary", applies_first = applies_first or nil }, member.purged,

@@ -29,7 +29,7 @@ local function obstacle(view, member, allow_older)
   end
   -- With a filter, the new primary would lack data. A delayed or locked one could not catch up during the outage.
   local filtering = old.filter and old or member.filter and member
-  return filtering and ("%s has the filter %s"):format(filtering.name, filtering.filter)
+  return filtering and ("%s has the filter %s"):format(filtering.name, filtering.filter) or member.unchecked
     or member.replica.delay > 0 and member.name .. " is a delayed replica"
     or member.lock and ("%s is blocked by %s"):format(member.name, member.lock) or preference.objection(member)
 end

@@ -64,17 +64,20 @@ end
 ---@param seen table  its part of the survey
 ---@return { databases: integer?, directories: string[] }  the number of its databases, and where it writes
 return function(server, member, seen)
-  local has_timed_out = false
+  -- A timeout ends the queries, or a server that hangs would take that time for each. A slow optional query is only not
+  -- sent again: it must not hide the evidence of the others.
+  local has_timed_out, is_slow = false, {}
   ---@type mysql_ha.Query
   local function query(sql, is_optional)
-    if has_timed_out then return nil end
+    if has_timed_out or is_slow[sql] then return nil end
     local rows, failure = ops.try(function() return server.db:query(sql, nil, { timeout = settings.times.query }) end,
       { "mysql.*" })
     if not failure then return rows end
-    has_timed_out = failure.code == "mysql.timeout"
+    is_slow[sql] = failure.code == "mysql.timeout"
+    has_timed_out = is_slow[sql] and not is_optional
     if NO_SPACE[failure.detail and failure.detail.errno] then
       member.disk = "a query has found no space for its temporary table"
-    elseif not is_optional then
+    elseif is_slow[sql] or not is_optional then
       member.unread = member.unread or ("%s cannot be checked completely%s: %s"):format(member.name,
         failure.code == "mysql.access" and "; the doctor prints the GRANT that opshost needs" or "", failure.message)
     end
@@ -87,7 +90,11 @@ return function(server, member, seen)
     member.stalled, member.blocked = stalled(query, member, all, seen.mariadb), sessions.blocked(all)
   end
 
+  -- The databases decide whether a server may be promoted, so they are queried even if its sessions were too slow.
+  has_timed_out = false
   local schemas = query "SHOW DATABASES"
+  member.unchecked = not schemas and ("%s has not answered SHOW DATABASES, so it may have incomplete data from a "
+    .. "rebuild or a filter"):format(member.name) or nil
   local names = list.map(schemas or {}, function(row) return row.Database end)
   member.is_empty = list.contains(names, REBUILDING) or nil
 
