@@ -1,13 +1,14 @@
 -- opshost plan mysql_ha.repair
 -- Reconnects the replicas, reopens a primary that has restarted read-only, and repairs stopped appliers. No transaction
 -- is skipped, and no row is overwritten without a copy. lib/decision/repair.lua has the rules.
-local list, procedure = require "ops.list", require "ops.procedure"
+local list, ops, procedure = require "ops.list", require "ops", require "ops.procedure"
 local applier_repair, assumptions = require "mysql_ha.lib.applier_repair", require "mysql_ha.lib.assumptions"
 local evidence, fence = require "mysql_ha.lib.evidence", require "mysql_ha.lib.fence"
 local findings, groups = require "mysql_ha.lib.findings", require "mysql_ha.lib.group"
 local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
 local semi_sync, writes = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.writes"
-local param = procedure.param
+local decision = require "mysql_ha.lib.decision"
+local param, settings = procedure.param, require("mysql_ha.library").settings
 
 -- The codes of MariaDB and MySQL 5.7, then those of MySQL 8.
 local DAMAGED_RELAY_LOG = { [1594] = true, [13121] = true }
@@ -36,15 +37,50 @@ local function reconnect(ctx, servers, replica, source)
   local why = replica.io_errno == LOGIN_REFUSED and "with the login of the settings"
     or DAMAGED_RELAY_LOG[replica.errno] and "and fetch its relay log again"
   if not why and replica.io == "running" then return end
-  ctx:step("reconnect " .. server.name, {
+  local kept
+  local step = ctx:step("reconnect " .. server.name, {
     title = ("connect %s to %s%s"):format(server.name, source.name, why and " " .. why or ""), repeatable = true,
     run = function()
-      if why then return replication.follow(servers, server, source) end
+      if why then
+        kept = evidence.needs_relay_log(servers, server, source)
+        if not kept then replication.follow(servers, server, source) end
+        return kept
+      end
       -- A thread that waits for its next attempt would sleep for up to a minute.
       server.db:stop_replica { thread = "io" }
       server.db:start_replica { thread = "io" }
     end,
   })
+  if not ctx.planning then kept = ops.try(function() return step.value end, { "procedure.no_value" }) end
+  if not kept then return end
+  ctx:found(("%s is not connected to %s again, because that would delete its relay log: %s. When it has applied the "
+    .. "relay log, run `%s`. If it cannot, run `%s`"):format(server.name, source.name, kept,
+    servers:command("repair --target " .. server.name),
+    replica.rebuild or servers:command("rebuild --target " .. server.name)))
+end
+
+--- The guard of the steps that follow from the diagnosis. A resume, or the operator's answer, may come long after it.
+--- Without a new decision, they could kill, close or detach a server that has become the primary.
+---@param servers mysql_ha.Group
+---@param state mysql_ha.Repair
+---@param request mysql_ha.Request
+---@param decided_at number  ops.now() of the diagnosis, if this process has made it
+---@return fun(): boolean, string
+local function is_still_valid(servers, state, request, decided_at)
+  return function()
+    if ops.now() - decided_at > settings.times.query then
+      local facts = evidence.read(servers, request)
+      local result = decision.decide(facts, settings, request)
+      local back = list.filter(facts.members, function(member)
+        return member.state == "up" and list.contains(state.fence or {}, member.name)
+      end)[1]
+      local why = back and back.name .. " answers again, so it is not fenced" or result.refusal and result.refusal.text
+        or result.action.primary ~= state.primary and ("the primary is %s now"):format(result.action.primary)
+      if why then return false, promotion.way_out(servers, why) end
+      decided_at = ops.now()
+    end
+    return true, state.primary .. " is still the server to follow"
+  end
 end
 
 --- Steps that leave the primary as the only server that can take writes, and without a source.
@@ -131,7 +167,12 @@ return procedure.define {
       allow_async = p.allow_async }
     return servers:locked(function()
       assumptions:require(ctx, servers, { "supported", "identity" })
-      local state = ctx:fact("diagnosis", function() return evidence.require_action(ctx, servers, request) end)
+      local decided_at = -math.huge
+      local state = ctx:fact("diagnosis", function()
+        local action = evidence.require_action(ctx, servers, request)
+        decided_at = ops.now()
+        return action
+      end)
       local primary, is_reported = servers:get(state.primary), {}
       ---@param replica table
       ---@return mysql_ha.Server
@@ -144,13 +185,19 @@ return procedure.define {
           .. "the servers that answer.%s Allow writes on it?"):format(primary.name, errant or "") })
       end
 
+      local is_valid = is_still_valid(servers, state, request, decided_at)
+      -- A fence by hand is a question, and a guard is only checked before a change.
+      if state.fence and state.fence[1] then ctx:require("the fence is still needed", is_valid) end
+
       -- Writes come before the appliers, but with semi-sync they need a connected replica.
       promotion.with_advice(ctx, servers, function()
-        isolate(ctx, servers, state)
-        for _, replica in ipairs(replicas) do reconnect(ctx, servers, replica, source_of(replica)) end
-        if state.attach and state.attach[1] then
-          replication.attach_all(ctx, servers, state.attach, primary, { semi_sync = { source_enabled = "ON" } })
-        end
+        ctx:guard("the roles are unchanged", is_valid, function()
+          isolate(ctx, servers, state)
+          for _, replica in ipairs(replicas) do reconnect(ctx, servers, replica, source_of(replica)) end
+          if state.attach and state.attach[1] then
+            replication.attach_all(ctx, servers, state.attach, primary, { semi_sync = { source_enabled = "ON" } })
+          end
+        end)
         if state.is_closed then
           reopen(ctx, servers, primary, request)
         elseif state.semi_sync then

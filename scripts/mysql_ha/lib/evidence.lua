@@ -5,7 +5,7 @@ local decision, salvage = require "mysql_ha.lib.decision", require "mysql_ha.lib
 local read_host, read_server = require "mysql_ha.lib.evidence.host", require "mysql_ha.lib.evidence.server"
 local promotion, transactions = require "mysql_ha.lib.promotion", require "mysql_ha.lib.transactions"
 local clients, read_errant = require "mysql_ha.lib.clients", require "mysql_ha.lib.evidence.errant"
-local settings = require("mysql_ha.library").settings
+local rejoin, settings = require "mysql_ha.lib.decision.rejoin", require("mysql_ha.library").settings
 
 local evidence = {}
 
@@ -179,6 +179,25 @@ function evidence.read(group, request, survey)
   local facts = { members = members, selection = group:selection() }
   examine_errant(group, facts, request)
   return facts
+end
+
+--- Why the relay log of a server must not be deleted now; nil: it is applied, or `source` can send it again. That the
+--- source has executed those transactions is not enough: its binary logs may have expired.
+---@param group mysql_ha.Group
+---@param server mysql_ha.Server
+---@param source mysql_ha.Server
+---@return string?
+function evidence.needs_relay_log(group, server, source)
+  local gtids = server.db:replica_status() and server.db:gtids()
+  if not gtids or gtids.received == gtids.executed then return nil end
+  local by_name = {}
+  for _, member in ipairs(evidence.read(group, { procedure = "repair" }).members) do by_name[member.name] = member end
+  local own, sender = by_name[server.name], by_name[source.name]
+  local silent = own.state ~= "up" and own or sender.state ~= "up" and sender
+  if silent then return ("%s cannot be queried: %s"):format(silent.name, silent.error) end
+  -- A lock or a full disk on the replica says nothing about the logs of its source.
+  own.lock, own.disk = nil, nil
+  return (rejoin.obstacle(own, sender))
 end
 
 --- Reads the facts, and asks the decision.

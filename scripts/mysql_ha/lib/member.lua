@@ -1,6 +1,7 @@
 -- Steps that take one replica out of service and bring it back, for restart, upgrade and rebuild.
 local list, ops, service = require "ops.list", require "ops", require "ops.service"
 local boot, replication = require "mysql_ha.lib.boot", require "mysql_ha.lib.replication"
+local evidence, promotion = require "mysql_ha.lib.evidence", require "mysql_ha.lib.promotion"
 local semi_sync, version = require "mysql_ha.lib.semi_sync", require "ops.version"
 local ring, settings = require "mysql_ha.lib.ring", require("mysql_ha.library").settings
 local times = settings.times
@@ -186,7 +187,13 @@ function M.replicate(ctx, servers, server, expected, channel, is_pair)
       timeout = times.attach, every = "200ms",
       run = function()
         local source = primary()
-        replication.follow(servers, server, source, { channel = channel, semi_sync = semi_sync.of_primary(source) })
+        local kept = evidence.needs_relay_log(servers, server, source)
+        if kept and not replication.is_source(assert(server.db:replica_status()), source) then
+          ctx:fail(promotion.way_out(servers, ("%s cannot replicate from %s: %s"):format(server.name, source.name,
+            kept)))
+        end
+        replication.follow(servers, server, source,
+          { channel = channel, semi_sync = semi_sync.of_primary(source), keeps_channel = kept ~= nil })
       end,
       verify = function() return replication.follows(server, primary()) end,
       undo = function() end,

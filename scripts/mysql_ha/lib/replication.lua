@@ -14,6 +14,7 @@ local replication = {}
 ---@field position string?  MariaDB: where to continue, if the server's own positions do not show that
 ---@field attached table<string, boolean>?  replicas that have just been pointed to the primary, and need only a check
 ---@field is_way_back boolean?  true: the replicas return to the former primary, by these names
+---@field keeps_channel boolean?  true: the server points to the primary already, and must keep its relay log
 
 replication.account, replication.can_log_in = login.account, login.can_log_in
 
@@ -37,6 +38,7 @@ local function is_source(status, primary)
   primary.id = primary.id or tostring(primary:value "@@server_id")
   return status.primary_server_id == primary.id
 end
+replication.is_source = is_source
 
 --- Whether a server is connected to that primary, and applies.
 ---@param server mysql_ha.Server
@@ -67,7 +69,8 @@ function replication.usual_settings(group, former)
   return former or settings.replication.ca and { tls = true, ca = settings.replication.ca } or nil
 end
 
---- Makes a server a read-only replica of `primary`, without waiting for its connection.
+--- Makes a server a read-only replica of `primary`, without waiting for its connection. That deletes its relay log,
+--- so the caller first checks rejoin.obstacle or evidence.needs_relay_log.
 ---@param group mysql_ha.Group
 ---@param server mysql_ha.Server
 ---@param primary mysql_ha.Server
@@ -82,6 +85,12 @@ function replication.follow(group, server, primary, how)
   local sets_replica = settings.lossless or acknowledges and (not own or server.name == how.old)
   semi_sync.set(server, { source_enabled = server.name ~= how.old and "OFF" or nil,
     replica_enabled = sets_replica and (acknowledges and "ON" or "OFF") or nil })
+  if how.keeps_channel then
+    -- A replica announces semi-sync only when it connects.
+    server.db:stop_replica { thread = "io" }
+    server.db:start_replica()
+    return
+  end
   local source = how.is_way_back and (how.sources or {})[server.name] or { host = primary.address, port = primary.port }
   -- The relay log is discarded only if the primary has all its transactions. Otherwise it may be their last copy.
   server.db:replicate_from({ host = source.host, port = source.port, user = account.user,

@@ -2,7 +2,7 @@
 local assumptions, findings = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.findings"
 local group, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
 local list, param = require "ops.list", require("ops.procedure").param
-local memory_tables = require "mysql_ha.lib.checks.memory_tables"
+local evidence, memory_tables = require "mysql_ha.lib.evidence", require "mysql_ha.lib.checks.memory_tables"
 
 local M = {}
 
@@ -35,6 +35,26 @@ local function memory_obstacle(servers, survey, names, version)
   return nil
 end
 
+--- MariaDB deletes the relay log when replication starts after a restart. So does MySQL with relay_log_recovery.
+---@param servers mysql_ha.Group
+---@param survey table
+---@param names string[]
+---@param version string?
+---@return string?
+local function relay_log_obstacle(servers, survey, names, version)
+  for _, name in ipairs(names) do
+    local own, server = survey.by_name[name], servers:get(name)
+    local is_deleted = name ~= survey.primary and own.is_source_known and own.version:match("^[%d.]+") ~= version
+      and (server:is_mariadb() or server.db:variables("relay_log_recovery").relay_log_recovery == "ON")
+    local why = is_deleted and evidence.needs_relay_log(servers, server, servers:get(own.source))
+    if why then
+      return ("a restart would delete the relay log of %s, but %s. Let it apply the relay log, with a shorter delay if "
+        .. "it has one, or leave it out with --only"):format(name, why)
+    end
+  end
+  return nil
+end
+
 --- Refuses unless all servers are healthy. Returns the names of the selected ones, and of the primary.
 ---@param ctx ops.procedure.Context
 ---@param servers mysql_ha.Group
@@ -51,14 +71,15 @@ function M.check(ctx, servers, p, version)
     local survey = servers:survey()
     local finding = findings.of(servers, survey)[1]
     return { primary = survey.primary, finding = finding,
-      memory = not finding and memory_obstacle(servers, survey, names, version) or nil }
+      memory = not finding and memory_obstacle(servers, survey, names, version) or nil,
+      relay_log = not finding and relay_log_obstacle(servers, survey, names, version) or nil }
   end)
   -- With one replica broken, stopping another could leave the primary without any. The switchover would also refuse,
   -- but only after the replicas have been restarted.
   if start.finding then
     ctx:refuse("all servers must be healthy first, but " .. findings.sentence(start.finding))
   end
-  if start.memory then ctx:refuse(start.memory) end
+  if start.memory or start.relay_log then ctx:refuse(start.memory or start.relay_log) end
   for _, name in ipairs(names) do member.require_restartable(ctx, servers:get(name)) end
   return names, start.primary
 end
