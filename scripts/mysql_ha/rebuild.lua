@@ -113,12 +113,18 @@ local function inspect(ctx, servers, p)
   local prepared = own.reachable and not is_emptied and xa.prepared(target) or {}
   local has_own = prepared[1] and transactions.extra(target, primary) ~= ""
   local back = survey.by_name[survey.primary].source == p.target and survey.by_name[survey.primary].status or nil
+  local channel, delay = own.status and replication.settings(target), own.status and own.status.delay
+  -- A rebuild detaches its target, and sets the delay last. After an interruption, only its journal has these.
+  local last = ctx:last("mysql_ha.rebuild", { target = target.name })
+  local is_interrupted = last and (last.state == "abandoned" or is_emptied and not channel)
+  local before = is_interrupted and last.facts.servers or {}
   return {
     is_emptied = is_emptied, own_xa = has_own and xa.without(prepared, xa.prepared(primary))[1] or nil,
     has_checks = true, is_source = back ~= nil, is_pair = back ~= nil and back.io ~= "stopped",
     primary = survey.primary, from = donor, version = survey.by_name[donor].version:match("^[%d.]+"),
-    target_version = own.version and own.version:match("^[%d.]+"), delay = own.status and own.status.delay,
-    channel = own.status and replication.settings(target), directory = layout.directory,
+    target_version = own.version and own.version:match("^[%d.]+"),
+    delay = (delay or 0) > 0 and delay or before.delay, channel = channel or before.channel,
+    directory = layout.directory,
     outer_logs = list.filter(layout.logs, function(base) return base:match("^(.*)/") ~= layout.directory end),
   }
 end
@@ -212,7 +218,8 @@ local function replicates(ctx, job)
   local stopped_at = failure and (target.db:replica_status() or {}).applier_error
   if failure and not stopped_at then error(failure, 0) end
   if stopped_at and stopped_at.errno ~= UNKNOWN_XID then
-    ctx:found(("%s has the copy, but its applier has stopped: %s; run `%s`"):format(target.name, stopped_at.message,
+    ctx:found(("%s has the copy, but its applier has stopped: %s; %srun `%s`"):format(target.name, stopped_at.message,
+      (job.delay or 0) > 0 and ("when it stops there again after its delay of %d s, "):format(job.delay) or "",
       servers:command("repair --target " .. target.name)))
   elseif stopped_at or lacking then
     member.as_administrator(ctx, target, "incomplete copy", function()
@@ -225,6 +232,18 @@ local function replicates(ctx, job)
       servers:command("rebuild --target " .. target.name .. (job.allow_stall and " --allow-stall" or ""))))
   end
   return not stopped_at and not lacking
+end
+
+--- The repair or rebuild that follows a finding knows only the delay that the server has. MySQL may refuse the change
+--- while parallel appliers have left gaps, and a failed run would hold the target against that repair.
+---@param ctx ops.procedure.Context
+---@param job mysql_ha.Rebuild
+local function delay_after_finding(ctx, job)
+  if (job.delay or 0) == 0 then return end
+  local _, failure = ctx:try("keep the delay", function() member.delay(ctx, job.target, job.delay) end, { "mysql.*" })
+  if not failure then return end
+  ctx:found(("%s has lost its delay of %d s: %s. When it replicates again, set MASTER_DELAY or SOURCE_DELAY there")
+    :format(job.target.name, job.delay, failure.message))
 end
 
 return procedure.define {
@@ -249,12 +268,6 @@ return procedure.define {
     assumptions:require(ctx, servers, { "supported", "identity" })
     local job = ctx:fact("servers", function() return inspect(ctx, servers, p) end)
     job.servers, job.target, job.donor, job.allow_stall = servers, target, servers:get(job.from), p.allow_stall
-    if job.is_emptied and not job.channel then
-      -- The interrupted rebuild has detached the target, and only its journal still has these.
-      local last = ctx:last("mysql_ha.rebuild", { target = target.name })
-      local before = last and last.facts.servers or {}
-      job.channel, job.delay = before.channel, before.delay
-    end
     -- Otherwise a wrong login would show only after the target's data has been replaced.
     ctx:require("the replication account works", function()
       return replication.can_log_in(job.donor, target, job.channel or replication.usual_settings(servers))
@@ -282,7 +295,10 @@ return procedure.define {
     end
 
     method.seed(ctx, job)
-    if not replicates(ctx, job) then return { method = job.method, donor = job.donor.name, old_data = job.old_data } end
+    if not replicates(ctx, job) then
+      delay_after_finding(ctx, job)
+      return { method = job.method, donor = job.donor.name, old_data = job.old_data }
+    end
     if (job.delay or 0) > 0 then member.delay(ctx, target, job.delay) end
     restore_protection(ctx, job)
     if job.old_data then
