@@ -143,30 +143,53 @@ function promotion.finish(ctx, group, roles, lacks)
     { channel = roles.channel, semi_sync = roles.semi_sync, attached = attached_first[roles] })
 end
 
+-- The fact with the id of the abandoned run that has been finished. ctx:last shows only the latest rejoin and repair,
+-- so each of them passes it on.
+local FINISHED = "finished promotion"
+
+--- What the latest switchover or failover has left undone, if it was abandoned.
+---@param ctx ops.procedure.Context
+---@param primary mysql_ha.Server
+---@return { run: string?, old: string?, events: string[]?, scheduler: string? }
+local function rest_of_abandoned(ctx, primary)
+  local on_primary = { target = primary.name }
+  local run
+  for _, name in ipairs { "mysql_ha.switchover", "mysql_ha.failover" } do
+    local last = ctx:last(name, on_primary)
+    -- The later one counts, unless it was given up or rolled back. The id of a run begins with its time.
+    local roles = last and (last.state == "abandoned" or last.result) and last.facts.roles
+    if roles and (roles.new == primary.name or roles.old == primary.name) and (not run or last.run > run.run) then
+      run = last
+    end
+  end
+  if not run or run.state ~= "abandoned" then return {} end
+  -- A second time would undo what an operator has changed since, such as event_scheduler = OFF.
+  for _, name in ipairs { "mysql_ha.rejoin", "mysql_ha.repair" } do
+    local later = ctx:last(name, on_primary)
+    if later and later.facts[FINISHED] == run.run then return { run = run.run } end
+  end
+  local roles = run.facts.roles
+  return { run = run.run, old = roles.new == primary.name and roles.old or nil, events = roles.events,
+    scheduler = roles.scheduler }
+end
+
 --- Steps that an abandoned switchover or failover has left undone. No server shows where the hook has sent the clients,
---- so this is the one thing that the library takes from the journal.
+--- so the library takes that from the journal.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
 ---@param primary mysql_ha.Server
 ---@param former string?  another server that may have been the primary, by the evidence
 function promotion.finish_abandoned(ctx, group, primary, former)
-  local abandoned = ctx:fact("abandoned promotion", function()
-    for _, name in ipairs { "mysql_ha.switchover", "mysql_ha.failover" } do
-      local run = ctx:last(name, { target = primary.name })
-      local roles = run and run.state == "abandoned" and run.facts.roles
-      if roles and (roles.new == primary.name or roles.old == primary.name) then
-        return { old = roles.new == primary.name and roles.old or nil, events = roles.events,
-          scheduler = roles.scheduler }
-      end
-    end
-    return {}
-  end)
+  local abandoned = ctx:fact("abandoned promotion", function() return rest_of_abandoned(ctx, primary) end,
+    { if_unrecorded = {} })
   former = abandoned.old or former
-  if not former and not abandoned.events then return end
-  ctx:group("rest of the promotion", function()
-    if former then clients.move(ctx, group, groups.open({ former }):get(former), primary) end
-    events.move(ctx, primary, abandoned.events or {}, abandoned.scheduler == "ON")
-  end)
+  if former or abandoned.events then
+    ctx:group("rest of the promotion", function()
+      if former then clients.move(ctx, group, groups.open({ former }):get(former), primary) end
+      events.move(ctx, primary, abandoned.events or {}, abandoned.scheduler == "ON")
+    end)
+  end
+  if abandoned.run then ctx:fact(FINISHED, function() return abandoned.run end) end
 end
 
 --- The message of a run that a resume cannot finish.
