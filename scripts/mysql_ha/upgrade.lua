@@ -27,7 +27,16 @@ local function check_server(ctx, server, p)
     ctx:refuse(("%s runs in a container, whose version comes from its image. Replace the containers of the replicas "
       .. "first, then switch over"):format(server.name))
   end
-  local old = ctx:fact("program of " .. server.name, function() return program.of(server) end)
+  local old = ctx:fact("program of " .. server.name, function()
+    local running = program.of(server)
+    -- A run that was abandoned after the first start has left the new version with the old system tables.
+    if running.version == p.version and not program.is_converted(server, running) then
+      local is_by_link = p.archive and program.is_below(server, running, settings.link)
+      running.pending_tool = (is_by_link and settings.link .. "/bin/" or "")
+        .. program.converter(running.is_mariadb, p.version)
+    end
+    return running
+  end)
   if old.version == p.version then return old end
   ctx:require(("%s can be upgraded to %s"):format(server.name, p.version), function()
     local obstacle = program.obstacle(server, old, p.version)
@@ -61,15 +70,11 @@ local function install(ctx, server, old, p)
   return old.path
 end
 
---- MySQL 8 converts its system tables at the start. The others have a tool, which logs in as the host's root does.
+--- The tool logs in as the host's root does.
 ---@param ctx ops.procedure.Context
 ---@param server mysql_ha.Server
----@param old mysql_ha.Program
----@param p table
-local function convert_system_tables(ctx, server, old, p)
-  if not old.is_mariadb and program.series(p.version) ~= "5.7" then return end
-  local tool = old.is_mariadb and "mariadb-upgrade" or "mysql_upgrade"
-  if p.archive then tool = settings.link .. "/bin/" .. tool end
+---@param tool string
+local function convert_system_tables(ctx, server, tool)
   local socket = ctx:fact("socket", function() return server.db:one("SELECT @@socket AS path").path end)
   member.as_administrator(ctx, server, "system tables", function()
     ctx:step("convert", {
@@ -110,7 +115,8 @@ local function upgrade_server(ctx, servers, server, old, p)
     local running = server.db:one("SELECT VERSION() AS version").version
     return running:match("^[%d.]+") == p.version, running
   end, { timeout = settings.times.query })
-  convert_system_tables(ctx, server, old, p)
+  local tool = program.converter(old.is_mariadb, p.version)
+  if tool then convert_system_tables(ctx, server, p.archive and settings.link .. "/bin/" .. tool or tool) end
 end
 
 return procedure.define {
@@ -140,6 +146,11 @@ return procedure.define {
       end)
     end
 
+    -- Before the switchover, which may promote one of these servers.
+    for _, name in ipairs(selected) do
+      local tool = old[name].pending_tool
+      if tool then ctx:group(name, function() convert_system_tables(ctx, servers:get(name), tool) end) end
+    end
     ctx:group("unpack", function()
       ctx:each(p.archive and names or {}, {}, function(name)
         ensure.on(ctx, servers:get(name):host()):archive(p.archive, directory_of(p),

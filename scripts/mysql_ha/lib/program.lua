@@ -9,6 +9,7 @@ local M = {}
 ---@field path string  of the running program, without links
 ---@field command string  its name on the command line
 ---@field options string[]  the rest of that line
+---@field pending_tool string?  it has the new version already, and this tool still has to convert its system tables
 
 --- Reads how the running server was started.
 ---@param server mysql_ha.Server
@@ -28,6 +29,31 @@ end
 ---@param number string
 ---@return string
 function M.series(number) return number:match("^%d+%.%d+") end
+
+--- The tool that converts the system tables for a version; nil: the server does that at its start, as MySQL 8 does.
+---@param is_mariadb boolean
+---@param number string
+---@return string?
+function M.converter(is_mariadb, number)
+  return is_mariadb and "mariadb-upgrade" or M.series(number) == "5.7" and "mysql_upgrade" or nil
+end
+
+--- Whether the system tables match the running program. The tool writes its version to a file when it has finished.
+--- MariaDB's tool does nothing within a series, and then leaves that file as it is.
+---@param server mysql_ha.Server
+---@param running mysql_ha.Program
+---@return boolean
+function M.is_converted(server, running)
+  if not M.converter(running.is_mariadb, running.version) then return true end
+  local host, directory = server:host(), server:value("@@datadir"):gsub("/$", "")
+  for _, name in ipairs { "/mariadb_upgrade_info", "/mysql_upgrade_info" } do
+    local found = host:exists(directory .. name) and host:read_file(directory .. name):match("^%d+%.%d+%.%d+")
+    if found == running.version or found and running.is_mariadb and M.series(found) == M.series(running.version) then
+      return true
+    end
+  end
+  return false
+end
 
 -- MySQL reads only the data of the previous long-term series.
 local NEXT_SERIES = { ["5.7"] = "8.0", ["8.0"] = "8.4" }
