@@ -32,7 +32,7 @@ on_machine ark1 docker rm -f swarm-agent >/dev/null
 long resume --yes last
 exits 5 "a resume without a container that it has started"
 said "swarm-agent on ark1 was removed during this run, and a resume does not create it again"
-long abandon --yes last
+long abandon last --reason "a container is gone"
 exits 0 "abandoned"
 install run --yes "${ONE_HOST[@]}"
 exits 0 "a new run"
