@@ -134,7 +134,8 @@ local function join(ctx, group, target, primary, channel, directory, pair)
   local action = ctx:fact("decision", decide)
   -- Otherwise the primary could still apply the target's extra transactions.
   if action.ring and action.ring.is_closed and extra ~= "" then ring.cut(ctx, primary, target, true) end
-  if action.stale_source and (extra ~= "" or action.obstacle) then
+  -- The rebuild would delete the target's relay log anyway. After any other obstacle, the target still needs that log.
+  if action.stale_source and (extra ~= "" or action.needs_rebuild) then
     ring.cut(ctx, target, group:get(action.stale_source), true)
   end
   if extra ~= "" then

@@ -136,12 +136,25 @@ function rejoin.exposed_replica(view, target)
   end)[1] or nil
 end
 
+--- The source that a member of a stale ring may leave. That deletes its relay log, which must not be the last copy of a
+--- transaction that the source has lost in a crash.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return string?
+local function stale_source_of(view, member)
+  local source = is_in_stale_ring(view, member) and view.source[member]
+  if not source then return nil end
+  local kept = mysql.gtid_union(mysql.gtid_union(member.executed, source.executed), view.roles.primary.executed)
+  return transactions.lacking(member.received, member.id, kept) == "" and source.name or nil
+end
+
 ---@class mysql_ha.Rejoin
 ---@field primary string
 ---@field obstacle mysql_ha.Finding?  why the target is not attached, after its writes have stopped
 ---@field rebuild string  the command that rebuilds the target
 ---@field own string  what the target has written and lost, such as the end of its log in a crash
----@field stale_source string?  a replica of the target that is also its source; a target that is not attached leaves it
+---@field stale_source string?  a replica of the target that is also its source; a target that needs a rebuild leaves it
+---@field needs_rebuild boolean?  true: waiting does not remove the obstacle
 ---@field ring { is_closed: boolean }?  the two are a pair. is_closed: the primary has its channel from the target
 
 ---@param view mysql_ha.View
@@ -171,7 +184,8 @@ function rejoin.decide(view, request)
   end
   local is_up = target.state == "up"
   return { ring = view:partner(primary) == target and { is_closed = view.pair.head == primary.name } or nil,
-    stale_source = is_in_stale_ring(view, target) and view.source[target].name or nil,
+    stale_source = stale_source_of(view, target),
+    needs_rebuild = is_up and select(2, rejoin.obstacle(target, primary)) or nil,
     primary = primary.name, obstacle = is_up and rejoin.finding(view, target) or nil,
     rebuild = view:command(rejoin.rebuild_words(view, target, primary)),
     own = is_up and transactions.lacking(topology.own(primary.executed, target), "", target.executed) or "" }

@@ -220,7 +220,7 @@ function procedures.rejoin(world, request)
   local primary, member = world[action.primary], facts.members[tonumber(target.id)]
   local lacking = require("mysql_ha.lib.transactions").lacking
   local has_extra = lacking(member.received, member.id, facts.members[tonumber(primary.id)].executed) ~= ""
-  if action.stale_source and (has_extra or action.obstacle) then target.channel = nil end
+  if action.stale_source and (has_extra or action.needs_rebuild) then target.channel = nil end
   if has_extra then
     if action.ring and action.ring.is_closed then primary.channel = nil end
     local is_harmless = decide(world, { procedure = "declare_harmless", target = target.name }).action
