@@ -21,6 +21,7 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 ---@field target_version string?  nil: the target is down
 ---@field channel table?  the target's replication settings
 ---@field delay integer?  its MASTER_DELAY
+---@field is_delay_inherited boolean?  true: `delay` comes from the journal of an interrupted rebuild
 ---@field directory string?  the target's data directory; nil without ssh
 ---@field outer_logs string[]  the base names of its logs outside of that directory
 ---@field is_emptied boolean?  an earlier rebuild has begun to delete the target's data
@@ -92,6 +93,22 @@ local function start_if_fenced(ctx, servers, p)
   end)
 end
 
+-- Between these two facts, a rebuild lets a delayed replica replicate without its delay.
+local DELAY_PENDING, DELAY_SET = "the delay is pending", "the delay is set"
+
+--- The delay that an interrupted rebuild has removed. If that run cannot have attached the target without its delay,
+--- an operator has chosen that.
+---@param facts table  of that run
+---@param is_attached boolean  the target replicates from the primary
+---@return integer?
+local function lost_delay(facts, is_attached)
+  local before = facts.servers or {}
+  -- A run of version 0.3.0 has neither of the two facts.
+  local is_pending = facts[DELAY_PENDING] or before.is_delay_inherited or not before.has_checks
+  if is_attached and (facts[DELAY_SET] or not is_pending) then return nil end
+  return (before.delay or 0) > 0 and before.delay or nil
+end
+
 ---@param ctx ops.procedure.Context
 ---@param servers mysql_ha.Group
 ---@param p table
@@ -118,12 +135,14 @@ local function inspect(ctx, servers, p)
   local last = ctx:last("mysql_ha.rebuild", { target = target.name })
   local is_interrupted = last and (last.state == "abandoned" or is_emptied and not channel)
   local before = is_interrupted and last.facts.servers or {}
+  local inherited = is_interrupted and (delay or 0) == 0
+    and lost_delay(last.facts, own.source == survey.primary and (replication.follows(target, primary))) or nil
   return {
     is_emptied = is_emptied, own_xa = has_own and xa.without(prepared, xa.prepared(primary))[1] or nil,
     has_checks = true, is_source = back ~= nil, is_pair = back ~= nil and back.io ~= "stopped",
     primary = survey.primary, from = donor, version = survey.by_name[donor].version:match("^[%d.]+"),
     target_version = own.version and own.version:match("^[%d.]+"),
-    delay = (delay or 0) > 0 and delay or before.delay, channel = channel or before.channel,
+    delay = inherited or delay, is_delay_inherited = inherited ~= nil, channel = channel or before.channel,
     directory = layout.directory,
     outer_logs = list.filter(layout.logs, function(base) return base:match("^(.*)/") ~= layout.directory end),
   }
@@ -209,7 +228,7 @@ local UNKNOWN_XID = 1397
 local function replicates(ctx, job)
   local servers, target, lacking = job.servers, job.target, nil
   local _, failure = ops.try(function()
-    member.replicate(ctx, servers, target, job.primary, job.channel, job.is_pair)
+    member.replicate(ctx, servers, target, job.primary, job)
     lacking = job.has_checks and not ctx.planning and ctx:fact("prepared XA transactions", function()
       local is_complete, seen = xa.is_complete(target, member.primary_of(ctx, servers, target, job.primary))
       return not is_complete and seen
@@ -276,6 +295,10 @@ return procedure.define {
     local choice = ctx:fact("method", function() return choose_method(ctx, job, p.method) end)
     ctx:log(("%s is seeded from %s by %s%s"):format(target.name, job.donor.name, choice.name,
       choice.skipped and "; " .. choice.skipped or ""))
+    if job.is_delay_inherited then
+      ctx:log(("%s gets the delay of %d s from the journal of an interrupted rebuild. If it should have none, set "
+        .. "MASTER_DELAY or SOURCE_DELAY to 0 there after this run"):format(target.name, job.delay))
+    end
     local method = methods[choice.name]
     job.method = choice.name
     job.work = ctx:fact("work", function() return method.new_work(job, p.save_to) end)
@@ -295,11 +318,15 @@ return procedure.define {
     end
 
     method.seed(ctx, job)
+    if (job.delay or 0) > 0 then ctx:fact(DELAY_PENDING, function() return true end, { if_unrecorded = true }) end
     if not replicates(ctx, job) then
       delay_after_finding(ctx, job)
       return { method = job.method, donor = job.donor.name, old_data = job.old_data }
     end
-    if (job.delay or 0) > 0 then member.delay(ctx, target, job.delay) end
+    if (job.delay or 0) > 0 then
+      member.delay(ctx, target, job.delay)
+      ctx:fact(DELAY_SET, function() return true end, { if_unrecorded = true })
+    end
     restore_protection(ctx, job)
     if job.old_data then
       ctx:log(("The old data of %s is in %s. Delete it when you no longer need it."):format(target.name, job.old_data))

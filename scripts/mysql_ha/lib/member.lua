@@ -176,9 +176,9 @@ end
 ---@param servers mysql_ha.Group
 ---@param server mysql_ha.Server
 ---@param expected string  the primary in a plan; a run or a resume looks for it
----@param channel table?  from replication.settings, if the server has lost its own
----@param is_pair boolean?  true: the primary replicates from it too. Default: if the setting `two_way` says so
-function M.replicate(ctx, servers, server, expected, channel, is_pair)
+---@param rebuild mysql_ha.Rebuild?  it has replaced the server's data, and removed its channel
+function M.replicate(ctx, servers, server, expected, rebuild)
+  local channel, is_pair = rebuild and rebuild.channel, rebuild and rebuild.is_pair
   ---@return mysql_ha.Server
   local function primary() return M.primary_of(ctx, servers, server, expected) end
   servers:locked(function()
@@ -187,13 +187,15 @@ function M.replicate(ctx, servers, server, expected, channel, is_pair)
       timeout = times.attach, every = "200ms",
       run = function()
         local source = primary()
-        local kept = evidence.needs_relay_log(servers, server, source)
+        -- A plan still sees the channel and the relay log that a rebuild will have deleted by now.
+        local is_detached = rebuild ~= nil and ctx.planning
+        local kept = not is_detached and evidence.needs_relay_log(servers, server, source) or nil
         if kept and not replication.is_source(assert(server.db:replica_status()), source) then
           ctx:fail(promotion.way_out(servers, ("%s cannot replicate from %s: %s"):format(server.name, source.name,
             kept)))
         end
-        replication.follow(servers, server, source,
-          { channel = channel, semi_sync = semi_sync.of_primary(source), keeps_channel = kept ~= nil })
+        replication.follow(servers, server, source, { channel = channel, semi_sync = semi_sync.of_primary(source),
+          keeps_channel = kept ~= nil, is_detached = is_detached })
       end,
       verify = function() return replication.follows(server, primary()) end,
       undo = function() end,

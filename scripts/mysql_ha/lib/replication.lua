@@ -15,6 +15,7 @@ local replication = {}
 ---@field attached table<string, boolean>?  replicas that have just been pointed to the primary, and need only a check
 ---@field is_way_back boolean?  true: the replicas return to the former primary, by these names
 ---@field keeps_channel boolean?  true: the server points to the primary already, and must keep its relay log
+---@field is_detached boolean?  true: in a plan, an earlier step will have removed the server's channel
 
 replication.account, replication.can_log_in = login.account, login.can_log_in
 
@@ -77,7 +78,7 @@ end
 ---@param how mysql_ha.How?
 function replication.follow(group, server, primary, how)
   how = how or { semi_sync = semi_sync.of_primary(primary) }
-  local own, account = replication.settings(server), replication.account()
+  local own, account = not how.is_detached and replication.settings(server) or nil, replication.account()
   -- Read-only comes first: switching semi-sync off would acknowledge the commits that wait for a replica.
   if server:is_writable() then server.db:set_read_only(true) end
   local acknowledges = how.semi_sync ~= nil
