@@ -17,12 +17,29 @@ local function check_parameters(ctx, p)
   end
 end
 
+--- The versions that servers had before abandoned upgrades. ctx:last shows only the latest run, so each passes them on.
+---@param ctx ops.procedure.Context
+---@param servers mysql_ha.Group
+---@param primary string
+---@return table<string, string>
+local function former_versions(ctx, servers, primary)
+  return ctx:fact("former versions", function()
+    local last = ctx:last("mysql_ha.upgrade", { target = primary })
+    local versions = last and last.facts["former versions"] or {}
+    for _, name in ipairs(last and last.state == "abandoned" and servers.names or {}) do
+      versions[name] = versions[name] or (last.facts["program of " .. name] or {}).version
+    end
+    return versions
+  end, { if_unrecorded = {} })
+end
+
 --- Refuses a server that cannot be upgraded. Returns its program.
 ---@param ctx ops.procedure.Context
 ---@param server mysql_ha.Server
 ---@param p table
+---@param former string?  its version before an abandoned upgrade
 ---@return mysql_ha.Program
-local function check_server(ctx, server, p)
+local function check_server(ctx, server, p, former)
   if server.container then
     ctx:refuse(("%s runs in a container, whose version comes from its image. Replace the containers of the replicas "
       .. "first, then switch over"):format(server.name))
@@ -30,7 +47,7 @@ local function check_server(ctx, server, p)
   local old = ctx:fact("program of " .. server.name, function()
     local running = program.of(server)
     -- A run that was abandoned after the first start has left the new version with the old system tables.
-    if running.version == p.version and not program.is_converted(server, running) then
+    if running.version == p.version and not program.is_converted(server, running, former) then
       local is_by_link = p.archive and program.is_below(server, running, settings.link)
       running.pending_tool = (is_by_link and settings.link .. "/bin/" or "")
         .. program.converter(running.is_mariadb, p.version)
@@ -133,8 +150,8 @@ return procedure.define {
     check_parameters(ctx, p)
     local servers = group.open(p.servers)
     local selected, primary = rolling.check(ctx, servers, p, p.version)
-    local old = {}
-    for _, name in ipairs(selected) do old[name] = check_server(ctx, servers:get(name), p) end
+    local old, former = {}, former_versions(ctx, servers, primary)
+    for _, name in ipairs(selected) do old[name] = check_server(ctx, servers:get(name), p, former[name]) end
     local names = list.filter(selected, function(name) return old[name].version ~= p.version end)
     if list.contains(names, primary) then
       -- Replication from a newer version to an older one is not supported, and can stop the applier.

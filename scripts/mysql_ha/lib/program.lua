@@ -42,17 +42,22 @@ end
 --- MariaDB's tool does nothing within a series, and then leaves that file as it is.
 ---@param server mysql_ha.Server
 ---@param running mysql_ha.Program
+---@param former string?  the version that the server had before an abandoned upgrade
 ---@return boolean
-function M.is_converted(server, running)
+function M.is_converted(server, running, former)
   if not M.converter(running.is_mariadb, running.version) then return true end
   local host, directory = server:host(), server:value("@@datadir"):gsub("/$", "")
+  local has_file = false
   for _, name in ipairs { "/mariadb_upgrade_info", "/mysql_upgrade_info" } do
-    local found = host:exists(directory .. name) and host:read_file(directory .. name):match("^%d+%.%d+%.%d+")
+    local content = host:exists(directory .. name) and host:read_file(directory .. name)
+    local found = content and content:match("^%d+%.%d+%.%d+")
     if found == running.version or found and running.is_mariadb and M.series(found) == M.series(running.version) then
       return true
     end
+    if content then has_file = true end
   end
-  return false
+  -- A server that still has the version with which it was initialised has no such file.
+  return not has_file and (former or running.version) == running.version
 end
 
 -- MySQL reads only the data of the previous long-term series.
