@@ -188,6 +188,7 @@ return procedure.define {
         action = evidence.require_action(ctx, group, request)
         return action.primary
       end))
+      promotion.pass_on_finished(ctx, primary)
       local pair = ctx:fact("two-way pair", function()
         return (action or evidence.decide(group, request).action or {}).ring or false
       end)

@@ -174,6 +174,7 @@ return procedure.define {
         return action
       end)
       local primary, is_reported = servers:get(state.primary), {}
+      promotion.pass_on_finished(ctx, primary)
       ---@param replica table
       ---@return mysql_ha.Server
       local function source_of(replica) return servers:get(replica.source or primary.name) end

@@ -143,14 +143,14 @@ function promotion.finish(ctx, group, roles, lacks)
     { channel = roles.channel, semi_sync = roles.semi_sync, attached = attached_first[roles] })
 end
 
--- The fact with the id of the abandoned run that has been finished. ctx:last shows only the latest rejoin and repair,
--- so each of them passes it on.
-local FINISHED = "finished promotion"
+-- The facts with the id of the abandoned run that this run, or an earlier one, has finished. ctx:last shows only the
+-- latest rejoin and repair, so each of them passes the id on.
+local FINISHED, FINISHED_EARLIER = "finished promotion", "promotion finished earlier"
 
 --- What the latest switchover or failover has left undone, if it was abandoned.
 ---@param ctx ops.procedure.Context
 ---@param primary mysql_ha.Server
----@return { run: string?, old: string?, events: string[]?, scheduler: string? }
+---@return { run: string?, is_finished: boolean?, old: string?, events: string[]?, scheduler: string? }
 local function rest_of_abandoned(ctx, primary)
   local on_primary = { target = primary.name }
   local run
@@ -166,11 +166,23 @@ local function rest_of_abandoned(ctx, primary)
   -- A second time would undo what an operator has changed since, such as event_scheduler = OFF.
   for _, name in ipairs { "mysql_ha.rejoin", "mysql_ha.repair" } do
     local later = ctx:last(name, on_primary)
-    if later and later.facts[FINISHED] == run.run then return { run = run.run } end
+    if later and (later.facts[FINISHED] == run.run or later.facts[FINISHED_EARLIER] == run.run) then
+      return { run = run.run, is_finished = true }
+    end
   end
   local roles = run.facts.roles
   return { run = run.run, old = roles.new == primary.name and roles.old or nil, events = roles.events,
     scheduler = roles.scheduler }
+end
+
+--- Call it before the first change. From then on this run hides the earlier ones, even if it fails and is abandoned.
+---@param ctx ops.procedure.Context
+---@param primary mysql_ha.Server
+function promotion.pass_on_finished(ctx, primary)
+  ctx:fact(FINISHED_EARLIER, function()
+    local rest = rest_of_abandoned(ctx, primary)
+    return rest.is_finished and rest.run or false
+  end, { if_unrecorded = false })
 end
 
 --- Steps that an abandoned switchover or failover has left undone. No server shows where the hook has sent the clients,

@@ -32,6 +32,20 @@ t.test("an abandoned promotion is finished once", function(site)
   end
 end)
 
+for _, name in ipairs { "rejoin", "repair" } do
+  t.test(("an abandoned %s does not hide that the promotion is finished"):format(name), function(site)
+    local model, procedure = after_abandoned_switchover(site), { "mysql_ha." .. name, target = "db3" }
+    site:run(procedure, options())
+    model.db2.event_scheduler, model.db3.receives = "OFF", false
+    model.db3.io_error = { errno = 1045, message = "Access denied" }
+    site:at("mysql db3"):once("replicate_from", t.error "ssh.exit")
+    abandon(site, site:run(procedure, options "ssh.exit"))
+    model.db3.io_error = nil
+    site:run(procedure, options())
+    t.equal(model.db2.event_scheduler, "OFF")
+  end)
+end
+
 t.test("a later failover replaces an abandoned switchover", function(site)
   local model = after_abandoned_switchover(site)
   model.db2.is_down = true
@@ -77,23 +91,79 @@ t.test("a rebuild restores the delay that abandoned ones have removed", function
     site:at("mysql db3"):once("wait_caught_up", t.error "mysql.access")
     abandon(site, site:run(REBUILD, options "mysql.access"))
   end
-  site:run(REBUILD, options())
+  -- This one ends before it has changed the replication.
+  site:at("mysql"):once("dump", t.error "mysql.access")
+  abandon(site, site:run(REBUILD, options "mysql.access"))
+  local run = site:run(REBUILD, options())
   t.equal(model.db3.delay, 3600)
+  t.truthy(run.output:find("db3 gets the delay of 3600 s from the journal of an interrupted rebuild. If it should have "
+    .. "none, set MASTER_DELAY or SOURCE_DELAY to 0 there after this run", 1, true), run.output)
 end)
 
-t.test("an upgrade converts a server that runs the new version with old system tables", function(site)
+t.test("a rebuild does not restore a delay that an operator has removed", function(site)
+  local model = with_dumps(site)
+  site:at("mysql"):once("dump", t.error "mysql.access")
+  abandon(site, site:run(REBUILD, options "mysql.access"))
+  model.db3.delay = 0
+  site:run(REBUILD, options())
+  t.equal(model.db3.delay or 0, 0)
+end)
+
+for _, source in ipairs { "db1", "db2" } do
+  t.test("the plan of a rebuild ignores the target's old relay log from " .. source, function(site)
+    local model = with_dumps(site)
+    model.db3.source, model.db3.executed, model.db3.applies, model.db1.purged = source, 5, false, 8
+    site:at("mysql"):allow("restore", function()
+      model.db3.executed = model.db3.source and 5 or 10
+      return {}
+    end)
+    local plan = site:plan(REBUILD, { inventory = "site/hosts.ini", scripts = "site" })
+    local sent
+    site:at("mysql db3"):once("replicate_from", function(_, how)
+      sent, model.db3.source, model.db3.applies = how.discard_relay_log, "db1", true
+    end)
+    site:run(REBUILD, options())
+    t.equal(plan.output:match("replicate_from[^\n]*discard_relay_log = (%a+)"), tostring(sent))
+  end)
+end
+
+-- Servers of 5.7.44 that were initialised, so they have no mysql_upgrade_info.
+local function with_converter(site)
   local model, converted = with_hosts(site, "5.7.44"), {}
-  for name, version in pairs { db1 = "5.7.44", db2 = "5.7.30", db3 = "5.7.44" } do
+  for _, name in ipairs { "db1", "db2", "db3" } do
     local host = model[name].host
-    host.files["/var/lib/mysql/mysql_upgrade_info"] = version
     host:allow("run", t.like "^mysql_upgrade", function()
       converted[#converted + 1], host.files["/var/lib/mysql/mysql_upgrade_info"] = name, "5.7.44"
       return {}
     end)
     site:at("mysql " .. name):allow("one", t.like "@@socket", { path = "/run/mysqld.sock" })
   end
+  return model, converted
+end
+
+local function upgrade(site, only, fails)
+  return site:run({ "mysql_ha.upgrade", version = "5.7.44", packages = { "mysql-server" }, package_version = "5.7.44",
+    only = only }, options(fails, "site_with_ssh"))
+end
+
+t.test("an upgrade converts a server that runs the new version with old system tables", function(site)
+  local model, converted = with_converter(site)
+  model.db2.host.files["/var/lib/mysql/mysql_upgrade_info"] = "5.7.30"
   for _ = 1, 2 do
-    site:run({ "mysql_ha.upgrade", version = "5.7.44", packages = { "mysql-server" } }, options(nil, "site_with_ssh"))
+    upgrade(site)
     t.equal({ converted, model.db2.starts }, { { "db2" }, 0 })
   end
+end)
+
+t.test("without mysql_upgrade_info, only a server of an abandoned upgrade is converted", function(site)
+  local model, converted = with_converter(site)
+  for _, own in ipairs { model.db2, model.db3 } do
+    own.version, own.host.packages["mysql-server"] = "5.7.30", "5.7.30"
+    own.host:allow("read", { "/usr/sbin/mysqld", "--verbose", "--help" }, {})
+  end
+  model.db2.host:once("run", t.like "^mysql_upgrade", t.error "ssh.exit")
+  abandon(site, upgrade(site, nil, "ssh.exit"))
+  upgrade(site, { "db3" })
+  upgrade(site)
+  t.equal(converted, { "db3", "db2" })
 end)
