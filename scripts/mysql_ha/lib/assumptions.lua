@@ -108,6 +108,19 @@ local function is_supported(server, group)
   return false, ("%s; run `%s`"):format(lacking, group:command "prepare")
 end
 
+--- How to create the replication account. `prepare` needs a primary and all servers, so it is of no use in a failover.
+---@param group mysql_ha.Group
+---@return string
+local function account_advice(group)
+  local up = answering(group)
+  if #read_only(group) == #up then
+    return "without a primary, create or correct the account on each replica, after `SET sql_log_bin = 0` and, on "
+      .. "MySQL, with super_read_only = OFF for that time"
+  end
+  return #up < #group.servers and "create or correct the account on the primary, with REPLICATION SLAVE"
+    or ("to create the account, run `%s`"):format(group:command "prepare")
+end
+
 return doctor.declare("mysql_ha", {
   { id = "supported", subjects = answering, check = is_supported,
     text = "Each server logs all transactions with GTIDs, and uses no Galera, Group Replication or named channel." },
@@ -164,8 +177,7 @@ return doctor.declare("mysql_ha", {
       local replica = list.filter(answering(group), function(other) return other ~= server end)[1] or server
       local channel = replication.settings(replica) or replication.settings(server)
       local can, seen = login.can_log_in(server, replica, channel)
-      return can, can and seen or ("%s. Check settings.mysql_ha.replication; to create the account, run `%s`")
-        :format(seen, group:command "prepare")
+      return can, can and seen or ("%s. Check settings.mysql_ha.replication; %s"):format(seen, account_advice(group))
     end },
   { id = "long writes", text = "No write has been open for long.", subjects = answering,
     setting = "settings.mysql_ha.max_lag", check = writes.are_short },

@@ -28,3 +28,17 @@ t.crash_test("a resume checks again until writes have stopped", function(site)
   t.truthy(site:resume({ fails = "procedure.refused" }).error.message:find("prepared XA transaction 'x'"), "the reason")
   t.equal(model.writers(), { "db1" })
 end)
+
+for name, advice in pairs {
+  switchover = "to create the account, run `opshost run mysql_ha.prepare`",
+  failover = "without a primary, create or correct the account on each replica, after `SET sql_log_bin = 0` and, on "
+    .. "MySQL, with super_read_only = OFF for that time",
+} do
+  t.test(("a %s says how to create the replication account"):format(name), function(site)
+    local model = three_servers(site)
+    model.db1.is_down = name == "failover"
+    site:at("mysql repl@192.0.2.2:3306"):allow("query", t.error "mysql.access")
+    local message = site:run({ "mysql_ha." .. name, to = "db2" }, options "procedure.require").error.message
+    t.truthy(message:find("Check settings.mysql_ha.replication; " .. advice, 1, true), message)
+  end)
+end
