@@ -10,6 +10,9 @@ local param, settings = procedure.param, require("zookeeper.library").settings
 -- with its old data, and clients that have seen lost transactions are accepted again.
 local EPOCH_MARGIN = 1000
 
+-- The comparison records a stale quorum only as this text.
+local STALE_QUORUM = " leads a quorum that has started again from older data or none"
+
 --- The last transaction in a member's files, and the highest epoch that it has accepted.
 ---@param member zookeeper.Member
 ---@return string zxid
@@ -32,14 +35,21 @@ end
 --- What the restore would discard of a serving quorum; nil: there is none.
 ---@param ensemble zookeeper.Group
 ---@param backup zookeeper.Backup
+---@param found { losses: string[], epoch: integer }?  the comparison, once it is recorded
 ---@return string? loss
 ---@return boolean? is_current  the quorum has reached the backup's position, so --accept-loss does not replace it
-local function quorum_loss(ensemble, backup)
+local function quorum_loss(ensemble, backup, found)
   local survey = health.survey(ensemble)
   if not survey.leader then return nil end
-  if survey.by_name[survey.leader].zxid < backup.zxid then
-    return survey.leader .. " leads a quorum that has started again from older data or none", false
+  local zxid = survey.by_name[survey.leader].zxid
+  if found and tonumber(zxid:sub(1, 8), 16) >= found.epoch then
+    return ("restored members have started by themselves, and %s leads them. A rollback would discard their new "
+      .. "writes. End this run with `opshost abandon last --reason started`; then, for each member that does not "
+      .. "serve, run `%s`"):format(survey.leader, ensemble:command "rebuild --target MEMBER"), true
   end
+  -- The stop of a stale quorum's leader causes an election. That raises the zxid, but adds no transaction.
+  local was_stale = found and (found.losses[1] or ""):find(STALE_QUORUM, 1, true)
+  if zxid < backup.zxid or was_stale and zxid:sub(9) == "00000000" then return survey.leader .. STALE_QUORUM, false end
   return ("the ensemble has a quorum, led by %s. For one damaged member use zookeeper.rebuild. To replace the data of a"
     .. " working ensemble, stop its members first"):format(survey.leader), true
 end
@@ -78,12 +88,12 @@ end
 --- acknowledge writes while the operator is deciding, or between an interruption and its resume.
 ---@param ctx ops.procedure.Context
 ---@param ensemble zookeeper.Group
----@param job { from: string, backup: zookeeper.Backup, accept_loss: boolean }
+---@param job { from: string, backup: zookeeper.Backup, accept_loss: boolean, found: table }
 ---@param replaced zookeeper.Member?  whose files `body` replaces. Those of the others are being moved at the same time
 ---@param body function
 local function guard(ctx, ensemble, job, replaced, body)
   ctx:guard(replaced and "no quorum has formed, and no data is newer" or "no quorum has formed", function()
-    local loss, is_current = quorum_loss(ensemble, job.backup)
+    local loss, is_current = quorum_loss(ensemble, job.backup, job.found)
     if is_current then return false, loss end
     if job.accept_loss then return true, loss or "none" end
     loss = loss or replaced and member_loss(replaced, job.from, job.backup)
@@ -191,7 +201,7 @@ return procedure.define {
     end
 
     local job = { from = p.from, backup = backup, old = files.name_for_old(ctx, members), epoch = found.epoch,
-      accept_loss = p.accept_loss }
+      accept_loss = p.accept_loss, found = found }
     job.addition = ctx:fact("addition to the snapshot", function() return backups.config_addition(p.from, backup) end,
       { if_unrecorded = false })
     -- Each phase ends on all members before the next begins. So a failed upload stops no server, and no server still

@@ -132,3 +132,36 @@ for phase, script in pairs { clear = "touch ", install = "incoming.*sync" } do
     t.equal(state[3].host.files[LOG], newer)
   end)
 end
+
+for zxid, is_replaced in pairs { ["0x200000000"] = true, ["0x200000001"] = false } do
+  t.test("a resume with --accept-loss and a stale quorum that has elected a leader at " .. zxid, function(site)
+    local state = lost_quorum(site, 4)
+    for i = 1, 3 do
+      state[i].host.services.zookeeper, state[i].was_running, state[i].zxid = "running", true, "0x100000004"
+    end
+    site:run({ "zookeeper.restore", from = "/backup", accept_loss = true },
+      { inventory = SITE.inventory, fails = "answer.needed" })
+    state[1].stop()
+    state[2].zxid, state[3].zxid = zxid, zxid
+    function state.on_start() state[2].zxid, state[3].zxid = state[1].zxid, state[1].zxid end
+    site:resume { yes = true, fails = not is_replaced and "procedure.guard" or nil }
+    t.equal(state[2].host.files[LOG], is_replaced and state.saved or state.own)
+  end)
+end
+
+t.test("restored members that have started by themselves are kept, and the last one is rebuilt", function(site)
+  local state = lost_quorum(site, 4)
+  state[3].host:once("run", t.like "incoming.*sync", t.error "ssh.exit")
+  local run = site:run({ "zookeeper.restore", from = "/backup", accept_loss = true },
+    { inventory = SITE.inventory, yes = true, fails = "ssh.exit" })
+  for i = 1, 3 do state[i].zxid = "0x3ea00000000" end
+  for i = 1, 2 do state[i].host.services.zookeeper, state[i].was_running = "running", true end
+  contains(site:resume({ yes = true, fails = "procedure.guard" }).error.message, "restored members have started by "
+    .. "themselves, and zk1 leads them. A rollback would discard their new writes. End this run with `opshost abandon "
+    .. "last --reason started`; then, for each member that does not serve, run `opshost run zookeeper.rebuild --target "
+    .. "MEMBER`")
+  local folder = site:run({ "state_folder" }, { scripts = "../mysql_ha/site" }).value
+  require("local").run { "sh", "-c", 'OPSHOST_STATE=$0 "/proc/$PPID/exe" abandon "$1" --reason test', folder, run.run }
+  site:run({ "zookeeper.rebuild", target = "zk3" }, SITE)
+  t.equal({ state[1].host.files[LOG], state[3].host.services.zookeeper }, { state.saved, "running" })
+end)
