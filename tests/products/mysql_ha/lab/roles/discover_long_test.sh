@@ -54,6 +54,8 @@ discover 10.93.0.12 --user root --socket /run/mysqld/mysqld.sock "${SSH[@]}" --w
 exits 0 "root by the socket"
 run run --project socket/opshost.toml mysql_ha.status
 exits 0 "status by the socket"
+# opshost logs in as root here, so the lab's admin is a further account that could write in spite of read_only.
+sed -i 's/settings = { mysql_ha = {/& administrators = { "admin" },/' socket/site.lua
 MYSQL_REPLICATION_PASSWORD=lab-repl run run --project socket/opshost.toml mysql_ha.switchover --to db2
 exits 0 "a switchover in that project"
 fresh
