@@ -68,7 +68,7 @@ exec 7>"$world/gate"
 receiver() { pgrep -f "^\./program journal-copy $(run_id)"; }
 old=$(receiver)
 # With the OpenSSH transport, the run has a further ssh process for its host.
-kill -KILL "$(pgrep -P "$first" -f '^ssh .* journal-copy ')"
+kill -KILL "$(pgrep -P "$first" -f ' journal-copy ')"
 has_new_receiver() { [[ -n $(receiver) && $(receiver) != *"$old"* ]]; }
 # A report is due every 15 s.
 holds "a run that only waits makes its broken connection anew" eval 'wait_until has_new_receiver || wait_until has_new_receiver'
