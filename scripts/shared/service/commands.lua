@@ -23,6 +23,12 @@ sh -c "$own" || { code=$?; [ -z "$pids" ] || exit "$code"; }
 late="the stop command has succeeded, but the server still runs"
 for pid in $pids; do while grep -qs '^State:[^Z]*$' "/proc/$pid"/task/*/status; do pause "$late"; done; done
 while pids=$("$@") || exit; [ -n "$pids" ]; do pause "$late"; done]]
+-- The stop command comes first, or a cluster manager would restart the killed server. It runs in the background,
+-- because it may wait for a server that hangs. Its exit code does not count: STOP follows, and repeats it.
+local KILL = PRELUDE .. [[
+sh -c "$own" & stopping=$!
+for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15; do kill -0 $stopping 2>/dev/null || break; sleep 0.2; done
+]] .. common.KILL_PIDS .. "\nwait $stopping || :"
 
 -- The script's own error has to come before the timeout of ssh.
 local MARGIN = 10
@@ -58,7 +64,7 @@ end
 
 ---@param timeout number
 function Commands:kill(timeout)
-  common.kill_processes(self, timeout)
+  run(self, KILL, self.commands.stop, timeout)
   self:stop(timeout)
 end
 

@@ -1,11 +1,13 @@
 -- What the kinds of shared.service have in common.
 local common = {}
 
--- The arguments are a command that prints process ids. A process can end between that and the signal.
-local KILL = [[
-pids=$("$@") || exit
+--- Kills the processes in $pids, and waits for their end. A process may have ended already.
+common.KILL_PIDS = [[
 for pid in $pids; do kill -KILL "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || exit; done
 for pid in $pids; do while grep -qs '^State:[^Z]*$' "/proc/$pid"/task/*/status; do sleep 0.1; done; done]]
+
+-- The arguments are a command that prints process ids.
+local KILL = 'pids=$("$@") || exit\n' .. common.KILL_PIDS
 
 --- Sends SIGKILL to the server's processes, and waits for their end.
 ---@param self shared.Service
