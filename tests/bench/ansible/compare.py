@@ -18,7 +18,7 @@ ADDRESSES = [os.environ["LAB_SSH_ADDRESS_PREFIX"] + str(number) for number in ra
 PORT = int(os.environ["LAB_SSH_PORT"])
 TOLERANCE = 1.3
 # How many times faster than Ansible opshost has to stay: the figures of docs/performance.md.
-RECORDED = {"no delay": {"first run": 8.2, "second run": 15.8}, "100 ms": {"first run": 8.8, "second run": 9.9}}
+RECORDED = {"no delay": {"first run": 9.8, "second run": 14.4}, "100 ms": {"first run": 6.4, "second run": 9.1}}
 
 
 def start_proxy(port, round_trip):
