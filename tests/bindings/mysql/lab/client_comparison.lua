@@ -216,11 +216,11 @@ local function compare_dumps(case)
   end
   local restored = support.eval(("mysql.restore(db, %q)"):format(path),
     { server = "TLS", database = "copy_by_opshost", clients = restorer, may_fail = true })
-  t.equal(state_of(case, "copy_by_opshost"), state_of(case, "copy_by_client"))
   t.equal({ restored.exit_code, restored.stderr }, { 0, "" })
-  -- Every dump sets a sql_mode of its own, in which an invalid date becomes 0000-00-00.
+  t.equal(state_of(case, "copy_by_opshost"), state_of(case, "by_client"))
+  -- An intended difference: by hand, the dump's own sql_mode turns an invalid date into 0000-00-00.
   if not case.sql_mode:find("ALLOW_INVALID_DATES") then
-    t.equal(state_of(case, "copy_by_opshost"), state_of(case, "by_client"))
+    t.equal(state_of(case, "copy_by_opshost"), state_of(case, "copy_by_client"))
   end
 end
 
