@@ -161,7 +161,9 @@ function oracle.check_unchanged(run, result, site)
   local change = first_change(result)
   if change then violation(3, "a refused command has sent %s to %s", change.id, change.host) end
   local state = site:opshost("opshost show $run --json").report.state
-  if state ~= run.state then violation(3, "a refused command has changed the state from %s to %s", run.state, state) end
+  -- "killed" only means that the last process has recorded no result. The refused one records "interrupted" for it.
+  if state == run.state or state == "interrupted" and run.state:find("^killed while ") then return end
+  violation(3, "a refused command has changed the state from %s to %s", run.state, state)
 end
 
 -- Rule 4 --------------------------------------------------------------------------------------------------------------
