@@ -5,7 +5,8 @@ local support = require "bindings.mysql.lab.support"
 local RESTART = [[
 mapfile -d '' words <"/proc/$(cat "${LAB_MYSQL_TLS_SOCKET%.sock}.pid")/cmdline"
 "$LAB_COMMAND" stop mysql-tls
-setsid -f "${words[@]}" --performance-schema=ON \
+# The server's user may not write to this test's TMPDIR.
+TMPDIR=/tmp setsid -f "${words[@]}" --performance-schema=ON \
   --performance-schema-instrument=wait/lock/metadata/sql/mdl=ON &>/dev/null]]
 
 t.test("the server restarts with performance_schema", function()
