@@ -15,7 +15,7 @@ local function without(rule, mutation, kind, state, command)
   end)
 end
 
-without("a stop needs the others' quorum", { "member", "votes < view.majority", "false" },
+without("a stop needs the others' quorum", { "member", "votes < view.majority then\n", "false then\n" },
   "ends the quorum", "running current | running current | down current", "restart --target zk1")
 
 without("a voter on a full disk does not count", { "view", "and member.is_full then", "and false then" },
