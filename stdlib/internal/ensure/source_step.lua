@@ -41,6 +41,7 @@ return function(from, is_tree)
     goal.content = goal.content or not given.remote and function()
       return sha256 or source.open(from, is_tree).sha256
     end or nil
+    goal.source_subject = (given.remote and target.id or "local") .. " " .. tostring(from)
     return step(target, name, given, goal)
   end, open
 end

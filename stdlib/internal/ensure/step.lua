@@ -21,6 +21,7 @@ local steps = native.internal("procedure/step")
 ---@field read_path? fun(): ensure.Attributes, string  the current state of a single path, also as a text
 ---@field attributes? fun(): ensure.Attributes  follows a check: those of `read_path` that the step sets
 ---@field content? fun(): string  the checksum of the wanted content, if the step's arguments do not have the content
+---@field source_subject? string  the file that it copies, in the form of a subject
 ---@field is_edit? boolean  it sets only a part of a file's content
 ---@field edit? fun(text: string, refuse: function): string  that edit
 ---@field read_text? fun(): string?  the file of an edit; nil: it is missing
@@ -164,6 +165,7 @@ return function(target, default_name, given, ...)
   local options = options_of(ready)
   options.key, options.sensitive, options.kind = key, given.sensitive, ready.kind
   options.host, options.subject = target.name, goals[#goals].subject
+  options.source_subject = goals[#goals].source_subject
   local name = given.name or options.kind
   -- The hooks are outside, because their steps may have the same subject.
   return steps.hooked(name, options, function(own)

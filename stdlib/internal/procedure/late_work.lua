@@ -14,8 +14,12 @@ local REPLACES = { file = true, template = true, copy = true, link = true, absen
 
 ---@type table<string, string?>  subject -> the last such step that had not finished before this process
 local replaced_by = {}
+---@type table<string, string?>  the same for ready steps of any kind
+local changed_by = {}
+---@type table<string, string[]?>  subject -> the unfinished steps that have it as their source
+local read_by = {}
 ---@type { path: string, by: string }[]
-local overtaken = {}
+local overtaken, late_readers = {}, {}
 ---@type table<string, true>
 local followers = {}
 
@@ -37,10 +41,20 @@ function late_work.note_step(step, record)
   if is_finished and not (step.frame.item_host or step.options.is_handler) and late_work.follows_skip(step.path) then
     followers[step.path] = true
   end
+  local replaces, source = REPLACES[step.options.kind], not is_finished and step.options.source_subject
+  if source then
+    read_by[source] = read_by[source] or {}
+    table.insert(read_by[source], step.path)
+  end
   for _, subject in ipairs(step.options.subjects or {}) do
-    if not is_finished and REPLACES[step.options.kind] then replaced_by[subject] = step.path end
-    overtaken[#overtaken + 1] = is_finished and replaced_by[subject] and { path = step.path, by = replaced_by[subject] }
-      or nil
+    if is_finished then
+      -- Two edits of a file keep each other's lines, so their order matters only if one step replaces the whole file.
+      local by = (replaces and changed_by or replaced_by)[subject]
+      overtaken[#overtaken + 1] = by and { path = step.path, by = by } or nil
+      for _, path in ipairs(read_by[subject] or {}) do table.insert(late_readers, { path = path, by = step.path }) end
+    else
+      changed_by[subject], replaced_by[subject] = step.path, replaces and step.path or replaced_by[subject]
+    end
   end
 end
 
@@ -67,6 +81,11 @@ function late_work.report()
     .. " again:", text.map(overtaken, function(step)
       local late, own = native.step_state(step.by), native.step_state(step.path)
       return late and late.changed and late.last_change > own.last_change and ("%s (by %s)"):format(step.path, step.by)
+    end))
+  warn("these steps have run only now, after a later step had changed their source; check what they have copied:",
+    text.map(late_readers, function(step)
+      local late, later = native.step_state(step.path), native.step_state(step.by)
+      return late and late.ever_finished and later.changed and ("%s (changed by %s)"):format(step.path, step.by)
     end))
 end
 

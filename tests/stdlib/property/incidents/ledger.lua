@@ -90,13 +90,19 @@ local function check_surroundings(self, step, call, is_undo)
   end
 end
 
+local function has_later_source(self, reader)
+  return self:find(function(step)
+    return step.index > reader.index and step.apply.applied and step.file == reader.host .. "/conf"
+  end) ~= nil
+end
+
 local function apply(self, step)
   -- A host that failed within max_fail has already run the steps of later fan-outs.
   for i = step.index + 1, #self.steps do
     local later = self.steps[i]
     if later.apply.applied and later.file and model.overlap(later.file, step.file) then later.is_overtaken = true end
   end
-  step.is_overtaken, step.is_named_as_overtaken = false, false
+  step.is_overtaken, step.is_named_as_overtaken = step.kind == "copy" and has_later_source(self, step), false
   step.found = step.found or model.subtree(self.files, step.file)
   model.apply(step, self.files, self.number, self.version)
   step.version, step.left = self.version, step.left or {}
