@@ -191,7 +191,8 @@ end
 function ACTIONS.script(self, action)
   self.site:write("script.lua", self:edit_code(action.pick) .. "\n")
   self:by_hand("opshost run script.lua")
-  self.run.later.script = self.run.later.script or self.run.state == "done"
+  -- The rollback of a run that has changed nothing cannot overwrite the script's work.
+  self.run.later.script = self.run.later.script or self.run.state == "done" and self:has_sent()
   self.run.has_later_script = true
 end
 
