@@ -62,7 +62,8 @@ local function may_repeat(self, step, record, command)
   if step.kind == "own" and not step.repeatable then return not record.finished and command.in_doubt == "retry" end
   if not record.finished then return true end
   if step.kind == "handler" then return step.is_due or step.body_was_sent end
-  if record == step.undone then return false end
+  -- A directory remains while the undo of a file in it is skipped, so its own undo has to run again after that one.
+  if record == step.undone then return step.kind == "directory" and self.has_skipped_step ~= nil end
   if step.kind == "maintenance" then return step.is_reopened end
   -- A resume cannot distinguish an edit by hand from the work of a clean-up.
   if step.is_reopened and self.edited[step.file] then return true end
