@@ -228,7 +228,7 @@ local UNKNOWN_XID = 1397
 local function replicates(ctx, job)
   local servers, target, lacking = job.servers, job.target, nil
   local _, failure = ops.try(function()
-    member.replicate(ctx, servers, target, job.primary, job)
+    member.replicate(ctx, servers, target, job.primary, job.channel, job.is_pair, true)
     lacking = job.has_checks and not ctx.planning and ctx:fact("prepared XA transactions", function()
       local is_complete, seen = xa.is_complete(target, member.primary_of(ctx, servers, target, job.primary))
       return not is_complete and seen

@@ -176,9 +176,10 @@ end
 ---@param servers mysql_ha.Group
 ---@param server mysql_ha.Server
 ---@param expected string  the primary in a plan; a run or a resume looks for it
----@param rebuild mysql_ha.Rebuild?  it has replaced the server's data, and removed its channel
-function M.replicate(ctx, servers, server, expected, rebuild)
-  local channel, is_pair = rebuild and rebuild.channel, rebuild and rebuild.is_pair
+---@param channel table?  the replication settings that it had before a rebuild
+---@param is_pair boolean?  true: the primary replicated from it
+---@param is_rebuilt boolean?  true: a rebuild has replaced its data, and removed its channel
+function M.replicate(ctx, servers, server, expected, channel, is_pair, is_rebuilt)
   ---@return mysql_ha.Server
   local function primary() return M.primary_of(ctx, servers, server, expected) end
   servers:locked(function()
@@ -188,7 +189,7 @@ function M.replicate(ctx, servers, server, expected, rebuild)
       run = function()
         local source = primary()
         -- A plan still sees the channel and the relay log that a rebuild will have deleted by now.
-        local is_detached = rebuild ~= nil and ctx.planning
+        local is_detached = is_rebuilt == true and ctx.planning
         local kept = not is_detached and evidence.needs_relay_log(servers, server, source) or nil
         if kept and not replication.is_source(assert(server.db:replica_status()), source) then
           ctx:fail(promotion.way_out(servers, ("%s cannot replicate from %s: %s"):format(server.name, source.name,
