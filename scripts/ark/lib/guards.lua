@@ -75,6 +75,21 @@ function M.quorum(ensemble, addresses)
   return enough_servers(majority(voters), voters, serving, not_serving)
 end
 
+--- False while an ensemble elects a leader: a majority of its voters answers, but no majority serves.
+---@param ensemble table  from ark.lib.ensembles
+---@return boolean
+---@return string
+function M.no_election(ensemble)
+  local voters, answering = 0, 0
+  for _, server in ipairs(ensemble.health.servers) do
+    if server.mode ~= "observer" then voters = voters + 1 end
+    if SERVES[server.mode] or server.mode == "not_serving" then answering = answering + 1 end
+  end
+  local serving = voters_elsewhere(ensemble, {})
+  return serving >= majority(voters) or answering < majority(voters),
+    ("%d of %d servers answer, and %d serve"):format(answering, voters, serving)
+end
+
 -- Whether there is exactly one leader, and all followers are in sync with it.
 local function led(health)
   local leaders, followers, in_step = {}, 0, nil

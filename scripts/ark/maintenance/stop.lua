@@ -9,6 +9,7 @@ local drds_steps = require "ark.lib.drds_steps"
 local ensembles = require "ark.lib.ensembles"
 local guards = require "ark.lib.guards"
 local inventory = require "ops.inventory"
+local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "ark.site"
 local site_access = require "ark.lib.site_access"
@@ -58,7 +59,7 @@ local function managers_hold(world, judge)
   return judge(survey.managers(world.swarm, survey.containers(world.swarm)), world.before.node, here)
 end
 
--- `judge`: guards.quorum or guards.whole. `name`: "swarm", or "middleware" for that one and the host's others.
+-- `judge`: a function of ark.lib.guards. `name`: "swarm", or "middleware" for that one and the host's others.
 local function ensemble_holds(world, name, judge)
   local found = name == "swarm" and { managers = world.before.managers, containers = {} }
     or { managers = {}, containers = survey.containers(world.swarm) }
@@ -264,14 +265,24 @@ local function middleware(world)
   return first, last
 end
 
+-- A host can have servers of several ensembles. If the one that was stopped last was a leader, its ensemble serves
+-- again only after an election. That must not stop the run halfway.
+local function keeps_quorum(world)
+  local holds, seen = ensemble_holds(world, "middleware", guards.quorum)
+  if holds then return true, seen end
+  ops.try(function()
+    ops.wait_until(function() return ensemble_holds(world, "middleware", guards.no_election) end,
+      { timeout = "60s", every = "500ms", what = "the election of a ZooKeeper leader" })
+  end, { "wait.timeout" })
+  return ensemble_holds(world, "middleware", guards.quorum)
+end
+
 local function stop_middleware(ctx, world)
   local first, last = middleware(world)
   ctx:each(first, { parallel = site.parallel }, function(container)
     container_steps.stop(ctx, world.machine, container, world.grace)
   end)
-  ctx:guard("the middleware's ZooKeeper keeps its quorum", function()
-    return ensemble_holds(world, "middleware", guards.quorum)
-  end, function()
+  ctx:guard("the middleware's ZooKeeper keeps its quorum", function() return keeps_quorum(world) end, function()
     for _, container in ipairs(last) do container_steps.stop(ctx, world.machine, container, world.grace) end
   end)
 end

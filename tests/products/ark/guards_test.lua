@@ -74,6 +74,15 @@ test("quorum: none of the servers is there; 10.0.0.1 is not 10.0.0.10", function
     { true, "none of its servers is there" })
 end)
 
+test("an election: a majority answers, and does not serve yet", function()
+  t.equal({ guards.no_election(ensemble("not_serving", "unreachable", "not_serving")) },
+    { false, "2 of 3 servers answer, and 0 serve" })
+  t.equal(guards.no_election(ensemble("not_serving", "unreachable", "leader")), false)
+  t.equal(guards.no_election(ensemble("follower", "unreachable", "leader")), true)
+  t.equal(guards.no_election(ensemble("not_serving", "unreachable", "unreachable")), true)
+  t.equal(guards.no_election(ensemble()), true)
+end)
+
 test("whole: every other server serves, one leads", function()
   local without = "without it 2 of 3 servers serve (not: none); 2 are needed; 10.0.0.2:2181 leads"
   t.equal({ guards.whole(ensemble("follower", "leader", "follower"), { "10.0.0.1" }) }, { true, without })
