@@ -63,10 +63,11 @@ done
 
 # Somebody else installs a package while the step waits for dnf, and later one that needs a package of the step.
 cp bin/dnf bin/real-dnf
-printf '#!/bin/sh\ncase "$*" in "-y install"*) real-dnf -q -y install lab-other >/dev/null;; esac\nexec real-dnf "$@"\n' >bin/dnf
+printf '#!/bin/sh\ncase "$*" in *"-y install"*) real-dnf -q -y install lab-other >/dev/null;; esac\nexec real-dnf "$@"\n' >bin/dnf
 steps "on:package({ 'lab-lib', 'any-mailer' })"
 long run p.lua
 exits 0 "a virtual package"
+holds "the other package was installed meanwhile" rpm -q --quiet lab-other
 run plan p.lua
 exits 0 "it counts as installed"
 real-dnf -q -y install lab-app
