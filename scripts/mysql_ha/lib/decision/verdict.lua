@@ -106,8 +106,11 @@ function verdict.of(view, found, reached, known_risks)
     or not found.was_primary and ("nothing shows that %s was the primary"):format(old.name)
     or unread[1] and ("%s does not answer, and may have been promoted after %s"):format(unread[1].name, old.name)
   if not risks[1] and not uncompared then
+    local head = found.other_head
+    local doubt = head and (" %s has no source. If it was the primary, and %s only its replica, this does not cover "
+      .. "writes that %s has lost in a crash."):format(head.name, old.name, head.name) or ""
     return { kind = "compared", risks = risks, text = ("No acknowledged write is lost: the new primary has every "
-      .. "transaction in the binary log of %s, which is complete.%s"):format(old.name, exceptions(found)) }
+      .. "transaction in the binary log of %s, which is complete.%s%s"):format(old.name, doubt, exceptions(found)) }
   end
   local gaps = gaps_of_semi_sync(view, old)
   if not risks[1] and not gaps[1] then

@@ -30,6 +30,10 @@ without("a deleted relay log is no witness", { "verdict", 'member.replica.file =
 without("the verdict names its conditions", { "verdict", '"a clean stop or KILL QUERY ended commits that waited', '"' },
   "loses a write", "MySQL, lossless, no ssh | plain | db1: stopped while commits waited | db2: healthy")
 
+without("the middle of a chain is not surely the primary", { "verdict", "head = found.other_head", "head" },
+  "loses a write", "MySQL, asynchronous, ssh | plain | db1: restarted with a lost log tail | db2: chained"
+  .. " | db3: hangs on a full disk")
+
 without("a replica's own transactions do not count", { "history", "view:local_origins(member, old))))", "{})))" },
   "spreads a local statement", "MySQL, lossless, no ssh | plain | db1: off | db2: errant | db3: healthy")
 

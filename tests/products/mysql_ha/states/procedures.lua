@@ -47,8 +47,11 @@ local function switch_semi_sync_on(world, primary)
 end
 
 --- Whether the verdict names a condition that is true of a lost write.
-local function is_excused(verdict, transaction)
+local function is_excused(world, verdict, transaction)
   local name = transaction.origin.name
+  if verdict.text:find("writes that " .. name .. " has lost in a crash", 1, true) then
+    return not servers.exists(world, transaction)
+  end
   local condition = ({ off = "semi-sync was off on " .. name, released = "ended commits that waited",
     ["relay log"] = "lost its relay log in a restart" })[transaction.excuse]
   return verdict.kind == "semi-sync" and (verdict.text:find(name .. " was promoted after", 1, true)
@@ -65,7 +68,7 @@ local function choose(world, new, request, verdict)
     one.left_out_of = verdict and not servers.has(new, one) and new or nil
     if one.is_acknowledged and not one.is_given_up and not servers.has(new, one) then
       local is_destroyed = not verdict and not servers.exists(world, one)
-      if not (is_accepted or is_destroyed or verdict and is_excused(verdict, one)) then
+      if not (is_accepted or is_destroyed or verdict and is_excused(world, verdict, one)) then
         error({ kind = "loses a write", transaction = one, new = new,
           text = ("%s lacks %s. %s"):format(new.name, one.key, verdict and verdict.text or "") }, 0)
       end
