@@ -180,11 +180,14 @@ function operator:printed()
   return printed
 end
 
--- nil: an undo has stopped at a state that the run has not left, so the operator has to decide.
+-- The advice for two errors. Unlike their codes, it is also printed if an item of ctx:each has failed.
+local CHANGED, NO_BACKUP = "review that change, then resume", "resume as the user who made the change"
+
+-- nil: a step or its undo has stopped at a state that the run has not left, so the operator has to decide.
 function operator:printed_command(result)
   local printed = self:printed()
-  local is_foreign = result and (names(result, "[ensure.changed]") and (self.has_later_run or self.has_reverted)
-    or names(result, "[ensure.no_backup]") and (self.lacks_backups or self.has_reverted))
+  local is_foreign = result and (names(result, CHANGED) and (self.has_later_run or self.has_reverted)
+    or names(result, NO_BACKUP) and (self.lacks_backups or self.has_reverted))
   if is_foreign then return nil end
   return printed[self.case.ending] or printed.resume or printed.rollback
     or violation(4, "no command is printed that continues a run in the state %s", self.report.state)
