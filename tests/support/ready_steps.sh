@@ -80,10 +80,10 @@ rolls_back() {
   same "$1: the state after the rollback" "$before" "$(picture)"
 }
 
-# survives_kills STRIDE: after keeps_promises. Kills the run at every STRIDE-th point, and rolls it back. Kills it there
-# again, resumes it, and kills its rollback.
+# survives_kills STRIDE [FIRST]: after keeps_promises. Kills the run at every STRIDE-th point, from FIRST on, and rolls it
+# back. Kills it there again, resumes it, and kills its rollback.
 survives_kills() {
-  local point=$1 kills=0 has_more=true
+  local point=${2:-$1} kills=0 has_more=true
   while $has_more; do
     has_more=false
     afresh
