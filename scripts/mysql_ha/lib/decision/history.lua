@@ -10,7 +10,7 @@ local history = {}
 ---@field wanted string  the old primary's transactions, as far as any copy shows them
 ---@field is_known boolean  true: the old primary itself, or its complete log, shows what it had
 ---@field was_primary boolean?  true: there is evidence that it was the last primary
----@field other_head mysql_ha.Member?  a survivor that may have been the primary instead, with the old one as its replica
+---@field other_head mysql_ha.Member?  a survivor that may have been the primary, with the old one as its replica
 ---@field extra table<mysql_ha.Member, string>  what a survivor has beyond these
 ---@field is_errant table<mysql_ha.Member, boolean>  true: its extra transactions are provably local statements
 
