@@ -175,7 +175,10 @@ Any run_footprint(const Any& folder, const std::string& since) {
     history.apply(record);
     if (record.kind == "start") targets = journal::targets_of(record);
     if (record.kind == "target") targets.push_back(record.text("name"));
-    if (record.kind == "session") sessions.push_back(record_table(record));
+    if (record.kind == "session")
+      sessions.emplace_back(ValueMap{{"time", record.time},
+                                     {"ignored_runs", text_list(record.texts("ignored_runs"))},
+                                     {"rolls_back", history.last_process().tried_rollback}});
     by_hand = by_hand || (record.kind == "answer" && record.text("kind") == "manual" && record.time > since);
   }
   std::set<std::string> servers;

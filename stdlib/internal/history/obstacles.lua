@@ -13,7 +13,7 @@ local LOOPBACK = { ["127.0.0.1"] = true, ["::1"] = true, localhost = true }
 ---@field local_changes table[]  one for each path on this machine, if the run has targets
 ---@field cwd string  relative paths start there
 ---@field by_hand boolean  a person has done a manual step
----@field sessions table[]
+---@field sessions { time: string, ignored_runs: string[], rolls_back: boolean }[]
 ---@field folder { id: string, path: string }?  these three only of the run that is to continue
 ---@field pending table[]?  the only work that it will do
 ---@field unlocked string?  its procedure, if it goes forward without locked hosts
@@ -107,12 +107,16 @@ end
 ---@field blocks boolean?  it needs --ignore-later-runs
 ---@field can_roll_back boolean?
 
+--- An override for a rollback does not hold for a resume, which also reaches hosts that the run has not changed yet.
 ---@param footprint history.Footprint
+---@param rolls_back boolean
 ---@return table<string, string?>  id of a run -> the time at which the operator last ignored it
-local function ignored_times(footprint)
+local function ignored_times(footprint, rolls_back)
   local times = {}
   for _, session in ipairs(footprint.sessions) do
-    for _, id in ipairs(session.ignored_runs or {}) do times[id] = session.t end
+    if rolls_back or not session.rolls_back then
+      for _, id in ipairs(session.ignored_runs) do times[id] = session.time end
+    end
   end
   return times
 end
@@ -159,7 +163,7 @@ end
 ---@return boolean
 local function blocks_in_turn(folder, other, other_start)
   local theirs = native.run_footprint(other, "")
-  local since = ignored_times(theirs)[folder.id] or folder.id > other.id and "" or other_start.t
+  local since = ignored_times(theirs, true)[folder.id] or folder.id > other.id and "" or other_start.t
   return conflict(theirs, native.run_footprint(folder, since)) ~= nil
 end
 
@@ -203,7 +207,7 @@ end
 ---@return history.Obstacle[]  latest first
 return function(folder, options)
   local summary, own = native.run_summary(folder), native.run_footprint(folder, "")
-  local start, pending, ignored_at = summary.start, summary.pending, ignored_times(own)
+  local start, pending, ignored_at = summary.start, summary.pending, ignored_times(own, options.rolls_back)
   if not own.changes[1] and (options.rolls_back or only_observes(start)) then return {} end
   own.folder, own.unlocked = folder, not options.rolls_back and not own.targets[1] and start.procedure or nil
   if summary.state == "partial" and pending[1] and text.starts(pending[1].path, "undo: ") == options.rolls_back then

@@ -28,6 +28,20 @@ echo new >a/conf
 run resume "$id" --rollback
 exits 0 "the override is journaled, and holds for the next attempt"
 
+scenario "deploy('a') need('repaired') ctx:each({ 'b' }, {}, deploy)"
+sed -i '/params =/d' p.lua
+run run p.lua
+id=$(last_id)
+touch repaired
+TEXT=newer run run p.lua
+run resume "$id" --rollback --ignore-later-runs
+exits 2 "the rollback stops at the foreign file, and has changed nothing"
+run resume "$id"
+exits 5 "the override for the rollback does not hold for a resume"
+serves "newer newer old"
+shown '[.commands[].command] | sort[:2] | join(", ")' \
+  "opshost resume $id --ignore-later-runs, opshost resume $id --rollback" "$id"
+
 scenario "ctx:each(p.hosts, {}, function(host)
   ctx:step('note', { undo = function() end, run = function()
     machine.mkdir('shared/notes', { parents = true })
