@@ -107,8 +107,8 @@ local function as_step(fn, one, ...)
     sensitive = ready.given.sensitive }, fn, one, ...)
 end
 
---- For a step that is reported to keep its old content. That is false if somebody has put the target back. The goal
---- knows only the new content, so other edits go unnoticed.
+--- For a step whose goal knows only its new content. Of all edits of the target, only a return to the state before the
+--- step can be recognised.
 ---@param one procedure.Compared
 ---@return ensure.Difference
 local function probe_reverted(one)
@@ -129,9 +129,10 @@ local function probe(one)
   -- A goal compares with its source as that is now, and a later step may have rewritten it.
   if found.seen and ready.kind == "tree"
     and (run.rewritten[ready.step.path] or records.is_outdated(ready, one.recorded)) then
-    return { failure = native.new_error("ensure.changed", "its source has changed since the step") }
+    found = { failure = native.new_error("ensure.changed", "its source has changed since the step") }
   end
-  return found
+  local reverted = found.failure and found.failure.code == "ensure.changed" and probe_reverted(one) or {}
+  return reverted.seen and reverted or found
 end
 
 ---@param goals procedure.Compared[]  of one target

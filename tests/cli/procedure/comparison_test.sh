@@ -59,6 +59,22 @@ RELEASE=3 run resume last --edited --json
 exits 2 "a step that wants another state now does not keep its old content if its target was put back"
 differ removed,line
 
+mkdir -p releases/{2,3}
+echo 2 | tee releases/2/index >release
+echo 3 >releases/3/index
+fails_after "local release = machine.read_file('release'):sub(1, 1)
+  for _, host in ipairs { 'a', 'b' } do
+    on:tree('releases/' .. release, host .. '/site', { name = host .. ' tree' })
+    on:line(host .. '/conf', 'x=' .. release, { name = host .. ' line' })
+  end"
+echo 3 >release
+rm -r a/site
+echo old >a/conf
+run resume last --json
+exits 2 "that is also noticed if the new value comes from a read outside of a fact"
+differ "a tree,a line"
+json '[.not_checked[].path] | join(",")' "b tree,b line"
+
 fails_after "on:file('a/conf', 'new') on:line('b/conf', 'x=1') on:directory('shared')"
 chmod 0640 a/conf
 echo y=2 >>b/conf
