@@ -150,6 +150,8 @@ site.times = {
   -- Until a replica that is behind counts as not healthy.
   in_sync = "10s",
   docker = "120s",
+  -- Until a ZooKeeper ensemble has a new leader, after its old one was stopped.
+  election = "60s",
   start = "300s",
   probe = "300s",
   -- Until a web console or a Swarm manager without a reply counts as hung.

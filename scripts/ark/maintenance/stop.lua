@@ -272,7 +272,7 @@ local function keeps_quorum(world)
   if holds then return true, seen end
   ops.try(function()
     ops.wait_until(function() return ensemble_holds(world, "middleware", guards.no_election) end,
-      { timeout = "60s", every = "500ms", what = "the election of a ZooKeeper leader" })
+      { timeout = site.times.election, every = "500ms", what = "the election of a ZooKeeper leader" })
   end, { "wait.timeout" })
   return ensemble_holds(world, "middleware", guards.quorum)
 end
