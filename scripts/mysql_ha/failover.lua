@@ -76,7 +76,8 @@ end
 local function choose(ctx, group, earlier, p, more, failures)
   local result = evidence.decide(group, { procedure = "failover", old = earlier.old, to = more.to or p.to,
     events = p.events, accept_loss = p.accept_loss, allow_async = p.allow_async, writable = earlier.writable,
-    wanted = earlier.wanted or earlier.received, locked = more.locked, is_final = more.is_final })
+    wanted = earlier.wanted or earlier.received, other_head = earlier.other_head, locked = more.locked,
+    is_final = more.is_final })
   local roles = result.action
   if not roles then
     local retry = failures and failures[1] and table.concat(failures, ". ")

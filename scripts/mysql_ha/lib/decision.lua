@@ -96,6 +96,7 @@ local RULES = {
 ---@field wanted string?  failover, after the fence: the old primary's transactions as they were known before it
 ---@field writable string[]?  failover, after the fence: the survivors that were writable before it
 ---@field locked string[]?  failover, after the fence: the survivors on which a probe has found a backup lock
+---@field other_head string?  failover: the survivor that an earlier decision could not rule out as the primary
 ---@field is_final boolean?  failover: the server of `to` gets no further transactions
 ---@field reads_no_logs boolean?  failover: no server can get transactions from the logs of others
 

@@ -14,6 +14,7 @@ local failover = {}
 ---@field replicas string[]  in the order in which to attach them
 ---@field left_behind mysql_ha.LeftBehind[]
 ---@field wanted string  the old primary's transactions
+---@field other_head string?  a survivor that may have been the primary instead
 ---@field writable string[]  the survivors that are writable
 ---@field received string  what the new primary has after its own relay log
 ---@field skips_relay_log boolean  true: it cannot apply that, so `received` is what it has executed
@@ -144,7 +145,7 @@ local function action_of(view, found, chosen)
   local has_semi_sync = (lossless or state.replica_enabled or false) and #acknowledging >= (state.required or math.huge)
   local names = topology.names(replicas)
   return { old = found.old.name, new = new.name, fence = rivals_of(view, found.old), wanted = found.wanted,
-    replicas = names, survivors = { new.name, unpack(names) }, left_behind = left_behind,
+    replicas = names, survivors = { new.name, unpack(names) }, left_behind = left_behind, other_head = found.other_head,
     received = skips_relay_log and new.executed or new.received, skips_relay_log = skips_relay_log, lock = new.lock,
     writable = topology.names(list.filter(found.survivors, function(member) return member.writable end)),
     sources = chosen.sources, has_semi_sync = has_semi_sync, acknowledgements = has_semi_sync and state.required or 1,

@@ -10,7 +10,7 @@ local history = {}
 ---@field wanted string  the old primary's transactions, as far as any copy shows them
 ---@field is_known boolean  true: the old primary itself, or its complete log, shows what it had
 ---@field was_primary boolean?  true: there is evidence that it was the last primary
----@field other_head mysql_ha.Member?  a survivor that may have been the primary, with the old one as its replica
+---@field other_head string?  a survivor that may have been the primary, with the old one as its replica
 ---@field extra table<mysql_ha.Member, string>  what a survivor has beyond these
 ---@field is_errant table<mysql_ha.Member, boolean>  true: its extra transactions are provably local statements
 
@@ -68,15 +68,14 @@ end
 --- the silent server that such a survivor lacks rules that out.
 ---@param old mysql_ha.Member
 ---@param survivors mysql_ha.Member[]
----@param is_final boolean?  true: the new primary has got the writes of the old one meanwhile
----@return mysql_ha.Member?
-local function other_head(old, survivors, is_final)
+---@return string?
+local function other_head(old, survivors)
   if old.state == "up" or not (old.log and old.log.gtids) then return nil end
   local written = topology.own(old.log.gtids, old)
-  return list.filter(survivors, function(member)
+  return topology.names(list.filter(survivors, function(member)
     return not member.replica and topology.own(member.executed, member) ~= ""
-      and mysql.gtid_subtract(written, is_final and "" or member.received) == ""
-  end)[1]
+      and mysql.gtid_subtract(written, member.received) == ""
+  end))[1]
 end
 
 ---@param view mysql_ha.View
@@ -100,7 +99,8 @@ function history.of(view, old, request)
     only_its_own = mysql.gtid_subtract(only_its_own, member.received)
   end
   found.was_primary = old.state == "up" or view:below(old)[1] ~= nil or only_its_own ~= ""
-  found.other_head = other_head(old, survivors, request.is_final)
+  -- The transfer of the old primary's log removes the evidence, so the final decision keeps the earlier answer.
+  found.other_head = request.other_head or not request.is_final and other_head(old, survivors) or nil
   for _, member in ipairs(survivors) do
     local of_replicas = transactions.divide(member.received, view:local_origins(member, old))
     found.extra[member] = mysql.gtid_union(transactions.lacking(member.received, member.id, wanted),

@@ -108,7 +108,7 @@ function verdict.of(view, found, reached, known_risks)
   if not risks[1] and not uncompared then
     local head = found.other_head
     local doubt = head and (" %s has no source. If it was the primary, and %s only its replica, this does not cover "
-      .. "writes that %s has lost in a crash."):format(head.name, old.name, head.name) or ""
+      .. "writes that %s may have lost in a crash."):format(head, old.name, head) or ""
     return { kind = "compared", risks = risks, text = ("No acknowledged write is lost: the new primary has every "
       .. "transaction in the binary log of %s, which is complete.%s%s"):format(old.name, doubt, exceptions(found)) }
   end

@@ -49,7 +49,7 @@ end
 --- Whether the verdict names a condition that is true of a lost write.
 local function is_excused(world, verdict, transaction)
   local name = transaction.origin.name
-  if verdict.text:find("writes that " .. name .. " has lost in a crash", 1, true) then
+  if verdict.text:find("writes that " .. name .. " may have lost in a crash", 1, true) then
     return not servers.exists(world, transaction)
   end
   local condition = ({ off = "semi-sync was off on " .. name, released = "ended commits that waited",
@@ -149,7 +149,8 @@ function procedures.failover(world, request)
     for _, source in ipairs(world.cannot_read_logs and {} or action.sources) do
       read_source(world, new, source, action.wanted)
     end
-    local final = decide(world, with(request, { to = new.name, is_final = true, wanted = action.wanted }))
+    local final = decide(world, with(request, { to = new.name, is_final = true, wanted = action.wanted,
+      other_head = action.other_head }))
     if final.refusal then return final.refusal end
     action = final.action
   end
