@@ -2,6 +2,8 @@
 -- new one, so that nothing is made or ended twice.
 local native = ...
 
+local documents = native.internal("k8s/documents")
+
 local noted = {}
 
 -- "STEP/ATTEMPT/what" -> how often this attempt has come by.
@@ -33,10 +35,14 @@ function noted.value(what, make)
   return native.record_value("fact", { path = path }, make()), false, path
 end
 
---- Adds a value after those that all attempts of the step have noted under this name. The result is for noted.finish.
+--- Adds a value after those that all attempts of the step have noted under this name. A value that equals the last one
+--- is not added, so that attempts without an effect do not fill the journal. The result is for noted.finish.
 function noted.append(what, value)
   local step, count = native.step_path(), 1
-  while valid(path_of(step, what, count), native.step_state(step)) do count = count + 1 end
+  local state = native.step_state(step)
+  while valid(path_of(step, what, count), state) do count = count + 1 end
+  local last = count > 1 and path_of(step, what, count - 1)
+  if last and not noted.result(last) and documents.same(valid(last, state).value, value) then return last end
   native.record_value("fact", { path = path_of(step, what, count) }, value)
   return path_of(step, what, count)
 end
