@@ -43,14 +43,14 @@ function owned_fields.common(one, other)
   return set
 end
 
---- The fields of the first one that the other lacks.
+--- The fields of the first one that the other lacks. An owner of a map that has lost all members keeps only the map.
 function owned_fields.without(one, other)
   local set = {}
   for name, inner in pairs(one) do
     local known = other[name]
     if not known then
       set[name] = inner
-    elseif not is_whole(inner) and not is_whole(known) then
+    elseif not is_whole(inner) then
       local left = owned_fields.without(inner, known)
       if next(left) then set[name] = left end
     end

@@ -82,8 +82,11 @@ local function opened(item, stored, now, manager)
     if not now or now.metadata.uid ~= note.uid then refuse(item, "it was deleted since") end
     notes[i] = { fields = data().from_json(note.fields), order = note.order }
     for _, name in ipairs(undo_note.DOCUMENTS) do
-      notes[i][name] = data().from_json(note[name])
-      for _, path in ipairs(secret_values.fill(notes[i][name], (note.secrets or {})[name] or {}, now)) do
+      local document, secrets = data().from_json(note[name]), (note.secrets or {})[name] or {}
+      -- Older journals have the whole object in place of a document without fields.
+      if document.metadata.uid then document, secrets = part(item, document, {}), {} end
+      notes[i][name] = document
+      for _, path in ipairs(secret_values.fill(document, secrets, now)) do
         -- A secret that first appears in an `is` is the step's own, and may be gone.
         is_own[path] = is_own[path] or name == "is"
         if not is_own[path] then refuse(item, "another client has removed its secret " .. path) end
@@ -115,14 +118,16 @@ local function remaining(item, manager, stored)
   local is_merged = notes[2] and notes[1].order
   local document = documents.copy(is_merged and old or notes[1].back)
   local function is_applied(wanted) return not owned_fields.differences(wanted, applied)[1] end
-  -- It was never sent, or is back already.
-  if not notes[2] and is_applied(notes[1].start) or is_applied(document) then return nil end
+  -- It was never sent, or is back already. An owner without fields may also have lost them to another client.
+  local looks_undone = not notes[2] and is_applied(notes[1].start) or is_applied(document)
+  if looks_undone and next(own) then return nil end
   document.apiVersion, document.kind = item.document.apiVersion, item.document.kind
   -- `kubectl rollout undo` restores values, and becomes their owner.
   local compared, is_different = owned_fields.union(fields, own), {}
   for _, name in ipairs(owned_fields.differences(part(item, old, compared), part(item, now, compared))) do
     is_different[name] = true
   end
+  if looks_undone and not next(is_different) then return nil end
   local foreign
   -- The last attempts may have ended before they sent their change.
   for i = #notes, 1, -1 do

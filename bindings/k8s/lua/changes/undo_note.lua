@@ -42,13 +42,14 @@ function undo_note.name(item)
     item.cluster.name)
 end
 
---- These fields of an object, as a manifest has them.
+--- These fields of an object, as a manifest has them. An empty set has no fields: only below the top does it stand for
+--- a whole value.
 ---@param item table
 ---@param document table
 ---@param fields table
 ---@return table
 function undo_note.part(item, document, fields)
-  local found = owned_fields.part(document, fields)
+  local found = next(fields) and owned_fields.part(document, fields) or {}
   found.metadata = found.metadata or {}
   found.metadata.name, found.metadata.namespace = item.name, item.namespace
   return found
@@ -107,7 +108,7 @@ local function note_of(item, manager, states)
   local gained = owned_fields.without(has, had)
   -- An object whose fields have no owners is older than these.
   local taken = not before.metadata.managedFields and gained
-    or owned_fields.without(owned_fields.common(gained, of_others), left_to_others)
+    or owned_fields.common(gained, owned_fields.without(of_others, left_to_others))
   local note, secrets, part = { uid = before.metadata.uid, fields = data().to_json(has) }, {}, undo_note.part
   for name, found in pairs {
     start = part(item, before, had), back = part(item, before, owned_fields.union(had, taken)),
@@ -137,7 +138,7 @@ function undo_note.obstacle(item, manager, states)
   return secret_values.may_be_lost(item.document, before, applied) and undo_note.SECRETS or nil
 end
 
---- Call it before a change is sent. Each change gets a note, because a later attempt may have another manifest.
+--- Call it before each change is sent, because a later attempt may have another manifest.
 ---@param item table
 ---@param manager string
 ---@param states { before: table?, after: table?, reason: string? }

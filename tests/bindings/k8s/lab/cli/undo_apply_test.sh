@@ -65,4 +65,60 @@ run run "$procedure" --namespace "$namespace" --manifest "$PWD/manifest.yaml" --
 exits 2 "a rollback where somebody has changed the same field"
 holds "says which" grep -F "deployment web in $namespace cannot be restored: another client has changed it since, in .spec.replicas. Revert the step's change by hand (on admin) [k8s.conflict]" "$TMPDIR/stderr"
 holds "and leaves it" [ "$(kubectl -n "$namespace" get deployment web -o 'jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}')" = "7 web:2" ]
+
+spec() { kubectl -n "$namespace" get deployment "$1" -o json | jq -cS "${2:-.spec}"; }
+others() { echo "'$LAB_K8S_KUBECTL' --cache-dir '$TMPDIR/kubectl' -n $namespace $*"; }
+# created NAME SPEC: a deployment of kubectl, and a manifest with only this part of its spec.
+created() {
+  kubectl -n "$namespace" create deployment "$1" --image web:1 --dry-run=client -o json |
+    jq '.spec.strategy = {rollingUpdate: {maxSurge: 2, maxUnavailable: 3}}' | kubectl -n "$namespace" create -f - >/dev/null
+  before=$(spec "$1")
+  printf '%s\n' "apiVersion: apps/v1" "kind: Deployment" "metadata: {name: $1}" "spec: $2" >manifest.yaml
+}
+applies() { run run "$procedure" --namespace "$namespace" --manifest "$PWD/manifest.yaml" "$@"; }
+is_rolled_back() { same "the state of the run" rolled_back "$("$OPSHOST" show --json last | jq -r .state)"; }
+
+created added '{template: {spec: {containers: [{name: web, env: [{name: A, value: b}], resources: {limits: {cpu: 1}}}]}}}'
+applies
+exits 2 "a first apply that only adds fields"
+is_rolled_back
+same "the deployment" "$before" "$(spec added)"
+
+created surge '{strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}'
+applies
+exits 2 "a first apply that takes all members of a map"
+# The limit of old servers in docs/limits.md.
+if [[ $LAB_K8S_VERSION == *1.20* ]]; then
+  holds "the server has returned them to their first owner" grep -qF "(kubectl-create); leave them out" "$TMPDIR/stderr"
+  kubectl -n "$namespace" patch deployment surge -p "{\"spec\": $before}" >/dev/null
+  run resume last --rollback
+fi
+is_rolled_back
+same "the deployment" "$before" "$(spec surge)"
+
+created beside '{minReadySeconds: 5}'
+applies --meanwhile "$(others set image deployment/beside web=web:3)"
+exits 2 "an added field, and somebody has changed another field"
+is_rolled_back
+same "the deployment" "${before/web:1/web:3}" "$(spec beside)"
+
+created lost '{minReadySeconds: 5}'
+applies --meanwhile "$(others "patch deployment lost -p '{\"spec\": {\"minReadySeconds\": 7}}'")"
+exits 2 "somebody has changed the only field of the apply"
+holds "says which" grep -qF "another client has changed it since, in .spec.minReadySeconds" "$TMPDIR/stderr"
+same "the field" 7 "$(spec lost .spec.minReadySeconds)"
+
+# Each resume is killed at the first point that is new, so a note for each attempt would never let it reach the change.
+created killed '{minReadySeconds: 5}'
+touch points
+{ OPSHOST_KILL_NEW=$PWD/points applies; } 2>/dev/null
+{ OPSHOST_KILL_NEW=$PWD/points applies; } 2>/dev/null
+for _ in $(seq 60); do
+  grep -q '^journal.synced intent' points && break
+  { OPSHOST_KILL_NEW=$PWD/points run resume last; } 2>/dev/null
+done
+run resume last --rollback
+exits 0 "attempts that are killed before their change"
+same "the notes" 1 "$("$OPSHOST" show --json last | jq '[.records[] | select(.value.back?)] | length')"
+same "the deployment" "$before" "$(spec killed)"
 finish
