@@ -10,7 +10,6 @@
 #include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/json_text.hpp"
-#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/terminal/display_width.hpp"
@@ -71,7 +70,6 @@ Any fitted_table(const std::vector<Any>& columns, const std::vector<std::vector<
 }  // namespace
 
 void declare_formatting(lua::Module& natives) {
-  natives.observe("printable", on_text<printable>, {{"text"}}, "The text with its control characters escaped");
   natives.observe("shell_word", on_text<shell_word>, {{"text"}}, "The text quoted for a shell, if necessary");
   natives.observe("without_credentials", on_text<without_credentials>, {{"line"}}, "Hide what may be a password");
   natives.observe("parse_timestamp", on_text<parse_timestamp>, {{"text"}}, "RFC 3339 as seconds since 1970, or nil");

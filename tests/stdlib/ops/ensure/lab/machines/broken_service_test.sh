@@ -123,6 +123,9 @@ for call in "restart(place, 'dying')" "wait_running(place, 'dying', { timeout = 
   mentions "]: bad directive"
   same "advice that does not fit" "" "$(grep -F '`accept`' "$TMPDIR/stderr" || true)"
 done
+echo "require('ops.service').restart($place, 'dying')" >plain.lua
+run run --unchecked plain.lua
+mentions "]: bad directive"
 there 'systemctl reset-failed dying; rm /run/systemd/system/dying.service'
 
 # As with Debian's nginx, the unit belongs to a dependency.
