@@ -173,14 +173,14 @@ local function without_candidate(view, request, old, best)
   local reasons = list.map(list.filter(view.members, function(member)
     return member ~= old and (request.to or member.name) == member.name
   end), function(member)
-    return member.name .. (member.state ~= "up" and " does not answer; start it" or member.is_empty
-      and " lacks its databases" or (" has a full disk (%s); free space there"):format(member.disk))
+    return member.name .. (member.state ~= "up" and " does not answer; start it" .. topology.fence_advice { member }
+      or member.is_empty and " lacks its databases" or (" has a full disk (%s); free space there"):format(member.disk))
   end)
   local text = "no replica can be promoted: " .. (reasons[1] and table.concat(reasons, "; ")
     or request.to and request.to .. " is the old primary" or "there is none")
   if not best then
-    local cure = ({ down = ". Or start %s", hanging = ". Or kill %s with SIGKILL, and start it" })[old.state] or ""
-    return view:finding(nil, text .. cure:format(old.name))
+    local cure = ({ down = ". Or start %s", hanging = ". Or kill %s with SIGKILL, and start it" })[old.state]
+    return view:finding(nil, text .. (cure and cure:format(old.name) .. topology.fence_advice { old } or ""))
   end
   local command = failover.command(view, request, { to = best.member.name })
   return { command = command, text = ("%s. The best one is promoted by `%s`"):format(text, command) }
@@ -242,7 +242,7 @@ function failover.decide(view, request)
   end
   if not reasons[1] then return action end
   return nil, view:finding(old, table.concat(reasons, "; and ") .. others, words_of(request, flags),
-    view.silent[old.state == "up" and 1 or 2] and "Start the servers that are down, or accept the risk with"
+    view.silent[old.state == "up" and 1 or 2] and view:advice_to_start() .. ", or accept the risk with"
     or "To accept the risk, use")
 end
 

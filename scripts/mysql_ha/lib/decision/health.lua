@@ -74,7 +74,7 @@ local function of_diverged_heads(view, last)
   return view:finding(last, ("no server is writable, and only %s has %s, and only %s has %s. %sFind out which was the "
     .. "primary last: %s. A rejoin then saves what only another server has"):format(
     last.name, roles.lacks(view, other, last), other.name, roles.lacks(view, last, other),
-    view.silent[1] and "Start the servers that are down. " or "", table.concat(choices, "; ")))
+    view.silent[1] and view:advice_to_start() .. ". " or "", table.concat(choices, "; ")))
 end
 
 --- Whether the last primary may also have been the passive side of a pair, whose other side still works.
@@ -100,13 +100,16 @@ local function without_primary(view)
   end
   if view:listener(nil) then return with_cure(view, view:listener(nil) --[[@as table]], "no server is writable", "",
     select(2, failover.decide(view, { procedure = "failover" }))) end
-  if not view.up[1] then return view:finding(nil, "no server answers. Start the servers, or repair the login") end
+  if not view.up[1] then
+    return view:finding(nil, ("no server answers. Start the servers%s, or repair the login")
+      :format(topology.fence_advice(view.silent)))
+  end
   if not last then
     local choices = list.map(view.silent[1] and view.silent or view.up, function(member)
       return if_it_was(view, member, { old = member.name })
     end)
-    return view:finding(nil, "no server is writable, and no replica shows which one was the primary. Start the servers "
-      .. "that are down, or name it: " .. table.concat(choices, "; "))
+    return view:finding(nil, "no server is writable, and no replica shows which one was the primary. "
+      .. view:advice_to_start() .. ", or name it: " .. table.concat(choices, "; "))
   end
   if last.state ~= "up" then
     if last.error:find("Too many connections", 1, true) then

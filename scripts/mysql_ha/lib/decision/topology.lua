@@ -158,6 +158,19 @@ end
 ---@return string[]
 function topology.names(members) return list.map(members, function(member) return member.name end) end
 
+--- Follows the advice to start these servers. A fenced server does not start, and `rejoin`, which removes a fence,
+--- needs a primary.
+---@param members mysql_ha.Member[]
+---@return string  empty if none is fenced
+function topology.fence_advice(members)
+  local fenced = topology.names(list.filter(members, function(member) return member.is_fenced end))
+  return fenced[1] and (' (first remove the fence of %s: see "Removing a fence by hand" in docs/mysql-failover.md)')
+    :format(table.concat(fenced, " and ")) or ""
+end
+
+---@return string
+function View:advice_to_start() return "Start the servers that are down" .. topology.fence_advice(self.silent) end
+
 ---@param member mysql_ha.Member
 ---@return string  the source as the replica names it
 function topology.address(member) return ("%s:%d"):format(member.replica.host, member.replica.port) end

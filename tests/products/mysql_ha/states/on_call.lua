@@ -86,7 +86,8 @@ local function do_task(world, finding)
     elseif is_meant and server.process == "frozen" and text:find("SIGKILL") then
       servers.kill(server)
       return "kills " .. server.name
-    elseif is_meant and server.process == "dead" and text:find("[Ss]tart ") then
+    elseif is_meant and server.process == "dead" and text:find("[Ss]tart ")
+      and (not server.is_fenced or text:find("remove the fence of [%w ]*" .. server.name)) then
       servers.start(world, server)
       return "starts " .. server.name
     elseif server == named and text:find("apply its relay log") then

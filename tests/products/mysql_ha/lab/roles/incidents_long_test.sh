@@ -154,6 +154,31 @@ ha failover --old db1 --to db2 --accept-loss
 exits 0 "--accept-loss leads on"
 same "writable" db2 "$(writers)"
 
+# The replicas die after the fence, so only the fenced primary can serve.
+ASYNC=yes fresh
+site "$LOGIN, service = 'mysql'"
+for host in db2 db3; do
+  q $host 'STOP SLAVE IO_THREAD'
+  on_replica $host 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
+done
+insert db1 2
+crash db1
+ha failover
+exits 2 "a failover that stops after the fence"
+long abandon last --reason outdated
+crash db2
+crash db3
+ha status
+mentions 'Start the servers (first remove the fence of db1: see "Removing a fence by hand" in docs/mysql-failover.md)'
+ha failover --old db1
+exits 5 "no replica is left"
+mentions "Or start db1 (first remove the fence of db1: "
+by_hand=$(sed -n 's/^ *| init script | .\(.*\). |$/\1/p' "$OPSHOST_SOURCE/docs/mysql-failover.md")
+"$LAB_HA_ON" db1 sh -c "$by_hand && service mysql start"
+wait_until has_rows db1 1,2
+follows "db1"
+same "the manual's steps lead to a primary" db1 "$(writers)"
+
 # The last replica has a harmless errant transaction. On MariaDB that has the number of the primary's next one.
 ASYNC=yes fresh
 site "$LOGIN, service = 'mysql'"
