@@ -267,8 +267,7 @@ Awaitable<void> SftpClient::start(Call& call) {
 
 // The banner alone is not enough: sshd may run another program as its subsystem.
 bool SftpClient::is_openssh() const {
-  const char* banner = is_lost() ? nullptr : libssh2_session_banner_get(channel_.session().raw());
-  return banner != nullptr && std::string_view(banner).starts_with("SSH-2.0-OpenSSH") && has("fstatvfs@openssh.com") &&
+  return !is_lost() && channel_.session().banner().starts_with("SSH-2.0-OpenSSH") && has("fstatvfs@openssh.com") &&
          has("fsync@openssh.com");
 }
 

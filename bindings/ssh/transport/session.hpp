@@ -52,6 +52,13 @@ class Session : public std::enable_shared_from_this<Session> {
 
   /// libssh2's key exchange; pass it to `repeat`.
   [[nodiscard]] long handshake() const { return libssh2_session_handshake(raw_, stand_in_.get()); }
+  /// The server's identification, such as "SSH-2.0-OpenSSH_9.2"; empty if it is unknown.
+  [[nodiscard]] std::string_view banner() const {
+    const char* const received = libssh2_session_banner_get(raw_);
+    return received == nullptr ? std::string_view(logged_banner_) : received;
+  }
+  /// For a session whose handshake was done by a master of OpenSSH.
+  void set_logged_banner(std::string banner) { logged_banner_ = std::move(banner); }
   /// The first bytes received. They identify a server that does not speak SSH, or has no algorithm in common with us.
   [[nodiscard]] std::string_view first_bytes() const { return first_bytes_; }
   void forget_first_bytes() {
@@ -248,6 +255,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool turn_posted_ = false;
   bool reads_nothing_ = false;
   bool left_some_ = false;  ///< libssh2 1.11 returns EAGAIN for half a packet before it has read the rest
+  std::string logged_banner_;
   std::string first_bytes_;
   bool keeps_first_bytes_ = true;
   Answer answer_;

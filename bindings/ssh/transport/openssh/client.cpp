@@ -128,6 +128,7 @@ class OwnMaster {
     auto transport = co_await enter_proxy_mode(socket, progress_.program, progress_.plan.forwards_agent);
     auto session = session_without_handshake(call_, std::move(transport));
     session->keep_alive_by_openssh(progress_.plan.keepalive);
+    session->set_logged_banner(log_.banner());
     co_return session;
   }
 

@@ -1,6 +1,6 @@
 #pragma once
 // Reads the debug log of a starting OpenSSH client, to report a failed login with the code and text that libssh2's
-// would have. A server can put text into that log, so it decides only the error, never what is trusted.
+// would have. A server can put text into that log, so it never decides what is trusted.
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +20,8 @@ class ClientLog {
   static bool is_for_users(std::string_view line);
 
   [[nodiscard]] Stage stage() const { return stage_; }
+  /// The server's identification. Empty with a ProxyCommand, which may be an ssh that logs the one of its own server.
+  [[nodiscard]] std::string banner() const { return has_proxy_ ? std::string() : server_; }
   /// The current login method.
   [[nodiscard]] const std::string& method() const { return method_; }
   /// Call when a question of the current method is answered; the log does not show that.
