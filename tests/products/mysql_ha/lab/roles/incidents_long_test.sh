@@ -132,15 +132,19 @@ truncate --size="$size" "$LAB_HA_DIR/db1/var/lib/mysql/bin.000001"
 refuses "a log that a replica contradicts" "it has lost its end: db2 has" failover
 "$LAB_COMMAND" mend
 
+primary_dies_with_a_conflict() {
+  for host in db2 db3; do
+    q $host 'STOP SLAVE IO_THREAD'
+    on_replica $host 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
+  done
+  insert db1 2
+  crash db1
+}
+
 # The transactions of the old primary cannot be saved, or not applied.
 ASYNC=yes fresh
 site "$LOGIN, service = 'mysql', keepalived = true"
-for host in db2 db3; do
-  q $host 'STOP SLAVE IO_THREAD'
-  on_replica $host 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
-done
-insert db1 2
-crash db1
+primary_dies_with_a_conflict
 touch file
 refuses "a directory that cannot be written" "name another directory with --save-to" failover --save-to file/saved
 refuses "an address that cannot move" "\`opshost run mysql_ha.failover --leave-address\`" failover
@@ -157,12 +161,7 @@ same "writable" db2 "$(writers)"
 # The replicas die after the fence, so only the fenced primary can serve.
 ASYNC=yes fresh
 site "$LOGIN, service = 'mysql'"
-for host in db2 db3; do
-  q $host 'STOP SLAVE IO_THREAD'
-  on_replica $host 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
-done
-insert db1 2
-crash db1
+primary_dies_with_a_conflict
 ha failover
 exits 2 "a failover that stops after the fence"
 long abandon last --reason outdated
