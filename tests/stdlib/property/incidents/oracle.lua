@@ -200,9 +200,9 @@ function oracle.judge(run, command, result, site, case)
     or result.code == "procedure.differs"
   if reason and (succeeded or first_change(result)) then violation(2, "the command ran in spite of " .. reason) end
   if is_cleanup and first_change(result) then violation(2, "cleanup has sent the change of a step") end
-  if command.verb ~= "run" and is_refusal(result) and not (case.auto_rollback and first_change(result)) then
-    oracle.check_unchanged(run, result, site)
-  end
+  -- A resume that fails, even at a read, ends with the exit code of its automatic rollback if that is refused.
+  local has_run = case.auto_rollback and (first_change(result) or names(result, "The rollback was refused: "))
+  if command.verb ~= "run" and is_refusal(result) and not has_run then oracle.check_unchanged(run, result, site) end
   run:follow(command, result, site:files())
   if not reason then
     run.has_skipped = run.has_skipped or command.skip_host or command.skip_step
