@@ -31,7 +31,9 @@ broken() {
     }' "$2" "$1"
 }
 
-for release in 8b391838 2aae08a1 119ac101; do
+# The number guards against a list that misses most functions of its release.
+for entry in cf2f6ff:90 8b391838:500 2aae08a1:500 119ac101:500; do
+  release=${entry%:*} least=${entry#*:}
   mkdir "$release"
   if ! git -c safe.directory='*' -C "$OPSHOST_SOURCE" archive "$release:scripts" | tar -xC "$release"; then
     echo "skipped: this checkout lacks the commit $release"
@@ -43,7 +45,7 @@ for release in 8b391838 2aae08a1 119ac101; do
   run run --unsafe-lua --unchecked --scripts "$release" functions.lua "${modules[@]}"
   exits 0 "the modules of $release load"
   cp "$TMPDIR/stdout" released.txt
-  holds "they export hundreds of functions" test "$(wc -l <released.txt)" -gt 500
+  holds "they export more than $least functions" test "$(wc -l <released.txt)" -gt "$least"
   run run --unsafe-lua --unchecked functions.lua "${modules[@]}"
   exits 0 "today's modules load under the names of $release"
   same "the functions of $release" "" "$(broken released.txt "$TMPDIR/stdout")"
