@@ -98,7 +98,8 @@ end
 local function options_of(ready)
   local target, step, goals = ready.target, ready.step, ready.goals
   local pending, is_applied, is_reopened = nil, false, false
-  local options = { repeatable = true, timeout = 60, every = 1, is_ready_step = true, subjects = ready.subjects }
+  local options = { repeatable = true, timeout = 60, every = 1, is_ready_step = true, subjects = ready.subjects,
+    is_directory = ready.kind == "directory" }
   function options.after_cleanup(...)
     if ready.is_repeated then return nil end
     is_reopened = true

@@ -82,6 +82,11 @@ end
 ---@return boolean
 local function has_to_follow(undo, earlier)
   if undo.body then return text.find(undo.body, earlier.path:sub(#"undo: " + 1)) ~= nil end
+  -- The files of a script's own step are unknown, and may have kept the directory from being removed. Other hosts are
+  -- left alone, because they are no longer locked.
+  if undo.options.is_directory and not earlier.options.is_ready_step and not earlier.body then
+    return undo.frame.item_host == earlier.frame.item_host
+  end
   -- An undo that has restored its own subject did not need the skipped one.
   for _, subject in ipairs(undo.options.subjects or {}) do
     for _, other in ipairs(earlier.options.subjects or {}) do
