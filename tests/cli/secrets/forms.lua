@@ -94,4 +94,9 @@ forms.harmless = {
   "id = 0b6c7a52-4d0e-4b5e-9d5c-2f6f0f1e2d3c", "image: library/nginx@sha256:" .. ("0123456789abcdef"):rep(4),
 }
 
+--- A long line that repeats one of these makes the classifier begin many matches.
+forms.unfinished = { "password ", "key=", "<password ", "pass: '", "a", " ", "a/", "token={{", "user a ",
+  'psk=["', 'name="pwd" ', "mongo -", "key x ", "-----BEGIN PRIVATE KEY-----", "a:", "@", "key:",
+  "<value>", "{value:", "<a value=", 'pwd="a" ', "'pwd=a' " }
+
 return forms

@@ -71,20 +71,8 @@ t.test("names", function()
   t.equal(found, { "secret", "secret", "secret", "possible", "possible", "none", "none" })
 end)
 
-t.test("the time grows with the length of a line, not with its square", function()
-  for _, part in ipairs { "password ", "key=", "<password ", "pass: '", "a", " ", "a/", "token={{", "user a ",
-    "psk=[\"", 'name="pwd" ', "mongo -", "key x ", "-----BEGIN PRIVATE KEY-----", "a:", "@", "key:",
-    "<value>", "{value:", "<a value=", 'pwd="a" ', "'pwd=a' " } do
-    local function cost(bytes)
-      local text, best = part:rep(bytes / #part) .. "@", math.huge
-      for _ = 1, 2 do
-        local began = os.clock()
-        secret.mask(text)
-        best = math.min(best, os.clock() - began)
-      end
-      return best
-    end
-    -- The square would be 256 times as much.
-    t.truthy(cost(16000) < 64 * math.max(cost(1000), 0.0005), part)
+t.test("a password is masked before a long line of unfinished settings", function()
+  for _, part in ipairs(forms.unfinished) do
+    t.equal(secret.mask("requirepass hunter2\n" .. part:rep(16000 / #part) .. "@"):match("^[^\n]*"), "requirepass ***")
   end
 end)

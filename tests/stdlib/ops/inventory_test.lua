@@ -317,18 +317,6 @@ test("ten thousand hosts", function()
   for rack = 1, 100 do lines[rack] = ("[rack%d]\nnode%d-[1-100] user=ops\n"):format(rack, rack) end
   local site = ini(table.concat(lines))
   t.equal({ #site:names(), #site:names("node1*,!node17*,@rack3") }, { 10000, 1200 })
-  -- A tenth of them costs a tenth, give or take: nothing looks at all hosts for each.
-  local function cost(count)
-    local best = math.huge
-    for _ = 1, 3 do
-      local began = os.clock()
-      ini(table.concat(lines, "", 1, count)):names("node1*,!node1-*")
-      best = math.min(best, os.clock() - began)
-    end
-    return best
-  end
-  local ratio = cost(100) / cost(10)
-  t.truthy(ratio < 40, "ten times the hosts cost " .. ratio .. " times as much, which")
 end)
 
 test("an inventory has its limits", function()

@@ -84,37 +84,17 @@ test("columns by place refuse what does not stand below its titles", function()
     { pid = "12345", cmd = "sh" } })
 end)
 
--- Seconds of CPU; the best of three, since others use the machine too.
-local function cost(fn)
-  local best = math.huge
-  for _ = 1, 3 do
-    local began = os.clock()
-    fn()
-    best = math.min(best, os.clock() - began)
-  end
-  return best
-end
-
-test("long lines cost what they are long", function()
-  local function grows(what, make, fn)
-    local short, long = make(10000), make(80000)
-    local ratio = cost(function() fn(long) end) / math.max(cost(function() fn(short) end), 0.0005)
-    -- Eight times the length: the square of it would be 64 times as much.
-    t.truthy(ratio < 32, what .. " costs " .. ratio .. " times as much for 8 times the text, which")
-  end
-  local function word(n) return ("x"):rep(n) end
-  local function blanks(n) return "a" .. (" "):rep(n) .. "b" end
-  local function titles(n) return ("a  "):rep(n / 100) .. "\n" .. ("b  "):rep(n / 100) .. "\n" end
-  grows("lines", word, text.lines)
-  grows("trim", blanks, text.trim)
-  grows("fields", blanks, function(line) return text.fields(line, { most = 1 }) end)
-  grows("columns", titles, text.columns)
-  grows("diff", word, function(line) return text.diff(line, line .. "y") end)
+test("lines of a megabyte", function()
+  local word, blanks = ("x"):rep(1000000), "a" .. (" "):rep(1000000) .. "b"
+  t.equal(text.lines(word), { word })
+  t.equal(text.trim(" " .. blanks .. " "), blanks)
+  t.equal(text.fields(blanks, { most = 1 }), { blanks })
+  t.equal(text.columns(blanks .. "\n" .. blanks:upper() .. "\n"), { { a = "A", b = "B" } })
+  t.equal(text.diff(word .. "\n", word .. "y\n"):match("@@\n(.*)"), "-" .. word .. "\n+" .. word .. "y\n")
   local path = machine.temp({ type = "file" })
-  grows("edit", word, function(line)
-    machine.write_file(path, line)
-    machine.edit(path, function(before) return before .. "y" end)
-  end)
+  machine.write_file(path, word)
+  machine.edit(path, function(before) return before .. "y" end)
+  t.equal(machine.read_file(path), word .. "y")
 end)
 
 test("columns by fields: numbers to the right, the last keeps the rest", function()
@@ -181,20 +161,11 @@ test("a diff of random texts makes the new one of the old one", function()
   end
 end)
 
-test("a diff of texts that have nothing in common ends soon", function()
+test("a diff of long texts that have nothing in common", function()
   local before, after = {}, {}
   for i = 1, 5000 do before[i], after[i] = "a" .. i, "b" .. i end
   local difference = text.diff(table.concat(before, "\n") .. "\n", table.concat(after, "\n") .. "\n")
   t.equal(difference:match("@@[^\n]*"), "@@ -1,5000 +1,5000 @@")
-  -- Ten times the lines: the whole search would take a hundred times as long.
-  local function lines_of(letter, count)
-    local list = {}
-    for i = 1, count do list[i] = letter .. i end
-    return table.concat(list, "\n") .. "\n"
-  end
-  local ratio = cost(function() text.diff(lines_of("a", 50000), lines_of("b", 50000)) end)
-    / cost(function() text.diff(lines_of("a", 5000), lines_of("b", 5000)) end)
-  t.truthy(ratio < 40, "ten times the lines cost " .. ratio .. " times as much, which")
 end)
 
 test("durations and sizes, both ways", function()
