@@ -13,6 +13,10 @@ local EPOCH_MARGIN = 1000
 -- The comparison records a stale quorum only as this text.
 local STALE_QUORUM = " leads a quorum that has started again from older data or none"
 
+---@param zxid string
+---@return integer
+local function epoch_of(zxid) return tonumber(zxid:sub(1, 8), 16) end
+
 --- The last transaction in a member's files, and the highest epoch that it has accepted.
 ---@param member zookeeper.Member
 ---@return string zxid
@@ -29,7 +33,19 @@ local function position_of(member)
   end
   local path = member.layout.data_dir .. "/version-2/acceptedEpoch"
   local accepted = ops.try(function() return member.host:read_file(path) end, { "ssh.not_found" })
-  return last, math.max(tonumber(last:sub(1, 8), 16), tonumber(accepted or "") or 0)
+  return last, math.max(epoch_of(last), tonumber(accepted or "") or 0)
+end
+
+--- The refusal and the next commands, if members serve the restored data before the run has started them.
+---@param ensemble zookeeper.Group
+---@param survey zookeeper.Survey
+---@param epoch integer  in which the restored data continues
+---@return string?
+local function restored_quorum(ensemble, survey, epoch)
+  if not survey.leader or epoch_of(survey.by_name[survey.leader].zxid) < epoch then return nil end
+  return ("restored members have started by themselves, and %s leads them. A rollback would discard their new "
+    .. "writes. End this run with `opshost abandon last --reason started`; then, for each member that does not "
+    .. "serve, run `%s`"):format(survey.leader, ensemble:command "rebuild --target MEMBER")
 end
 
 --- What the restore would discard of a serving quorum; nil: there is none.
@@ -42,11 +58,8 @@ local function quorum_loss(ensemble, backup, found)
   local survey = health.survey(ensemble)
   if not survey.leader then return nil end
   local zxid = survey.by_name[survey.leader].zxid
-  if found and tonumber(zxid:sub(1, 8), 16) >= found.epoch then
-    return ("restored members have started by themselves, and %s leads them. A rollback would discard their new "
-      .. "writes. End this run with `opshost abandon last --reason started`; then, for each member that does not "
-      .. "serve, run `%s`"):format(survey.leader, ensemble:command "rebuild --target MEMBER"), true
-  end
+  local restored = found and restored_quorum(ensemble, survey, found.epoch)
+  if restored then return restored, true end
   -- The stop of a stale quorum's leader causes an election. That raises the zxid, but adds no transaction.
   local was_stale = found and (found.losses[1] or ""):find(STALE_QUORUM, 1, true)
   if zxid < backup.zxid or was_stale and zxid:sub(9) == "00000000" then return survey.leader .. STALE_QUORUM, false end
@@ -76,7 +89,7 @@ end
 local function compare(ctx, ensemble, directory, backup)
   local quorum, is_current = quorum_loss(ensemble, backup)
   if quorum and is_current then ctx:refuse(quorum) end
-  local losses, epoch = { quorum }, tonumber(backup.zxid:sub(1, 8), 16)
+  local losses, epoch = { quorum }, epoch_of(backup.zxid)
   for _, member in ipairs(ensemble.members) do
     local loss, accepted = member_loss(member, directory, backup)
     losses[#losses + 1], epoch = loss, math.max(epoch, accepted)
@@ -99,6 +112,33 @@ local function guard(ctx, ensemble, job, replaced, body)
     loss = loss or replaced and member_loss(replaced, job.from, job.backup)
     return not loss, loss and loss .. ". To discard that, abandon this run and restore with --accept-loss" or "none"
   end, body)
+end
+
+--- Lets a rollback of `body` move a member's old files back only while the restored data is unused. Members that boot
+--- with the restored data can acknowledge writes, although the run has not reached its point of no return.
+---@param ctx ops.procedure.Context
+---@param ensemble zookeeper.Group
+---@param members zookeeper.Member[]  all that get the backup
+---@param replaced zookeeper.Member
+---@param epoch integer  in which the restored data continues
+---@param body function
+local function guard_rollback(ctx, ensemble, members, replaced, epoch, body)
+  ctx:guard("the restored data is unused", function()
+    local restored = restored_quorum(ensemble, health.survey(ensemble), epoch)
+    if restored then return false, restored end
+    for _, member in ipairs(members) do
+      -- Another member that cannot be read keeps its writes, because its own undo fails here.
+      local logs = member == replaced and files.list(member, "log")
+        or ops.try(function() return files.list(member, "log") end, { "ssh.*" }) or {}
+      -- After a start, a server begins a new log, and names it after the first transaction.
+      if logs[1] and epoch_of(logs[#logs].zxid) >= epoch then
+        return false, ("restored members have run by themselves, and %s has new writes in %s. A rollback would "
+          .. "discard them. End this run with `opshost abandon last --reason started`; then run `%s`"):format(
+          member.name, logs[#logs].path, ensemble:command "recover")
+      end
+    end
+    return true, "no member serves it or has written to it"
+  end, body, { in_rollback = true })
 end
 
 --- Refuses a backup with which a member would not start: that would show only after the point of no return.
@@ -214,7 +254,9 @@ return procedure.define {
       return losses[1] == nil, losses[1] or "none"
     end)
     on_all("clear", function(member)
-      guard(ctx, ensemble, job, member, function() files.set_aside(ctx, member, job.old) end)
+      guard_rollback(ctx, ensemble, members, member, job.epoch, function()
+        guard(ctx, ensemble, job, member, function() files.set_aside(ctx, member, job.old) end)
+      end)
     end)
     on_all("install", function(member)
       guard(ctx, ensemble, job, member, function()

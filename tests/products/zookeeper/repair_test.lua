@@ -165,3 +165,36 @@ t.test("restored members that have started by themselves are kept, and the last 
   site:run({ "zookeeper.rebuild", target = "zk3" }, SITE)
   t.equal({ state[1].host.files[LOG], state[3].host.services.zookeeper }, { state.saved, "running" })
 end)
+
+--- A restore that has installed the backup on zk1 and zk2, and has failed on zk3.
+local function half_installed(site)
+  local state = lost_quorum(site, 4)
+  state[3].host:once("run", t.like "incoming.*sync", t.error "ssh.exit")
+  site:run(RESTORE, { inventory = SITE.inventory, yes = true, fails = "ssh.exit" })
+  return state
+end
+
+t.test("a rollback does not stop restored members that have started by themselves", function(site)
+  local state = half_installed(site)
+  for i = 1, 2 do
+    state[i].host.services.zookeeper, state[i].was_running, state[i].zxid = "running", true, "0x3ea00000000"
+  end
+  local result = site:rollback { fails = "procedure.guard" }
+  contains(result.error.message, "restored members have started by themselves, and zk1 leads them")
+  t.equal(result.changes, {})
+end)
+
+t.test("a rollback keeps the writes of restored members that have started and stopped again", function(site)
+  local state = half_installed(site)
+  state[1].host.files[DATA .. "/version-2/log.3ea00000001"] = samples.log("new", { 0x3ea, 1, 2 })
+  local result = site:rollback { fails = "procedure.guard" }
+  contains(result.error.message, "zk1 has new writes in " .. DATA .. "/version-2/log.3ea00000001")
+  t.equal(result.changes, {})
+end)
+
+t.test("a member whose logs cannot be listed does not keep the others from being rolled back", function(site)
+  local state = half_installed(site)
+  state[1].host:on("list", t.error "ssh.unreachable")
+  site:rollback { fails = "ssh.unreachable" }
+  t.equal({ state[1].host.files[LOG], state[2].host.files[LOG] }, { state.saved, state.own })
+end)

@@ -219,6 +219,34 @@ def other_history(trial):
     run(trial, 5, "has another history than the backup", "restore", "--from", "backup", flags=["--yes"])
 
 
+def booted_during_restore(trial):
+    """The restore fails on one member. The other two boot with the backup, and acknowledge a write."""
+    for stop_again, advice in ((False, ["rebuild", "--target", "zoo3"]), (True, ["recover"])):
+        ensemble.install(trial, VERSION)
+        with ensemble.client() as session:
+            session.create("/old")
+        backup = "backup-" + advice[0]
+        run(trial, 0, "", "backup", "--to", backup)
+        on_all("service zookeeper stop")
+        failing_mv = '#!/bin/sh\ncase $1 in *.incoming) exit 1 ;; esac\nexec /bin/mv "$@"'
+        on("zoo3", f"echo '{failing_mv}' >/usr/local/bin/mv && chmod +x /usr/local/bin/mv")
+        try:
+            run(trial, 2, "install/zoo3", "restore", "--from", backup, "--accept-loss", flags=["--yes"])
+        finally:
+            on("zoo3", "rm /usr/local/bin/mv")
+        for name in ("zoo1", "zoo2"):
+            on(name, "service zookeeper start")
+        ensemble.await_serving(trial, ["zoo1", "zoo2"])
+        with ensemble.client("zoo1") as session:
+            session.create("/new")
+        if stop_again:
+            on_all("service zookeeper stop")
+        expect(trial, 5, "zookeeper." + advice[0], ["resume", "last", "--rollback", "--yes"])
+        expect(trial, 0, "", ["abandon", "last", "--reason", "started"])
+        run(trial, 0, "", *advice, flags=["--yes"])
+        trial.check({"/old", "/new"} <= set(ensemble.same_tree(trial)), "an acknowledged write is lost")
+
+
 def other_versions(trial):
     """In a lab with 3.4: backups without and with a snapshot on 3.8, and one of 3.8 on 3.4."""
     ensemble.install(trial, OLD)

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # ACLs that clients set during an import, killed imports, an export from a compressed snapshot, a restore onto an
-# ensemble with another history, and a recovery with db.autocreate=false. PARTS chooses among them.
+# ensemble with another history, members that boot during a restore, and a recovery with db.autocreate=false.
+# PARTS chooses among them.
 set -euo pipefail
-read -ra parts <<<"${PARTS:-changed_acl killed_import compressed_snapshot other_history without_autocreate}"
+read -ra parts <<<"${PARTS:-changed_acl killed_import compressed_snapshot other_history booted_during_restore without_autocreate}"
 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$OPSHOST_SOURCE/tests/support exec /usr/bin/python3 "${0%/*}/data.py" \
   "${parts[@]}"
