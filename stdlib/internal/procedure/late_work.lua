@@ -12,14 +12,8 @@ local MOST_NAMED = 20
 --- The kinds of ready steps that replace all that was at their path.
 local REPLACES = { file = true, template = true, copy = true, link = true, absent = true, archive = true }
 
----@type table<string, string?>  subject -> the last such step that had not finished before this process
-local replaced_by = {}
----@type table<string, string?>  the same for ready steps of any kind
-local changed_by = {}
----@type table<string, string[]?>  subject -> the unfinished steps that have it as their source
-local read_by = {}
----@type { path: string, by: string }[]
-local overtaken, late_readers = {}, {}
+---@type { path: string, subjects: string[], source: string?, replaces: boolean? }[]  in the order of the procedure
+local ready_steps = {}
 ---@type table<string, true>
 local followers = {}
 
@@ -41,20 +35,10 @@ function late_work.note_step(step, record)
   if is_finished and not (step.frame.item_host or step.options.is_handler) and late_work.follows_skip(step.path) then
     followers[step.path] = true
   end
-  local replaces, source = REPLACES[step.options.kind], not is_finished and step.options.source_subject
-  if source then
-    read_by[source] = read_by[source] or {}
-    table.insert(read_by[source], step.path)
-  end
-  for _, subject in ipairs(step.options.subjects or {}) do
-    if is_finished then
-      -- Two edits of a file keep each other's lines, so their order matters only if one step replaces the whole file.
-      local by = (replaces and changed_by or replaced_by)[subject]
-      overtaken[#overtaken + 1] = by and { path = step.path, by = by } or nil
-      for _, path in ipairs(read_by[subject] or {}) do table.insert(late_readers, { path = path, by = step.path }) end
-    else
-      changed_by[subject], replaced_by[subject] = step.path, replaces and step.path or replaced_by[subject]
-    end
+  local options = step.options
+  if options.subjects then
+    table.insert(ready_steps, { path = step.path, subjects = options.subjects, source = options.source_subject,
+      replaces = REPLACES[options.kind] })
   end
 end
 
@@ -64,6 +48,77 @@ end
 function late_work.note_missed(path)
   if late_work.follows_skip(path) then followers[path] = true end
   return followers[path] == true
+end
+
+---@type { resumes: integer[], first_end: table<string, integer?> }?
+local known_timeline
+
+--- The journal records at which each resume began, and at which each step first finished.
+---@return { resumes: integer[], first_end: table<string, integer?> }
+local function timeline()
+  if known_timeline then return known_timeline end
+  local resumes, first_end = {}, {}
+  for _, record in ipairs(native.read_run(native.run_folder()).records) do
+    if record.k == "session" then table.insert(resumes, record.n) end
+    if record.k == "end" and record.state ~= "failed" and not first_end[record.path] then
+      first_end[record.path] = record.n
+    end
+  end
+  known_timeline = { resumes = resumes, first_end = first_end }
+  return known_timeline
+end
+
+--- True if a later process wrote the record `late`. Within one process, parallel items may run in any order.
+---@param late integer
+---@param early integer
+---@return boolean
+local function is_of_later_process(late, early)
+  return late > early and text.map(timeline().resumes, function(at) return early < at and at < late end)[1] ~= nil
+end
+
+--- The journal decides, because the resume that ran the late step may have stopped before it reached the later one.
+---@return string[]
+local function overwritten_steps()
+  -- subject -> the step with the latest change so far: of any kind, and of the kinds that replace it
+  local changed_by, replaced_by, lines = {}, {}, {}
+  for _, step in ipairs(ready_steps) do
+    local state = native.step_state(step.path) or {}
+    for _, subject in ipairs(step.subjects) do
+      -- Two edits of a file keep each other's lines, so their order matters only if one step replaces the whole file.
+      local by = (step.replaces and changed_by or replaced_by)[subject]
+      if by and state.ever_finished and is_of_later_process(by.at, state.last_change) then
+        table.insert(lines, ("%s (by %s)"):format(step.path, by.path))
+      end
+      for _, latest in ipairs(state.changed and { changed_by, step.replaces and replaced_by } or {}) do
+        if not latest[subject] or latest[subject].at < state.last_change then
+          latest[subject] = { path = step.path, at = state.last_change }
+        end
+      end
+    end
+  end
+  return lines
+end
+
+--- The steps that have read their source after a later step had changed it.
+---@return string[]
+local function late_readers()
+  local read_by, lines = {}, {}
+  local function first_end(path)
+    local state = native.step_state(path)
+    return state and state.ever_finished and (timeline().first_end[path] or state.ended)
+  end
+  for _, step in ipairs(ready_steps) do
+    for _, subject in ipairs(step.subjects) do
+      for _, reader in ipairs(read_by[subject] or {}) do
+        local read, written = first_end(reader), first_end(step.path)
+        if read and written and native.step_state(step.path).changed and is_of_later_process(read, written) then
+          table.insert(lines, ("%s (changed by %s)"):format(reader, step.path))
+        end
+      end
+    end
+    if step.source then read_by[step.source] = text.append(read_by[step.source] or {}, { step.path }) end
+  end
+  return lines
 end
 
 ---@param heading string
@@ -77,16 +132,10 @@ end
 function late_work.report()
   warn("these steps ran while a host was skipped, and are not repeated. If they used the results of the hosts, they"
     .. " may be outdated; check them, or start a new run:", not skips.has_pending and text.keys(followers) or {})
-  warn("these finished steps were overwritten by an earlier step that has run only now; start a new run to apply them"
-    .. " again:", text.map(overtaken, function(step)
-      local late, own = native.step_state(step.by), native.step_state(step.path)
-      return late and late.changed and late.last_change > own.last_change and ("%s (by %s)"):format(step.path, step.by)
-    end))
-  warn("these steps have run only now, after a later step had changed their source; check what they have copied:",
-    text.map(late_readers, function(step)
-      local late, later = native.step_state(step.path), native.step_state(step.by)
-      return late and late.ever_finished and later.changed and ("%s (changed by %s)"):format(step.path, step.by)
-    end))
+  warn("these finished steps were overwritten by an earlier step that ran late; start a new run to apply them again:",
+    overwritten_steps())
+  warn("these steps ran late, after a later step had changed their source; check what they have copied:",
+    late_readers())
 end
 
 return late_work

@@ -3,7 +3,8 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
-# out_of_order EARLIER LATER: two ready steps, of which the earlier one runs only in the resume.
+# out_of_order EARLIER LATER: two ready steps, of which the earlier one runs only in the resume. With $stops,
+# a first resume fails between the two.
 out_of_order() {
   rm -rf "$OPSHOST_STATE" repaired conf.old
   echo old >conf
@@ -16,25 +17,42 @@ return procedure.define { summary = "Late", api = 1, uses = { ["local"] = "destr
     ctx:step("fails", { repeatable = true, run = function() machine.run { "test", "-e", "repaired" } end })
     ensure.on(ctx, machine):$1
   end) end)
+  if os.getenv "STOP" then ctx:fail "stopped" end
   ensure.on(ctx, machine):$2
 end }
 END
   run run p.lua
   exits 2 "the run"
   touch repaired
+  if $stops; then
+    STOP=yes run resume last
+    exits 2 "the first resume"
+  fi
   run resume last
   exits 0 "the resume"
 }
 warns() { holds "it warns: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
 
-out_of_order 'copy(conf, conf .. ".old", { name = "save" })' 'file(conf, "new\n", { name = "write" })'
-same "the copy" new "$(<conf.old)"
-warns "first/a/save (changed by write)"
+for stops in false true; do
+  out_of_order 'copy(conf, conf .. ".old", { name = "save" })' 'file(conf, "new\n", { name = "write" })'
+  same "the copy" new "$(<conf.old)"
+  warns "first/a/save (changed by write)"
 
-out_of_order 'line(conf, "added", { name = "add" })' 'file(conf, "new\n", { name = "write" })'
-same "the file" "new added" "$(xargs <conf)"
-warns "write (by first/a/add)"
+  out_of_order 'line(conf, "added", { name = "add" })' 'file(conf, "new\n", { name = "write" })'
+  same "the file" "new added" "$(xargs <conf)"
+  warns "write (by first/a/add)"
 
-out_of_order 'line(conf, "added", { name = "add" })' 'line(conf, "more", { name = "add more" })'
-same "warnings about two edits" "" "$(grep warning "$TMPDIR/stderr" || true)"
+  # The last late step changes nothing, which must not hide the one before it.
+  out_of_order 'line(conf, "added", { name = "add" }) ensure.on(ctx, machine):line(conf, "new", { name = "keep" })' \
+    'file(conf, "new\n", { name = "write" })'
+  warns "write (by first/a/add)"
+
+  out_of_order 'line(conf, "added", { name = "add" })' 'line(conf, "more", { name = "add more" })'
+  same "warnings about two edits" "" "$(grep warning "$TMPDIR/stderr" || true)"
+done
+
+stops=false
+out_of_order 'directory(conf .. ".d", { name = "unrelated" })' 'copy(conf, conf .. ".old", { name = "save" })
+  ensure.on(ctx, machine):file(conf, "one\n", { name = "one" }) ensure.on(ctx, machine):file(conf, "two\n", { name = "two" })'
+same "warnings about steps that ran in order" "" "$(grep warning "$TMPDIR/stderr" || true)"
 finish
