@@ -167,11 +167,23 @@ local function follow_cleanup(self, flag)
   end
 end
 
+-- The handlers run again after a skipped undo, even if it sends nothing: the operator may have done its work by hand.
+local function follow_skips(self, command)
+  for _, step in ipairs(command.rolls_back and self.steps or {}) do
+    local is_skipped = command.skip_step == step.name or command.skip_host == step.host
+    for _, handler in ipairs(step.was_skipped and not is_skipped and step.handlers or {}) do
+      handler.body_was_sent = true
+    end
+    step.was_skipped = is_skipped and step.undone.sent and not step.undone.finished
+  end
+end
+
 --- Follows the calls of one command, and compares the result with the real files.
 function ledger:follow(command, result, files)
   local latest, is_signalled = {}, false
   if command.edited then self.accepted_version = self.version end
   self.skipped_reopened = self.skipped_reopened or command.reopened == "skip"
+  follow_skips(self, command)
   for _, call in ipairs(result.calls) do
     local step = self.steps[call.host .. " " .. call.id]
     if call.host == command.skip_host then violation(2, "the skipped host %s was contacted", call.host) end

@@ -127,6 +127,8 @@ end
 
 --- `abandon` names the handlers that are due.
 function oracle.check_abandon(run, result)
+  -- A run that has failed before its first change holds no locks, and needs no end.
+  if names(result, "nothing to abandon") and not run:find(function(step) return step.apply.sent end) then return end
   if result.exit_code ~= 0 then violation(4, "an unfinished run cannot be abandoned") end
   local step = run:find(function(step) return step.is_due and not run.rolls_back and not names(result, step.name) end)
   if step then violation(1, "abandon does not name the due handler %s", step.name) end
