@@ -59,7 +59,9 @@ local function is_retried(self, step, command)
 end
 
 local function may_repeat(self, step, record, command)
-  if step.kind == "own" and not step.repeatable then return not record.finished and command.in_doubt == "retry" end
+  if step.kind == "own" and not step.repeatable then
+    return not record.finished and (command.in_doubt == "retry" or record.has_unused_retry)
+  end
   if not record.finished then return true end
   if step.kind == "handler" then return step.is_due or step.body_was_sent end
   -- A directory remains while the undo of a file in it is skipped, so its own undo has to run again after that one.
@@ -132,7 +134,11 @@ local function check_direction(self, step, is_undo, command)
 end
 
 local function follow_change(self, step, call, command)
-  local is_undo = call.verb == "undo" or step.kind == "handler" and not step.undo and command.rolls_back
+  -- After a skip, the undo of a line may edit the file instead of restoring the backup.
+  local reverts_line = call.verb == "apply" and command.rolls_back and model.LINE_KEYS[step.kind] ~= nil
+    and (command.skip_step or self.has_skipped_step) ~= nil
+  local is_undo = reverts_line or call.verb == "undo"
+    or step.kind == "handler" and not step.undo and command.rolls_back
   local record = is_undo and step.undone or step.apply
   check_direction(self, step, is_undo, command)
   check_surroundings(self, step, call, is_undo)
@@ -141,7 +147,7 @@ local function follow_change(self, step, call, command)
   elseif record.applied and not may_repeat(self, step, record, command) then
     violation(2, "%s was repeated without a question", (is_undo and "the undo of " or "") .. step.name)
   end
-  record.sent, record.applied = true, record.applied or call.applied
+  record.sent, record.applied, record.has_unused_retry = true, record.applied or call.applied, false
   record.finished = call.applied and (not call.fault or call.fault == "pause" or call.fault == "unhealthy")
   for _, handler in ipairs(step.handlers) do
     handler.body_was_sent = true
@@ -152,7 +158,11 @@ local function follow_change(self, step, call, command)
   end
   if call.applied then
     step.is_due, step.body_was_sent = false, false
-    if step.file then (is_undo and undo or apply)(self, step) end
+    if reverts_line then
+      self.files[step.file] = model.without_edit(step, self.files[step.file], step.found[step.file])
+    elseif step.file then
+      (is_undo and undo or apply)(self, step)
+    end
   end
   return record
 end
@@ -174,7 +184,7 @@ local function follow_skips(self, command)
     for _, handler in ipairs(step.was_skipped and not is_skipped and step.handlers or {}) do
       handler.body_was_sent = true
     end
-    step.was_skipped = is_skipped and step.undone.sent and not step.undone.finished
+    step.was_skipped = is_skipped and step.apply.sent and not step.undone.finished
   end
 end
 
@@ -184,6 +194,11 @@ function ledger:follow(command, result, files)
   if command.edited then self.accepted_version = self.version end
   self.skipped_reopened = self.skipped_reopened or command.reopened == "skip"
   follow_skips(self, command)
+  -- A retry that fails before it sends its change has not used the operator's permission.
+  for _, step in ipairs(command.in_doubt == "retry" and self.steps or {}) do
+    local record = self.rolls_back and step.undone or step.apply
+    if result.text:find(step.name, 1, true) then record.has_unused_retry = true end
+  end
   for _, call in ipairs(result.calls) do
     local step = self.steps[call.host .. " " .. call.id]
     if call.host == command.skip_host then violation(2, "the skipped host %s was contacted", call.host) end

@@ -96,6 +96,15 @@ local function with_line(text, key, value)
   return count > 0 and replaced or replaced .. line
 end
 
+--- The kinds of steps that edit one line, and the key of that line.
+model.LINE_KEYS = { line = "value", secret = "password" }
+
+--- The text with the step's own line as it was in `before`. All other lines stay.
+function model.without_edit(step, text, before)
+  local line = model.LINE_KEYS[step.kind] .. "=[^\n]*\n"
+  return (text:gsub(line, (before or ""):match(line) or ""))
+end
+
 local CONTENT = {
   file = function(step) return "value=" .. step.value .. "\n" end,
   line = function(step, old) return with_line(old, "value", step.value) end,
