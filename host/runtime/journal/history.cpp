@@ -247,7 +247,10 @@ void History::apply_cleanup(const Record& record) {
   cleanup.state = record.text("state");
   cleanup.error = copy_of(record.field("error"));
   if (cleanup.state == "registered") cleanup.registered = record.number;
-  if (cleanup.state == "ran" && !group_ended(cleanup.group)) reopen_after(cleanup);
+  // A change that has failed, or whose answer was lost, may have taken effect.
+  const auto* own = step(std::string(kCleanupStep) + cleanup.path);
+  const bool failed_after_change = cleanup.state == "failed" && own != nullptr && last_sent(*own) > own->begun;
+  if ((cleanup.state == "ran" || failed_after_change) && !group_ended(cleanup.group)) reopen_after(cleanup);
 }
 
 void History::reopen_after(const Cleanup& cleanup) {
