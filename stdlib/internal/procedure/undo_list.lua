@@ -19,7 +19,7 @@ local undo_order = native.internal("procedure/undo_order")
 ---@field enclosure procedure.Enclosure?
 ---@field body string[]?  of a handler: the paths of its steps
 ---@field is_within_batch boolean?  a pause must not come before it
----@field overtaken procedure.Undo[]?  it has already run, but before these skipped undos, which it has to follow
+---@field overtaken { path: string }[]?  it has already run, but before these skipped undos, which it has to follow
 
 ---@class procedure.UndoList
 ---@field undos procedure.Undo[]  in their order
@@ -108,6 +108,13 @@ local function remaining(undos)
     for i = 1, latest > own and position - 1 or 0 do
       if ended[i] > own and has_to_follow(undo, undos[i]) then
         undo.overtaken = text.append(undo.overtaken or {}, { undos[i] })
+      end
+    end
+    -- A skipped host has no undos in the list, but an earlier attempt may have run some of them after this handler.
+    for _, path in ipairs(undo.body or {}) do
+      local late = is_left_out(path) and native.step_state("undo: " .. path)
+      if late and late.changed and late.last_change > own then
+        undo.overtaken = text.append(undo.overtaken or {}, { { path = "undo: " .. path } })
       end
     end
     if undo.overtaken then own = math.huge end
