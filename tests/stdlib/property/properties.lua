@@ -263,10 +263,12 @@ end
 
 -- What a step made did not last: its service died, say. Only where its goal tells so, and it may be made again.
 local function lose_a_word(w, script)
-  local records = w:records()
+  local records, has_finished = w:records(), {}
   for i = #records, 1, -1 do
-    local path = records[i].k == "end" and records[i].state == "failed" and records[i].path
-    local step = path and find_node(w.case.body, path:match("[^/ ]+$"))
+    local path = records[i].k == "end" and records[i].path
+    if path and records[i].state ~= "failed" then has_finished[path] = true end
+    -- A resume does not check a step that has finished after its failure.
+    local step = path and not has_finished[path] and find_node(w.case.body, path:match("[^/ ]+$"))
     if step then
       local goal = step.kind == "step" and step.done and #step.done == 1 and step.done[1]
       if goal and goal.file and step.before then

@@ -176,8 +176,11 @@ local function has_cause(run, command, result)
   end
   if result.code == "ensure.no_backup" then
     -- A change that never arrived has no backup. After an edit by hand, that looks like a change whose backup is lost.
-    return command.lacks_backups
-      or run:find(function(step) return step.apply.sent and not step.apply.applied and run.edited[step.file] end)
+    return command.lacks_backups or run:find(function(step)
+      for path in pairs(step.file and step.apply.sent and not step.apply.applied and run.edited or {}) do
+        if model.is_within(path, step.file) then return true end
+      end
+    end)
   end
   if result.code == "ensure.changed" then
     return next(run.edited) or run.has_skipped_step
