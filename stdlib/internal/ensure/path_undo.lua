@@ -2,6 +2,7 @@
 local native = ...
 
 local backups = native.internal("ensure/backups")
+local earlier_undos = native.internal("ensure/earlier_undos")
 local facts = native.internal("procedure/step_facts")
 local model = native.internal("ensure/model")
 local probe = native.internal("ensure/probe")
@@ -29,7 +30,7 @@ function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(bac
 
 ---@param target ensure.Target
 ---@param step ensure.Step
----@param spec ensure.PathSpec
+---@param spec { limit: integer? }
 ---@param timeout number
 ---@return ensure.Situation?  nil: the step has not begun to change the path
 local function inspect(target, step, spec, timeout)
@@ -47,6 +48,30 @@ local function inspect(target, step, spec, timeout)
     after = after or "", is_own = (after or ""):find("\n" .. states.line(found.state) .. "\n", 1, true) ~= nil }
 end
 undo.inspect = inspect
+
+--- True if this undo was skipped, and the path is already back in its state from before an earlier step. The step's own
+--- backup would then bring back the change of that earlier step.
+---@param target ensure.Target
+---@param step ensure.Step
+---@param now ensure.Situation
+---@param timeout number
+---@return boolean
+local function is_superseded(target, step, now, timeout)
+  for _, path in ipairs(earlier_undos(step.path)) do
+    local earlier = inspect(target, setmetatable({ path = path }, getmetatable(step)), {}, timeout)
+    if earlier and earlier.before == states.line(earlier.found.state) then
+      local restored, has_sent = earlier.fact.path, native.step_state("undo: " .. path).changed
+      if earlier.found.state.type ~= "directory" then
+        -- An undo that had nothing to do while this step's change was there runs again after this one.
+        if restored == now.fact.path and (has_sent or not now.is_own) then return true end
+      elseif earlier.fact.to == "absent" and (now.fact.path .. "/"):sub(1, #restored + 1) == restored .. "/" then
+        -- The state of a directory has no content, so only a directory that was moved back as a whole counts.
+        if has_sent then return true end
+      end
+    end
+  end
+  return false
+end
 
 ---@param target ensure.Target
 ---@param now ensure.Situation
@@ -133,7 +158,7 @@ end
 ---@param timeout number
 function undo.run(target, step, path, spec, timeout)
   local now = inspect(target, step, spec, timeout)
-  if not now then return end
+  if not now or is_superseded(target, step, now, timeout) then return end
   local current, fact = now.found.state, now.fact
   local differs = now.before ~= nil and now.before ~= states.line(current) and not now.is_same_file
   if not now.before and needs_backup(step, spec, now) then
@@ -175,7 +200,7 @@ end
 ---@return boolean?  true: without the backup it cannot tell
 function undo.is_done(target, step, spec, timeout)
   local now = inspect(target, step, spec, timeout)
-  if not now then return true end
+  if not now or is_superseded(target, step, now, timeout) then return true end
   if not now.before then
     return not needs_backup(step, spec, now), backups.problem(now.backup, now.access), true
   end

@@ -6,6 +6,12 @@ local t = require "testing"
 
 t.test("50 random incidents", function() search.test(nil, 50) end)
 
-t.test("a directory is removed after the skipped undo of an own step in it", function()
-  t.equal(play(generate.case(986647), {}), nil)
-end)
+for _, case in ipairs {
+  { 986647, "a directory is removed after the skipped undo of an own step in it" },
+  { 7000370, "a skipped undo keeps the file that an earlier undo has brought back" },
+  { 7001280, "a skipped undo keeps the content that an earlier undo has restored" },
+  { 7000430, "a clean-up that fails after its change reopens the steps" },
+  { 7002140, "a handler follows the undos of a host that is skipped again" },
+} do
+  t.test(case[2], function() t.equal(play(generate.case(case[1]), {}), nil) end)
+end
