@@ -9,7 +9,6 @@ local try = native.internal("procedure/try")
 local steps = native.internal("procedure/step")
 local group = native.internal("procedure/group")
 local cleanup = native.internal("procedure/cleanup")
-local question = native.internal("procedure/question")
 local frames = native.internal("procedure/frame")
 
 -- Already now, because a script may read at its top level.
@@ -327,23 +326,6 @@ module.record("RollingOptions", "How to process hosts in batches", {
   { "serial", "any", "hosts in a batch: a number, or a percentage such as \"25%\"", default = 1 },
   { "max_fail", "integer", "number of hosts that may fail before the rest is stopped", default = 0 },
 })
-module.record("ConfirmOptions", "A yes-or-no question", { { "text", "string", "the question", required = true } })
-module.record("InputOptions", "A question for a value", { { "text", "string", "the question", required = true } })
-module.record("ChooseOptions", "A question with several choices", {
-  { "text", "string", "the question", required = true },
-  { "choices", "string[]", "the possible answers", required = true },
-  { "assume", "string", "the answer that a plan assumes" },
-  { "default", "string", "the answer without a terminal or with --yes; a plan assumes it" },
-})
-module.record("ManualOptions", "A task for a person", {
-  { "text", "string", "exactly what to do", required = true },
-  { "answer", "string", "the text to type when it is done", default = "done" },
-  { "done", "function", "checks the result; returns a boolean and the observed state" },
-  { "hook", "string", "name of a function that replaces the person: `hooks[...]` of site.lua" },
-  { "args", "any", "the arguments of the hook" },
-  { "timeout", "duration", "how long to wait for `done` after the answer", default = "60s" },
-  { "every", "duration", "pause between two checks", default = "1s" },
-})
 module.record("LastOptions", "Which runs count", { { "target", "string", "only runs on this host" } })
 
 local method, context = module.object("Context", "The first argument of a procedure's `run`: its methods record their"
@@ -441,27 +423,7 @@ method { "point_of_no_return",
   raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
   doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
   run = function(name, reason) native.internal("procedure/no_return")(name, reason) end }
-method { "confirm",
-  params = { { "name", "string", "its name" }, { "options", "ConfirmOptions", "the question" } },
-  returns = "boolean", returns_doc = "true", raises = { "procedure.refused", "answer.needed" },
-  doc = "Ask a person for a confirmation; a no ends the run",
-  run = question.confirm }
-method { "choose",
-  params = { { "name", "string", "its name" }, { "options", "ChooseOptions", "the question and its choices" } },
-  returns = "any", returns_doc = "the choice", raises = { "procedure.refused", "answer.needed" },
-  doc = "Ask a person to choose",
-  run = question.choose }
-method { "input",
-  params = { { "name", "string", "its name" }, { "options", "InputOptions", "the question" } },
-  returns = "any", returns_doc = "the typed text", raises = { "procedure.refused", "answer.needed" },
-  doc = "Ask a person for a value",
-  run = question.input }
-method { "manual",
-  params = { { "name", "string", "its name" },
-    { "options", "ManualOptions", "the instructions, and how to check the result" } },
-  waits = true, raises = { "procedure.refused", "procedure.goal", "answer.needed" },
-  doc = "Ask a person to do something, and check the result if `done` is given",
-  run = question.manual }
+native.internal("procedure/people_methods")(module, method)
 method { "last",
   params = { { "name", "string", "the procedure" }, { "options", "LastOptions?", "which runs count" } },
   returns = "any", returns_doc = "{state, result, facts}, or nil",
