@@ -129,7 +129,7 @@ local function all_undos()
   local list = {}
   local of_handlers = #run.handlers > 0 and native.internal("procedure/handler").add_undos(list) or {}
   for path, step in pairs(run.undos) do
-    local record = native.step_state(path)
+    local record = step.by_hand or native.step_state(path)  -- a manual task has no step record (manual.lua)
     if record and record.changed and not of_handlers[path] then
       list[#list + 1] = { path = "undo: " .. path, options = step.options, s = step.s, enclosure = step.enclosure,
         frame = step.frame, value = record.value, order = undo_order.of(path, record) }
