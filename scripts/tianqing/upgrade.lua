@@ -109,7 +109,7 @@ local function install(ctx, world, earlier, about)
 end
 
 local function updates_on(p)
-  return { text = "In the console let all clients update themselves again.", answer = "on",
+  return { text = "In the console let all clients update themselves again.", answer = "on", recheck = false,
     hook = "tianqing.updates.on", args = { target = p.target } }
 end
 
@@ -131,7 +131,7 @@ end
 local function give_updates_back(ctx, p)
   ctx:manual("some clients", {
     text = "In the console let some clients update themselves (update management), and check that they work.",
-    answer = "they work", hook = "tianqing.updates.some", args = { target = p.target },
+    answer = "they work", recheck = false, hook = "tianqing.updates.some", args = { target = p.target },
   })
   ctx:manual("all clients", updates_on(p))
 end

@@ -76,9 +76,13 @@ function native.with_noted_results(fn)
   return function(...) return noted(fn(...)) end
 end
 
---- The host calls this for each waiting function of a module.
-function native.waits(start)
-  return function(...) return noted(finish(start(...))) end
+--- The host calls this for each waiting function of a module. `change` is its name, if it changes something; then
+--- inputs/sent_secrets.lua sees its arguments first.
+function native.waits(start, change)
+  return function(...)
+    if change and native.before_change then native.before_change(change, ...) end
+    return noted(finish(start(...)))
+  end
 end
 
 for _, name in ipairs { "sleep", "join", "wait_latch", "record", "record_value", "record_failure", "read_line",

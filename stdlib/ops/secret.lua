@@ -73,7 +73,7 @@ print(password)]],
       error(native.new_error("secret.too_large", shown(command) .. ": it printed more than " .. LONGEST
         .. ", the limit for a secret", { target = shown(command) }), 0)
     end
-    return native.new_secret(result.stdout, "command " .. shown(command))
+    return native.source_secret(result.stdout, "command " .. shown(command))
   end,
 }
 

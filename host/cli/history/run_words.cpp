@@ -37,6 +37,15 @@ std::string skip_words(const journal::Skips& skips) {
   return words;
 }
 
+bool has_undo(const journal::History& history) {
+  const auto of_step = [&history](const auto& step) { return step.second.has_undo && history.changed(step.second); };
+  // stdlib/internal/procedure/manual.lua writes this fact.
+  const auto of_task = [&history](const std::string& path) {
+    return history.recorded("fact", "manual task with an undo: " + path) != nullptr;
+  };
+  return std::ranges::any_of(history.steps(), of_step) || std::ranges::any_of(history.done_by_hand(), of_task);
+}
+
 /// Each command also repeats the skips of the last process, because a skip applies only to one process.
 void add_skips(std::vector<NextCommand>& commands, const std::string& resume, const journal::LastProcess& process,
                bool can_roll_back) {
@@ -63,9 +72,7 @@ std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const j
   const auto allows = [&](Action action) { return !journal::refusal_of(action, history, folder.id); };
   const auto& process = history.last_process();
   const auto resume = program_for_runs() + " resume " + folder.id;
-  const bool has_undo = std::ranges::any_of(
-      history.steps(), [&history](const auto& step) { return step.second.has_undo && history.changed(step.second); });
-  const bool can_roll_back = allows(Action::rollback) && (has_undo || process.tried_rollback);
+  const bool can_roll_back = allows(Action::rollback) && (has_undo(history) || process.tried_rollback);
   const bool can_resume = allows(Action::resume) && history.unfinished();
   std::vector<NextCommand> commands;
   if (can_roll_back && process.tried_rollback && !history.rolling_back()) {

@@ -6,6 +6,7 @@
 
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
@@ -30,6 +31,10 @@ Failure put_file(const std::string& path, const std::string& text, std::size_t m
 
 Failure put_state_file(const std::string& path, const std::string& text) {
   return failure_of({journal::replace_state_file(path, text), std::generic_category()});
+}
+
+Failure put_private_file(const std::string& path, const std::string& text) {
+  return failure_of({replace_file(path, text), std::generic_category()});
 }
 
 Failure copy_whole_file(const std::string& from, const std::string& to) {
@@ -79,6 +84,8 @@ std::string script_file_text(const std::string& path) { return lua::read_script_
 void declare_file_access(lua::Module& natives) {
   natives.observe("put_file", put_file, {{"path"}, {"text"}, {"mode"}, {"replaces"}}, "Write a file");
   natives.observe("put_state_file", put_state_file, {{"path"}, {"text"}}, "Write a file with the mode of the state");
+  natives.observe("put_private_file", put_private_file, {{"path"}, {"text"}},
+                  "Write a file durably. Only its owner can read it, also in a shared state directory");
   natives.observe("copy_file", copy_whole_file, {{"from"}, {"to"}}, "Copy to a new file");
   natives.observe("move_path", move_path, {{"from"}, {"to"}}, "Rename a file or folder");
   natives.observe("make_folders", make_folders, {{"path"}}, "Create a folder and its parents");

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "host/cli/check/script_kind.hpp"
+#include "host/cli/history/run_words.hpp"
 #include "host/cli/repl/natives.hpp"
 #include "host/cli/run/advice.hpp"
 #include "host/cli/session.hpp"
@@ -91,6 +92,8 @@ std::optional<std::string> procedure_summary(const std::string& name) {
   return summary_of(script->text);
 }
 
+std::string program_words() { return program_for_runs(); }
+
 // advice_for(code, message) -> the advice for an error of a loaded module
 int advice_native(lua_State* state) {
   const auto code = lua::view_at(state, 1);
@@ -128,6 +131,7 @@ void add_front_natives(lua_State* state, Runtime& runtime) {
     natives.observe("loaded_modules", loaded_modules, {}, "The names of the declared modules, in order");
     natives.observe("declared_names", declared_names, {}, "Of the loaded modules, their functions and their types");
     natives.observe("procedure_summary", procedure_summary, {{"name"}}, "Of a library's procedure; nil: it is none");
+    natives.observe("program_for_runs", program_words, {}, "How a printed command begins: \"opshost\"");
     natives.observe("say", say, {{"text"}}, "Write to stderr, without secrets and control characters");
     for (const auto declare : {declare_file_access, declare_formatting, declare_plan_table, declare_prompt_natives,
                                declare_run_tables, declare_source_analysis})

@@ -45,6 +45,11 @@ std::string checked_note(const std::string& text) {
   throw Error("usage.option", "--note takes a text of 1 to 1000 bytes, got " + std::to_string(text.size()));
 }
 
+const std::string& checked_answer(const std::string& text) {
+  if (text.find('=', 1) != std::string::npos) return text;
+  throw Error("usage.option", "--answer takes the path of a question and its answer: --answer 'failover=done'");
+}
+
 /// Pushes NAME of stdlib/internal/procedure/main.lua; false: the error is pushed.
 bool push_entry(Runtime& runtime, const char* name) {
   int count = 0;
@@ -156,7 +161,7 @@ void notify_site(Runtime& runtime, const Outcome& outcome, int exit_code) {
 }  // namespace
 
 std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
-  return standing(
+  auto all = standing(
       Behind::always,
       {
           {.name = "--until",
@@ -177,6 +182,13 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
            .doc = "retry, skip or stop a step whose changes may have been made",
            .set = [options](const std::string& answer) { options->in_doubt = checked_choice("--in-doubt", answer); }},
       });
+  // A procedure may have a parameter `answer`.
+  all.push_back({.name = "--answer",
+                 .value_name = "PATH=ANSWER",
+                 .doc = "the answer to one question; may be repeated",
+                 .set = [options](const std::string& text) { options->answers.push_back(checked_answer(text)); },
+                 .behind = Behind::unless_flag});
+  return all;
 }
 
 std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
@@ -352,6 +364,8 @@ Value options_value(const RunOptions& options) {
   if (options.until) fields.emplace_back("until", *options.until);
   if (options.yes) fields.emplace_back("yes", true);
   if (options.answers_file) fields.emplace_back("answers", text_of(*options.answers_file));
+  if (options.answers_file) fields.emplace_back("answers_file", *options.answers_file);
+  if (!options.answers.empty()) fields.emplace_back("answer_words", text_list(options.answers));
   if (options.in_doubt) fields.emplace_back("in_doubt", *options.in_doubt);
   if (options.reopened) fields.emplace_back("reopened", *options.reopened);
   if (options.in_try) fields.emplace_back("in_try", *options.in_try);

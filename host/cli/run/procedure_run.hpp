@@ -11,6 +11,7 @@ namespace opshost::cli {
 struct RunOptions {
   std::optional<std::string> until;         ///< --until 05:00
   std::optional<std::string> answers_file;  ///< --answers FILE
+  std::vector<std::string> answers;         ///< --answer PATH=ANSWER
   std::optional<std::string> in_doubt;      ///< --in-doubt retry|skip|stop
   std::optional<std::string> reopened;      ///< --reopened retry|skip|stop, of resume
   std::optional<std::string> in_try;        ///< --in-try retry|skip|stop, of resume
@@ -33,7 +34,7 @@ struct RunOptions {
   std::string plan_checksum;
 };
 
-/// --until, --yes, --answers, --in-doubt.
+/// --until, --yes, --answers, --in-doubt, --answer.
 std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options);
 /// The same for a command that takes the command lines of `run`: its help has only those of `shown`.
 std::vector<Option> run_options_showing(const std::vector<std::string>& shown,

@@ -209,7 +209,7 @@ void group_by_situation(std::vector<Option>& options) {
   const std::vector<std::pair<const char*, std::vector<const char*>>> situations{
       {"Undo the run", {"--rollback", "--ignore-later-runs"}},
       {"A host is down, or a step fails again", {"--skip-host", "--skip-step", "--on-failure"}},
-      {"The run asks a question", {"--yes", "--answers", "--in-doubt", "--reopened", "--in-try"}},
+      {"The run asks a question", {"--yes", "--answer", "--answers", "--in-doubt", "--reopened", "--in-try"}},
       {"Files have changed or moved",
        {"--edited", "--checkout", "--scripts", "--project", "--inventory", "--limit", "--vault-password-file",
         "--as-planned"}},

@@ -143,7 +143,9 @@ void push_callable(lua_State* state, Callable& callable) {
   if (callable.waits) push_waits(state);
   lua_pushlightuserdata(state, &callable);
   lua_pushcclosure(state, enter, 1);
-  if (callable.waits) lua_call(state, 1, 1);
+  const bool is_change = callable.waits && callable.effect != Effect::observe;
+  if (is_change) lua_pushstring(state, callable.qualified().c_str());
+  if (callable.waits) lua_call(state, is_change ? 2 : 1, 1);
   if (seam != nullptr && !is_native(callable)) seam(state, callable);
 }
 

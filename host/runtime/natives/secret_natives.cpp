@@ -1,4 +1,9 @@
 // Creates and blanks secrets, and knows them by their names, for stdlib.
+#include <sys/random.h>
+
+#include <algorithm>
+#include <cerrno>
+
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/private_keys.hpp"
@@ -26,6 +31,28 @@ std::optional<std::string> text_of_secret(const RawValue& value) {
   const auto converted = value_from_lua(value.state, value.index);
   const auto* secret = secret_in(converted);
   return secret == nullptr ? std::nullopt : std::optional(secret->reveal());
+}
+
+Secret source_secret(std::string text, const std::string& source) {
+  return note_source(make_secret(std::move(text), source), source);
+}
+
+std::vector<Fields> secrets_read_after(std::size_t count) {
+  std::vector<Fields> list;
+  for (auto i = count; i < read_secrets().size(); ++i)
+    list.push_back({{"source", read_secrets()[i].source}, {"text", read_secrets()[i].secret.reveal()}});
+  return list;
+}
+
+std::string random_bytes(std::size_t count) {
+  std::string bytes(count, '\0');
+  // The static executable has its own getentropy for kernels before 3.17, which getrandom needs.
+  constexpr std::size_t kMostAtOnce = 256;
+  for (std::size_t filled = 0; filled < count; filled += kMostAtOnce) {
+    if (::getentropy(bytes.data() + filled, std::min(kMostAtOnce, count - filled)) != 0)
+      throw Error("secret.not_readable", "the system's random source failed: " + errno_text(errno));
+  }
+  return bytes;
 }
 
 std::string redacted(const RawString& text) { return redact(text.text); }
@@ -72,6 +99,11 @@ void declare_secret_natives(Module& natives) {
   handle_class<Secret>().is_secret = true;
   natives.observe("reveal", text_of_secret, {{"value"}}, "The text of a secret; nil for any other value");
   natives.observe("new_secret", make_secret, {{"value"}, {"origin"}}, "Create a secret; `origin` is shown instead");
+  natives.observe("source_secret", source_secret, {{"value"}, {"source"}},
+                  "Create a secret that a source of ops.secret has given; a resume notices if it changes");
+  natives.observe("secrets_read_after", secrets_read_after, {{"count"}},
+                  "{source, text} of the secrets that such sources have given, without the first `count`");
+  natives.observe("random_bytes", random_bytes, {{"count"}}, "Bytes from the system's random source");
   natives.observe("hidden_text", hidden_text, {{"text"}, {"origin"}},
                   "Create a secret for a whole text, whose words are not redacted elsewhere");
   natives.observe("redact", redacted, {{"text"}}, "The text with *** in place of secrets");

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cerrno>
@@ -84,7 +85,22 @@ std::string read_private_file(const std::string& path) {
   return read_all(file.get(), path);
 }
 
+std::vector<ReadSecret>& all_read() {
+  static std::vector<ReadSecret> secrets;
+  return secrets;
+}
+
 }  // namespace
+
+const std::vector<ReadSecret>& read_secrets() { return all_read(); }
+
+Secret note_source(Secret secret, const std::string& source) {
+  const bool is_known = std::ranges::any_of(all_read(), [&](const ReadSecret& known) {
+    return known.source == source && known.secret.reveal() == secret.reveal();
+  });
+  if (!is_known) all_read().push_back({source, secret});
+  return secret;
+}
 
 Secret make_secret(std::string value, const std::string& origin) {
   if (value.ends_with('\n')) value.pop_back();
@@ -101,7 +117,7 @@ Secret secret_from_environment(const std::string& name) {
                     ? "the environment has no variable " + printable(name) + did_you_mean(name, variable_names())
                     : "the variable " + printable(name) + " of the environment is empty");
   }
-  return {value, "env " + name};
+  return note_source({value, "env " + name}, "env " + name);
 }
 
 Awaitable<Secret> secret_from_file(Call& call, std::string path) {
@@ -114,7 +130,7 @@ Awaitable<Secret> secret_from_file(Call& call, std::string path) {
   auto text = co_await call.blocking().run_file_work(call, std::move(work));
   // Notepad and PowerShell write byte order marks. Bytes that cannot be decoded are kept: the secret is then binary.
   if (has_byte_order_mark(text)) (void)decode_text(text);
-  co_return make_secret(std::move(text), origin);
+  co_return note_source(make_secret(std::move(text), origin), origin);
 }
 
 Awaitable<Secret> secret_from_person(Call& call, std::string question) {
@@ -144,7 +160,7 @@ Awaitable<Secret> secret_from_person(Call& call, std::string question) {
     line = prompter->read_line();
   }
   if (!line) throw Error("answer.needed", "\"" + printable(question) + "\" was not answered");
-  co_return make_secret(std::move(*line), "a person's input");
+  co_return note_source(make_secret(std::move(*line), "a person's input"), "input " + printable(question));
 }
 
 }  // namespace opshost

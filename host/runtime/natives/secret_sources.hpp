@@ -1,6 +1,7 @@
 #pragma once
 // Reads secrets from the environment, files and the terminal. Errors never contain a value.
 #include <string>
+#include <vector>
 
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/fiber/call.hpp"
@@ -19,5 +20,15 @@ Awaitable<Secret> secret_from_person(Call& call, std::string question);
 
 /// Creates the secret, without a line break at its end. Throws Error secret.empty.
 Secret make_secret(std::string value, const std::string& origin);
+
+struct ReadSecret {
+  std::string source;  ///< "env DB_PASSWORD"; the same in a resume
+  Secret secret;
+};
+
+/// Each value that a source has given in this process, for stdlib/internal/inputs/sent_secrets.lua.
+const std::vector<ReadSecret>& read_secrets();
+/// Adds the secret to them, and returns it.
+Secret note_source(Secret secret, const std::string& source);
 
 }  // namespace opshost

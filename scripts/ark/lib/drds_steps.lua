@@ -156,7 +156,7 @@ local function scale_up(ctx, world, node)
     text = ("In the DRDS-Manager's inventory search for the address %s: instance, specification and version have to "
       .. "be as before the stop: %s. The instance has to have as many nodes as then."):format(node.address,
       node.node),
-    answer = "the same",
+    answer = "the same", recheck = false,
   })
 end
 

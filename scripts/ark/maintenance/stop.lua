@@ -122,7 +122,7 @@ local function say_what_it_is(ctx, world)
     ctx:manual("back up the client node", {
       text = ("%s is a client node (%s is there). If its disk may be lost, save installer and image registry.")
         :format(world.machine.name, before.machine.client_node),
-      answer = "saved",
+      answer = "saved", recheck = false,
       hook = "ark.client_node.back_up",
       args = { host = world.machine.name },
     })

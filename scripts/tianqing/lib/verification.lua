@@ -74,7 +74,7 @@ local function ask_for_version(ctx, world, before)
   ctx:manual("version in the console", {
     text = ("%s workloads have a new image, but no image names version %s. Check the version in the console."):format(
       doubt, versions.target),
-    answer = versions.target,
+    answer = versions.target, recheck = false,
   })
 end
 

@@ -95,14 +95,16 @@ local function steps(run)
   return lines
 end
 
+--- Answers and manual tasks in the order in which they were given, also those that a resume has asked for again.
 ---@param run history.Run
 ---@return string[]
 local function answers(run)
-  local latest = {}
-  for _, record in ipairs(run:records_of("answer")) do latest[record.path] = record end
-  return text.map(text.keys(latest), function(path)
-    local answer = latest[path]
-    return ("%s: %s (%s, by %s)"):format(path, run:value_text(answer.value), answer.kind, answer.by)
+  local seen = {}
+  return text.map(run:records_of("answer"), function(answer)
+    local is_again = seen[answer.path]
+    seen[answer.path] = true
+    return ("%s: %s (%s, by %s), %s%s at %s"):format(answer.path, run:value_text(answer.value), answer.kind, answer.by,
+      is_again and "asked again, " or "", (answer.session or run.sessions[1]).first.who_text, run:clock(answer.t))
   end)
 end
 
@@ -135,6 +137,7 @@ local function lines_of(run)
   section("not checked", text.map(compared.not_checked, comparison.line))
   section("due handlers", run:handlers_left_due())
   section("answers", answers(run))
+  section("generated secrets", run:secret_files())
   section("pending clean-ups", text.map(run.owed, function(cleanup)
     return text.join(": ", cleanup.path, cleanup.error and Run.error_text(cleanup.error))
   end))

@@ -66,6 +66,8 @@ local function assignment_maker(definition, p, request)
       hosts = chosen and chosen.hosts(),
       -- Whether to roll back is decided here, for all shards.
       options = { yes = given.yes, answers = fleet.answers, on_failure = "stop",
+        answer_words = given.answer_words, answers_file = given.answers_file,
+        resume_command = native.program_for_runs() .. " resume " .. native.run_folder().id,
         skip_hosts = given.skip_hosts, skip_steps = given.skip_steps,
         in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil,
         in_try = is_first and given.in_try or nil } } }

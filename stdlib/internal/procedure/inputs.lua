@@ -37,6 +37,7 @@ end
 ---@param request table
 function inputs.begin(request)
   for _, record in ipairs(accepted) do native.append("source", record) end
+  native.internal("inputs/sent_secrets").watch()
   if goes_forward(request) then native.internal("inputs/rendered_files").begin() end
 end
 

@@ -1,4 +1,4 @@
--- Declares the methods of `ctx` that involve a person.
+-- Declares the methods of `ctx` for questions, manual tasks and generated secrets.
 local native = ...
 
 local question = native.internal("procedure/question")
@@ -17,11 +17,19 @@ return function(module, method)
   module.record("ManualOptions", "A task for a person", {
     { "text", "string", "exactly what to do", required = true },
     { "answer", "string", "the text to type when it is done", default = "done" },
+    { "recheck", "boolean", "true for a state that later steps rely on, such as a fence: a resume asks whether it still"
+      .. " holds, if nothing was done since. Default: true if the task has its own `answer`, or is worded as a fence" },
+    { "undo", "string", "exactly what to do in a rollback, which asks for it in the order of the undos" },
     { "done", "function", "checks the result; returns a boolean and the observed state" },
     { "hook", "string", "name of a function that replaces the person: `hooks[...]` of site.lua" },
     { "args", "any", "the arguments of the hook" },
     { "timeout", "duration", "how long to wait for `done` after the answer", default = "60s" },
     { "every", "duration", "pause between two checks", default = "1s" },
+  })
+  module.record("SecretOptions", "A generated password", {
+    { "length", "integer", "number of characters, from 8 to 1024", default = 32 },
+    { "alphabet", "string", "the characters to choose from; default: letters and digits. Each kind in it (lower case,"
+      .. " upper case, digit, other) appears at least once" },
   })
 
   method { "confirm",
@@ -44,5 +52,10 @@ return function(module, method)
       { "options", "ManualOptions", "the instructions, and how to check the result" } },
     waits = true, raises = { "procedure.refused", "procedure.goal", "answer.needed" },
     doc = "Ask a person to do something, and check the result if `done` is given",
-    run = question.manual }
+    run = function(name, options) native.internal("procedure/manual")(name, options) end }
+  method { "secret",
+    params = { { "name", "string", "its name" }, { "options", "SecretOptions?", "its length and characters" } },
+    returns = "secret", waits = true, raises = { "answer.needed", "procedure.refused", "procedure.path_used" },
+    doc = "Generate a password once; a resume and a rollback get the same one, and `opshost show` names its file",
+    run = function(name, options) return native.internal("procedure/generated_secret").get(name, options) end }
 end

@@ -54,6 +54,9 @@ local function checked_steps(given, history)
   end
   local known = {}
   for _, step in ipairs(history.steps) do known[step.path:gsub("^undo: ", "")] = true end
+  for _, answer in ipairs(history:records_of("answer")) do
+    if answer.kind == "manual" then known[answer.path] = true end
+  end
   for _, handler in ipairs(history.due_handlers) do known[handler] = true end
   return text.unique(text.map(given, function(word)
     local path = word:gsub("^undo: ", "")

@@ -53,8 +53,8 @@ run resume last
 exits 5 "the latest is the other one"
 id=$("$OPSHOST" runs --json | python3 -c 'import json, sys; print(next(run["run"] for run in json.load(sys.stdin) if run["unfinished"]))')
 run resume "$id"
-exits 3 "whether it was really done is asked again"
-first_line 'opshost: /PWD/p.lua:6: the question "scale down" needs an answer: Scale it down.'
+exits 3 "a task with its own answer is checked again"
+holds "it is not ordered again" grep -q '"scale down" needs an answer: This task was already confirmed' "$TMPDIR/stderr"
 answer '{"scale down": "down"}'
 run resume "$id" --answers answers.json
 exits 0 "the way taken is not asked again: it was acted upon"

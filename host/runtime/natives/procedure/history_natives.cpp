@@ -172,7 +172,9 @@ std::optional<Fields> recorded(const std::string& kind, const std::string& path,
 std::optional<Fields> answer(const std::string& path, const std::optional<std::string>& scope, const Context* context) {
   const auto* answer = history_of(context).answer(path);
   if (answer == nullptr) return std::nullopt;
-  return Fields{{"value", whole(answer->value, context)}, {"acted_upon", history_of(context).acted_upon(path, scope)}};
+  return Fields{{"value", whole(answer->value, context)},
+                {"record", answer->record},
+                {"acted_upon", history_of(context).acted_upon(path, scope)}};
 }
 
 std::optional<std::string> cleanup_state(const std::string& path, const Context* context) {

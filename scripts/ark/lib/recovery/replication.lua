@@ -21,7 +21,7 @@ local function unequal(ctx, server, partner, name)
   ctx:manual("compare the table", {
     text = ("%s could not be verified as equal on %s and %s: it differs, is being written to, or is too large. Compare "
       .. "its rows yourself."):format(name, server.name, partner.name),
-    answer = "noted",
+    answer = "noted", recheck = false,
     hook = "ark.support.compare_table",
     args = { table = name, server = server.name, partner = partner.name },
   })

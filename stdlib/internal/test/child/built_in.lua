@@ -24,9 +24,23 @@ for _, kind in ipairs { "env", "file", "input", "command" } do
   built_in["ops.secret." .. kind] = function(source)
     local origin = kind .. " " .. (type(source) == "table" and table.concat(source, " ") or tostring(source))
     local text = kind == "env" and os.getenv(source) or link.setup.secrets[origin]
-    return native.new_secret(text or ("secret-" .. native.sha256(origin):sub(1, 8)), origin)
+    return native.source_secret(text or ("secret-" .. native.sha256(origin):sub(1, 8)), origin)
   end
 end
+
+-- A crash test compares the changes of several runs, and a replay those of its recording.
+context.on_load("procedure/generated_secret", function(generated)
+  local secret_of, drawn = generated.secret_of, {}
+  generated.random_bytes = function(count, path)
+    local bytes = {}
+    for i = 1, count do
+      drawn[path] = (drawn[path] or 0) + 1
+      bytes[i] = string.char(tonumber(native.sha256(drawn[path] .. " " .. path):sub(1, 2), 16))
+    end
+    return table.concat(bytes)
+  end
+  generated.secret_of = function(value, path) return secret_of(link.setup.secrets["generated " .. path] or value, path) end
+end)
 
 built_in["k8s.open"] = function(server)
   return link.handle("k8s", { ["$handle"] = "Cluster", name = "cluster " .. server.cluster, timeout = server.timeout })

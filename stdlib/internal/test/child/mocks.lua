@@ -100,7 +100,13 @@ return function(socket)
   use_virtual_time(link.setup)
   native.seam = function(fn, declaration)
     local mock = replace(fn, declaration)
-    return mock ~= fn and declaration.waits and native.with_noted_results(mock) or mock
+    if mock == fn or not declaration.waits then return mock end
+    return native.with_noted_results(function(...)
+      if declaration.effect ~= "observe" and native.before_change then
+        native.before_change(declaration.qualified, ...)
+      end
+      return mock(...)
+    end)
   end
   local hold, record_value = native.hold, native.record_value
   native.record_value = function(kind, fields, value, ...)

@@ -221,6 +221,21 @@ local function watch_run()
     if kind == "answer" and fields.by == "terminal" then header.answers[fields.path] = value end
     return record(kind, fields, value, ...)
   end
+  context.on_load("procedure/answers", function(answers)
+    local given = answers.given
+    answers.given = function(path)
+      local answer, by = given(path)
+      header.answers[path] = answer
+      return answer, by
+    end
+  end)
+  context.on_load("procedure/generated_secret", function(generated)
+    local secret_of = generated.secret_of
+    generated.secret_of = function(value, path)
+      header.secrets["generated " .. path] = scrubber:add(value)
+      return secret_of(value, path)
+    end
+  end)
   context.on_load("k8s/connection/kubeconfig", function(kubeconfig)
     local choose = kubeconfig.choose
     kubeconfig.choose = function(config, wanted)
@@ -237,7 +252,7 @@ local function write(path)
   local options = native.internal("procedure/run").options or {}
   header.mode, header.yes = native.is_plan() and "plan" or "run", options.yes
   for question, answer in pairs(type(options.answers) == "table" and options.answers or {}) do
-    header.answers[question] = answer
+    if type(answer) ~= "string" or not header.answers[question] then header.answers[question] = answer end
   end
   withhold(calls)
   scrubber:run({ header.answers, header.params or {}, header.contexts, calls, file_notes:forms(calls) },

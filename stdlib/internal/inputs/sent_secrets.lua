@@ -1,0 +1,152 @@
+-- A resume reads its secrets again, and a source may give another value by then. So a step that stores a secret leaves a
+-- fact with the keyed digest of the value, and a resume asks before another step stores a different one.
+local native = ...
+
+local run = native.internal("procedure/run")
+local text = native.internal("front/text")
+
+local sent_secrets = {}
+
+local MOST_NAMED = 3
+
+---@class inputs.SecretSource
+---@field name string  "env DB_PASSWORD", as the journal has it
+---@field values string[]  what it has given in this process
+---@field stored { step: string, digest: string, key_id: string }[]?  its facts, once they are read
+---@field is_noted table<string, true?>  by step and digest, for the facts of this process
+---@field latch userdata?  while the operator is asked about it
+---@field is_accepted boolean?
+
+---@type inputs.SecretSource[]
+local sources = {}
+local values_read = 0
+---@type table<string, string>  a placeholder -> why no change may contain it
+local forbidden = {}
+
+local function add_new_sources()
+  for _, read in ipairs(native.secrets_read_after(values_read)) do
+    local name = native.redact_as_stored(read.source)
+    local source = text.find(sources, name, "name")
+    if not source then
+      source = { name = name, values = {}, is_noted = {} }
+      table.insert(sources, source)
+    end
+    table.insert(source.values, read.text)
+    values_read = values_read + 1
+  end
+end
+
+---@param source inputs.SecretSource
+---@param number integer
+---@return string
+local function fact_path(source, number) return ("stored value %d of %s"):format(number, source.name) end
+
+---@param source inputs.SecretSource
+local function read_facts(source)
+  source.stored = {}
+  for number = 1, math.huge do
+    local fact = native.recorded("fact", fact_path(source, number))
+    if not fact then return end
+    source.stored[number] = fact.value
+  end
+end
+
+--- The other steps that have stored a value which the source no longer gives. The current step overwrites its own.
+---@param source inputs.SecretSource
+---@param step string
+---@return string[]
+local function steps_with_old_value(source, step)
+  local digest, latest = native.internal("inputs/digest"), {}
+  local current = text.map(source.values, digest.of)
+  for _, fact in ipairs(source.stored) do latest[fact.step] = fact end
+  return text.map(text.keys(latest), function(path)
+    local fact = latest[path]
+    return path ~= step and fact.key_id == digest.key_id() and not text.find(current, fact.digest)
+      and (text.find(native.recorded_steps(path), path, "path") or {}).changed and path
+  end)
+end
+
+---@param source inputs.SecretSource
+---@param step string
+---@param earlier string[]
+local function ask(source, step, earlier)
+  local question = native.internal("procedure/question")
+  local asked = question.with_choices("changed " .. source.name, ('The secret from %s has another value than the one'
+    .. ' that the run has stored in "%s"%s. The step "%s" would store the new value, and finished steps keep the old'
+    .. " one. Restore the old value, or roll back, or accept the new one.\nIf the procedure generates this secret,"
+    .. " let its next run use ctx:secret, which gives a resume the same value."):format(source.name,
+    table.concat(earlier, '", "', 1, math.min(#earlier, MOST_NAMED)),
+    #earlier > MOST_NAMED and (" and %d more steps"):format(#earlier - MOST_NAMED) or "", step), { "accept", "stop" })
+  -- The name of a command has quotes and braces, which nobody wants to type.
+  asked.path = "changed " .. source.name:gsub('[{}",]', "")
+  local answer, by = question.decide(asked)
+  native.record("decided", { path = asked.path, answer = answer, by = by })
+  if answer == "accept" then return end
+  error(native.new_error("procedure.refused", ('the secret from %s has changed, and the step "%s" has not stored it.'
+    .. " Restore its old value, then resume"):format(source.name, step)), 0)
+end
+
+--- Raises unless the value is that of the earlier steps, or the operator accepts it. Parallel steps share one question.
+---@param source inputs.SecretSource
+---@param step string
+---@param digest string
+local function confirm(source, step, digest)
+  while source.latch do native.wait_latch(source.latch, "the answer about a changed secret", true) end
+  local accepted = ("accepted %s of %s"):format(digest, source.name)
+  if source.is_accepted or native.recorded("fact", accepted) then return end
+  local earlier = steps_with_old_value(source, step)
+  if not earlier[1] then return end
+  local latch = native.latch()
+  source.latch = latch
+  local ok, failure = native.pcall(ask, source, step, earlier)
+  source.latch, source.is_accepted = nil, ok
+  native.open_latch(latch)
+  if not ok then error(failure, 0) end
+  native.append("fact", { path = accepted, value = true })
+end
+
+--- The fact becomes durable with the intent of the change.
+---@param source inputs.SecretSource
+---@param step string
+---@param value string
+local function before_storing(source, step, value)
+  local digests = native.internal("inputs/digest")
+  local digest = digests.of(value)
+  if not digest or source.is_noted[step .. digest] then return end
+  if not source.stored then read_facts(source) end
+  if run.resuming then confirm(source, step, digest) end
+  local fact = { step = step, digest = digest, key_id = digests.key_id() }
+  table.insert(source.stored, fact)
+  source.is_noted[step .. digest] = true
+  native.append("fact", { path = fact_path(source, #source.stored), value = fact })
+end
+
+--- prelude.lua calls it with the arguments of each change, before the gate sees them.
+---@param change string
+---@param ... any
+local function before_change(change, ...)
+  add_new_sources()
+  local step = (sources[1] or next(forbidden)) and native.step_path()
+  if not step then return end
+  local use, arguments = native.internal("inputs/secret_use"), { n = select("#", ...), ... }
+  for placeholder, reason in pairs(forbidden) do
+    if use.contains(arguments, placeholder) then
+      error(native.new_error("procedure.refused", change .. " was not sent, because " .. reason), 0)
+    end
+  end
+  for _, source in ipairs(sources) do
+    for _, value in ipairs(source.values) do
+      if use.is_stored(change, arguments, value, source.name) then before_storing(source, step, value) end
+    end
+  end
+end
+
+--- Call it when the journal is open.
+function sent_secrets.watch() native.before_change = before_change end
+
+--- Refuses each change that contains this text.
+---@param placeholder string
+---@param reason string
+function sent_secrets.forbid(placeholder, reason) forbidden[placeholder] = reason end
+
+return sent_secrets

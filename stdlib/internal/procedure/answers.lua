@@ -1,0 +1,144 @@
+-- Answers on the command line: reads --answer and --answers, and prints the command that gives a missing one.
+local native = ...
+
+local run = native.internal("procedure/run")
+local text = native.internal("front/text")
+
+local fail = native.internal("procedure/frame").fail
+
+local answers = {}
+
+local MOST_COMMANDS = 10
+
+--- The perishable answers of this process, which the next resume may ask for again.
+---@type { path: string, answer: string, scope: string }[]
+local perishable = {}
+--- The words of --answer that the journal now has.
+---@type table<string, true?>
+local is_used = {}
+
+--- Reads the file of --answers. A null is no answer.
+---@param json string
+---@return table<string, any>
+function answers.parse(json)
+  local usage = '--answers takes a JSON file such as {"path": answer}'
+  local parsed = native.parse_json(json)
+  if parsed == nil then
+    local ok, failure = native.pcall(native.globals.require("data").from_json, json, { file = "the file" })
+    fail("usage.option", ok and usage or usage .. "; " .. native.to_error(failure).message)
+  end
+  if type(parsed) ~= "table" or parsed[1] ~= nil then fail("usage.option", usage) end
+  for path, answer in pairs(parsed) do
+    if rawequal(answer, native.null) then parsed[path] = nil end
+  end
+  return parsed
+end
+
+--- A path may contain "=", so the word is not split in advance. The last word for a path counts.
+---@param path string
+---@return string?
+local function word_for(path)
+  local words = run.options.answer_words or {}
+  for i = #words, 1, -1 do
+    if text.starts(words[i], path .. "=") then return words[i] end
+  end
+end
+
+--- Journals and saved plans call both options "--answers".
+---@param path string
+---@return string? answer
+---@return string? by
+function answers.given(path)
+  local word, from_file = word_for(path), (run.options.answers or {})[path]
+  if word then return word:sub(#path + 2), "--answers" end
+  if from_file == nil then return nil end
+  if type(from_file) == "table" then
+    fail("usage.option", ('--answers has a list or an object for "%s"; give a text'):format(path))
+  end
+  return tostring(from_file), "--answers"
+end
+
+--- Call it for each answer that is recorded.
+---@param asked procedure.Question
+---@param answer string
+---@param by string
+---@param scope string  see native.answer
+function answers.note_used(asked, answer, by, scope)
+  local word = word_for(asked.path)
+  if word then is_used[word] = true end
+  if asked.is_perishable and by == "--answers" and (word or not run.options.answers_file) then
+    table.insert(perishable, { path = asked.path, answer = answer, scope = scope })
+  end
+end
+
+--- "Valid answers: yes, no"
+---@param asked procedure.Question
+---@return string
+function answers.valid_text(asked)
+  if not asked.choices then return "Valid answers: any text that is not empty" end
+  return (asked.choices[2] and "Valid answers: " or "Valid answer: ") .. table.concat(text.map(asked.choices,
+    function(choice) return '"' .. choice .. '"' end), ", ")
+end
+
+--- Output masks what follows "password=". A backslash before the "=" keeps the command whole.
+---@param path string
+---@param answer string
+---@return string
+local function option(path, answer)
+  local word = native.shell_word(path .. "=" .. answer)
+  if native.redact(word) ~= word then word = native.shell_word(path) .. "\\=" .. native.shell_word(answer) end
+  return " --answer " .. word
+end
+
+--- The command that continues this process, with all of its options that the next one needs again.
+---@param except string?  the path of a question whose answer is left out
+---@return string
+---@return string[]  the paths of the questions that are answered a second time
+function answers.resume_command(except)
+  local options, repeated = run.options, {}
+  local words = { options.resume_command or native.program_for_runs() .. " resume " .. native.run_folder().id }
+  local function add(name, value) words[#words + 1] = value and " " .. name .. " " .. native.shell_word(value) end
+  words[#words + 1] = (run.rolls_back or run.mode == "rollback") and " --rollback" or nil
+  for _, host in ipairs(options.skip_hosts or {}) do add("--skip-host", host) end
+  for _, path in ipairs(options.skip_steps or {}) do add("--skip-step", path) end
+  words[#words + 1] = options.ignore_later_runs and " --ignore-later-runs" or nil
+  words[#words + 1] = options.yes and " --yes" or nil
+  add("--until", options["until"])
+  add("--answers", options.answers_file)
+  for _, given in ipairs(run.mode == "run" and perishable or {}) do
+    if not native.answer(given.path, given.scope).acted_upon then
+      words[#words + 1], repeated[#repeated + 1] = option(given.path, given.answer), '"' .. given.path .. '"'
+    end
+  end
+  for _, word in ipairs(options.answer_words or {}) do
+    local is_needed = not is_used[word] and not (except and text.starts(word, except .. "="))
+    words[#words + 1] = is_needed and option(word:match("^(.-)=(.*)$")) or nil
+  end
+  return table.concat(words), repeated
+end
+
+--- One line for each of these answers: the command that gives it.
+---@param path string
+---@param choices string[]
+---@return string
+function answers.commands(path, choices)
+  local command, repeated = answers.resume_command(path)
+  return table.concat(text.map(choices, function(choice) return "  " .. command .. option(path, choice) .. "\n" end))
+    .. (repeated[1] and ("A resume asks %s again, so the command repeats what you answered. Check that it still"
+      .. " holds.\n"):format(table.concat(repeated, ", ")) or "")
+end
+
+--- Raises the error of a question without a terminal. Its last line is no command, because the error code follows it.
+---@param asked procedure.Question
+function answers.refuse(asked)
+  local choices = asked.kind == "confirm" and { "yes" } or asked.choices
+  local has_placeholder = not choices or #choices > MOST_COMMANDS
+  fail("answer.needed", ('the question "%s" needs an answer: %s\n%s. There is no terminal; %s:\n%s'):format(asked.path,
+    asked.shown or asked.text, answers.valid_text(asked),
+    has_placeholder and "put yours in place of ANSWER" or "answer with",
+    answers.commands(asked.path, has_placeholder and { "ANSWER" } or choices))
+    .. "`opshost run` takes --answer, too, or a JSON file with --answers"
+    .. (asked.kind == "confirm" and "; --yes answers every confirmation" or ""))
+end
+
+return answers
