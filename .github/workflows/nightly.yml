@@ -17,7 +17,7 @@ jobs:
       image: debian:12
       options: --privileged --cgroupns=host --init # the lab creates namespaces and cgroups
     steps:
-      - run: apt-get -q update && apt-get -q -y install --no-install-recommends ca-certificates git make
+      - run: apt-get -q update && apt-get -q -y install --no-remove --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # some tests run the scripts of released commits

@@ -3,16 +3,18 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
-if ! PATH=$PATH:/usr/sbin command -v mariadbd >/dev/null; then
+unpacked=$OPSHOST_SOURCE/build/mariadb
+if [[ ! -d $unpacked ]] && ! PATH=$PATH:/usr/sbin command -v mariadbd >/dev/null; then
   echo "skipped: mariadb-server-core is not installed"
   exit 77
 fi
 
 # In a folder that others can read: this one is ours alone.
 chmod 755 "$(dirname "$TMPDIR")" "$TMPDIR"
-mkdir -p tree/tools "$TMPDIR/user"
+mkdir -p tree/tools tree/build "$TMPDIR/user"
 cp "$OPSHOST_SOURCE/tools/try-mysql" tree/tools/
 cp "$OPSHOST" tree/opshost
+[[ ! -d $unpacked ]] || cp -r "$unpacked" tree/build/
 chmod -R go+rX . tree
 try=(env "OPSHOST=$PWD/tree/opshost" "TMPDIR=$TMPDIR/user" HOME=/nonexistent PATH=/usr/bin:/bin tree/tools/try-mysql)
 if ((EUID == 0)); then
