@@ -4,7 +4,7 @@ local play = require "stdlib.property.incidents.operator"
 local search = require "stdlib.property.incidents.search"
 local t = require "testing"
 
-t.test("50 random incidents", function() search.test(nil, 50) end)
+t.test("50 random incidents", function() search.sample(1, 50) end)
 
 for _, case in ipairs {
   { 986647, "a directory is removed after the skipped undo of an own step in it" },

@@ -3,4 +3,4 @@
 local search = require "stdlib.property.search"
 local t = require "testing"
 
-t.test("80 random procedures", function() search.test(nil, 80) end)
+t.test("80 random procedures", function() search.test(1, 80) end)

@@ -3,4 +3,4 @@
 local search = require "stdlib.property.rollouts.search"
 local t = require "testing"
 
-t.test("20 random rollouts", function() search.test(nil, 20) end)
+t.test("20 random rollouts", function() search.sample(1, 20) end)

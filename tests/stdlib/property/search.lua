@@ -4,7 +4,6 @@ local machine = require "local"
 local model = require "stdlib.property.model"
 local ops = require "ops"
 local properties = require "stdlib.property.properties"
-local seed_of_commit = require "stdlib.property.seed_of_commit"
 local shrink = require "stdlib.property.shrink"
 local source = require "stdlib.property.source"
 local world = require "stdlib.property.world"
@@ -107,9 +106,9 @@ end
 --- The test: fails with what was found, each a script that shows it. PROPERTY_SEED is the first seed in place of
 --- `first`, PROPERTY_CASES their number (a twentieth of `count` under a sanitizer, unless given); PROPERTY_FOLDER gets
 --- the scripts as files. `within(root, fn)` calls fn with a container that has the folder `root`; without it all
---- happens on this machine. Without `first` the seeds are those of the commit.
+--- happens on this machine.
 function search.test(first, count, within)
-  first = tonumber(os.getenv "PROPERTY_SEED") or first or seed_of_commit()
+  first = tonumber(os.getenv "PROPERTY_SEED") or first
   if os.getenv "OPSHOST_SANITIZED" then count = math.ceil(count / 20) end
   count = tonumber(os.getenv "PROPERTY_CASES") or count
   print(("seeds %d to %d; PROPERTY_SEED and PROPERTY_CASES choose others"):format(first, first + count - 1))

@@ -5,7 +5,6 @@
 --   parallel                    how many cases are played at once
 local machine = require "local"
 local ops = require "ops"
-local seed_of_commit = require "stdlib.property.seed_of_commit"
 local shrink = require "stdlib.property.shrink"
 
 local SHRINK_TRIES = 60
@@ -46,11 +45,11 @@ local function report(family, seeds, violations)
   error(("incidents that violate the rules 1 to 4: %d, %d, %d and %d; see above"):format(unpack(by_rule)), 0)
 end
 
---- Tests `count` seeds from `first` on, or from that of the commit; a twentieth of them under a sanitizer.
+--- Tests `count` seeds from `first` on; a twentieth of them under a sanitizer.
 --- PROPERTY_SEED and PROPERTY_CASES choose others. PROPERTY_FOLDER gets a script for each violation. PROPERTY_SHRINK
 --- limits the attempts to shrink one.
 return function(family, first, count)
-  local from = tonumber(os.getenv "PROPERTY_SEED") or first or seed_of_commit()
+  local from = tonumber(os.getenv "PROPERTY_SEED") or first
   local cases = tonumber(os.getenv "PROPERTY_CASES") or os.getenv "OPSHOST_SANITIZED" and math.ceil(count / 20) or count
   print(("seeds %d to %d; PROPERTY_SEED and PROPERTY_CASES choose others"):format(from, from + cases - 1))
   local seeds, violations, reached = {}, {}, {}

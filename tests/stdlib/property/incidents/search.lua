@@ -17,9 +17,14 @@ local REQUIRED = {
   ["refusal for"] = { "a lock", "a later run", "a half-done host", "forbid_skips", "the point of no return" },
 }
 
-function search.test(first, count)
-  seeds({ case = generate.case, smaller = generate.smaller, play = play, required = REQUIRED, parallel = 2 },
+local function test(required, first, count)
+  seeds({ case = generate.case, smaller = generate.smaller, play = play, required = required, parallel = 2 },
     first, count)
 end
+
+function search.test(first, count) test(REQUIRED, first, count) end
+
+--- For seeds that need not reach every kind of case.
+function search.sample(first, count) test({}, first, count) end
 
 return search

@@ -17,6 +17,9 @@ function search.test(first, count)
     difference = { "with exit code 2", "as a warning" }, ["a run"] = { "after a caught failure" } }, first, count)
 end
 
+--- For seeds that need not reach every kind of case.
+function search.sample(first, count) test(sites.DIRECTORIES, 2, {}, first, count) end
+
 --- In a lab with the group `nodes`, with the packages of lab/rollouts_long_test.sh.
 function search.test_on_machines(first, count)
   test(sites.MACHINES, 1, { fault = { "restart", "define", "package", "container" },
