@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
 # Runs of opshost 2aae08a1 with ready steps are resumed and rolled back, with the backups of that release.
 # runs_of_2aae08a1/make.sh has made them in /mnt, which their journals name; here it is a folder of this test's own.
+# RELEASE selects the runs of a later release.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
+release=${RELEASE:-2aae08a1}
 enter_mount_namespace
 mount -t tmpfs tmpfs /mnt
 umask 022
 export OPSHOST_STATE=/mnt/state SHOP_PASSWORD=summer-2031
 fixtures=$OPSHOST_SOURCE/tests/cli/history/runs_of_2aae08a1
 mkdir /mnt/runs
-tar -C /mnt/runs -xpf "$fixtures/runs.tar.gz"
+tar -C /mnt/runs -xpf "${fixtures%_*}_$release/runs.tar.gz"
 cp "$fixtures/upgrade.lua" /mnt/runs/shop.tar /mnt
 
 left() {
@@ -41,7 +43,7 @@ done
 for name in failed killed paused refused; do
   left "$name"
   run resume last
-  if [[ $name != killed ]]; then
+  if [[ $release == 2aae08a1 && $name != killed ]]; then
     # These journals lack the states that the steps left, so the effect of the clean-up is unknown.
     exits 3 "$name: the resume asks before it removes the data again"
     run resume last --reopened skip

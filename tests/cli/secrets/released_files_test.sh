@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # A saved plan and recordings of opshost 2aae08a1, which masked other things, still hold their run and replay.
+# RELEASE selects the files of a later release.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
 enter_mount_namespace
 mount -t tmpfs tmpfs /mnt
 source "$OPSHOST_SOURCE/tests/cli/secrets/files_of_2aae08a1/prepare.sh"
-cp "$OPSHOST_SOURCE"/tests/cli/secrets/files_of_2aae08a1/{deploy.lua,plan.json,plan.rec,run.rec} /mnt
+cp "$OPSHOST_SOURCE/tests/cli/secrets/files_of_${RELEASE:-2aae08a1}"/{plan.json,plan.rec,run.rec} /mnt
+cp "$OPSHOST_SOURCE/tests/cli/secrets/files_of_2aae08a1/deploy.lua" /mnt
 cp "$OPSHOST_SOURCE/tests/cli/secrets/files_of_2aae08a1/replay.lua" /mnt/replay_test.lua
 
 prepare

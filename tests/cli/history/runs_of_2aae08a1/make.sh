@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Writes runs.tar.gz: for each state of a run of upgrade.lua, the journal, the backups and the changed files.
 # It is an archive because a backup depends on modes and empty directories, which git does not keep.
-#   unshare --map-root-user --mount --uts make.sh BINARY_OF_2aae08a1
+#   unshare --map-root-user --mount --uts make.sh BINARY_OF_A_RELEASE [FOLDER_OF_ITS_FILES]
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
-binary=$(realpath "$1")
+binary=$(realpath "$1") output=$(realpath "${2:-$here}")
 mount -t tmpfs tmpfs /mnt
 hostname admin1
 umask 022
@@ -38,4 +38,4 @@ for entry in done:0 failed:2 killed:137 paused:5 half_undone:0 refused:2; do
   mv work state backups "runs/$name"
 done
 mv shop.tar runs
-tar -C runs --sort=name -czf "$here/runs.tar.gz" .
+tar -C runs --sort=name -czf "$output/runs.tar.gz" .

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Writes plan.json, plan.rec and run.rec, and checks that their own release replays the recordings.
-#   unshare --map-root-user --mount --uts make.sh BINARY_OF_2aae08a1
+#   unshare --map-root-user --mount --uts make.sh BINARY_OF_A_RELEASE [FOLDER_OF_ITS_FILES]
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
-binary=$(realpath "$1")
+binary=$(realpath "$1") output=$(realpath "${2:-$here}")
 mount -t tmpfs tmpfs /mnt
 hostname admin1
 # shellcheck source=tests/cli/secrets/files_of_2aae08a1/prepare.sh
@@ -15,4 +15,4 @@ prepare
 "$binary" plan --record ../plan.rec ../deploy.lua || (($? == 10))
 "$binary" run --record ../run.rec ../deploy.lua
 "$binary" test ../replay_test.lua
-install -m 644 ../{plan.json,plan.rec,run.rec} "$here"
+install -m 644 ../{plan.json,plan.rec,run.rec} "$output"
