@@ -10,6 +10,10 @@
 # "long": only in `make ci-full`. "alone": takes the whole machine, so nothing runs beside it.
 set(OPSHOST_IN_TEMP_DIR "${CMAKE_SOURCE_DIR}/tests/support/in_temp_dir")
 
+# The label "root": the test has cases that only root can run, so CI repeats it as root. Such a test checks who runs it, or
+# sources a file that gives its files to other users.
+set(OPSHOST_CHECK_FOR_ROOT "EUID|is_root\\(\\)|ensure/(files|tree)\\.sh")
+
 # Timeouts for hanging tests. The longest test that is not "long" takes 140 s on an idle machine with 2 cores (it stops
 # and starts a host with 16 containers). Sanitizers, slower machines and other load multiply that.
 set(OPSHOST_TEST_TIMEOUT 600)
@@ -50,6 +54,12 @@ function(opshost_label_tests names label file)
   endif()
   if(stem MATCHES descriptors)
     list(APPEND labels descriptors)
+  endif()
+  if(IS_ABSOLUTE "${file}")
+    file(STRINGS "${file}" checks_for_root LIMIT_COUNT 1 REGEX "${OPSHOST_CHECK_FOR_ROOT}")
+    if(NOT checks_for_root STREQUAL "")
+      list(APPEND labels root)
+    endif()
   endif()
   if(stem MATCHES long)
     list(APPEND labels long)

@@ -2,6 +2,12 @@
 # Real apt and dpkg with a database of their own, in a mount namespace. The packages' files are in $dir.
 command -v apt-get >/dev/null || { echo "skipped: apt-get is not installed" && exit 77; }
 enter_mount_namespace
+# A backup copies the owners of a file's parent directories. In a user namespace, root's directories have no valid owner. So
+# $dir is in a new file system, on a top directory that the test does not need.
+for scratch_parent in /mnt /media /srv /opt; do
+  [[ ! -d $scratch_parent || " $(realpath "$OPSHOST" "$OPSHOST_SOURCE" . | xargs)" == *" $scratch_parent/"* ]] || break
+done
+mount -t tmpfs -o mode=755 none "$scratch_parent"
 source "$OPSHOST_SOURCE/tests/support/ready_steps.sh"
 for private in /var/lib/dpkg /var/lib/apt /var/cache/apt /var/log /etc/apt /etc/dpkg; do mount -t tmpfs none $private; done
 export PATH=$PATH:/usr/sbin:/sbin
