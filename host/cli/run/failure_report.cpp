@@ -180,7 +180,17 @@ ValueList handlers_left_due(RunJournal& run) {
   return run.history().is_bound_to_rollback() ? ValueList() : joined_facts(run, "handlers left due");
 }
 
-ValueList by_hand(const History& history) { return text_list(history.done_by_hand()); }
+/// The manual tasks in their order, without those that a rollback has undone, and without these undos.
+ValueList by_hand(const History& history) {
+  auto paths = history.done_by_hand();
+  std::erase_if(paths, [&history](const std::string& path) {
+    const auto undo =
+        history.steps().find(path.starts_with(journal::kUndoStep) ? path : std::string(journal::kUndoStep) + path);
+    return undo != history.steps().end() && undo->second.state == "done";
+  });
+  std::ranges::sort(paths, {}, [&history](const std::string& path) { return history.answer(path)->record; });
+  return text_list(paths);
+}
 
 /// What a person changed at the prompt of a failed step, one line each. No rollback takes that back.
 std::string typed_remains(RunJournal& run) {
@@ -202,7 +212,7 @@ std::string typed_remains(RunJournal& run) {
 bool changes_remain(RunJournal& run) {
   const auto& history = run.history();
   return has_ended_rollback(history) && (!history.pending().empty() || !not_taken_back(history).empty() ||
-                                         !history.done_by_hand().empty() || !typed_remains(run).empty());
+                                         !by_hand(history).empty() || !typed_remains(run).empty());
 }
 
 /// ", except for ...": refers to the lists above it that have changes which are still in place. Empty: there are none.
@@ -213,7 +223,7 @@ std::string remains_text(RunJournal& run) {
     if (has_any) text += (text.empty() ? ", except for " : " and ") + std::string(what);
   };
   add(!not_taken_back(history).empty(), "the steps without an `undo`");
-  add(!history.done_by_hand().empty(), "the manual steps");
+  add(!by_hand(history).empty(), "the manual steps");
   add(!typed_remains(run).empty(), "what was typed at the repair prompt");
   add(!history.pending().empty(), "the pending undos");
   return text;
