@@ -1,6 +1,8 @@
 // opshost plan SCRIPT [ARGUMENT...]: makes the reads and lists the changes without making them.
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "host/cli/check/script_check.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/fleet_options.hpp"
@@ -64,7 +66,8 @@ class PlanView {
     if (!outcome.returned && !ends_unknown && outcome.error.code() != "exit") return show_failed(outcome);
     standard_output().write(session_.json ? json_text(plan_.document()) + "\n" : text(false));
     if (options_.file) save_plan_to(*options_.file, words, session_, runtime_);
-    const bool nothing_to_do = plan_.changes().empty() && plan_.exact() && gate::downloads::count() == 0;
+    const bool has_tasks = std::ranges::any_of(plan_.questions(), [](const auto& one) { return one.kind == "manual"; });
+    const bool nothing_to_do = plan_.changes().empty() && !has_tasks && plan_.exact() && gate::downloads::count() == 0;
     return static_cast<int>(nothing_to_do ? ExitCode::done : ExitCode::plan_has_changes);
   }
 
@@ -166,7 +169,7 @@ Command plan_command(const Modules& modules) {
                   .arguments_are_the_scripts = true,
                   .options = session_options(session)};
   for (auto& option : plan_options(*shown)) command.options.push_back(std::move(option));
-  for (auto& option : run_options_showing({"--yes", "--answers"}, options))
+  for (auto& option : run_options_showing({"--yes", "--answer", "--answers"}, options))
     command.options.push_back(std::move(option));
   command.options.push_back({.name = "--rollback",
                              .value_name = "",

@@ -257,7 +257,9 @@ std::string Plan::text() const {
 }
 
 std::string Plan::conclusion() const {
-  return (changes_.empty() ? "no changes" : count(changes_.size(), "change")) +
+  const auto tasks = static_cast<std::size_t>(std::ranges::count(questions_, "manual", &Question::kind));
+  const auto changes = changes_.empty() ? "no changes" : count(changes_.size(), "change");
+  return (tasks == 0 ? changes : (changes_.empty() ? "" : changes + ", ") + count(tasks, "manual task")) +
          (downloads::count() == 0 ? "" : ", " + count(downloads::count(), "download")) +
          (exact() ? "; the plan is exact"
                   : "; the plan is not exact: " + count(unknowns_.size(), "unknown") + ", " +

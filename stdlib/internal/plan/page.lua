@@ -222,12 +222,13 @@ local function rollback_of(lines, is_partial)
   local undone, remaining, is_complete, may_restore, obstacle = 0, {}, true, false, nil
   for _, line in ipairs(lines) do
     if line.mark == "!" or line.step and not line.step.is_cleanup then
-      local has_undo = line.step and line.step.has_undo and not irreversible(line)
+      local has_manual_undo = (native.internal("plan/notes").steps[line.path] or {}).has_manual_undo
+      local has_undo = has_manual_undo or line.step and line.step.has_undo and not irreversible(line)
       local file = line.step and not line.step.has_undo and native.internal("plan/notes").overwrites[line.path]
       obstacle = obstacle or file and ('A rollback stops at %s, because "%s" changes it again and has no undo.')
         :format(file, line.label)
       may_restore = may_restore or line.destroys and line.step.has_undo and not line.step.irreversible or false
-      if has_undo then undone = undone + line.count else is_complete = false end
+      if has_undo then undone = undone + (has_manual_undo and 1 or line.count) else is_complete = false end
       if not has_undo and not irreversible(line) then remaining[#remaining + 1] = line end
     end
   end
@@ -277,9 +278,11 @@ local function conclusion(model, rollback, options)
     or text.find(model.plan.entries, "unknown", "kind")
     and "This plan is incomplete: the run may make further changes.", "bad")
   local none = text.find(model.plan.entries, "unknown", "kind") and "No changes in the planned part." or "No changes."
-  add(text.join(" ", count == 0 and none or text.counted(count, "change")
-    .. (targets > 1 and " on " .. text.counted(targets, is_everywhere and "target" or "host") or "") .. ".",
-    count > 0 and rollback, downloads > 0 and text.counted(downloads, "download") .. "."), "strong")
+  local tasks = #text.map(model.plan.questions, function(question) return question.kind == "manual" end)
+  add(text.join(" ", count + tasks == 0 and none or text.join(" and ", count > 0 and text.counted(count, "change")
+    .. (targets > 1 and " on " .. text.counted(targets, is_everywhere and "target" or "host") or ""),
+    tasks > 0 and text.counted(tasks, "manual task")) .. ".",
+    count + tasks > 0 and rollback, downloads > 0 and text.counted(downloads, "download") .. "."), "strong")
   return section
 end
 
