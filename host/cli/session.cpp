@@ -3,14 +3,17 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <fstream>
 #include <sstream>
 
 #include <cstdlib>
+#include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/project.hpp"
 #include "host/cli/run/advice.hpp"
 #include "host/cli/script_source.hpp"
 #include "host/cli/seam_options.hpp"
+#include "host/runtime/base/command.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -34,6 +37,16 @@
 namespace opshost::cli {
 
 namespace {
+
+/// The command line of this process, to be pasted.
+std::string own_command() {
+  std::ifstream words("/proc/self/cmdline");
+  std::string command = program_for_runs();
+  std::string word;
+  std::getline(words, word, '\0');
+  while (std::getline(words, word, '\0')) command += " " + shell_word(word);
+  return command;
+}
 
 Option flag(const char* name, const char* doc, std::function<void()> set) {
   return {.name = name, .value_name = "", .doc = doc, .set = [set = std::move(set)](const std::string&) { set(); }};
@@ -223,6 +236,8 @@ void report(const Outcome& outcome, const SessionOptions& options, Runtime& runt
   const bool is_expected = has_no_line || outcome.exit_code == static_cast<int>(ExitCode::refused);
   if (says_more && !is_question && (!is_expected || options.verbose)) text += outcome.traceback;
   if (!advice.empty()) text += "What to do: " + advice + ".\n";
+  const auto option = error.code() == "answer.needed" ? text_field(error.detail(), "option") : std::string();
+  if (!option.empty()) text += "To answer yes: " + own_command() + " " + option + "\n";
   say(text);
 }
 

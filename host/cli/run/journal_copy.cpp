@@ -19,8 +19,10 @@ using journal::RunJournal;
 void ask_for_take_over(const std::string& text, const RunOptions& options) {
   if (options.take_over) return;
   const auto answer = confirm(text + "\nIs that so?");
-  if (!answer)
-    throw Error("answer.needed", text + "\nThere is no terminal to confirm this; if you are sure, add --take-over");
+  if (!answer) {
+    throw Error("answer.needed", text + "\nThere is no terminal to confirm this; if you are sure, add --take-over")
+        .with(ValueMap{{"option", "--take-over"}});
+  }
   if (!*answer) throw Error("procedure.refused", "the run is not taken over; nothing was changed");
 }
 

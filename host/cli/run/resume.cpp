@@ -93,7 +93,8 @@ std::vector<std::string> check_files(journal::RunJournal& run, Runtime& runtime,
   if (!answer) {
     throw Error("answer.needed", text +
                                      "There is no terminal to confirm this; check the "
-                                     "differences, then resume with --edited");
+                                     "differences, then resume with --edited")
+        .with(ValueMap{{"option", "--edited"}});
   }
   if (!*answer) throw Error("procedure.refused", "not resumed with edited files");
   return edited;

@@ -134,8 +134,9 @@ end
 local function confirm(move, files)
   local answer = native.ask_yes_or_no(("%s\nContinue in %s?"):format(files, native.printable(move.to)))
   if answer == nil then
-    error(native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this; restore %s, or add"
-      .. " --checkout %s"):format(files, move.from, native.shell_word(move.to))), 0)
+    local option = "--checkout " .. native.shell_word(move.to)
+    error(native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this; restore %s, or add %s")
+      :format(files, move.from, option), { detail = { option = option } }), 0)
   end
   if not answer then error(native.new_error("procedure.refused", "not continued in another checkout"), 0) end
 end

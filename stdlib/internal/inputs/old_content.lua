@@ -52,6 +52,7 @@ function old_content.ask(steps, ask)
     .. "\nOnly steps inside an unfinished handler would run again. The others would keep the old content."
   local answer, fields = ask(message .. "\nResume with the edited inputs?"), { detail = { edited_inputs = true } }
   if answer == nil then
+    fields.detail.option = "--edited"
     return native.new_error("answer.needed", message
       .. "\nThere is no terminal to confirm this; restore the inputs, or resume with --edited", fields)
   end

@@ -1,4 +1,4 @@
--- Decides from the arguments of a change whether it stores a secret, as in a file or an account, or only logs in with it.
+-- Decides from the arguments of a change whether it stores a secret, as in a file or an account, or only logs in.
 local native = ...
 
 local text = native.internal("front/text")
@@ -80,7 +80,7 @@ local function command_stores(line, options, value, is_token)
   -- Programs take their logins from variables. A shell line may store one.
   for name, variable in next, type(env) == "table" and env or {} do
     local is_expanded = line:find("$" .. tostring(name), 1, true) or line:find("${" .. tostring(name), 1, true)
-    if is_expanded and contains(variable, value) and stores(line) and not has_word(line, LOGIN_WORDS) then return true end
+    if is_expanded and contains(variable, value) then return stores(line) and not has_word(line, LOGIN_WORDS) end
   end
   return false
 end

@@ -1,5 +1,5 @@
--- A resume reads its secrets again, and a source may give another value by then. So a step that stores a secret leaves a
--- fact with the keyed digest of the value, and a resume asks before another step stores a different one.
+-- A resume reads its secrets again, and a source may give another value by then. So a step that stores a secret leaves
+-- a fact with the keyed digest of the value, and a resume asks before another step stores a different one.
 local native = ...
 
 local run = native.internal("procedure/run")

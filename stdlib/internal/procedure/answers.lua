@@ -133,9 +133,9 @@ end
 function answers.refuse(asked)
   local choices = asked.kind == "confirm" and { "yes" } or asked.choices
   local has_placeholder = not choices or #choices > MOST_COMMANDS
-  fail("answer.needed", ('the question "%s" needs an answer: %s\n%s. There is no terminal; %s:\n%s'):format(asked.path,
+  fail("answer.needed", ('the question "%s" needs an answer: %s\nThere is no terminal. %s. %s:\n%s'):format(asked.path,
     asked.shown or asked.text, answers.valid_text(asked),
-    has_placeholder and "put yours in place of ANSWER" or "answer with",
+    has_placeholder and "Put yours in place of ANSWER" or "Answer with",
     answers.commands(asked.path, has_placeholder and { "ANSWER" } or choices))
     .. "`opshost run` takes --answer, too, or a JSON file with --answers"
     .. (asked.kind == "confirm" and "; --yes answers every confirmation" or ""))

@@ -136,9 +136,8 @@ local function settle_unconfirmed(path, options, is_reached)
 end
 
 ---@param path string
----@param name string
 ---@param options table
-local function plan(path, name, options)
+local function plan(path, options)
   if is_done(path, options) then return end
   native.internal("plan/notes").steps[path] = options.undo and { has_manual_undo = true }
   question.plan(task(path, options.text, options.answer))
@@ -178,7 +177,7 @@ local function manual(name, options)
   if hook then return by_hook(path, name, options, hook) end
   -- Its undo is recorded like that of a step with this path.
   if options.undo then frames.claim("step", path) end
-  if run.mode == "plan" then return plan(path, name, options) end
+  if run.mode == "plan" then return plan(path, options) end
   local is_confirmed = native.answer(path) ~= nil
   register_undo(path, name, options)
   if run.mode == "settle" and is_confirmed then

@@ -84,7 +84,8 @@ local function confirm_half_done(history)
   if not lines[1] or run.options.yes then return end
   local question = table.concat(lines, "\n") .. "\nA skipped host may stay half changed while the run continues."
   if not native.has_terminal() then
-    frames.fail("answer.needed", question .. "\nThere is no terminal to confirm this; add --yes to skip it anyway")
+    error(native.new_error("answer.needed", question .. "\nThere is no terminal to confirm this; add --yes to skip it"
+      .. " anyway", { detail = { option = "--yes" } }), 0)
   end
   if native.internal("procedure/question").choose_at_terminal(question, { "skip", "stop" }) == "stop" then
     frames.fail("procedure.refused", "nothing was skipped, and the run was not resumed")

@@ -104,7 +104,7 @@ A rollback does not undo
 ? depends on an earlier change on its host, or on a value that only the run has.
 The run repeats its checks after earlier changes, so it may skip, add or alter a change.
 This plan is incomplete: the run may make further changes.
-19 changes. A rollback undoes 7 of them.'
+19 changes and 1 manual task. A rollback undoes 7 of them.'
 run plan --page release.lua --version 2.5
 exits 10 "the page in a pipe"
 prints "$page"
@@ -283,7 +283,7 @@ end)
 END
 has_line '  ! by hand: replace the disk   (in h2)'
 has_line '  x: delete db.cnf (unless the undo of its step restores it)'
-has_line '1 change. A rollback may not undo all of them.'
+has_line '1 change and 1 manual task. A rollback may not undo all of them.'
 
 page_of "a fan-out with a limit" <<'END'
 ctx:each(items, { parallel = 2 }, function(name)

@@ -29,7 +29,7 @@ hide_ids
 same "the question" "$(cat <<'SAYS'
 opshost: /PWD/p.lua:6: the question "changed env PW" needs an answer: The secret from env PW has another value than the one that the run has stored in "one". The step "two" would store the new value, and finished steps keep the old one. Restore the old value, or roll back, or accept the new one.
 If the procedure generates this secret, let its next run use ctx:secret, which gives a resume the same value.
-Valid answers: "accept", "stop". There is no terminal; answer with:
+There is no terminal. Valid answers: "accept", "stop". Answer with:
   opshost resume RUN --answer 'changed env PW=accept'
   opshost resume RUN --answer 'changed env PW=stop'
 SAYS

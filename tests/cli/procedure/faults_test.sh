@@ -132,6 +132,7 @@ opshost: These files of the run were edited since it began:
   /PWD/steps.lua
 There is no terminal to confirm this; check the differences, then resume with --edited [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
+To answer yes: opshost resume RUN --edited
 SAYS
 run resume --edited "$(id)"
 exits 0 "with --edited"

@@ -31,7 +31,7 @@ cp "$TMPDIR/stderr" question
 hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:5: the question "mode" needs an answer: Which?
-Valid answers: "drain", "don't wait". There is no terminal; answer with:
+There is no terminal. Valid answers: "drain", "don't wait". Answer with:
   opshost resume RUN --answer mode=drain
   opshost resume RUN --answer 'mode=don'\''t wait'
 `opshost run` takes --answer, too, or a JSON file with --answers [answer.needed]

@@ -465,7 +465,7 @@ exits 3 "--yes answers confirm alone"
 echo '{"sure": "yes", "way": "up"}' >answers.json
 run run --answers answers.json p.lua
 exits 5 "an answer that is none"
-first_line 'opshost: p.lua:5: the answer "up" given for "way" is not valid; nothing that depends on it was started [procedure.refused]'
+first_line 'opshost: p.lua:5: the answer "up" given for "way" is not valid; nothing that depends on it was started. Valid answers: "left", "right" [procedure.refused]'
 echo '{"sure": "no"}' >answers.json
 run run --answers answers.json p.lua
 exits 5 "a no"

@@ -39,7 +39,9 @@ context.on_load("procedure/generated_secret", function(generated)
     end
     return table.concat(bytes)
   end
-  generated.secret_of = function(value, path) return secret_of(link.setup.secrets["generated " .. path] or value, path) end
+  generated.secret_of = function(value, path)
+    return secret_of(link.setup.secrets["generated " .. path] or value, path)
+  end
 end)
 
 built_in["k8s.open"] = function(server)

@@ -149,7 +149,7 @@ exits 0 "the stop once more"
 "$OPSHOST" show last >show.txt
 same "changes of the second stop" "" "$(changes_of last)"
 same "steps that do not say why: those of a person" "  back up the client node: done
-  what the host is: \"yes\" (confirm, by --answers)" "$(unexplained show.txt | sed 's/, [0-9].*//')"
+  what the host is: \"yes\" (confirm, by --answers)" "$(unexplained show.txt | sed 's/), .*/)/; s/, [0-9].*//')"
 procedure run start ark1
 exits 0 "the start after a switch"
 same "the side that wrote before" 1 "$(sql ark1 hitsdb-mysql_minidbpaas_1 'SELECT @@read_only')"

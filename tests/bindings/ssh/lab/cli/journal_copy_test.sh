@@ -95,6 +95,7 @@ The procedure uses `local`, which is this machine from now on.
 Changes could be made twice, unless that opshost has ended and the run has not continued there without this copy.
 There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
+To answer yes: opshost resume --yes RUN --take-over
 END
 holds "the question leaves the copy as it is" diff -r "$TMPDIR/before" "$standby/state"
 holds "the standby's own login resumes the run" ssh -n standby "$standby/opshost" resume --take-over "$id"
@@ -167,6 +168,7 @@ opshost: the copy of the journal on COPY cannot be reached; stderr: out of order
 Changes could be made twice. Make sure that nobody has resumed the run RUN there, and nobody will.
 There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
+To answer yes: opshost resume --yes --journal-copy none RUN --take-over
 END
 run resume --take-over --journal-copy none "$id"
 exits 0 "who says so"

@@ -86,7 +86,9 @@ install run --steps base
 exits 3 "a restart of Docker would end a container"
 tells <<'END'
 the question "base/settings/restart Docker" needs an answer: Docker has to be restarted for its new settings, which ends running containers: 1 on ark2. It keeps its data in /data/docker then, and no longer knows these containers: 2 in /var/lib/docker on ark2. Restart it?
-There is no terminal; give the answer in the file of --answers ({"base/settings/restart Docker": ...}), or use --yes, and run it again [answer.needed]
+There is no terminal. Valid answers: "yes", "no". Answer with:
+  opshost resume RUN --answer 'base/settings/restart Docker=yes'
+`opshost run` takes --answer, too, or a JSON file with --answers; --yes answers every confirmation [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 The run RUN on ark1 has changed nothing; fix the cause, then run it again.
 END
