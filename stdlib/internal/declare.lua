@@ -46,6 +46,16 @@ local function with_words(words, fn)
   end
 end
 
+local PLAIN_RESULTS = { boolean = true, string = true, integer = true, number = true }
+
+--- A step sees a function that changes something as one call (procedure/calls.lua).
+local function as_helper(qualified, spec, fn)
+  if spec.effect ~= "change" and spec.effect ~= "destroy" then return fn end
+  local is_value = spec.returns and (PLAIN_RESULTS[spec.returns] or spec.returns:find("?$"))
+  local result = not spec.returns and "nothing" or is_value and "value" or "object"
+  return native.interceptable(fn, qualified, "change", result, spec.repeatable, true)
+end
+
 --- Declares the module `name`, or adds to it. `about` may have `doc` (Markdown) and `example` (a short script).
 function declare.module(name, summary, about)
   about = about or {}
@@ -61,7 +71,8 @@ function declare.module(name, summary, about)
 
   function module.fn(spec)
     local check, watch, words = native.declare_function(name, spec)
-    module.exports[spec[1]] = with_words(words, checked(check, watch, spec.run))
+    local fn = with_words(words, checked(check, watch, spec.run))
+    module.exports[spec[1]] = as_helper(name .. "." .. spec[1], spec, fn)
     return module.exports[spec[1]]
   end
 
@@ -72,7 +83,7 @@ function declare.module(name, summary, about)
       return spec.run(self, check(self, ...))
     end
     local watched = watch and function(...) return watch(run(...)) end or run
-    native.methods(name, type_name)[spec[1]] = with_words(words, watched)
+    native.methods(name, type_name)[spec[1]] = as_helper(type_name .. ":" .. spec[1], spec, with_words(words, watched))
   end
 
   --- Declares the type of a single object. Returns the function that declares its methods, and the table of methods.
@@ -128,11 +139,11 @@ function declare.module(name, summary, about)
     function handle.method(spec)
       spec.owner = type_name
       local check, watch, words = native.declare_function(name, spec)
-      methods[spec[1]] = with_words(words, checked(function(self, ...)
+      methods[spec[1]] = as_helper(type_name .. ":" .. spec[1], spec, with_words(words, checked(function(self, ...)
         local state = handle.state_of(self)
         if not state then fail("usage.argument", "call it with a colon: " .. type_name .. ":" .. spec[1]) end
         return state, check(...)
-      end, watch, spec.run))
+      end, watch, spec.run)))
     end
 
     function handle.new(state, text, fields)

@@ -20,6 +20,7 @@ native.args = {}
 
 -- For the prompt at a failed step. Scripts do not have these functions.
 native.get_info, native.get_local, native.get_upvalue = debug.getinfo, debug.getlocal, debug.getupvalue
+native.set_upvalue = debug.setupvalue
 -- For `opshost test`.
 native.get_metatable, native.set_metatable = debug.getmetatable, debug.setmetatable
 native.open_jit_util = package.preload["jit.util"]
@@ -82,6 +83,25 @@ function native.waits(start, change)
   return function(...)
     if change and native.before_change then native.before_change(change, ...) end
     return noted(finish(start(...)))
+  end
+end
+
+--- A function of a binding, as a step sees it.
+---@class prelude.Called
+---@field name string  "Host:run"
+---@field access "change"|"read"|"nothing"
+---@field result "nothing"|"object"|"value"  an object is a record or a handle
+---@field is_repeatable boolean?  whatever its options are
+---@field is_helper boolean?  it is written in Lua, and makes its changes with other functions
+
+--- Wraps a function that waits or changes something. While `native.intercept` is set, it gets each call as
+--- intercept(called, fn, ...): see procedure/calls.lua.
+function native.interceptable(fn, name, access, result, is_repeatable, is_helper)
+  local called = { name = name, access = access, result = result, is_repeatable = is_repeatable, is_helper = is_helper }
+  return function(...)
+    local intercept = native.intercept
+    if intercept then return intercept(called, fn, ...) end
+    return fn(...)
   end
 end
 

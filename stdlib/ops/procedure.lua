@@ -29,7 +29,7 @@ local param = procedure.param
 
 return procedure.define {
   summary = "Write a greeting",
-  api = 1,
+  api = 2,
   params = { path = param.string { default = "greeting", doc = "the file" } },
   uses = { ["local"] = "change" },
   run = function(ctx, p)
@@ -63,6 +63,8 @@ for _, entry in ipairs {
     "keep only the part that later steps need" },
   { "procedure.goal", "a step's goal was not reached in time",
     "repair the cause, then resume: a step whose goal is not reached runs again, or you are asked" },
+  { "procedure.in_effect", "the state of a ctx:during block stays in effect after a failure",
+    "repair the cause, then resume; a rollback and `opshost cleanup` leave it if its `verify` passes" },
   { "procedure.require", "a precondition does not hold", "make it true, then resume or run again" },
   { "procedure.guard", "a guard does not allow the next change", "make its condition true, then resume" },
   { "procedure.refused", "the procedure or a person refused to continue",
@@ -178,7 +180,8 @@ module.exports.param = param_methods
 module.record("Procedure", "A procedure", {
   { "summary", "string", "one line, for lists", required = true },
   { "source", "string", "the manual and chapter that describe it" },
-  { "api", "integer", "version of this interface: 1", required = true },
+  { "api", "integer", "version of this interface: 2. With 1, an unrepeatable change must be the last one of its"
+    .. " function, and commands have a default timeout of 60s", required = true },
   { "params", "any", "name -> parameter: the flags on the command line" },
   { "uses", "any", 'module -> "observe", "change" or "destroy": the strongest effect that is allowed; enforced',
     required = true },
@@ -193,10 +196,9 @@ module.record("Procedure", "A procedure", {
 local API = native.procedure_api
 
 local function check_definition(definition)
-  if definition.api ~= API then
+  if definition.api < 1 or definition.api > API then
     frames.fail("procedure.definition", "the procedure is written for api " .. definition.api .. ", and this opshost"
-      .. " has api "
-      .. API .. "; use another version of opshost, or update the procedure")
+      .. " has api 1 to " .. API .. "; use another version of opshost, or update the procedure")
   end
   definition.params = definition.params or {}
   for name, param in pairs(definition.params) do
@@ -257,7 +259,8 @@ module.record("StepOptions", "A step", {
     .. " step. The rollback then waits until `done` is false" },
   { "verify_undo", "function", "called as verify_undo(value, s) after `undo`: is the old state back? Returns a boolean"
     .. " and the observed state. The rollback waits for it instead of `done`" },
-  { "timeout", "duration", "how long to wait for the goal after `run`", default = "60s" },
+  { "timeout", "duration", "how long to wait for the goal after `run`; default 60s. It also raises the default timeout"
+    .. " of the step's commands" },
   { "every", "duration", "pause between two checks of the goal", default = "1s" },
   { "retry", "RetryPolicy", "retry `run` after a failure, unless an unrepeatable change was or may have been sent" },
   { "repeatable", "boolean", "true: each of its changes can be sent twice and ends in the same"
@@ -291,10 +294,27 @@ module.record("HandlerOptions", "The step of a handler", {
   { "stop", "function", "stops the service; required with `running`" },
   { "title", "string", "its line on the plan page, in place of its name and its calls" },
   { "impact", "string", "what clients notice, for the plan page" },
-  { "timeout", "duration", "how long to wait for `verify`", default = "60s" },
+  { "timeout", "duration", "how long to wait for `verify`; default 60s. It also raises the default timeout of the"
+    .. " commands in `run` and `undo`" },
   { "every", "duration", "pause between two checks", default = "1s" },
   { "repeatable", "boolean", "false: a resume asks before it repeats a command of `run`, and a rollback never calls"
     .. " `run`", default = true },
+})
+module.record("DuringOptions", "A state that holds while a block runs", {
+  { "enter", "function", "called as enter(s): makes the state hold. Its result is recorded", required = true },
+  { "leave", "function", "called as leave(value, s) with the result of `enter`: ends the state", required = true },
+  { "verify", "function", "the health check before `leave`. Returns a boolean and the observed state" },
+  { "verify_undo", "function", "the health check in a rollback; default: `verify`" },
+  { "active", "function", "returns true if the state holds now. A state that held before the block is neither entered"
+    .. " nor left; one that has ended before a resume is entered again" },
+  { "on_failure", '"stay"|"leave"', "after a failure or an interrupt. stay: a broken host gets no traffic; leave: for a"
+    .. " silence", default = "stay" },
+  { "timeout", "duration", "how long to wait for `verify`; default 60s. It also raises the default timeout of the"
+    .. " commands in `enter` and `leave`" },
+  { "every", "duration", "pause between two checks", default = "1s" },
+  { "repeatable", "boolean", "true: each change of `enter` and `leave` can be sent twice", default = false },
+  { "sensitive", "boolean", "true: arguments and results of these changes are neither recorded nor shown in plans",
+    default = false },
 })
 module.record("StepResult", "The result of a step", {
   { "changed", "boolean", "true: a change was sent, or may have been, also before a resume", required = true },
@@ -332,6 +352,12 @@ local method, context = module.object("Context", "The first argument of a proced
   .. " results in the journal. The field `ctx.planning` is true in a plan")
 main.context = context
 
+--- Only a `timeout` that the script has given applies to commands.
+local function with_timeout(options)
+  options.command_timeout, options.timeout = options.timeout, options.timeout or 60
+  return options
+end
+
 method { "fact",
   params = { { "name", "string", "its name" }, { "fn", "function", "reads the value" },
     { "options", "FactOptions?", "its value in a plan" } },
@@ -360,12 +386,16 @@ method { "guard",
   doc = "Check a condition before every change in the body; the changes are sent one at a time",
   run = recorded.guard }
 method { "step",
-  params = { { "name", "string", "its name" }, { "options", "StepOptions", "its functions" } },
+  params = { { "name", "string", "its name" },
+    { "options", "StepOptions|function", "its functions and options; a function alone is its `run`" } },
   returns = "StepResult", waits = true,
   raises = { "procedure.goal", "procedure.not_boolean", "procedure.step_in_step", "procedure.path_used",
     "procedure.refused", "answer.needed" },
   doc = "Make changes as one recorded step; skipped if its goal is already reached",
-  run = steps.step }
+  run = function(name, options)
+    if type(options) == "function" then options = { run = options, every = 1 } end
+    return steps.step(name, with_timeout(options))
+  end }
 method { "wait",
   params = { { "name", "string", "its name" },
     { "fn", "function", "only reads; returns a boolean, the observed state and optionally a value" },
@@ -383,7 +413,15 @@ method { "handler",
   returns = "StepResult", waits = true, raises = { "procedure.goal", "procedure.not_boolean", "procedure.path_used" },
   doc = "Run the body, then the step if the body changed something. A rollback undoes the body, then runs the step"
     .. " again",
-  run = function(name, step, body) return native.internal("procedure/handler").run(name, step, body) end }
+  run = function(name, step, body) return native.internal("procedure/handler").run(name, with_timeout(step), body) end }
+method { "during",
+  params = { { "name", "string", "the state" }, { "state", "DuringOptions", "how to enter, verify and leave it" },
+    { "body", "function", "the steps that need it; their paths begin with its name" } },
+  returns = "any", returns_doc = "the result of body", waits = true,
+  raises = { "procedure.goal", "procedure.not_boolean", "procedure.step_in_step", "procedure.path_used",
+    "procedure.refused", "answer.needed" },
+  doc = "Hold a state, such as a drain or a silence, while the body runs. A resume and a rollback enter it again",
+  run = function(name, state, body) return native.internal("procedure/during")(name, with_timeout(state), body) end }
 method { "group",
   params = { { "name", "string", "its name" },
     { "fn", "function", "called as fn(group); group:spawn(fn) starts a fiber" },

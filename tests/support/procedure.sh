@@ -14,3 +14,20 @@ first_line() {
   hide_ids
   same "stderr's first line" "$1" "$(head -n 1 "$TMPDIR/stderr")"
 }
+
+# procedure_2 BODY [FIELDS]: the same with api = 2, and a new state. Its function sh(NAME) runs a command that appends
+# NAME to the file `log`, or fails while the file fail-NAME exists, or kills opshost once if kill-NAME does.
+procedure_2() {
+  rm -rf "$OPSHOST_STATE" log fail-* kill-*
+  : >log
+  procedure 'local function sh(name, options)
+  return machine.run({ "sh", "-c", [[! test -e "fail-$0" && echo "$0" >>log && echo "$0 is done" &&
+    { ! rm "kill-$0" 2>/dev/null || kill -s KILL $PPID; }]], name }, options)
+end
+'"$1" "${2:-}"
+  sed -i 's/api = 1/api = 2/' p.lua
+}
+
+# logged WORDS: the content of that log.
+logged() { same "the log" "$1" "$(xargs <log)"; }
+mentions() { holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }

@@ -73,6 +73,14 @@ void forget_after_outcome(Call& call, const std::shared_ptr<Connection>& connect
   call.after_outcome([&call, connection, name, how, early] { return forget(call, connection, name, how, early); });
 }
 
+/// False if the command may have survived its timeout. A resume then needs its result.
+bool was_killed(const Error& error) {
+  if (error.code() != "ssh.timeout" || error.detail().is_null()) return false;
+  const auto* survivors = error.detail().field("not_killed");
+  const auto* list = survivors == nullptr ? nullptr : survivors->get_if<ValueList>();
+  return text_field(error.detail(), "kill_failed").empty() && (list == nullptr || list->empty());
+}
+
 Awaitable<TrackedAnswer> answer_of(Call& call, TrackedNote note, AskOptions options) {
   const auto connection = connection_of(call, note);
   Job job(connection, note.name, JobOwner{.as_user = note.as_user});
@@ -173,9 +181,7 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
     co_return untracked;
   }
   if (failed) {
-    // The command was ended, so its result will not be needed.
-    if (tracking.forget && failed->code() == "ssh.timeout")
-      forget_after_outcome(call, connection, job.name, plain, early);
+    if (tracking.forget && was_killed(*failed)) forget_after_outcome(call, connection, job.name, plain, early);
     throw Error(*failed);
   }
   std::string why = no_place(question, answer);

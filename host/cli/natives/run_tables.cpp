@@ -77,6 +77,7 @@ Value step_table(const journal::History& history, const journal::Step& step) {
                          {"changed", history.changed(step)},
                          {"finished", step.finished()},
                          {"reopened", step.reopened},
+                         {"is_of_block", step.is_of_block},
                          {"by", step.by},
                          {"seen", step.seen ? Value(ValueList{decoded(step.seen)}) : Value()},
                          {"error", decoded(step.error)},

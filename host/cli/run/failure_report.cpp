@@ -118,7 +118,7 @@ ValueList undone(const History& history) {
   ValueList paths;
   if (!history.is_bound_to_rollback()) return paths;
   for (const auto& [path, step] : history.steps()) {
-    if (path.starts_with(journal::kUndoStep) && step.finished())
+    if (path.starts_with(journal::kUndoStep) && step.finished() && !step.is_of_block)
       paths.emplace_back(path.substr(journal::kUndoStep.size()));
   }
   return paths;
@@ -142,7 +142,7 @@ ValueList not_taken_back(const History& history) {
     const bool is_pending = std::ranges::any_of(history.pending(), [&undo_path](const journal::Pending& work) {
       return journal::is_within(undo_path, work.path);
     });
-    if (is_own && !undone && !is_pending && history.changed(step)) paths.emplace_back(path);
+    if (is_own && !step.is_of_block && !undone && !is_pending && history.changed(step)) paths.emplace_back(path);
   }
   return paths;
 }

@@ -179,7 +179,7 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
                       const std::string& file) { options->answers_file = std::filesystem::absolute(file).string(); }},
           {.name = "--in-doubt",
            .value_name = "WHAT",
-           .doc = "retry, skip or stop a step whose changes may have been made",
+           .doc = "a change in doubt: retry, skip, stop; api 2 also: continue, restart, skip-rest",
            .set = [options](const std::string& answer) { options->in_doubt = checked_choice("--in-doubt", answer); }},
       });
   // A procedure may have a parameter `answer`.

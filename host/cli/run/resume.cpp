@@ -300,6 +300,9 @@ Command cleanup_command(const Modules& modules) {
                              .value_name = "",
                              .doc = "continue although files of the run were edited",
                              .set = [options](const std::string&) { options->edited = true; }});
+  for (auto& option : run_options(options)) {
+    if (option.name != "--until") command.options.push_back(std::move(option));
+  }
   command.options.push_back(as_planned_option(*options));
   command.options.push_back(journal_copy_option(*options));
   command.options.push_back(take_over_option(*options));

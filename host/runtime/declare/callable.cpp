@@ -4,6 +4,7 @@
 #include <new>
 
 #include "host/runtime/base/secrets/command_patterns.hpp"
+#include "host/runtime/declare/interception.hpp"
 #include "host/runtime/declare/returned.hpp"
 #include "host/runtime/declare/seam.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
@@ -147,6 +148,7 @@ void push_callable(lua_State* state, Callable& callable) {
   if (is_change) lua_pushstring(state, callable.qualified().c_str());
   if (callable.waits) lua_call(state, is_change ? 2 : 1, 1);
   if (seam != nullptr && !is_native(callable)) seam(state, callable);
+  if (callable.waits && !is_native(callable)) make_interceptable(state, callable);
 }
 
 namespace {

@@ -154,6 +154,11 @@ bool push_one_of(lua_State* state, int index, const Type& type, Mismatch& mismat
     lua_pushvalue(state, index);
     return true;
   }
+  // The record's own mismatch names the wrong field.
+  const bool is_record_or_function = type.alternatives.size() == 2 && type.alternatives[0]->kind == Kind::record &&
+                                     type.alternatives[1]->kind == Kind::function;
+  if (is_record_or_function && !lua_isfunction(state, index))
+    return push_normalized(state, index, *type.alternatives[0], mismatch);
   Mismatch ignored;
   for (const auto* alternative : type.alternatives) {
     if (push_normalized(state, index, *alternative, ignored)) return true;

@@ -74,6 +74,15 @@ const Type& function_from_text(std::string_view text) {
   return entry->second;
 }
 
+/// "StepOptions|function": a record, or the function that is its main field.
+const Type& record_or_function(const std::string& module, std::string_view text) {
+  static std::map<std::string, Type, std::less<>> known;
+  const auto& record = type_from_text(module, text.substr(0, text.find('|')));
+  auto& type = known[module + " " + std::string(text)];
+  type = {.kind = Kind::one_of, .name = std::string(text), .alternatives = {&record, plain("function")}};
+  return type;
+}
+
 }  // namespace
 
 Type& keep_type(Type type) {
@@ -104,6 +113,7 @@ const Type& type_from_text(const std::string& module, std::string_view text) {
   if (const auto* type = plain(text)) return *type;
   if (text == "command") return type_of<Command>();
   if (text == "string|secret") return type_of<std::variant<std::string, Secret>>();
+  if (text.ends_with("|function")) return record_or_function(module, text);
   if (const auto* type = find_kept(module, text)) return *type;
   if (const auto* type = find_published(module, text)) return *type;
   if (const auto* type = find_kept({}, text)) return *type;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "host/runtime/base/time.hpp"
 #include "host/runtime/gate/place.hpp"
 #include "host/runtime/gate/words.hpp"
 
@@ -20,6 +21,8 @@ struct Step {
   bool only_repeatable = false;     ///< a clean-up: it may run again, so unrepeatable changes are refused
   bool unless_so = false;           ///< in a plan: the step is done already, unless an earlier change alters that
   std::string unrepeatable_change;  ///< the sent change after which no other may follow; empty: none yet
+  int api = 1;                      ///< of its procedure. From 2 on, a change may follow an unrepeatable one
+  Duration command_timeout{};       ///< the step's own `timeout`, which raises the default of its commands; 0: none
 };
 
 /// A function written in Lua that a plan has called. Its words stand for its change, if it makes exactly one.

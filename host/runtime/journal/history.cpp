@@ -25,6 +25,17 @@ bool may_be_applied(const Value& error) {
   return flag != nullptr && *flag;
 }
 
+/// A timeout or a stop proves nothing about the host, unless the client has seen the command end. The message decides,
+/// because a sensitive step records no detail.
+bool was_killed(const Value& tracked, const Value& error) {
+  const auto code = text_field(error, "code");
+  if (code != "cancelled" && !code.ends_with(".timeout")) return false;
+  if (tracked.field("is_always_killed") != nullptr) return true;
+  const auto message = bytes_field(error, "message");
+  const auto has = [&message](std::string_view words) { return message.find(words) != std::string::npos; };
+  return has(" was killed") && !has("could not be killed");
+}
+
 constexpr std::string_view kManual = "manual";
 
 bool is_own_step(const std::string& path) { return path.starts_with(kCleanupStep) || path.starts_with(kUndoStep); }
@@ -58,9 +69,13 @@ bool Change::can_be_asked() const {
   const auto* kind = text_of(*tracked, "kind");
   if (kind != nullptr && *kind == "job") return sent();
   if (!error || !may_be_applied(*error)) return false;
-  // A command that timed out was killed.
   const auto* code = text_of(*error, "code");
-  return code == nullptr || !code->ends_with(".timeout");
+  return code == nullptr || !code->ends_with(".timeout") || !was_killed(*tracked, *error);
+}
+
+bool Change::may_be_running() const {
+  if (!can_be_asked() || text_field(*note(kTracked), "kind") != "run") return false;
+  return !error || !was_killed(*note(kTracked), *error);
 }
 
 std::vector<std::string> Change::hosts() const {
@@ -103,6 +118,7 @@ void History::apply(const Record& record) {
   }
   if (kind == "step") return apply_step(record);
   if (kind == "attempt") return apply_attempt(record);
+  if (kind == "call" || kind == "return") return apply_call(record);
   if (kind == "intent") return apply_intent(record);
   if (kind == "note") return apply_note(record);
   if (kind == "outcome") return apply_outcome(record);
@@ -164,6 +180,8 @@ void History::apply_step(const Record& record) {
   step.begun = record.number;
   step.at = record.text("at");
   step.has_undo = record.flag("undo");
+  step.is_of_block = record.flag("block");
+  has_continuing_steps_ = has_continuing_steps_ || step.is_of_block;
   step.handlers = record.texts("handlers");
   step.subjects = record.texts("subjects");
   if (record.field("no_return") != nullptr) step.no_return = record.text("no_return");
@@ -175,10 +193,19 @@ void History::apply_attempt(const Record& record) {
   if (step == nullptr) return;
   ++step->attempts;
   step->attempted = record.number;
-  step->first_of_attempt = step->changes.size();
+  if (!record.flag("continues")) {
+    step->first_of_attempt = step->changes.size();
+    step->calls.clear();
+  }
+  step->api = std::max<std::uint64_t>(record.count("api"), 1);
+  has_continuing_steps_ = has_continuing_steps_ || step->api > 1;
   step->acted = false;
   step->was_done = false;
   step->state = "begun";
+}
+
+void History::apply_call(const Record& record) {
+  if (auto* step = this->step(record.text("path"))) step->calls.push_back(record);
 }
 
 void History::apply_intent(const Record& record) {
@@ -235,6 +262,7 @@ void History::apply_end(const Record& record) {
   step->error = copy_of(record.field("error"));
   if (!step->finished()) return;
   step->ever_finished = true;
+  step->calls.clear();
   if (record.field("value") != nullptr) step->value = copy_of(record.field("value"));
   step->reopened = false;
   step->was_done = false;
@@ -255,7 +283,8 @@ void History::apply_cleanup(const Record& record) {
 
 void History::reopen_after(const Cleanup& cleanup) {
   for_each_within(cleanup.group, [&](Step& step) {
-    if (std::max(step.begun, step.kept) <= cleanup.registered) return;
+    if (std::max(step.begun, step.kept) <= cleanup.registered || step.is_of_block) return;
+    step.reopened_at = last_number_;
     step.was_done = step.was_done || step.finished();
     step.reopened = true;
   });

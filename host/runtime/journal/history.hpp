@@ -43,6 +43,8 @@ struct Change {
   /// True if the command can be queried: its result is unknown, but its pid, output and exit code are stored where it
   /// runs. A started job can always be queried.
   [[nodiscard]] bool can_be_asked() const;
+  /// True for a tracked command, but not a job, that was not seen to end. Only its host knows more.
+  [[nodiscard]] bool may_be_running() const;
   /// The address of the host that it changes, and the host's name, as far as `subject` has them.
   [[nodiscard]] std::vector<std::string> hosts() const;
   /// "sent", "not sent", "no answer", "may have been applied": for a person.
@@ -78,6 +80,10 @@ struct Step {
   std::vector<std::string> handlers;  ///< the paths of the handlers around it
   std::vector<std::string> subjects;  ///< of a ready step: the target, and the path or name that it manages
   std::string no_return;              ///< the point of no return before it, with its reason; empty: none
+  std::uint64_t api = 1;              ///< of its last attempt
+  std::vector<Record> calls;          ///< the `call` and `return` records of the current attempt
+  std::uint64_t reopened_at = 0;      ///< record at which a clean-up last reopened it
+  bool is_of_block = false;           ///< it enters, verifies or leaves a ctx:during: nothing undoes or reopens it
 
   [[nodiscard]] bool finished() const { return state == "done" || state == "already" || state == "skipped"; }
   /// Finished and not reopened.
@@ -191,6 +197,8 @@ class History {
   [[nodiscard]] bool rolled_back() const { return rolled_back_; }
   /// True if the run cannot go forward any more, because an undo has sent a change or is pending.
   [[nodiscard]] bool is_bound_to_rollback() const;
+  /// True if a step has used `api = 2` or ctx:during.
+  [[nodiscard]] bool has_continuing_steps() const { return has_continuing_steps_; }
   /// True if a rollback has ever ended before its first change.
   [[nodiscard]] bool had_empty_rollback() const { return had_empty_rollback_; }
   /// See run_state.hpp.
@@ -216,6 +224,7 @@ class History {
   void apply_process(const Record& record);
   void apply_step(const Record& record);
   void apply_attempt(const Record& record);
+  void apply_call(const Record& record);
   void apply_intent(const Record& record);
   void apply_note(const Record& record);
   void apply_outcome(const Record& record);
@@ -260,6 +269,7 @@ class History {
   bool has_skipped_undos_ = false;
   bool had_empty_rollback_ = false;
   bool has_withdrawn_undos_ = false;
+  bool has_continuing_steps_ = false;
 };
 
 /// True for the group's path and all paths in it; "" is the whole run.

@@ -33,8 +33,12 @@
 //   require   path, seen                            when the precondition held
 //   target    name                                  a host that is locked after the start
 //   step      path, at, parts, title, undo,         when a step is reached; with the next durable record
-//             handlers, subjects, no_return         (see Step in history.hpp)
-//   attempt   path, number                          before `run` is called
+//             handlers, subjects, no_return, block  (see Step in history.hpp)
+//   attempt   path, number, api, continues          before `run` is called; `continues`: it keeps the changes of the
+//                                                   attempt before it
+//   call      path, number, called, digest, ...     api 2: before the intents of one call that changes something
+//   return    path, number, value | error, ...      after that call, if its outcomes do not tell all; both records are
+//                                                   described in stdlib/internal/procedure/call_log.lua
 //   intent    id, step, function, subject,          durable before the change is sent; a plain script's: written
 //             arguments, repeatable, at, diff,
 //             planned, description
@@ -67,6 +71,9 @@
 //   only repeatable changes were sent                    run it again
 //   else                                                 the operator says
 //
+// With api 2 the function continues at its first unfinished change instead
+// (stdlib/internal/procedure/continuation.lua).
+//
 // A change counts as sent if its intent has no outcome (its fate is unknown), or if the outcome is a result, an error
 // with maybe_applied, or the error of a command that ran and failed.
 //
@@ -88,7 +95,10 @@ namespace opshost::journal {
 /// Version of the format. Increase it with every change that an older opshost would misread in a resume. Each opshost
 /// can resume runs of all earlier formats. In every format the start record has `procedure`, `targets`, `version` and,
 /// from 2 on, `format`: a journal without it is of format 1.
-inline constexpr std::uint64_t kFormat = 5;
+inline constexpr std::uint64_t kFormat = 6;
+/// Format 6 adds `api = 2` and ctx:during. An older opshost would take the result of a function's first command for the
+/// end of the function. Only the runs that use them have it.
+inline constexpr std::uint64_t kFormatWithCalls = 6;
 /// Format 5 adds skips, and runs that continue after a rollback that sent nothing. An older opshost would lose the
 /// pending work, or roll such a run back. Only the `session` records of these runs have it.
 inline constexpr std::uint64_t kFormatWithSkips = 5;

@@ -22,6 +22,7 @@ struct Convert<const Context*> {
 void declare_fleet_natives(Module& natives);
 void declare_gate_natives(Module& natives);
 void declare_history_natives(Module& natives);
+void declare_attempt_natives(Module& natives);
 void declare_inventory_natives(Module& natives);
 void declare_journal_natives(Module& natives);
 void declare_progress_natives(Module& natives);

@@ -63,7 +63,8 @@ void declare_ops(Module& module) {
   module.error("gate.outside_step", "a procedure changed something outside of a step",
                "put the change into a step's run");
   module.error("gate.after_unrepeatable", "a change follows an unrepeatable one in the same step",
-               "use a step for each of them");
+               "set api = 2 in procedure.define, then plan or run again; for a run that has begun, resume with "
+               "--edited");
   module.error("gate.not_repeatable", "a clean-up made a change that is not repeatable",
                "set repeatable = true if sending it twice ends in the same state, or use another change");
   module.error(

@@ -264,7 +264,7 @@ function Run:remains()
   if not self.rolled_back then return lines end
   for _, step in ipairs(self.steps) do
     local is_own = not (step.is_undo or step.is_coordinator or text.starts(step.path, "clean-up: "))
-    if is_own and step.changed and not self.step["undo: " .. step.path] then
+    if is_own and not step.is_of_block and step.changed and not self.step["undo: " .. step.path] then
       lines[#lines + 1] = step.path .. ": no undo ran; its changes remain, unless a clean-up reverted them"
     end
     for _, id in ipairs(step.is_undo and step.changes or {}) do

@@ -5,10 +5,13 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/planned")
 local replay = native.internal("procedure/replay")
+local tracked = native.internal("procedure/tracked")
 
 local raw_pcall = native.pcall
 
 local cleanup = {}
+
+local DEFAULT_TIMEOUT = 60
 
 --- path of a step -> the clean-up that was registered right before it, and so probably reverts it
 ---@type table<string, string?>
@@ -72,6 +75,7 @@ function cleanup.register(name, fn, options)
   local has_ended = run.mode ~= "run" or frame.settled and not frame.settled.is_reopened
   if state == "ran" and (has_ended or native.group_ended(frame.path)) then return end
   if state == nil and replay.skips(path) then return end
+  if state then tracked.await_step("clean-up: " .. path) end
   if run.mode ~= "plan" and (state == nil or state == "ran") then
     native.record("cleanup", { path = path, group = frame.path, state = "registered" })
   end
@@ -90,7 +94,8 @@ local function run_one(frame, entry)
   local step = "clean-up: " .. entry.path
   native.append("step", { path = step, parts = frames.parts(frame, entry.path), no_return = entry.no_return })
   native.append("attempt", { path = step })
-  native.push_scope { step = { path = step, only_repeatable = true }, unguarded = true }
+  native.push_scope { unguarded = true, step = { path = step, only_repeatable = true,
+    command_timeout = entry.timeout > DEFAULT_TIMEOUT and entry.timeout or nil } }
   local ok, failure = after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn))
   native.pop_scope()
   local problem = not ok and native.to_error(failure) or nil
@@ -115,6 +120,20 @@ end
 --- Lists the changes of all clean-ups at the end of their group.
 function cleanup.plan_all(frame)
   for i = #frame.cleanups, 1, -1 do plan_one(frame, frame.cleanups[i]) end
+end
+
+--- True if the clean-ups of the frame stay pending, because a command of its group may be running.
+---@param frame table
+---@return boolean
+function cleanup.has_to_wait(frame)
+  local command = tracked.may_run_within(frame.path, { "clean-up: ", "undo: " })
+  if not command then return false end
+  local paths = {}
+  for i, entry in ipairs(frame.cleanups) do paths[i] = '"' .. entry.path .. '"' end
+  local way_on = ". If the host is gone for good, `opshost cleanup RUN --in-doubt skip` does not wait for it"
+  native.warn(("the clean-up %s stays pending, because %s%s"):format(table.concat(paths, ", "),
+    tracked.reason(command), command.is_running and "" or way_on))
+  return true
 end
 
 --- Runs the clean-ups, latest first. A stop waits for them. A failed one is owed, and the others still run.

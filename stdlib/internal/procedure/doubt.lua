@@ -23,6 +23,8 @@ local REOPENED = {
   state = "was done, but a clean-up ran since and may have undone it. It sent",
   skip = "it is still done",
 }
+-- Its function has returned, or its command has succeeded, but its end was not recorded. --in-doubt answers too.
+local ENDED = setmetatable({}, { __index = REOPENED })
 local REVERTED = {
   option = REOPENED.option,
   key = REOPENED.key,
@@ -83,13 +85,28 @@ local function is_meant_for_other_step(step)
   return step.may_delete and native.recorded("fact", ASKED) and not native.recorded("fact", ASKED .. ": " .. step.path)
 end
 
+local function asked_fact(step) return "asked about: " .. step.path end
+
+--- The command that continues the run with this answer, on a line of its own.
+local function command_line(option, answer)
+  local command = native.internal("procedure/answers").resume_command() .. (run.is_edited and " --edited" or "")
+  for _, other in ipairs { CUT_OFF, REOPENED, GIVEN_UP } do
+    local given = other.option ~= option and run.options[other.key]
+    if given then command = ("%s %s %s"):format(command, other.option, given) end
+  end
+  return ("%s %s %s\n"):format(command, option, answer)
+end
+
 local function refuse_without_terminal(step, kind, failure)
   if kind.key == REOPENED.key then run.awaits_reopened = true end
+  if kind.key == CUT_OFF.key then native.append("fact", { path = asked_fact(step), value = true }, true) end
   if kind == REOPENED then
     native.append("fact", { path = step.may_delete and ASKED .. ": " .. step.path or ASKED, value = true }, true)
   end
   local retry = kind.cannot_retry and "" or kind.option .. "=retry (send it again), "
   raw_error(native.new_error("answer.needed", text(step, kind, failure) .. others_text(step)
+    .. (kind.cannot_retry and "" or "To answer retry: " .. command_line(kind.option, "retry"))
+    .. "To answer skip: " .. command_line(kind.option, "skip")
     .. "There is no terminal to ask what to do. Check the state, then resume with " .. given_text(kind) .. retry
     .. kind.option .. "=skip (" .. kind.skip .. ") or " .. kind.option .. "=stop", { cause = failure }), 0)
 end
@@ -110,24 +127,121 @@ function doubt.by(step)
   return step.decided_by == "terminal" and native.person() or step.decided_by
 end
 
+-- The answers of --in-doubt that repeat or drop finished work hold for one step. This is its path.
+local single_step
+-- Open while that step runs; nil: it has ended.
+local single_step_ends
+
+--- True if the operator has had this step in mind: it is from an earlier process, which has asked about it, or has left
+--- no other step in doubt.
+local function is_meant_for(step)
+  local asked, record = native.recorded("fact", asked_fact(step)), native.step_state(step.path)
+  if not step.is_taken_on then return false end
+  return asked and asked.record > (record and record.attempted or 0) or native.also_in_doubt(step.path)[1] == nil
+end
+
+--- The answer of --in-doubt for this step; nil: it has none.
+local function given_answer(step)
+  local answer = run.options.in_doubt
+  if answer ~= "restart" and answer ~= "skip-rest" and answer ~= "continue" then return answer end
+  if not is_meant_for(step) then return nil end
+  if answer == "continue" then return answer end
+  if single_step then return nil end
+  single_step, single_step_ends = step.path, native.latch()
+  return answer
+end
+
+--- Call it when a step or an undo has ended or failed.
+function doubt.end_step(step)
+  if single_step ~= step.path or not single_step_ends then return end
+  native.open_latch(single_step_ends)
+  single_step_ends = nil
+end
+
+--- The error of a question would stop a parallel step in the middle of its restart.
+local function await_single_step(step)
+  if single_step_ends and single_step ~= step.path then
+    native.wait_latch(single_step_ends, ('the end of the step "%s"'):format(single_step), true)
+  end
+end
+
+local function record_answer(step, answer, by)
+  step.decided_by = by
+  native.record("decided", { path = step.path, answer = answer, by = by })
+  return answer
+end
+
+--- With api = 1 a function has one unrepeatable change, so the answers about the whole function mean the same.
+local FOR_WHOLE_FUNCTION = { restart = "retry", ["skip-rest"] = "skip", retry = "retry", skip = "skip", stop = "stop" }
+
 local function ask(step, kind, failure)
   local answer, by = run.options[kind.key], kind.option
+  if kind.key == CUT_OFF.key then answer = FOR_WHOLE_FUNCTION[given_answer(step)] end
+  if not answer and kind == ENDED then answer, by = FOR_WHOLE_FUNCTION[given_answer(step)], CUT_OFF.option end
   if not answer or answer == "retry" and (kind.cannot_retry or kind == REOPENED and is_meant_for_other_step(step)) then
+    await_single_step(step)
     if not native.has_terminal() then refuse_without_terminal(step, kind, failure) end
     answer = native.internal("procedure/question").choose_at_terminal(text(step, kind, failure),
       kind.cannot_retry and { "skip", "stop" } or { "retry", "skip", "stop" })
     by = "terminal"
   end
-  step.decided_by = by
-  native.record("decided", { path = step.path, answer = answer, by = by })
-  return answer
+  return record_answer(step, answer, by)
 end
 
 --- "retry": run it again; "skip": take it as done; "stop". `failure`: of the attempt that has just lost a reply.
 function doubt.decide(step, failure)
   if failure then return ask(step, CUT_OFF, failure) end
   local record = native.step_state(step.path)
-  return step.decided or ask(step, record.given_up and GIVEN_UP or record.was_done and REOPENED or CUT_OFF)
+  local has_ended = record.acted and record.reopened and not step.options.done and not step.options.verify
+  return step.decided
+    or ask(step, record.given_up and GIVEN_UP or record.was_done and REOPENED or has_ended and ENDED or CUT_OFF)
+end
+
+--- The same for an attempt that cannot continue, for this reason.
+function doubt.decide_whole(step, reason)
+  local kind = setmetatable({ state = ("cannot continue, because %s. It sent"):format(reason) }, { __index = CUT_OFF })
+  local answer = step.decided or ask(step, kind)
+  if answer == "stop" then doubt.refuse(step) end
+  return answer
+end
+
+--- True if --in-doubt restart is for this step, which has failed. It needs no question.
+function doubt.takes_restart(step)
+  return run.options.in_doubt == "restart" and given_answer(step) ~= nil
+    and record_answer(step, "restart", CUT_OFF.option) ~= nil
+end
+
+--- Asks a question that --in-doubt answers. `question` has text, choices, meanings (by choice), and maybe failure.
+function doubt.choose(step, question)
+  local function is_valid(answer) return native.internal("front/text").find(question.choices, answer) ~= nil end
+  local decided = step.decided
+  step.decided = nil
+  if decided and is_valid(decided) then return decided end
+  local given = is_valid(run.options.in_doubt or "") and given_answer(step)
+  if given then return record_answer(step, given, CUT_OFF.option) end
+  await_single_step(step)
+  local shown = question.text .. (question.failure and "  " .. tostring(question.failure) .. "\n" or "")
+  local has_terminal, answers = native.has_terminal(), ""
+  for _, choice in ipairs(question.choices) do
+    answers = answers .. ("  %-10s %s\n"):format(choice, question.meanings[choice])
+    if not has_terminal and choice ~= "stop" then
+      answers = answers .. (" "):rep(13) .. command_line(CUT_OFF.option, choice)
+    end
+  end
+  if run.options.in_doubt then
+    shown = shown .. ("--in-doubt %s does not answer this question%s.\n"):format(run.options.in_doubt,
+      is_valid(run.options.in_doubt) and ": it is for one step that an earlier process has asked about" or "")
+  end
+  if has_terminal then
+    return record_answer(step, native.internal("procedure/question").choose_at_terminal(shown .. "Valid answers:\n"
+      .. answers:sub(1, -2), question.choices), "terminal")
+  end
+  native.append("fact", { path = asked_fact(step), value = true }, true)
+  local others = (is_valid("retry") or is_valid("skip")) and others_text(step) or ""
+  raw_error(native.new_error("answer.needed", shown .. "Valid answers:\n" .. answers
+    .. others:gsub("^The answer also applies", "retry and skip also apply")
+    .. "There is no terminal to ask what to do. Check the state, then run one of these commands",
+    { cause = question.failure }), 0)
 end
 
 --- Asks whether a finished ready step runs again whose target is back in the state before it.

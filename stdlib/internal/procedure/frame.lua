@@ -116,6 +116,13 @@ function frames.with_view(fields, fn, ...)
   return frames.scoped({ frame = last_id }, fn, ...)
 end
 
+--- Calls fn(...) in a frame that is not the current one, or that has ended.
+function frames.inside(frame, fn, ...)
+  last_id = last_id + 1
+  by_id[last_id] = frame
+  return frames.scoped({ frame = last_id }, fn, ...)
+end
+
 --- Calls fn(...) inside a lock, deadline or guard that the undos of its steps need again (enclosures.lua).
 function frames.enclosed(enclosure, fn, ...)
   local frame = by_id[native.frame()]
@@ -187,13 +194,15 @@ end
 -- Ends a frame after its body returned or raised; its clean-ups run in both cases.
 local function finish(frame, ok, ...)
   local failure = not ok and (...) or nil
+  -- A block that stays in effect fails its host, also if the script has caught the error.
+  if ok and frame.block_failure then ok, failure = false, frame.block_failure end
   if ok and run.mode == "run" and run.resuming and not frame.settled then
     local fine, problem = raw_pcall(check_visited, frame)
     if not fine then ok, failure = false, problem end
   end
   if frame.cleanups and native.is_plan() then
     native.internal("procedure/cleanup").plan_all(frame)
-  elseif frame.cleanups and not native.internal("procedure/tracked").running_within(frame.path) then
+  elseif frame.cleanups and not native.internal("procedure/cleanup").has_to_wait(frame) then
     -- Record the end first: clean-ups after it do not reopen steps.
     if ok and not frame.incomplete and not native.group_ended(frame.path) then
       native.record("group", { path = frame.path }, true)
@@ -233,7 +242,7 @@ function frames.within(segment, body, scope, ...)
     uses = scope.uses or parent.uses, in_batch = scope.in_batch or parent.in_batch, hook = scope.hook,
     is_past = scope.hook and scope.hook.is_past or parent.is_past, forbid_skips = scope.forbid_skips
     or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host,
-    is_left_out = parent.is_left_out }
+    is_left_out = parent.is_left_out, api = scope.api or parent.api, block = scope.block or parent.block }
   by_id[frame.id] = frame
   scope.frame = frame.id
   native.begin_group(path)
@@ -246,7 +255,7 @@ end
 function frames.root(uses, body, ...)
   last_id = last_id + 1
   local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses,
-    forbid_skips = run.forbid_skips }
+    forbid_skips = run.forbid_skips, api = run.api }
   by_id[frame.id] = frame
   native.push_scope { frame = frame.id, uses = uses }
   return finish(frame, raw_pcall(body, ...))

@@ -267,7 +267,8 @@ function group.call(name, params)
   local p = native.internal("library/params").from_table(definition, params)
   if run.changes and not run.resuming then native.internal("procedure/host_names")(definition, p) end
   lock(main.targets(definition, p))
-  local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips }
+  local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips,
+    api = definition.api }
   return frames.within(name, definition.run, scope, main.context,
     native.internal("library/params").strict(definition, p))
 end

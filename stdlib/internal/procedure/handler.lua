@@ -81,7 +81,7 @@ end
 ---@return table  StepOptions
 local function step_options(handler, fields)
   fields.is_handler = true
-  for _, name in ipairs { "timeout", "every", "repeatable", "title", "impact" } do
+  for _, name in ipairs { "timeout", "command_timeout", "every", "repeatable", "title", "impact" } do
     fields[name] = handler.options[name]
   end
   return fields
@@ -211,6 +211,7 @@ local function undo_options(handler)
   local function applies() return needs_undo(handler) and (options.undo ~= nil or handler.was_running ~= false) end
   if not options.undo then services.watch("undo: " .. handler.path, handler) end
   return step_options(handler, {
+    undo_of_script = options.undo,
     undo = function(value, s)
       if not applies() then return end
       if options.undo then

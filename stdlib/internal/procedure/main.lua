@@ -215,8 +215,10 @@ local function settle(definition, p, rolls_back)
     -- The script may fail as it did in the run. That matters only if it hides an undo or a clean-up.
     table.insert(replay.failures, { error = failure })
   end
-  local still_runs = native.internal("procedure/tracked").running_within("")
-  if still_runs then raw_error(still_runs, 0) end
+  for _, command in pairs(native.internal("procedure/tracked").unended) do
+    if command.is_running then raw_error(command.failure, 0) end
+  end
+  if run.unleft then raw_error(run.unleft, 0) end
   if rolls_back then roll_back(definition) end
   for _, path in ipairs(not skips.has_pending and native.owed_cleanups() or {}) do
     local cause = not run.claimed["cleanup:" .. path] and replay.failure_before(path)
@@ -272,6 +274,10 @@ local function begin(definition, p, request, fleet_options)
       (native.saved_plan_inputs() or {}).questions)
   end
   run.on_failure, run.forbid_skips = run.options.on_failure or definition.on_failure, definition.forbid_skips
+  run.api, run.is_edited = definition.api, request.edited ~= nil or run.options.edited
+  if request.mode == "cleanup" and not run.shard then
+    run.options.resume_command = native.program_for_runs() .. " cleanup " .. native.run_folder().id
+  end
   for _, name in ipairs(main.targets(definition, p)) do run.targets[name] = true end
   if request.mode ~= "run" and request.mode ~= "plan" then
     run.rolls_back = request.mode:find("rollback") ~= nil or request.mode == "resume" and native.rolling_back()
@@ -290,6 +296,7 @@ local function begin(definition, p, request, fleet_options)
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
     fields.inventory, hosts = native.internal("inventory/chosen").record()
   end
+  fields.api = definition.api > 1 and definition.api or nil
   fields.note, fields.plan_checksum = run.options.note, run.options.plan_checksum
   -- For a resume: host/cli/run/recorded_setup.hpp.
   local setup, project = native.surroundings(true), native.project or {}

@@ -50,7 +50,8 @@ function replay.steps_with_work(prefix)
   for _, path in ipairs(prefix == "" and native.steps_to_undo() or {}) do to_undo[path] = true end
   for _, step in ipairs(native.recorded_steps(prefix)) do
     local has_work = to_undo[step.path]
-      or prefix ~= "" and step.changed and not (native.step_state("undo: " .. step.path) or {}).finished
+      or prefix ~= "" and step.changed and not step.is_of_block
+      and not (native.step_state("undo: " .. step.path) or {}).finished
     for _, handler in ipairs(step.changed and not has_work and step.handlers or {}) do
       local undo = native.step_state("undo: " .. handler)
       has_work = has_work or handler:sub(1, #prefix) == prefix

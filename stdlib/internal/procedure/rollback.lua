@@ -2,8 +2,8 @@
 local native = ...
 
 local run = native.internal("procedure/run")
-local frames = native.internal("procedure/frame")
 local steps = native.internal("procedure/step")
+local continuation = native.internal("procedure/continuation")
 local doubt = native.internal("procedure/doubt")
 local enclosures = native.internal("procedure/enclosures")
 local planned = native.internal("procedure/planned")
@@ -31,8 +31,8 @@ local function has_worked(undo)
 end
 
 local function scope_of(undo)
-  return { step = { path = undo.path, repeatable = undo.options.repeatable, sensitive = undo.options.sensitive },
-    unguarded = true }
+  return { unguarded = true, step = { path = undo.path, repeatable = undo.options.repeatable, api = undo.api,
+    sensitive = undo.options.sensitive, command_timeout = undo.options.command_timeout } }
 end
 
 -- A replay does not show the step at which the run ended, so the progress gets it once it is undone.
@@ -48,11 +48,24 @@ local function finish(undo, state)
   show_undone(step_path(undo), state)
 end
 
-local function act(undo)
-  undo.decided = nil
-  native.append("attempt", { path = undo.path })
-  frames.scoped(scope_of(undo), enclosures.guarded, undo.enclosure, undo.options.undo, undo.value, undo.s)
-  native.record("acted", { path = undo.path }, true)
+-- False: the operator has skipped the rest of its function.
+local function act(undo, position)
+  if undo.api == 1 and not undo.options.repeatable then native.internal("procedure/rehearsal")(undo) end
+  return (continuation.run(undo, position, function(from)
+    continuation.attempt(undo, from, { unguarded = true }, enclosures.guarded, undo.enclosure, undo.options.undo,
+      undo.value, undo.s)
+    native.record("acted", { path = undo.path }, true)
+  end))
+end
+
+-- Decides about an undo that has sent an unrepeatable change: "skipped", or where its function goes on.
+local function decide_in_doubt(undo, record)
+  if continuation.applies(undo, record) and not record.acted then return continuation.decide(undo) end
+  if record.api == 2 then return continuation.decide_returned(undo) end
+  -- That the goal does not hold tells nothing here: an undo that was cut off may have taken back only a part.
+  local answer = doubt.decide(undo)
+  if answer == "stop" then doubt.refuse(undo) end
+  return answer == "skip" and "skipped" or nil
 end
 
 local function await(undo)
@@ -71,6 +84,7 @@ end
 -- Runs one undo, with the same rules as an unfinished step in a resume: it runs again or the operator decides.
 local function undo_one(undo, record)
   local cut_off = record and record.state == "begun"
+  undo.is_taken_on, undo.has_failed = record ~= nil, record and record.state == "failed"
   if record and record.verdict ~= "verify" then
     tracked.settle(undo, cut_off)
     record = native.step_state(undo.path)
@@ -80,13 +94,8 @@ local function undo_one(undo, record)
   -- A handler waits too: its service may still be starting.
   local waits = acted and cut_off and not run.options.in_doubt and (not record.may_repeat or undo.options.is_handler)
   if waits and is_awaited(undo) then return finish(undo, "done") end
-  if record and not record.may_repeat then
-    -- That the goal does not hold tells nothing here: an undo that was cut off may have taken back only a part.
-    local answer = doubt.decide(undo)
-    if answer == "skip" then return finish(undo, "skipped") end
-    if answer == "stop" then doubt.refuse(undo) end
-  end
-  act(undo)
+  local decision = record and not record.may_repeat and decide_in_doubt(undo, record) or nil
+  if decision == "skipped" or not act(undo, decision) then return finish(undo, "skipped") end
   await(undo)
   finish(undo, "done")
 end
@@ -97,6 +106,7 @@ local function try_undo(undo)
   repair.begin_attempt(undo)
   native.append("step", { path = undo.path })
   local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function() undo_one(undo, record) end)
+  doubt.end_step(undo)
   if ok then return true end
   if native.is_stop(failure) then raw_error(failure, 0) end
   native.record("end", { path = undo.path, state = "failed", error = native.to_error(failure) }, true)
@@ -142,6 +152,7 @@ end
 local function run_one(undo)
   local record = native.step_state(undo.path)
   if not record and not undo.is_within_batch then native.internal("procedure/pause")(undo.path) end
+  if undo.block_action then return undo.block_action() end
   if undo.overtaken and not follows_changes(undo) then return finish(undo, record.state) end
   -- It follows new changes, so its earlier attempt must not count as this one, also after a crash.
   if undo.overtaken and record.may_repeat then native.append("attempt", { path = undo.path }) end
@@ -172,6 +183,14 @@ local function show_earlier_undos()
   end
 end
 
+-- The undos, with the entries that enter and leave the blocks around them.
+local function with_blocks(undos)
+  for _, undo in ipairs(undos) do
+    undo.is_undo, undo.api = true, not undo.options.is_ready_step and undo.frame.api or 1
+  end
+  return run.blocks[1] and native.internal("procedure/block_undos")(undos) or undos
+end
+
 --- Rolls back in the run's root frame. A failed undo ends the rollback; a resume continues with it.
 --- `after_failure`: the procedure has run in this process, and was not replayed.
 function rollback.run(after_failure)
@@ -182,8 +201,9 @@ function rollback.run(after_failure)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
   skips.has_pending = false
   for _, work in ipairs(list.skipped) do skips.add_pending("undo: " .. work.path, work.host) end
-  mark_batches(list.undos)
-  enclosures.each_with_locks(list.undos, run_one)
+  local undos = with_blocks(list.undos)
+  mark_batches(undos)
+  enclosures.each_with_locks(undos, run_one)
   if run.ready_steps[1] then run.compare({}) end
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
 end
@@ -207,7 +227,8 @@ local function plan_one(undo)
   local record = native.rolling_back() and native.step_state(undo.path)
   if record and record.verdict == "verify" and has_worked(undo) then return end
   if record and not record.may_repeat then
-    note.doubt = "an earlier attempt may have been applied; the rollback asks whether to send it again"
+    note.doubt = record.api == 2 and "an earlier attempt has sent changes; the rollback continues after them, or asks"
+      or "an earlier attempt may have been applied; the rollback asks whether to send it again"
     native.plan_unknown(undo.path, native.new_stop("plan.unknown", note.doubt))
   end
   local before = native.planned_changes()
@@ -224,7 +245,7 @@ end
 function rollback.plan()
   local list = undo_list(false)
   native.internal("procedure/cleanup").warn_of_undos(list.undos)
-  for _, undo in ipairs(list.undos) do plan_one(undo) end
+  for _, undo in ipairs(with_blocks(list.undos)) do (undo.block_action or plan_one)(undo) end
   for _, work in ipairs(list.skipped) do
     planned.describe_step(work.path, work.path .. " (skipped; it stays pending)", nil, false)
     native.internal("plan/notes").steps[work.path] = { remains = true }

@@ -8,6 +8,10 @@
 --   forbid_skips  that field of the procedure; targets  name -> true for the hosts in its parameters
 --   changes   it may make changes, so it locks its hosts
 --   undos     path -> the step with its `undo`
+--   api       that field of the procedure
+--   is_edited the operator has accepted edited files
+--   blocks    the ctx:during blocks that the procedure has reached (block.lua)
+--   unleft    in `opshost cleanup`: the first error that has kept a block in effect
 --   handlers  those that the procedure has reached (handler.lua)
 --   procedure its absolute path, or its name for `require`
 --   aborted   the stop with which a person ended the run at a failed step; its `failure` is that of the step
@@ -28,4 +32,5 @@
 --   checkout  inputs/checkout.lua, if the run has moved to another checkout
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
 return { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
-  skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {} }
+  skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
+  blocks = {} }

@@ -58,6 +58,7 @@ local function checked_steps(given, history)
     if answer.kind == "manual" then known[answer.path] = true end
   end
   for _, handler in ipairs(history.due_handlers) do known[handler] = true end
+  for _, pending in ipairs(history.owed) do known[pending.path] = pending.path:find(" %(leave%)$") and true end
   return text.unique(text.map(given, function(word)
     local path = word:gsub("^undo: ", "")
     if known[path] or known[path:match("^(.*) %(stop%)$")] then return path end

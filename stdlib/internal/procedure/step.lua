@@ -5,6 +5,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local check_pause = native.internal("procedure/pause")
+local continuation = native.internal("procedure/continuation")
 local doubt = native.internal("procedure/doubt")
 local replay = native.internal("procedure/replay")
 local repair = native.internal("procedure/repair")
@@ -145,16 +146,13 @@ local function verify(step, value)
   return finish_acted(step, value, seen, own)
 end
 
-local function act(step)
-  step.decided = nil
+-- `position`: where the function of an api 2 step continues; nil: at its start.
+local function act(step, position)
   repair.begin_attempt(step)
   step.s.attempt = step.s.attempt + 1
   step.began = native.now()
   tell(step, "begins")
-  native.append("attempt", { path = step.path, number = step.s.attempt })
-  local value = frames.scoped(
-    { step = { path = step.path, repeatable = step.options.repeatable, sensitive = step.options.sensitive } },
-    step.options.run, step.s)
+  local value = continuation.attempt(step, position, { unguarded = step.is_unguarded }, step.options.run, step.s)
   return record_with("acted", { path = step.path }, value)
 end
 
@@ -177,6 +175,25 @@ end
 
 local attempt_until_done
 
+-- Acts on a result of continuation.decide.
+local function go_on(step, decision, attempts)
+  if decision == "skipped" then return finish(step, "skipped", nil, nil, doubt.by(step)) end
+  return attempt_until_done(step, attempts, decision)
+end
+
+-- The same as after_failure, for an api 2 function that has sent an unrepeatable change.
+local function continue_after_failure(step, failure, attempts)
+  local object = native.to_error(failure)
+  if tracked.unended[step.path] then fail_step(step, failure) end
+  local is_finished, is_clear, has_unfinished = continuation.assess(step)
+  local has_lost_reply = object.maybe_applied and (is_finished or has_unfinished)
+  if not has_lost_reply then
+    if not is_clear or not may_retry(step, failure, attempts) then fail_step(step, failure) end
+    pause_before(step, attempts)
+  end
+  return go_on(step, continuation.decide(step, has_unfinished and object or nil), attempts + 1)
+end
+
 -- Decides after a failure whether `run` may be called again, with the same rules as a resume.
 local function after_failure(step, failure, attempts)
   local object = native.to_error(failure)
@@ -185,7 +202,11 @@ local function after_failure(step, failure, attempts)
     if not settled then fail_step(step, result) end
     if result then return verify(step) end
   end
-  local verdict = native.step_state(step.path).verdict
+  local record = native.step_state(step.path)
+  local verdict = record.verdict
+  if step.api == 2 and not record.acted and not record.may_repeat then
+    return continue_after_failure(step, failure, attempts)
+  end
   local lost = object.maybe_applied and verdict == "ask"
   if not lost and not may_retry(step, failure, attempts) then fail_step(step, failure) end
   if verdict == "ask" then
@@ -202,23 +223,33 @@ local function after_failure(step, failure, attempts)
     fail_step(step, failure)
   end
   if may_retry(step, failure, attempts) then pause_before(step, attempts) end
+  -- The host may be back, with the earlier command still running.
+  if tracked.unended[step.path] then tracked.await_step(step.path) end
   return attempt_until_done(step, attempts + 1)
 end
 
-function attempt_until_done(step, attempts)
-  local ok, value = raw_pcall(act, step)
+function attempt_until_done(step, attempts, position)
+  if step.frame.block and run.mode == "run" and not step.is_of_block then step.frame.block:begin_work() end
+  local ok, has_returned, value = raw_pcall(continuation.run, step, position, function(from) return act(step, from) end)
   if not ok then
-    if native.is_stop(value) then raw_error(value, 0) end
-    return after_failure(step, value, attempts)
+    if native.is_stop(has_returned) then raw_error(has_returned, 0) end
+    return after_failure(step, has_returned, attempts)
   end
+  if not has_returned then return go_on(step, "skipped") end
   local verified, result = raw_pcall(verify, step, value)
   if verified then return result end
   if native.is_stop(result) or not may_retry(step, result, attempts) then fail_step(step, result) end
   return after_failure(step, result, attempts)
 end
 
+-- With api = 2, a goal that the first change has reached must not hide that a later change has failed.
+local function is_cut_short(step, record)
+  return record and record.changed and not record.acted and not record.was_done and not step.options.is_ready_step
+    and continuation.applies(step, record)
+end
+
 local function run_from_start(step)
-  if step.options.done then
+  if step.options.done and not is_cut_short(step, native.step_state(step.path)) then
     local reached, seen, value = ask(step, "done")
     if reached then
       local record = native.step_state(step.path)
@@ -254,6 +285,7 @@ local function take_on_acted(step, record, cut_off)
     if native.is_stop(result) or native.to_error(result).code ~= "procedure.goal" then raw_error(result, 0) end
   end
   if record.may_repeat then return attempt_until_done(step, 1) end
+  if record.api == 2 then return go_on(step, continuation.decide_returned(step), 1) end
   return decide(step)
 end
 
@@ -268,6 +300,7 @@ end
 -- Continues a step that was interrupted, or that a clean-up reopened.
 local function take_on(step, record)
   local before, cut_off = record, record.state == "begun"
+  step.is_taken_on, step.has_failed = true, record.state == "failed"
   local after_cleanup = record.was_done and native.internal("procedure/reopened").verdict(step, record)
   if after_cleanup == "keep" or after_cleanup == "ask" and has_goal(step) then
     return finish(step, record.finished and record.state or record.changed and "done" or "already", record.seen)
@@ -279,6 +312,7 @@ local function take_on(step, record)
   end
   if record.verdict == "verify" then return take_on_acted(step, record, cut_off) end
   step.s.in_doubt = record.verdict == "ask"
+  if record.verdict == "ask" and is_cut_short(step, record) then return go_on(step, continuation.decide(step), 1) end
   if record.verdict == "ask" then
     if step.options.done then
       local reached, seen, value = ask(step, "done")
@@ -309,8 +343,9 @@ end
 -- Runs the step or continues it. The failure is recorded before this returns.
 local function try_to_run(step, record)
   repair.begin_attempt(step)
-  native.append("step", { path = step.path, at = native.position(), parts = frames.parts(frames.current(), step.path),
-    title = step.options.title, undo = step.options.undo and true, handlers = frames.handler_paths(),
+  native.append("step", { path = step.path, at = native.position(), block = step.is_of_block,
+    parts = not step.is_undo and frames.parts(frames.current(), step.path) or nil, title = step.options.title,
+    undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
     subjects = step.options.subjects, no_return = step.no_return })
   local ok, result
   if record then
@@ -322,6 +357,7 @@ local function try_to_run(step, record)
     local _, failure = raw_pcall(fail_step, step, result)
     result = failure
   end
+  doubt.end_step(step)
   return ok, result
 end
 
@@ -361,13 +397,18 @@ local function runs_in_replay(step, record)
   return answer == "retry"
 end
 
+--- Raises if the run must not begin or continue this work now.
+function steps.check_may_begin(path, is_new)
+  if run.confirm_edits then run.confirm_edits() end
+  run.has_begun = true
+  check_time(path)
+  if is_new then check_pause(path) end
+end
+
 local function begin(step, record)
   person.await_decision()
   if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then frames.unwind(step.path) end
-  if run.confirm_edits then run.confirm_edits() end
-  run.has_begun = true
-  check_time(step.path)
-  if not record then check_pause(step.path) end
+  steps.check_may_begin(step.path, not record)
   native.begin_part(step.path)
   local ok, result = try_to_run(step, record)
   local fails_as_before = not ok and record and record.given_up and try.is_caught(result, true)
@@ -399,6 +440,28 @@ local function skipped_in_replay(path)
   })
 end
 
+local function new_step(path, options, record)
+  local frame = frames.current()
+  return { path = path, options = options, enclosure = frame.enclosure, frame = frame,
+    api = options.is_ready_step and 1 or frame.api,
+    s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
+end
+
+--- Runs or continues a step that enters, verifies or leaves a block (block.lua), also in a replay or a rollback. One
+--- that has finished runs again. `options.prefix` goes before its path.
+function steps.of_block(name, options)
+  local path = options.prefix .. frames.path(name)
+  local record = native.step_state(path)
+  local step = new_step(path, options, record)
+  step.is_of_block, step.is_undo, step.is_unguarded = true, options.prefix ~= "", options.is_unguarded
+  native.begin_part(path)
+  local ok, result = try_to_run(step, record and not record.finished and not options.is_wait and record or nil)
+  if not ok and not options.is_unguarded then ok, result = repaired(step, result) end
+  native.end_part(path)
+  if not ok then raw_error(result, 0) end
+  return result
+end
+
 function steps.without_hooks(name, options)
   local path = frames.path(options.key or name)
   check_place(path)
@@ -412,9 +475,8 @@ function steps.without_hooks(name, options)
   replay.reach("step", path)
   native.internal("procedure/cleanup").note_step(path)
   if not record and replay.must_continue() then return skipped_in_replay(path) end
-  local step = { path = path, options = options, enclosure = frames.current().enclosure, frame = frames.current(),
-    no_return = frames.no_return(),
-    s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
+  local step = new_step(path, options, record)
+  step.no_return = frames.no_return()
   if step.frame.is_left_out then
     if not (record and record.ever_finished) then frames.unwind(path) end
     return new_result(path, record.changed, record.seen, record.value)

@@ -1,5 +1,6 @@
--- Queries the tracked commands of an interrupted step where their pid, output and exit code are stored. So the operator
--- is asked only if the result cannot be found.
+-- The state of tracked commands, whose hosts keep their pid, output and exit code. The journal and the host decide it,
+-- never an error code: a timeout or a signal proves nothing about the host. So the operator is asked only if the result
+-- cannot be found, and no clean-up or undo runs beside a command.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -17,19 +18,27 @@ local tracked = {}
 ---   records_before_sending  functions that write their note ("tracked" or "untracked") before they send anything
 tracked.command_stores = {}
 
---- By the path of their step: commands that were not seen to end. No rollback begins beside them, and no clean-up
---- around one that is known to run.
+--- By the path of their step: the commands that may be running, according to the last query of their host.
+--- `is_running`: the host has said so; otherwise it has not answered.
 ---@type table<string, { step: table, failure: any, is_running: boolean? }?>
 tracked.unended = {}
 
---- The error with which the wait for a running command of this group has ended; nil: none runs.
----@param group string
----@return any
-function tracked.running_within(group)
-  for path, command in pairs(tracked.unended) do
-    if command.is_running and (group == "" or path:sub(1, #group + 1) == group .. "/") then return command.failure end
-  end
-end
+--- The steps that this process has begun or continued, by path.
+---@type table<string, table?>
+local known_steps = {}
+--- The ids of the commands that do not run any more, and whose hosts have no result.
+---@type table<integer, true?>
+local lost = {}
+
+--- The errors of a query that has not reached the place where the state is stored.
+local NO_ANSWER = { unreachable = true, lost = true, timeout = true, channel = true, auth = true, as_user = true,
+  host_key_changed = true, protocol = true }
+--- Seconds after which a wait is announced, and for which a clean-up waits.
+local QUIET_WAIT, SHORT_WAIT = 3, 5
+--- The default timeout of a command with api = 2.
+local LONG_COMMAND = 3600
+--- A host deletes the state of a command a week after its end.
+local KEPT_SECONDS = 7 * 24 * 3600
 
 local function outcome(change, fields)
   fields.id = change.id
@@ -71,34 +80,44 @@ local function take_job(change, answer, step)
   end
 end
 
--- Handles a command. True: it was the step's last change, and it is done.
-local function take_command(change, answer)
-  if answer.state == "never_began" then
-    not_sent(change, "procedure.never_began", "the command never began")
-  elseif answer.state == "ended" then
-    outcome(change, { result = answer.result })
-    forget(change)
-    return not change.repeatable
-  else
-    stays_open(change, answer.reason or "its state is unknown")
-  end
-  return false
+-- True if the host would know nothing of the command even if it had run.
+local function may_be_forgotten(change)
+  local code = change.error and change.error.code or ""
+  local age = change.note.is_always_killed and 0 or os.time() - (native.parse_timestamp(change.time) or 0)
+  -- Up to version 0.4.0, opshost deleted the state after every timeout.
+  return code:find("%.timeout$") ~= nil or age > KEPT_SECONDS
 end
 
--- Handles an error of `ask`: the command failed, or its result cannot be found.
-local function take_failure(change, failure, step)
-  local object = not native.is_stop(failure) and native.to_error(failure)
-  if not object or object.code == "wait.timeout" then
-    tracked.unended[step.path] = { step = step, failure = failure, is_running = true }
-    raw_error(failure, 0)
+--- Records what the host knows of a command. Returns the state, and the error that goes with it.
+--- "lost": the command has ended or never began, and its host does not know which, or has no result.
+---@param change table  of native.attempt_changes
+---@param ok boolean  the query has returned
+---@param answer any  its result, or its error
+---@return "not sent"|"may be running"|"ended"|"lost"
+---@return any failure
+local function state_of_command(change, ok, answer)
+  if not ok then
+    local object = not native.is_stop(answer) and native.to_error(answer)
+    if not object or object.code == "wait.timeout" then return "may be running", answer end
+    if is_failed_command(object.code) then
+      outcome(change, { error = object })
+      forget(change)
+      return "ended", answer
+    end
+    stays_open(change, object.message)
+    return NO_ANSWER[object.code:match("[^.]*$")] and "may be running" or "lost", answer
+  elseif answer.state == "ended" then
+    -- A Docker engine keeps only the exit code.
+    if change.note.module == "docker" then native.append("note", { id = change.id, key = "output", value = "lost" }) end
+    outcome(change, { result = answer.result })
+    forget(change)
+    return "ended"
+  elseif answer.state == "never_began" and not may_be_forgotten(change) then
+    not_sent(change, "procedure.never_began", "the command never began")
+    return "not sent"
   end
-  if object.code:find("%.unreachable$") or object.code == "ssh.lost" then
-    tracked.unended[step.path] = { step = step, failure = failure }
-  end
-  if not is_failed_command(object.code) then return stays_open(change, object.message) end
-  outcome(change, { error = object })
-  forget(change)
-  if not change.repeatable then return failure end
+  stays_open(change, answer.reason or "its state is unknown")
+  return "lost"
 end
 
 local function keeper_of(change)
@@ -108,12 +127,8 @@ local function keeper_of(change)
   return nil
 end
 
--- Seconds after which a wait is announced.
-local QUIET_WAIT = 3
-
-local function await(keeper, note, step)
-  local timeout = step.options.timeout
-  if timeout > QUIET_WAIT then
+local function await(keeper, note, step, timeout)
+  if timeout > SHORT_WAIT then
     local ok, answer = raw_pcall(keeper.ask, note, QUIET_WAIT)
     if ok then return answer end
     if native.is_stop(answer) or not native.to_error(answer).code:find("%.timeout$") then raw_error(answer, 0) end
@@ -123,41 +138,127 @@ local function await(keeper, note, step)
   return keeper.ask(note, timeout)
 end
 
-local function ask(change, step)
+-- Returns whether the command has succeeded, and the error of one that has failed. Raises for one that keeps running.
+local function ask(change, step, timeout)
   local keeper = tracked.command_stores[change.note.module]
   if not keeper then
     stays_open(change, "the script has not loaded " .. change.note.module .. ", which could ask")
     return false, nil
   end
-  local ok, answer = raw_pcall(frames.reading, await, keeper, change.note, step)
-  if not ok then return false, take_failure(change, answer, step) end
-  if change.note.kind == "job" then
+  local ok, answer = raw_pcall(frames.reading, await, keeper, change.note, step, timeout)
+  if ok and change.note.kind == "job" then
     take_job(change, answer, step)
     return false, nil
   end
-  return take_command(change, answer), nil
+  local state, failure = state_of_command(change, ok, answer)
+  if state == "lost" then lost[change.id] = true end
+  if state == "ended" then return failure == nil, failure end
+  if state ~= "may be running" then return false, nil end
+  local is_running = native.is_stop(failure) or native.to_error(failure).code == "wait.timeout"
+  tracked.unended[step.path] = { step = step, failure = failure, is_running = is_running }
+  if is_running then raw_error(failure, 0) end
+  return false, nil
 end
 
---- Queries all tracked commands and waits for running ones, within the step's timeout. Raises the error of a failed
---- command, as the step's own run would have. True: the step's work is done, and only its goal must be verified.
---- `cut_off`: nothing is known after the step's last change.
-function tracked.settle(step, cut_off)
-  local acted, failed = false, nil
+--- Call it for each step that may send a command.
+---@param step table
+function tracked.note_step(step) known_steps[step.path] = step end
+
+--- Queries all tracked commands and waits for running ones, within the step's timeout or `timeout`. Raises the error of
+--- a failed command, as the step's own run would have. True: the step's work is done, and only its goal must be
+--- verified. `cut_off`: nothing is known after the step's last change.
+function tracked.settle(step, cut_off, timeout)
+  local acted, failed, api = false, nil, (native.step_state(step.path) or {}).api
+  timeout = timeout or api == 2 and not step.options.command_timeout and LONG_COMMAND or step.options.timeout
+  tracked.note_step(step)
   tracked.unended[step.path] = nil
-  for _, change in ipairs(native.tracked_changes(step.path)) do
+  for _, change in ipairs(native.attempt_changes(step.path)) do
     local done, failure = false, nil
-    if change.open then
-      done, failure = ask(change, step)
+    if change.open and not lost[change.id] then
+      done, failure = ask(change, step, timeout)
     elseif change.note then
-      done = cut_off and change.done and change.note.kind == "run" and not change.repeatable
+      done = cut_off and change.done and change.note.kind == "run"
     elseif not change.answered and not change.untracked and keeper_of(change) then
       not_sent(change, "procedure.never_began", "nothing was sent yet")
     end
-    acted, failed = acted or done, failed or failure
+    if change.is_current and not change.repeatable then acted, failed = acted or done, failed or failure end
   end
+  -- Only with api = 1 does the gate make sure that nothing follows an unrepeatable change.
+  acted = acted and api == 1 and step.api ~= 2
   if acted then native.record("acted", { path = step.path }) end
   if failed then raw_error(failed, 0) end
   return acted
+end
+
+--- Queries the hosts of a step. The outcome of a failed command is recorded, and a resume reports it.
+---@param path string
+---@param timeout number?
+local function refresh(path, timeout)
+  local step = known_steps[path] or { path = path, options = { timeout = 60 } }
+  local ok, failure = raw_pcall(tracked.settle, step, false, timeout)
+  if not ok and native.is_stop(failure) then raw_error(failure, 0) end
+end
+
+--- Waits for the commands of a clean-up or a `leave` that an earlier process has left running.
+---@param path string  of its step
+function tracked.await_step(path)
+  if native.is_plan() or native.steps_with_open_commands(path)[1] ~= path then return end
+  refresh(path)
+  local command = tracked.unended[path]
+  if command and command.is_running then raw_error(command.failure, 0) end
+end
+
+--- The operator can give up a command whose host does not answer, and so can a script with ctx:try.
+---@param path string
+---@param command table  of tracked.unended
+---@return boolean
+function tracked.is_given_up(path, command)
+  if command.is_running then return false end
+  return native.step_state(path).given_up or run.mode == "settle" and not run.rolls_back
+    and run.options.in_doubt == "skip"
+end
+
+--- A command of the step that may be running, after a short wait. It also works in a fiber that was stopped.
+---@param path string
+---@return { step: table, failure: any, is_running: boolean? }?
+function tracked.may_run_in(path)
+  if native.is_plan() or native.steps_with_open_commands(path)[1] ~= path then return nil end
+  native.shield()
+  local ok, failure = raw_pcall(refresh, path, SHORT_WAIT)
+  native.unshield()
+  local command = tracked.unended[path] or not ok and { step = { path = path }, failure = failure } or nil
+  return command and not tracked.is_given_up(path, command) and command or nil
+end
+
+--- The same for the steps of a group, except those that the operator has skipped.
+---@param group string  "": the whole run
+---@param prefixes string[]?  of the steps that the engine adds, whose commands count too
+---@return { step: table, failure: any, is_running: boolean? }?
+function tracked.may_run_within(group, prefixes)
+  local skips, paths = native.internal("procedure/skips"), {}
+  for _, prefix in ipairs { "", unpack(prefixes or {}) } do
+    for _, path in ipairs(native.steps_with_open_commands(prefix .. group .. (group == "" and "" or "/"))) do
+      local own = path:sub(#prefix + 1)
+      local is_skipped = skips.steps[own]
+      for _, item in ipairs(skips.items) do
+        is_skipped = is_skipped or own:sub(1, #item.path + 1) == item.path .. "/"
+      end
+      if not is_skipped and not own:find("^undo: ") and not own:find("^clean%-up: ") then paths[#paths + 1] = path end
+    end
+  end
+  for _, path in ipairs(paths) do
+    local command = tracked.may_run_in(path)
+    if command then return command end
+  end
+  return nil
+end
+
+--- Why something has to wait for this result of `may_run_within`.
+---@param command { step: table, failure: any, is_running: boolean? }
+---@return string
+function tracked.reason(command)
+  if command.is_running then return ('the command of the step "%s" is still running'):format(command.step.path) end
+  return ('the command of the step "%s" may still be running, and its host does not answer'):format(command.step.path)
 end
 
 return tracked

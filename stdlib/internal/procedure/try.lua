@@ -104,6 +104,14 @@ local function planned_value(value)
   return value
 end
 
+-- The outcome of a `try` is final, so no resume would return to a host that a block inside it has left out.
+local function has_failed_block(path)
+  for _, block in ipairs(run.blocks) do
+    if block.stays and block.path:sub(1, #path + 1) == path .. "/" then return true end
+  end
+  return false
+end
+
 function try.run(name, fn, codes)
   native.check_error_codes(codes)
   local path = frames.path(name)
@@ -123,7 +131,7 @@ function try.run(name, fn, codes)
   end
   if native.is_stop(value) then raw_error(value, 0) end
   local failure = native.to_error(value)
-  if not fits(failure, codes) then raw_error(value, 0) end
+  if not fits(failure, codes) or has_failed_block(path) then raw_error(value, 0) end
   tolerated.end_try(path, false)
   if run.mode ~= "plan" then native.record_failure("try", { path = path, ok = false, error = failure }, failure) end
   return nil, failure

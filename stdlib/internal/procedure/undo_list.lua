@@ -61,19 +61,19 @@ end
 --- An undo beside a command that still runs would be overtaken by it.
 ---@param after_failure boolean
 local function check_commands_ended(after_failure)
-  for _, path in ipairs(text.keys(tracked.unended)) do
-    local command = tracked.unended[path]
-    if command and after_failure and not command.is_running then
-      -- The host may be back. If the command has failed meanwhile, its outcome is recorded.
-      local ok, failure = native.pcall(tracked.settle, command.step)
-      if not ok and native.is_stop(failure) then error(failure, 0) end
-      command = tracked.unended[path]
-    end
-    if command and (command.is_running or not native.step_state(path).given_up) then
-      if not command.is_running then skips.offer(command.step.frame, command.failure, path) end
-      error(command.failure, 0)
+  -- The host may be back since the failure. A replay has just asked, also about jobs.
+  local command = (after_failure or next(tracked.unended) == nil) and tracked.may_run_within("", { "clean-up: " })
+  for _, path in ipairs(not command and text.keys(tracked.unended) or {}) do
+    local own = tracked.unended[path]
+    if not is_left_out(path) and not text.starts(path, "undo: ") and not tracked.is_given_up(path, own) then
+      command = command or own
     end
   end
+  if not command then return end
+  if not command.is_running and command.step.frame then
+    skips.offer(command.step.frame, command.failure, command.step.path)
+  end
+  error(command.failure, 0)
 end
 
 --- True if `undo` has no lasting effect unless it runs after `earlier`.

@@ -78,6 +78,8 @@ hide_ids
 says <<'SAYS'
 opshost: /PWD/three_files.lua:20: The step "file 2" did not finish, and what it sent may have been applied:
   local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit, pid 1
+To answer retry: opshost resume RUN --in-doubt retry
+To answer skip: opshost resume RUN --in-doubt skip
 There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry (send it again), --in-doubt=skip (treat it as done) or --in-doubt=stop [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 Step: file 2  (/PWD/three_files.lua:20)
@@ -287,7 +289,7 @@ prints 'no changes; the plan is exact'
 procedure 'ctx:step("a", { run = function() machine.run({ "true" }) machine.mkdir("made") end })'
 run run p.lua
 exits 1 "a change after one that is not repeatable"
-first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") follows local.run in the step "a", but that change is not repeatable and must be the step'"'"'s last one; use a step for each, or set repeatable = true on the first one if sending it twice ends in the same state [gate.after_unrepeatable]'
+first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") follows local.run in the step "a". That change is not repeatable, so with api = 1 it must be the last one of its function. Set api = 2 in procedure.define, which allows several changes in one function [gate.after_unrepeatable]'
 holds "it was not sent" test ! -e made
 procedure 'ctx:step("a", { run = function()
   local text = machine.run({ "pwd" }, { repeatable = true }).stdout

@@ -33,6 +33,8 @@ says <<'SAYS'
 opshost: /PWD/p.lua:5: The step "first" was done, but a clean-up ran since and may have undone it. It sent:
   local.run({"sh", "-c", "echo first >>log"}): sent, pid 1
 The answer also applies to these steps, if their `done` cannot decide: "second".
+To answer retry: opshost resume RUN --in-doubt retry --reopened retry
+To answer skip: opshost resume RUN --in-doubt retry --reopened skip
 There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry (send it again), --reopened=skip (it is still done) or --reopened=stop [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 Step: first  (/PWD/p.lua:5)

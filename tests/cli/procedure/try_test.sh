@@ -44,6 +44,8 @@ hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run continued without it. A clean-up ran since; it or a repeated step may have undone what the step sent. If the step succeeds now, the run still takes the branch for its failure. It sent:
   local.write_file("mode", {bytes = 4, sha256 = "a11ae06469c63740d7b0ecf802f282a0d46e94f31a654dfcd3c0dc6dc277f904"}): sent
+To answer retry: opshost resume RUN --in-doubt retry --reopened retry --in-try retry
+To answer skip: opshost resume RUN --in-doubt retry --reopened retry --in-try skip
 There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry and --in-try=retry (send it again), --in-try=skip (leave it, and the steps after it in the `try`, as they are) or --in-try=stop [answer.needed]
   /PWD/p.lua:7
   /PWD/p.lua:6
@@ -139,6 +141,7 @@ hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:6: The step "try/on" may have been undone by a clean-up. The resume cannot repeat it, because the function of its `try` ends before the step. It sent:
   local.write_file("mode", {bytes = 2, sha256 = "b8d31e852725afb1e26d53bab6095b2bff1749c9275be13ed1c05a56ed31ec09"}): sent
+To answer skip: opshost resume RUN --in-try skip
 There is no terminal to ask what to do. Check the state, then resume with --in-try=skip (its changes are still there, or you have made them again) or --in-try=stop [answer.needed]
 What to do: run it on a terminal, or give the answer as the message says.
 The run RUN is not finished. To continue: opshost resume RUN

@@ -49,6 +49,8 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"first_begun", step->first_begun},
                 {"attempted", step->attempted},
                 {"ever_finished", step->ever_finished},
+                {"api", step->api},
+                {"reopened_at", step->reopened_at},
                 {"last_change", step->changes.empty() ? step->begun : history.change(step->changes.back())->record},
                 {"failed_exit_code", failed_exit_code(history, *step)},
                 {"value", whole(step->value, context)},
@@ -66,6 +68,7 @@ std::vector<Fields> recorded_steps(const std::string& prefix, const Context* con
                     {"finished", step.finished()},
                     {"ever_finished", step.ever_finished},
                     {"changed", history.changed(step)},
+                    {"is_of_block", step.is_of_block},
                     {"handlers", ValueList(step.handlers.begin(), step.handlers.end())},
                     {"subjects", ValueList(step.subjects.begin(), step.subjects.end())}});
   }
@@ -111,25 +114,6 @@ std::vector<std::string> also_in_doubt(const std::string& path, const Context* c
   auto& history = history_of(context);
   const auto* step = history.step(path);
   return step == nullptr ? std::vector<std::string>() : journal::also_in_doubt(history, *step);
-}
-
-std::vector<Fields> tracked_changes(const std::string& path, const Context* context) {
-  std::vector<Fields> changes;
-  auto& history = history_of(context);
-  const auto* step = history.step(path);
-  if (step == nullptr) return changes;
-  for (const auto* change : history.attempt_changes(*step)) {
-    const auto* note = change->note(journal::kTracked);
-    changes.push_back({{"id", change->id},
-                       {"called", change->function},
-                       {"repeatable", change->repeatable},
-                       {"answered", change->answered},
-                       {"open", change->can_be_asked()},
-                       {"done", change->answered && !change->error},
-                       {"untracked", change->note(journal::kUntracked) != nullptr},
-                       {"note", note == nullptr ? Value() : whole(*note, context)}});
-  }
-  return changes;
 }
 
 std::vector<Fields> completed_changes(const std::string& path, const Context* context) {
@@ -216,7 +200,7 @@ std::vector<std::string> steps_to_undo(const Context* context) {
   for (const auto& [path, step] : history.steps()) {
     const bool is_of_procedure =
         journal::is_within(path, "") && !(journal::is_fleet(history) && journal::is_coordinator_step(path));
-    if (!is_of_procedure || !history.changed(step)) continue;
+    if (!is_of_procedure || step.is_of_block || !history.changed(step)) continue;
     const auto* undo = history.step(std::string(journal::kUndoStep) + path);
     if (undo == nullptr || !undo->finished()) paths.push_back(path);
   }
@@ -237,6 +221,7 @@ bool rolling_back(const Context* context) { return history_of(context).rolling_b
 }  // namespace
 
 void declare_history_natives(Module& natives) {
+  declare_attempt_natives(natives);
   natives.observe("step_state", step_state, {{"path"}}, "The state of a step; nil: it never began");
   natives.observe("recorded_steps", recorded_steps, {{"prefix"}},
                   "The steps whose paths begin so; marks none as reached");
@@ -245,8 +230,6 @@ void declare_history_natives(Module& natives) {
   natives.observe("check_rollback_allowed", check_rollback_allowed, {}, "Raise if the run's state allows no rollback");
   natives.observe("attempt_text", attempt_text, {{"path"}}, "The changes of a step's current attempt, one a line");
   natives.observe("also_in_doubt", also_in_doubt, {{"path"}}, "Other steps for which the answer about this one holds");
-  natives.observe("tracked_changes", tracked_changes, {{"path"}},
-                  "The same changes, each with what is needed to query it after a crash");
   natives.observe("completed_changes", completed_changes, {{"path"}},
                   "The successful changes of all attempts of a step since it last ended or failed");
   natives.observe("unanswered_changes", unanswered_changes, {},

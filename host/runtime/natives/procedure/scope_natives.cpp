@@ -47,6 +47,11 @@ std::shared_ptr<gate::Step> read_step(lua_State* state, int index) {
   step->repeatable = field_flag(state, index, "repeatable");
   step->only_repeatable = field_flag(state, index, "only_repeatable");
   step->unless_so = field_flag(state, index, "unless_so");
+  lua_getfield(state, index, "api");
+  lua_getfield(state, index, "command_timeout");
+  step->api = std::max(static_cast<int>(lua_tointeger(state, -2)), 1);
+  step->command_timeout = seconds_to_duration(lua_tonumber(state, -1)).value_or(Duration{});
+  lua_pop(state, 2);
   return step;
 }
 

@@ -50,7 +50,8 @@ local function add_note(state, info, options)
   if options.tracked == false or options.pty and not options.tracked then
     state.untracked = options.pty and "it has a terminal" or "tracked = false"
   else
-    state.tracked = { module = info.module, kind = TRACKED[info.qualified], name = "test" }
+    -- A mocked command has no process that could survive its timeout.
+    state.tracked = { module = info.module, kind = TRACKED[info.qualified], name = "test", is_always_killed = true }
   end
 end
 

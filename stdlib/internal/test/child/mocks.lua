@@ -74,6 +74,16 @@ local function ask_test_in_doubt(doubt)
     native.internal("procedure/run").options.in_doubt = link.ask("doubt", { part = step.path }).answer
     return decide(step, failure)
   end
+  -- With api = 2 the question is about the last unrepeatable change. A function that cannot continue gets no answer.
+  local choose = doubt.choose
+  doubt.choose = function(step, question)
+    local find = native.internal("front/text").find
+    local is_applied = link.ask("doubt", { part = step.path, is_about_last = true }).answer == "skip"
+    for _, answer in ipairs { is_applied and "skip" or "retry", "continue" } do
+      if find(question.choices, answer) then return answer end
+    end
+    return choose(step, question)
+  end
 end
 
 ---@param declare table

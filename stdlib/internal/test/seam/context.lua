@@ -82,6 +82,7 @@ end
 
 context.on_load("procedure/step", function(steps)
   as_part(steps, "without_hooks")
+  as_part(steps, "of_block")
   -- For a site's hooks, the goal is checked before the step begins.
   local ask = steps.ask
   steps.ask = function(step, ...)

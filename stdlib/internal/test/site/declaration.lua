@@ -51,7 +51,7 @@ local function declare_commands(module, class)
     { "fails", "string", "the code of the error, or of one of its causes, with which it must fail" },
     { "yes", "boolean", "--yes" },
     { "answers", "table<string, any>", 'answers to questions, by their path; "yes" for a confirmation' },
-    { "in_doubt", '"retry"|"skip"|"stop"|"correct"',
+    { "in_doubt", '"retry"|"skip"|"stop"|"correct"|"continue"|"restart"|"skip-rest"',
       "--in-doubt; correct: skip if the change was applied, else retry" },
     { "on_failure", '"stop"|"rollback"', "--on-failure" },
     { "env", "table<string, string>", "environment variables; the run gets no others" },

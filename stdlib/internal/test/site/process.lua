@@ -47,6 +47,11 @@ handlers.finished = function(_, message, outcome) outcome.run, outcome.state = m
 handlers.doubt = function(site, message)
   for i = #site.changes, site.first_change, -1 do
     local change = site.changes[i]
+    -- The calls of an undo belong to no part.
+    local is_own = change.call.part == message.part or message.part:find("^undo: ") ~= nil
+    if message.is_about_last and is_own and not change.call.repeatable then
+      return { answer = change.applied and "skip" or "retry" }
+    end
     if change.call.part == message.part and change.applied and not change.call.repeatable then
       return { answer = "skip" }
     end

@@ -113,9 +113,9 @@ TEST_CASE("what cannot be repeated is the last change of its step") {
   GateTest test;
   CHECK(test.run_in(kEverything,
                     "scopes.step('stop db', false) bench.put('/a', 'x') bench.wipe('/b') bench.put('/c', 'x')") ==
-        "script.lua:1: bench.put: bench.put(\"/c\", \"x\") follows bench.wipe in the step \"stop db\", but that change "
-        "is not repeatable and must be the step's last one; use a step for each, or set repeatable = true on the first "
-        "one if sending it twice ends in the same state [gate.after_unrepeatable]");
+        "script.lua:1: bench.put: bench.put(\"/c\", \"x\") follows bench.wipe in the step \"stop db\". That change "
+        "is not repeatable, so with api = 1 it must be the last one of its function. Set api = 2 in procedure.define, "
+        "which allows several changes in one function [gate.after_unrepeatable]");
   CHECK(test.log() == "put /a; put /a done; wipe /b");
   CHECK(test.run_in(kEverything, "scopes.step('all', true) bench.wipe('/b') bench.wipe('/c') return 'fine'") ==
         "\"fine\"");

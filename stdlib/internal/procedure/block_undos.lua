@@ -1,0 +1,149 @@
+-- Puts the undos of a rollback into their ctx:during blocks. It takes one block at a time, also if the run took them in
+-- parallel, and first those that are still in effect. So a rollback never has more hosts out of service than it must.
+local native = ...
+
+local run = native.internal("procedure/run")
+local skips = native.internal("procedure/skips")
+
+local raw_pcall, raw_error = native.pcall, error
+
+--- An undo, or a block with what is inside it.
+---@class procedure.UndoNode
+---@field undo procedure.Undo?
+---@field block procedure.Block?
+---@field nodes procedure.UndoNode[]  in the order of their first undo
+---@field has_undos boolean?
+---@field is_pending boolean?  this block or one inside it is in effect
+
+--- Returns the root of the tree. A block without undos is left when the rollback reaches the time at which it began.
+---@param undos procedure.Undo[]
+---@return procedure.UndoNode
+local function tree_of(undos)
+  local root, by_block = { nodes = {} }, {}
+  local function node_of(block)
+    if not block then return root end
+    if not by_block[block] then
+      by_block[block] = { block = block, nodes = {} }
+      table.insert(node_of(block.outer).nodes, by_block[block])
+    end
+    return by_block[block]
+  end
+  local function mark(block, field)
+    while block do node_of(block)[field], block = true, block.outer end
+  end
+  local pending = {}
+  for _, block in ipairs(run.blocks) do
+    local round = block:open_rounds()[1]
+    local order = round and round.enter.first_begun or 0
+    pending[#pending + 1] = block:is_pending() and { block = block, order = order } or nil
+  end
+  table.sort(pending, function(one, other) return one.order < other.order end)
+  local function add_pending_after(order)
+    while pending[1] and pending[#pending].order > order do mark(table.remove(pending).block, "is_pending") end
+  end
+  for _, undo in ipairs(undos) do
+    add_pending_after(undo.order)
+    table.insert(node_of(undo.frame.block).nodes, { undo = undo, nodes = {} })
+    mark(undo.frame.block, "has_undos")
+  end
+  add_pending_after(-1)
+  return root
+end
+
+--- Moves the blocks that are in effect before the first one that has to be entered.
+---@param nodes procedure.UndoNode[]
+---@return procedure.UndoNode[]
+local function pending_first(nodes)
+  local ordered, later = {}, {}
+  for _, node in ipairs(nodes) do
+    local waits = not node.is_pending and (node.block or later[1])
+    table.insert(waits and later or ordered, node)
+  end
+  return table.move(later, 1, #later, #ordered + 1, ordered)
+end
+
+--- Offers the skips that would go round a failure.
+---@param block procedure.Block
+---@param action fun(block: procedure.Block)
+---@param step string?  the path for --skip-step
+local function attempt(block, action, step)
+  local ok, failure = raw_pcall(action, block)
+  if ok then return end
+  skips.offer(block.frame, failure, step)
+  raw_error(failure, 0)
+end
+
+---@param block procedure.Block
+local function enter(block)
+  local ok, failure = raw_pcall(block.enter, block)
+  if not ok then
+    raw_pcall(block.stay, block, "its `enter` has not finished")
+    raw_error(failure, 0)
+  end
+  block.has_worked = true
+  if block:phase() ~= "working" then block:set_phase("undoing") end
+end
+
+---@param block procedure.Block
+local function leave(block)
+  if not skips.steps[block.leave_path] then return attempt(block, block.release, block.leave_path) end
+  skips.add_pending("undo: " .. block.leave_path, block.frame.item_host)
+end
+
+--- Returns the functions that plan what `enter` and `leave` do.
+---@param block procedure.Block
+---@return function
+---@return function
+local function planners(block)
+  local block_plan, entered = native.internal("procedure/block_plan"), nil
+  local function plan_enter()
+    -- block_plan.enter asks `active` itself.
+    local round = block:round_to_enter(function() return false end)
+    local result = round and block_plan.enter(block, "undo: ", round)
+    entered = result and { number = round, value = result.value }
+  end
+  local function plan_leave()
+    block_plan.verify(block, "undo: ")
+    if skips.steps[block.leave_path] then return end
+    if entered then block_plan.leave(block, "undo: ", entered.number, entered.value) end
+    for _, round in ipairs(block:open_rounds()) do
+      local result = block:result_of(round) or { value = native.unknown("value of `enter`") }
+      if not entered or round.number ~= entered.number and block:takes_value() then
+        block_plan.leave(block, round.leave_prefix or "undo: ", round.number, result.value)
+      end
+    end
+  end
+  return plan_enter, plan_leave
+end
+
+---@param node procedure.UndoNode
+---@param entries table[]
+---@param is_inside boolean  a pause would leave a block in effect
+local function flatten(node, entries, is_inside)
+  local block = node.block
+  local function add(kind, action, is_within)
+    entries[#entries + 1] = { path = "undo: " .. block:step_path(kind, 1), frame = block.frame,
+      enclosure = block.frame.enclosure, block_action = action, is_within_batch = is_within }
+  end
+  local on_enter, on_leave = function() attempt(block, enter) end, function() leave(block) end
+  if block and native.is_plan() then on_enter, on_leave = planners(block) end
+  if block and node.has_undos then add("enter", on_enter, is_inside or node.is_pending) end
+  for _, inner in ipairs(pending_first(node.nodes)) do
+    if inner.undo then
+      inner.undo.is_within_batch = block and true
+      entries[#entries + 1] = inner.undo
+    else
+      flatten(inner, entries, block ~= nil)
+    end
+  end
+  if block and (node.has_undos or block:is_pending()) then add("leave", on_leave, true) end
+end
+
+--- Returns the undos, and between them entries with a `block_action` that enters or leaves a block.
+---@param undos procedure.Undo[]
+---@return table[]
+return function(undos)
+  local entries = {}
+  flatten(tree_of(undos), entries, false)
+  return entries
+end

@@ -1,0 +1,158 @@
+-- ctx:during: a state that holds while a block of steps runs. block.lua has the state, block_undos.lua the rollback.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local Block = native.internal("procedure/block")
+local person = native.internal("procedure/person")
+local planned = native.internal("procedure/planned")
+local replay = native.internal("procedure/replay")
+local steps = native.internal("procedure/step")
+local waiting = native.internal("waiting")
+
+local raw_pcall, raw_error = native.pcall, error
+
+---@param block procedure.Block
+---@param body function
+---@return boolean ok
+---@return any value  or the failure
+local function call_body(block, body) return raw_pcall(frames.within, block.name, body, { block = block }) end
+
+---@param block procedure.Block
+---@param body function
+---@return any
+local function plan(block, body)
+  local block_plan = native.internal("procedure/block_plan")
+  local result = block_plan.enter(block, "", 1)
+  local ok, value = call_body(block, body)
+  if not ok then
+    -- An unknown ends only the body, as in a group.
+    native.plan_unknown(block.path, planned.passing(value, native.change_behind()) or raw_error(value, 0))
+    value = native.unknown(('value of the block "%s"'):format(block.path))
+  end
+  block_plan.verify(block, "")
+  if result then block_plan.leave(block, "", 1, result.value) end
+  return value
+end
+
+--- The fact that the run has continued after the block.
+---@param block procedure.Block
+---@return string
+local function ended_fact(block) return block.path .. " (ended)" end
+
+--- For a rollback, which leaves its blocks later, and for `opshost cleanup`.
+---@param block procedure.Block
+---@param body function
+---@return any
+local function replay_block(block, body)
+  if not block:phase() then replay.skips(block.path) end
+  local ok, value = call_body(block, body)
+  local is_interrupted = not ok and native.is_stop(value) and not frames.is_unwinding(value)
+  local waits_for_inner = block.options.on_failure ~= "leave" and block:has_pending_inner()
+  if not run.rolls_back and not is_interrupted and block:is_pending() and not waits_for_inner then
+    local is_left, failure = raw_pcall(block.release, block)
+    if not is_left and native.is_stop(failure) then raw_error(failure, 0) end
+    run.unleft = run.unleft or not is_left and failure or nil
+  end
+  if not ok then raw_error(value, 0) end
+  if not native.recorded("fact", ended_fact(block)) then replay.skips(block.path) end
+  return value
+end
+
+--- For on_failure = "leave". A stop waits for it, as for a clean-up.
+---@param block procedure.Block
+local function leave_after_failure(block)
+  native.shield()
+  local ok, failure = raw_pcall(function()
+    block:check_commands_ended()
+    waiting.deadline(block.options.timeout, block.leave, block, true)
+    if block:phase() == "working" then block:set_phase("released") end
+  end)
+  if not ok and not block.stays then
+    raw_pcall(block.stay, block, "its `leave` has failed: " .. native.to_error(failure).message)
+  end
+  native.unshield()
+end
+
+---@param block procedure.Block
+---@param failure any
+---@param reason string
+local function fail(block, failure, reason)
+  if block.options.on_failure == "leave" and block.has_worked ~= false then
+    leave_after_failure(block)
+  elseif not block.stays then
+    -- The journal may be what has failed.
+    local is_stopped = native.is_stop(failure) and block.has_worked ~= false
+    raw_pcall(block.stay, block, is_stopped and "the run was stopped inside it" or reason)
+  end
+  local frame = block.stays and not native.is_stop(failure) and block.frame
+  while frame do
+    frame.block_failure = frame.block_failure or failure
+    frame = not frame.is_item and frame.parent
+  end
+  raw_error(failure, 0)
+end
+
+---@param block procedure.Block
+local function finish(block)
+  block:set_phase("returned")
+  local ok, failure = raw_pcall(function()
+    block:check_commands_ended()
+    block:verify()
+  end)
+  if not ok then fail(block, failure, "its `verify` has not passed") end
+  ok, failure = raw_pcall(block.leave, block)
+  if not ok then
+    block.has_worked = false
+    fail(block, failure, "its `leave` has not finished")
+  end
+  block:set_phase("ended")
+end
+
+---@param block procedure.Block
+---@param body function
+---@return any
+local function run_block(block, body)
+  local phase = block:phase()
+  -- A body that has returned before is entered only if one of its steps has to run again.
+  if not block.frame.settled and phase ~= "returned" and phase ~= "ended" then
+    person.await_decision()
+    steps.check_may_begin(block.path, not phase)
+    local ok, failure = raw_pcall(block.begin_work, block)
+    if not ok then fail(block, failure, "its `enter` has not finished") end
+  end
+  local ok, value = call_body(block, body)
+  -- The replay of a finished ctx:try ends at the step that had failed.
+  local has_ended = ok or frames.is_unwinding(value)
+  local is_open = block.has_worked ~= nil or block:is_pending()
+    or block:phase() == "returned" and not block.frame.settled
+  if not has_ended and is_open then fail(block, value, "a step inside it has failed") end
+  if has_ended and is_open then finish(block) end
+  if not ok then raw_error(value, 0) end
+  if not native.recorded("fact", ended_fact(block)) then
+    native.append("fact", { path = ended_fact(block), value = true }, true)
+  end
+  return value
+end
+
+---@param name string
+---@param options table  DuringOptions
+---@param body function
+---@return any
+return function(name, options, body)
+  local block = Block.new(name, options)
+  frames.refuse_in_read_only("the block", block.path)
+  if native.step_path() then
+    frames.fail("procedure.step_in_step", ('the block "%s" is inside the step "%s"; put the step inside the block'
+      .. " instead"):format(name, native.step_path()))
+  end
+  if run.shardable then run.shardable.check_place("the block", block.path) end
+  frames.claim("cleanup", block.leave_path)
+  for _, kind in ipairs { "enter", "verify", "leave" } do frames.claim("step", block:step_path(kind, 1)) end
+  if run.mode == "plan" then return plan(block, body) end
+  replay.reach("cleanup", block.leave_path)
+  block:rounds()
+  if block.frame.is_left_out then return frames.within(name, body) end
+  table.insert(run.blocks, block)
+  return (run.mode == "settle" and replay_block or run_block)(block, body)
+end

@@ -1,0 +1,254 @@
+#!/usr/bin/env bash
+# ctx:during: a state that holds while a block runs, in a run, a resume, a rollback and `opshost cleanup`.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
+export OPSHOST_STATE=$PWD/state
+
+# pool FIELDS [OPTIONS]: two hosts that are upgraded outside of their pool; further fields of the block, and of the fan-out.
+pool() {
+  rm -f broken-* drained-*
+  procedure_2 'ctx:rolling({ "a", "b" }, { '"${2:-}"' }, function(name)
+  local function is_healthy() return not machine.exists("broken-" .. name) end
+  local function is_drained() return machine.exists("drained-" .. name) ~= nil end
+  ctx:during("drained", { timeout = "50ms", every = "10ms", '"$1"'
+    enter = function() sh("out-" .. name); machine.write_file("drained-" .. name, "") end,
+    leave = function() sh("in-" .. name); machine.delete("drained-" .. name) end,
+  }, function()
+    ctx:step("upgrade", { run = function() sh("up-" .. name) end, undo = function() sh("down-" .. name) end })
+    ctx:step("restart", function() sh("restart-" .. name) end)
+  end)
+end)'
+}
+a="out-a up-a restart-a in-a"
+b="out-b up-b restart-b in-b"
+
+pool 'verify = is_healthy,'
+run plan --page p.lua
+exits 10 "a plan"
+holds "it has enter and leave" test "$(grep -c 'drained (enter)\|drained (leave)' "$TMPDIR/stdout")" -ge 2
+logged ""
+run run p.lua
+exits 0 "a run"
+logged "$a $b"
+run plan --rollback last
+holds "the plan of a rollback enters the block" grep -q 'undo: a/drained (enter) (2)' "$TMPDIR/stdout"
+: >log
+run resume last --rollback
+exits 0 "a rollback enters each block"
+logged "out-b down-b in-b out-a down-a in-a"
+holds "enter and leave do not count as steps without an undo" test -z "$(grep -F '(enter)' "$TMPDIR/stderr")"
+
+pool 'verify = is_healthy,'
+run plan --save plan.json p.lua
+touch fail-restart-b
+run run --as-planned plan.json --yes --on-failure rollback
+exits 2 "a saved plan allows the rollback"
+logged "$a out-b up-b down-b in-b out-a down-a in-a"
+
+echo "== a failed body"
+pool 'verify = is_healthy,'
+touch fail-restart-a broken-a
+run run p.lua
+exits 2 "the body fails"
+mentions '"drained" stays in effect, because a step inside it has failed'
+logged "out-a up-a"
+run show last
+holds "show names it" grep -qF 'a/drained (leave): "drained" stays in effect' "$TMPDIR/stdout"
+run cleanup last
+exits 2 "a clean-up does not return a broken host"
+run resume last --rollback
+exits 2 "nor does a rollback"
+logged "out-a up-a down-a"
+rm broken-a
+run resume last
+exits 0 "the rollback leaves the block when the host is healthy"
+logged "out-a up-a down-a in-a"
+
+pool 'verify = is_healthy,'
+touch fail-restart-a
+run run p.lua
+rm fail-restart-a
+run resume last --in-doubt retry
+exits 0 "a resume does not enter a block that is in effect"
+logged "$a $b"
+
+pool 'verify = is_healthy,'
+touch fail-restart-a
+run run p.lua
+rm fail-restart-a
+run cleanup last
+exits 0 "a clean-up leaves the block of a healthy host"
+run resume last --in-doubt retry
+exits 0 "a resume enters it again, and finished steps stay finished"
+logged "out-a up-a in-a out-a restart-a in-a $b"
+
+pool 'verify = is_healthy,'
+touch broken-a
+run run p.lua
+exits 2 "verify fails"
+logged "out-a up-a restart-a"
+run abandon last --reason test
+holds "abandon names it" grep -qF '"a/drained (leave)" did not run' "$TMPDIR/stdout"
+
+pool ''
+touch fail-restart-a
+run run p.lua
+run cleanup last --yes
+exits 3 "without verify a clean-up asks"
+mentions "cleanup $(basename state/runs/*) --yes --in-doubt continue"
+run resume last --rollback --yes
+exits 3 "and so does a rollback"
+logged "out-a up-a down-a"
+run resume last --in-doubt continue
+exits 0 "the operator has checked the host"
+logged "out-a up-a down-a in-a"
+
+pool 'verify = is_healthy,' 'max_fail = 1'
+touch fail-restart-a broken-a
+run run p.lua
+: >log
+run resume last --rollback
+exits 2 "a rollback begins with the host that is out, and enters no further block"
+logged "down-a"
+run resume last --rollback --skip-step 'a/drained (leave)'
+exits 7 "the operator leaves that host out"
+logged "down-a out-b down-b in-b"
+rm broken-a
+run resume last
+exits 0 "and returns it later"
+logged "down-a out-b down-b in-b in-a"
+
+pool 'verify = is_healthy,' 'serial = 2'
+run run p.lua
+: >log
+run resume last --rollback
+exits 0 "hosts of one batch are rolled back one at a time"
+same "the log" "out down in out down in" "$(cut -d- -f1 log | xargs)"
+
+for catch in 'ctx:try("may fail", block, { "local.exit" })' 'pcall(block)'; do
+  procedure_2 'ctx:rolling({ "a", "b" }, {}, function(name)
+  local function block()
+    ctx:during("drained", { enter = function() sh("out-" .. name) end, leave = function() sh("in-" .. name) end },
+      function() ctx:step("upgrade", function() sh("up-" .. name) end) end)
+  end
+  '"$catch"'
+end)'
+  touch fail-up-a
+  run run p.lua
+  exits 2 "the host counts as failed inside ${catch%%(*}"
+  logged out-a
+  rm fail-up-a
+  run resume last --in-doubt retry
+  logged "out-a up-a in-a out-b up-b in-b"
+done
+
+echo "== active"
+pool 'active = is_drained,'
+touch drained-a
+run run p.lua
+exits 0 "a state that somebody else has set stays"
+mentions '"a/drained" is already in effect, and not by this run'
+run resume last --rollback
+logged "up-a restart-a $b out-b down-b in-b down-a"
+
+pool 'active = is_drained,'
+touch fail-restart-a
+run run p.lua
+rm fail-restart-a drained-a
+run resume last --in-doubt retry
+exits 0 "a state that has ended is entered again, and left once"
+logged "out-a up-a out-a restart-a in-a $b"
+
+echo "== values, and on_failure"
+silence() {
+  procedure_2 'ctx:during("silence", { '"$1"'
+  enter = function() sh "silence"; return #machine.read_file("log") end,
+  leave = function(id) sh("expire-" .. id) end,
+}, function() ctx:step("work", function() sh "one"; sh "two" end) end)'
+}
+silence 'on_failure = "leave",'
+touch fail-two
+run run p.lua
+exits 2 "a silence ends after a failure"
+logged "silence one expire-8"
+rm fail-two
+run resume last --in-doubt retry
+exits 3 "a function does not continue by itself after a leave"
+mentions '`leave` of "silence" has run since'
+: >log
+run resume last --in-doubt continue
+exits 0 "the operator lets it continue"
+logged "silence two expire-8"
+
+silence 'active = function() return false end,'
+touch fail-two
+run run p.lua
+rm fail-two
+run resume last --in-doubt retry
+exits 0 "each value gets its leave"
+logged "silence one silence two expire-20 expire-8"
+
+silence ''
+touch kill-silence
+run run p.lua 2>/dev/null
+run resume last --rollback
+exits 3 "leave never gets an invented value"
+mentions 'needs the value of `enter`'
+run resume last --rollback --in-doubt skip-rest
+exits 0 "the operator ends that state"
+logged silence
+
+procedure_2 'ctx:during("outer", { on_failure = "leave", enter = function() sh "silence" end, leave = function() sh "expire" end },
+  function()
+    ctx:during("inner", { enter = function() sh "out" end, leave = function() sh "in" end, verify = function() return true end },
+      function()
+        ctx:handler("restart", { run = function() sh "restart" end }, function()
+          ctx:step("up", { run = function() sh "up" end, undo = function() sh "down" end })
+        end)
+      end)
+  end)'
+touch fail-restart
+run run p.lua
+rm fail-restart
+run resume last --rollback
+exits 0 "blocks nest, and a handler inside runs before leave"
+logged "silence out up expire silence down restart in expire"
+
+procedure_2 'ctx:cleanup("flag", function() sh("unflag", { repeatable = true }) end)
+ctx:during("drained", { enter = function() sh "out" end, leave = function() sh "in" end },
+  function() ctx:step("up", { repeatable = true, run = function() sh "up" end }) end)
+ctx:step("last", { repeatable = true, run = function() sh "last" end })'
+touch fail-last
+run run p.lua
+rm fail-last
+run resume last
+exits 0 "a step that an outer clean-up has reopened runs inside the block"
+logged "out up in unflag out up in last unflag"
+
+echo "== killed at every point"
+for direction in "" --rollback; do
+  point=0 code=137
+  while ((code == 137)); do
+    point=$((point + 1))
+    procedure_2 'ctx:during("drained", { repeatable = true, verify = function() return true end,
+  enter = function() machine.write_file("pool", "out") end, leave = function() machine.write_file("pool", "in") end,
+}, function()
+  local function install(version) machine.write_file("host", version .. " while " .. machine.read_file("pool")) end
+  ctx:step("up", { run = function() install("new") end, undo = function() install("old") end })
+end)'
+    printf in >pool
+    printf 'old while out' >host
+    OPSHOST_KILL_AT=$point run run p.lua 2>/dev/null
+    code=$status
+    ((code == 137)) || break
+    grep -qs '"k":"start"' state/runs/*/journal.jsonl || continue
+    run resume last $direction
+    same "killed at point $point, then resume $direction" "in $([[ $direction ]] && echo old || echo new) while out" \
+      "$(cat pool) $(cat host)"
+    run runs
+    holds "the run is finished" grep -qE ' (done|rolled_back) ' "$TMPDIR/stdout"
+  done
+  holds "it was killed at many points" test "$point" -gt 10
+done
+finish

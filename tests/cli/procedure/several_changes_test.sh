@@ -1,0 +1,286 @@
+#!/usr/bin/env bash
+# api = 2: a function with several changes continues at its first unfinished one, or asks before it sends anything.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
+export OPSHOST_STATE=$PWD/state
+
+# fails_at NAME: a run in which that command fails, after which it would work.
+fails_at() {
+  touch "fail-$1"
+  run run p.lua
+  exits 2 "the command $1 fails"
+  rm "fail-$1"
+}
+asks() {
+  run resume last "${@:2}"
+  exits 3 "the resume asks"
+  mentions "$1"
+}
+
+three='ctx:step("three", function() sh "a"; sh "b"; sh "c" end)'
+procedure_2 "$three"
+run plan p.lua
+exits 10 "a plan has all changes"
+run run p.lua
+exits 0 "several changes in one function"
+logged "a b c"
+holds "older versions cannot resume it" grep -q '"format":6' state/runs/*/journal.jsonl
+
+procedure_2 'ctx:step("three", function() machine.run { "true" }; machine.run { "false" } end)'
+run run p.lua
+run resume last
+exits 3 "a failed change is a question"
+hide_ids
+same "the question" 'opshost: p.lua:8: The step "three" has a change that is not repeatable, and that has failed or may have been applied:
+  finished:   local.run({"true"}): succeeded
+  unfinished: local.run({"false"}): it ran and failed: local.exit
+Valid answers:
+  retry      send the unfinished change again, and continue
+             opshost resume RUN --in-doubt retry
+  skip       the unfinished change is done: continue after it
+             opshost resume RUN --in-doubt skip
+  restart    run the whole function of this step again, including its finished changes
+             opshost resume RUN --in-doubt restart
+  skip-rest  you have done the rest by hand: treat the whole step as done
+             opshost resume RUN --in-doubt skip-rest
+  stop       change nothing
+There is no terminal to ask what to do. Check the state, then run one of these commands [answer.needed]' \
+  "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /answer.needed/q' "$TMPDIR/stderr")"
+
+for answer in "retry a b c" "skip a c" "restart a a b c" "skip-rest a"; do
+  procedure_2 "$three"
+  fails_at b
+  run resume last --in-doubt "${answer%% *}"
+  exits 0 "--in-doubt ${answer%% *}"
+  logged "${answer#* }"
+done
+
+procedure_2 "$three"
+fails_at b
+touch fail-c
+run resume last --in-doubt retry
+rm fail-c
+run resume last --in-doubt retry
+exits 0 "a function continues twice"
+logged "a b c"
+
+procedure_2 'ctx:step("mixed", function() sh "a"; sh("b", { repeatable = true }); sh("c", { repeatable = true }) end)'
+fails_at c
+run resume last
+exits 0 "repeatable changes after the last unrepeatable one are sent again without a question"
+logged "a b b c"
+
+procedure_2 'ctx:step("retried", { retry = { times = 2, wait = "1ms" }, run = function(s)
+  sh "a"; machine.run({ "test", "-e", "second" }, { repeatable = true, accept = "any" })
+  if s.attempt == 1 then machine.stat("missing") end
+  sh "b" end })'
+run run p.lua
+exits 0 "the option retry continues too"
+logged "a b"
+
+procedure_2 'local step = ctx:step("values", function()
+  local first = sh "a"
+  local ok, failure = pcall(sh, "b")
+  sh(first.stdout:match("%a") .. "-" .. tostring(ok) .. "-" .. failure.code .. "-" .. failure.detail.exit_code)
+  sh "d"
+  return first.exit_code
+end)
+ctx:step("uses it", function() sh("value-" .. step.value) end)'
+touch fail-b
+fails_at d
+run resume last --in-doubt retry
+exits 0 "finished changes return their results and raise their errors"
+logged "a a-false-local.exit-1 d value-0"
+
+procedure_2 'ctx:step("account", { done = function() return machine.read_file("log") ~= "" end,
+  run = function() sh "create"; sh "grant" end })'
+fails_at grant
+asks "unfinished: "
+run resume last --in-doubt retry
+exits 0 "done does not hide a failed second change"
+logged "create grant"
+
+procedure_2 'ctx:step("edit", function()
+  local edit = machine.edit("conf", function(text) return text .. "more" end)
+  sh "a"; sh(edit.changed and "changed" or "unchanged") end)'
+printf old >conf
+fails_at a
+run resume last --in-doubt retry
+exits 0 "a helper is one call, whose own reads do not count"
+same "the file" oldmore "$(cat conf)"
+logged "a changed"
+
+echo "== continuing could be wrong"
+procedure_2 'ctx:step("reads", function() local size = #machine.read_file("log"); sh "a"; sh("b"); sh("size-" .. size) end)'
+fails_at b
+asks "it calls local.read_file before a finished change" --in-doubt retry
+logged a
+run resume last --in-doubt continue
+exits 0 "the operator accepts the read"
+logged "a b size-2"
+
+procedure_2 'ctx:step("reads later", function() sh "a"; machine.read_file("log"); sh "b" end)'
+fails_at b
+run resume last --in-doubt retry
+exits 0 "a read after the finished changes is no obstacle"
+
+procedure_2 'local first = machine.read_file("first")
+ctx:step("differs", function() sh(first); sh "b" end)'
+printf a >first
+fails_at b
+printf other >first
+asks "its call 1 was local.run" --in-doubt retry
+asks "its call 1 was local.run" --in-doubt retry --edited
+logged a
+run resume last --in-doubt restart
+exits 0 "restart ends it"
+logged "a other b"
+
+procedure_2 'local second = machine.read_file("second")
+ctx:step("differs", function() sh "a"; sh(second) end)'
+printf b >second
+fails_at b
+printf other >second
+asks "its call 2 was local.run" --in-doubt retry
+asks "its call 2 was local.run" --in-doubt retry
+run resume last --in-doubt retry --edited
+exits 0 "with --edited the unfinished change may differ"
+logged "a other"
+
+procedure_2 'local is_short = machine.exists("short")
+ctx:step("returns", function() sh "a"; if not is_short then sh "b" end end)'
+fails_at b
+touch short
+asks "it now returns before local.run" --in-doubt retry
+
+procedure_2 'ctx:step("fan-out", function() ops.each({ "a", "b" }, { parallel = 1 }, function(name) sh(name) end) end)'
+fails_at b
+asks "inside a fan-out" --in-doubt retry
+asks "inside a fan-out" --in-doubt skip
+logged a
+
+procedure_2 'ctx:cleanup("start", function() sh("start", { repeatable = true }) end)
+ctx:step("migrate", function() sh "stop"; sh "migrate" end)'
+fails_at migrate
+asks "a clean-up has run since" --in-doubt retry
+run resume last --in-doubt restart
+exits 0 "after a clean-up the operator restarts"
+logged "stop start start stop migrate start"
+
+procedure_2 'ctx:step("long", function()
+  local long = machine.run { "seq", "20000" }
+  sh("code-" .. long.exit_code); sh "b"
+  if machine.exists("uses") then sh("bytes-" .. #long.stdout) end
+  return long
+end)'
+fails_at b
+run resume last --in-doubt retry
+exits 0 "a long output that the function does not use"
+logged "code-0 b"
+rm -r state && : >log && touch uses
+fails_at b
+asks "which the journal has only in part" --in-doubt retry
+logged "code-0 b"
+
+procedure_2 'ctx:step("skipped", function() sh("got-" .. sh("a").exit_code) end)'
+fails_at a
+asks "which the journal does not have" --in-doubt skip
+logged ""
+
+procedure_2 'ctx:step("callback", function()
+  local old
+  machine.edit("conf", function(text) old = text; return "new" end)
+  sh "a"; sh("was-" .. old) end)'
+printf old >conf
+fails_at a
+asks "a callback of local.edit may have set variables" --in-doubt retry
+
+procedure_2 'local password = ops.secret.env("PASSWORD")
+ctx:step("masked", function() sh("a", { env = { PASSWORD = password } }); sh "b" end)'
+PASSWORD=first-password fails_at b
+holds "the journal has no password" test -z "$(grep -r first-password state)"
+PASSWORD=other-password asks "its call 1 was local.run" --in-doubt retry
+mv state/runs/*/digest-key key
+PASSWORD=first-password asks "the key for comparing them is missing here" --in-doubt retry
+mv key "$(echo state/runs/*)/digest-key"
+PASSWORD=first-password run resume last --in-doubt retry
+exits 0 "a masked call is compared by its digest"
+logged "a b"
+
+procedure_2 'ctx:step("rejects", function() if sh("a").stdout:find("done") then error("bad output") end end)'
+run run p.lua
+asks "with the recorded results of its changes it fails again"
+
+procedure_2 "$three"
+fails_at b
+sed -i 's/api = 2/api = 1/' p.lua
+asks "it began with api = 2, and the procedure now has api = 1" --edited --in-doubt retry
+logged a
+
+procedure_2 'ctx:rolling({ "x", "y" }, { serial = 2 }, function(name)
+  ctx:step("both", function() sh(name .. 1); sh(name .. 2) end)
+end)'
+touch fail-x2 fail-y2
+run run p.lua
+rm fail-*
+run resume last --in-doubt restart
+same "restart names no step yet" "x1 y1" "$(sort log | xargs)"
+run resume last --in-doubt restart
+same "restart is for one step" 4 "$(wc -l <log)"
+
+echo "== undos"
+undo='ctx:step("migrate", { run = function() sh "migrate" end, undo = function() sh "drop"; sh "restore" end })'
+procedure_2 "$undo"
+run run p.lua
+touch fail-restore
+run resume last --rollback
+rm fail-restore
+run resume last --in-doubt retry
+exits 0 "an undo continues"
+logged "migrate drop restore"
+
+procedure_2 "$undo"'
+ctx:step("fails", function() sh "fails" end)'
+sed -i 's/api = 2/api = 1/' p.lua
+touch fail-fails
+run run p.lua --on-failure rollback
+mentions 'the step "undo: migrate" was not begun, because it would stop halfway: local.run follows local.run'
+logged migrate
+sed -i 's/api = 1/api = 2/' p.lua
+run resume last --rollback --edited
+exits 0 "api = 1 refuses that undo before its first change, and api = 2 runs it"
+logged "migrate drop restore"
+
+procedure_2 'local names = { "wrong", "right" }
+ctx:step("once", { run = function() sh "run" end, undo = function() print("undoing"); sh(table.remove(names)) end })'
+sed -i 's/api = 2/api = 1/' p.lua
+run run p.lua
+run resume last --rollback
+exits 0 "that check leaves no trace in an undo that it accepts"
+prints undoing
+logged "run right"
+
+echo "== killed at every point"
+point=0 code=137 asked=0
+while ((code == 137)); do
+  point=$((point + 1))
+  procedure_2 'ctx:step("three", function() sh "a"; machine.edit("conf", function(text) return text .. "x" end); sh "c" end)'
+  : >conf
+  OPSHOST_KILL_AT=$point run run p.lua 2>/dev/null
+  code=$status
+  ((code == 137)) || break
+  grep -qs '"k":"start"' state/runs/*/journal.jsonl || continue
+  run resume last
+  if ((status == 3)); then
+    asked=$((asked + 1))
+    case $(grep -m 1 unfinished: "$TMPDIR/stderr") in
+      *'"a"'*) grep -q a log ;; *'"c"'*) grep -q c log ;; *) test -s conf ;;
+    esac && answer=skip || answer=retry
+    run resume last --in-doubt "$answer"
+  fi
+  same "killed at point $point" "a c x" "$(cat log conf | xargs)"
+done
+exits 0 "a run with fewer than $point points"
+holds "it was killed at many, and asked at some" test "$point" -gt 10 -a "$asked" -gt 0
+finish
