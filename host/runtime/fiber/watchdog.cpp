@@ -181,7 +181,9 @@ void Watchdog::look_at_script() {
     reported_ = false;
     return;
   }
-  if (signal_.load() != 0) lua::request_interrupt(StopReason::interrupted);
+  // A script that only waits for the CPU is on its way to its clean-ups, which an interruption would skip.
+  constexpr auto kSpinning = std::chrono::milliseconds(20);
+  if (signal_.load() != 0 && used - running_since_ >= kSpinning) lua::request_interrupt(StopReason::interrupted);
   const auto deadline = heartbeat.deadline_ns.load(std::memory_order_relaxed);
   if (deadline != 0 && now.time_since_epoch().count() >= deadline) lua::request_interrupt(StopReason::deadline);
   if (!reported_ && used - running_since_ >= kReportAfter && heartbeat.many_fibers.load(std::memory_order_relaxed)) {
