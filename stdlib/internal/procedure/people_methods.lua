@@ -55,7 +55,7 @@ return function(module, method)
     run = function(name, options) native.internal("procedure/manual")(name, options) end }
   method { "secret",
     params = { { "name", "string", "its name" }, { "options", "SecretOptions?", "its length and characters" } },
-    returns = "secret", waits = true, raises = { "answer.needed", "procedure.refused", "procedure.path_used" },
+    returns = "secret", raises = { "answer.needed", "procedure.refused", "procedure.path_used" },
     doc = "Generate a password once; a resume and a rollback get the same one, and `opshost show` names its file",
     run = function(name, options) return native.internal("procedure/generated_secret").get(name, options) end }
 end

@@ -206,4 +206,19 @@ not_run failures 'hosts locked' "it is a table"
 not_run one-liners triage.site "its result depends on this machine; tests/project/try_test.sh runs it"
 not_run resuming 'a difference' "it is a table"
 
+# in_procedure TOPIC FRAGMENT: the example is the body of asks.lua.
+in_procedure() {
+  take "$1" "$2"
+  printf '%s\n' 'return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx)' \
+    "$example" 'end }' >asks.lua
+}
+in_procedure secrets ctx:secret
+run run asks.lua
+exits 0 "help secrets: ctx:secret"
+in_procedure questions ctx:manual
+run run asks.lua --yes --answer ticket=CHG-42
+exits 3 "help questions: the choice has no answer"
+EXIT=3 run_line questions 'opshost resume'
+holds "  goes on to the next question" grep -q '"downtime" needs an answer' "$TMPDIR/stderr"
+
 finish_examples
