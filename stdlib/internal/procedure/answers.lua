@@ -131,8 +131,8 @@ end
 --- Raises the error of a question without a terminal. Its last line is no command, because the error code follows it.
 ---@param asked procedure.Question
 function answers.refuse(asked)
-  local choices = asked.kind == "confirm" and { "yes" } or asked.choices
-  local has_placeholder = not choices or #choices > MOST_COMMANDS
+  local choices = asked.kind == "confirm" and { "yes" } or asked.choices or {}
+  local has_placeholder = not choices[1] or #choices > MOST_COMMANDS
   fail("answer.needed", ('the question "%s" needs an answer: %s\nThere is no terminal. %s. %s:\n%s'):format(asked.path,
     asked.shown or asked.text, answers.valid_text(asked),
     has_placeholder and "Put yours in place of ANSWER" or "Answer with",

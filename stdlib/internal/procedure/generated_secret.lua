@@ -115,10 +115,12 @@ end
 ---@return string
 local function supplied(path, reference, check)
   local value = native.reveal(native.globals.require("ops.secret").from(reference))
-  if check_of(value) == check then return value end
-  fail("procedure.refused", ('the value from %s is not the secret "%s" that the run has generated; nothing that'
-    .. " depends on it was started. Give the content of the file that `opshost show %s` names"):format(reference, path,
-    native.run_folder().id))
+  if check_of(value) ~= check then
+    fail("procedure.refused", ('the value from %s is not the secret "%s" that the run has generated; nothing that'
+      .. " depends on it was started. Give the content of the file that `opshost show %s` names"):format(reference,
+      path, native.run_folder().id))
+  end
+  return value
 end
 
 --- The value of an earlier process; nil: it is not available, and the process may continue without it.

@@ -167,6 +167,7 @@ end
 
 ---@param name string
 ---@param options table
+---@return nil
 local function manual(name, options)
   local path = question.path_of(name)
   if options.undo and native.step_path() then
