@@ -38,7 +38,9 @@ template <class T>
 void declare_execute(HandleBuilder<T>& type) {
   type.change("execute", &T::execute,
               {{"sql", "one statement"},
-               {"values", "one value for each ? in it, also in CHANGE MASTER and IDENTIFIED BY; may be secrets"},
+               {"values",
+                "one value for each ? in it, also in CHANGE MASTER and in every statement on accounts and roles (`DROP "
+                "USER ?@?`, `GRANT ALL ON ?.* TO ?`); may be secrets"},
                {"options", "options of the statement"}},
               "Execute a statement that changes data", Says{"execute {sql}[ with {values}]"}, kConnects, kRuns,
               kChanges, Reach::anything,
@@ -200,8 +202,9 @@ void declare(Module& module) {
   module.reads(Reach::servers);
   module.doc(
       "A client for MySQL and MariaDB servers. A connection opens on first use; each call takes a free one from a pool "
-      "for the same arguments, so calls of several fibers run in parallel. Values are bound by the server, never put "
-      "into the text. MySQL 8 refuses bound text that a column cannot hold, where the mysql client may store it with "
+      "for the same arguments, so calls of several fibers run in parallel. Values are bound by the server. In "
+      "statements on accounts, roles and replication, where it binds none, opshost escapes them. MySQL 8 refuses bound "
+      "text that a column cannot hold, where the mysql client may store it with "
       "\"?\".\n\n"
       "Unlike in the mysql client, SET and USE belong in `session()`: outside of it they stay on one connection, and "
       "affect some later calls but not others.\n\n"

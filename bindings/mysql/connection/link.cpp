@@ -242,9 +242,13 @@ void Link::set_access(Access access) {
 void Link::begin_query(const std::string& statement, const ValueList& values) {
   connector();
   check_size(statement, values);
-  if (!values.empty()) prepare_variables(statement, values);
+  const auto with_literals =
+      values.empty() ? std::nullopt : with_literal_values(*native_, statement, values, backslash());
+  const bool binds = !values.empty() && !with_literals;
+  if (binds) prepare_variables(statement, values);
   result_of_ = statement;
-  begin_result([&] { values.empty() ? send_text(statement) : execute_with_variables(statement, values); });
+  const std::string& text = with_literals ? *with_literals : statement;
+  begin_result([&] { binds ? execute_with_variables(statement, values) : send_text(text); });
 }
 
 void Link::begin_result(const std::function<void()>& send) {

@@ -1,5 +1,5 @@
 #pragma once
-// Values for the statements in which a server binds none: those of replication and accounts, which take passwords.
+// Values for the statements in which a server binds none: those of replication, accounts and roles.
 #include <optional>
 #include <string>
 
