@@ -113,6 +113,7 @@ local function quoted(text) return "'" .. text:gsub("'", [['\'']]) .. "'" end
 ---@class mysql.ClientCall
 ---@field program string "mysql" or "mysqldump"
 ---@field purpose string? added to its name, so that a saved plan holds the run to it
+---@field words string? its line in a plan
 ---@field script string
 ---@field before string[] arguments before those of the connection
 ---@field after string[]
@@ -176,10 +177,12 @@ function client.run(db, call, options)
     end
   end
   local via = route.via(db)
+  native.push_scope { caller = call.words, caller_says_all = true }
   local ok, result = native.pcall(function()
     if via then return via:run(argv, settings) end
     return native.globals.require("local").run(argv, settings)
   end)
+  native.pop_scope()
   if ok then return result end
   if not native.is_error(result) or not (FAILURES[result.code] or TIMEOUTS[result.code]) then error(result, 0) end
   if TIMEOUTS[result.code] then

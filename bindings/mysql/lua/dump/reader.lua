@@ -10,6 +10,9 @@
 --   generated TABLE.COLUMN    it has values for a generated column; a mysqldump of another product writes them
 --   missing TABLE.COLUMN      it has no values for a stored column; an older mysqldump leaves them out
 --   database NAME             of each USE
+--   drop LINE NAME            with $replace: the first CREATE DATABASE of each database but the server's own
+--   not_created NAME          with $replace: it has tables for a database before it creates it; "-": for no database
+--   restarts LINE             with $replace: another dump begins there, although the one before it has not ended
 --   foreign LINE NAME         the first statement for another database than $only_database, or trigger or sequence
 --                             outside of the current one, which is $database at first
 --   position PRODUCT GTIDS    also from a comment; `late yes`: it comes after the tables; `history GTIDS`
@@ -60,7 +63,8 @@ s/^CHANGE MASTER TO MASTER_/-- &/
 s/^CHANGE REPLICATION SOURCE TO SOURCE_/-- &/'
 read_dump() {
   facts=$({ unpack <"$1" || printf '\n%s\n' '-- opshost: damaged'; } |
-    only_database=${only_database:-} database=${database:-} stop_at=${stop_at:-0} compact=${compact:-} awk '
+    only_database=${only_database:-} database=${database:-} stop_at=${stop_at:-0} compact=${compact:-} \
+    replace=${replace:-} awk '
     function name_in(text) { match(text, /`([^`]|``)*`/); return substr(text, RSTART, RLENGTH) }
     function once(line) { if (!(line in told)) { told[line]; print line } }
     function unquoted(name,  quote) {
@@ -92,6 +96,14 @@ read_dump() {
           concerns(used = name, only)
         }
       }
+    }
+    function is_system(name) {
+      return tolower(name) ~ /^(mysql|sys|(information|performance)_schema|ndbinfo|mysql_innodb_cluster_metadata)$/
+    }
+    function note_creation(name) {
+      concerns(name, only)
+      if (!(name in created) && !is_system(name)) print "drop " NR " " name
+      created[name]
     }
     function note_collations(text,  name) {
       gsub(/\047[^\047]*\047|`[^`]*`/, "", text)
@@ -131,6 +143,7 @@ read_dump() {
     }
     BEGIN {
       only = ENVIRON["only_database"]; used = ENVIRON["database"]; stop_at = ENVIRON["stop_at"] + 0
+      replaces = ENVIRON["replace"] != ""
       is_dump = is_compact = ENVIRON["compact"] != ""
     }
     stop_at && NR > stop_at { exit }
@@ -152,6 +165,7 @@ read_dump() {
     substr($0, size) == "\r" { $0 = substr($0, 1, size - 1); if (NR == 1) is_crlf = 1 }
     NR == 1 && substr($0, 1, 3) == "\357\273\277" { $0 = substr($0, 4) }
     !tables && /^-- (MySQL|MariaDB) dump / { is_dump = has_header = 1 }
+    replaces && !in_routine && /^-- (MySQL|MariaDB) dump / { if (is_open) print "restarts " NR; is_open = 1 }
     /^--/ { has_comments = 1 }
     # With --skip-comments, a dump begins by saving settings, and ends by putting them back.
     NR < 16 && !has_comments && /^\/\*!40014 SET @OLD_UNIQUE_CHECKS=/ { is_dump = has_header = is_bare = 1 }
@@ -180,7 +194,7 @@ read_dump() {
       count = 0
     }
     is_dump && (/^INSERT / || /^REPLACE /) { next }
-    /^-- Dump completed/ { tail = size + 1 }
+    /^-- Dump completed/ { tail = size + 1; is_open = 0 }
     $0 == "-- opshost: damaged" { print "damaged yes" }
     purged != "" || /^(-- )?SET @@GLOBAL\.GTID_PURGED *=/ {
       if (/^SET /) once("purges yes")
@@ -209,6 +223,10 @@ read_dump() {
         concerns(database_in(substr(rest, 1, RLENGTH - 1)), used)
     }
     is_dump && in_routine { next }
+    replaces && is_dump && /^CREATE DATABASE [^`;]*`.*`/ { note_creation(unquoted(name_in($0))) }
+    replaces && /^(DROP TABLE|CREATE TABLE) / && !(used in created) && !is_system(used) {
+      once("not_created " (used == "" ? "-" : used))
+    }
     name_follows && NF { name_follows = 0; $0 = "use " $0 }
     !in_table {
       lower = tolower($0)

@@ -2,6 +2,7 @@
 local native = ...
 
 local client = native.internal("mysql/dump/client")
+local replaced = native.internal("mysql/dump/replaced")
 local replication = native.internal("mysql/replication")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
@@ -14,6 +15,10 @@ local SCRIPT = native.internal("mysql/dump/restore_script")
 module.record("RestoreOptions", "How to restore", {
   { "database", "string", "the only database to restore into; a dump that names another one (USE) is refused. Default: "
     .. "those that the dump names, else the connection's" },
+  { "replace", "boolean", "true: drop each database that the dump creates before loading it, so that newer tables are "
+    .. "removed too. Nothing is dropped until all checks have passed; only `sha256` finds all damage in a plain "
+    .. "file. Needs a dump that was made with `databases` or `all_databases`. System databases such as `mysql` are "
+    .. "never dropped. Such a restore is repeatable, unless it is a seed", default = false },
   { "position", '"seed"|"ignore"|"keep"', "seed: make the server ready for replicate_from. The dump is loaded "
     .. "without the binary log and with its events disabled, and the server gets its GTID position. ignore: skip the "
     .. "dump's statements that set a position or switch the binary log off. keep: run these statements, although "
@@ -38,6 +43,7 @@ module.record("RestoreResult", "The result of a restore", {
   { "size", "integer", "bytes of the file", required = true },
   { "binary_log", "boolean", "false: a seed, or the dump switches the binary log off (SET sql_log_bin = 0), as "
     .. "mysqldump does with GTIDs; then replicas do not get the restored data", required = true },
+  { "replaced", "string[]", "with `replace`: the first 200 dropped databases; `check_only` lists them too" },
   { "position", "string", "after a seed: the GTIDs that the server has now" },
   { "duration", "duration", "how long it took", required = true },
 })
@@ -177,6 +183,19 @@ local REFUSALS = {
       .. "at %s, but on this server at %s, so they would not stay current"):format(name, seen, limit),
       "Dump again without --skip-tz-utc"
   end,
+  [86] = function(result)
+    local line = said(result, "restarts")
+    if line then
+      return "mysql.incomplete_dump", "is incomplete: it breaks off, and another dump begins in line " .. line
+    end
+    return "mysql.incomplete_dump", "is damaged: it has NUL bytes", "If they belong to it, pass its `sha256`"
+  end,
+  [87] = function(result)
+    local name = said(result, "not_created")
+    return "mysql.incompatible_dump", (name == "" or name == "-") and "does not create a database for `replace` to drop"
+      or ("has tables of the database %q, but does not create it, as `replace` requires"):format(name),
+      'Dump with `databases = { "NAME" }` (mysqldump --databases), or restore without `replace`'
+  end,
 }
 local UNREADABLE, NOT_SEEDED = 66, 80
 
@@ -184,7 +203,8 @@ local UNREADABLE, NOT_SEEDED = 66, 80
 ---@param db table
 ---@param path string
 ---@param result table
-local function report_failure(db, path, result)
+---@param options table
+local function report_failure(db, path, result, options)
   local failure = client.failure_of(result)
   if result.exit_code == NOT_SEEDED then
     failure.line = nil
@@ -200,13 +220,15 @@ local function report_failure(db, path, result)
   if number then
     failure.table, failure.tables_done = name:sub(2, -2):gsub("``", "`"), tonumber(number) - 1
     text = ("%s; it stopped in line %d of %d. Restored tables: %d of %d; %s may be missing or incomplete, and later "
-      .. "ones were not touched"):format(text, failure.line, failure.lines, failure.tables_done, failure.tables, name)
+      .. "ones were not %s"):format(text, failure.line, failure.lines, failure.tables_done, failure.tables, name,
+      options.replace and "loaded" or "touched")
   elseif failure.line and failure.lines then
     text = ("%s; it stopped in line %d of %d%s"):format(text, failure.line, failure.lines,
       failure.tables > 0 and ", before the first table" or "")
   else
     text = text .. client.progress_of(result)
   end
+  if options.replace then text = text .. replaced.after_failure(result, failure.line) end
   if failure.message:find("GTID_PURGED", 1, true) or failure.message:find("gtid_slave_pos", 1, true) then
     text = text .. '. The dump sets a GTID position: pass `position = "ignore"`, or "seed" for a new replica'
   end
@@ -228,7 +250,7 @@ local function check_result(db, path, result, options, database)
     local name, what, advice = REFUSALS[code](result, options, database)
     fail(db, name, ("the dump %q %s; nothing was sent%s"):format(path, what, advice and ". " .. advice or ""))
   elseif code ~= 0 or not said(result, "done") then
-    report_failure(db, path, result)
+    report_failure(db, path, result, options)
   end
 end
 
@@ -239,7 +261,7 @@ local function purpose_of(options)
   if options.check_only then return "check only" end
   -- "keep" is what the plans of earlier versions have without a purpose.
   local parts = { options.position ~= "keep" and options.position or nil }
-  for _, name in ipairs { "discard_history", "drop_definers", "compact" } do
+  for _, name in ipairs { "discard_history", "drop_definers", "compact", "replace" } do
     parts[#parts + 1] = options[name] and name:gsub("_", " ") or nil
   end
   return parts[1] and table.concat(parts, ", ")
@@ -253,13 +275,14 @@ return module.fn { "restore",
   },
   says = "[check_only?only check that it is possible to ]run the SQL file {path}[ in {database}]"
     .. "[, and {position} its GTID position][discard_history?, after deleting the server's binary logs]"
-    .. "[drop_definers?, without its DEFINER clauses]",
+    .. "[drop_definers?, without its DEFINER clauses][replace?, after dropping the databases that it creates]",
   returns = "RestoreResult", effect = "change", touches = "the server", waits = true, timeout = "1h",
   raises = { "mysql.restore", "mysql.incomplete_dump", "mysql.incompatible_dump", "mysql.other_database",
     "mysql.cannot_seed", "mysql.has_replicas", "mysql.no_gtid", "mysql.dump_file", "mysql.no_client", "mysql.timeout" },
   doc = "Restore a dump with the mysql client, until the first error. It first reads the whole file, and refuses an "
     .. "incomplete dump, or one that needs a collation, an SQL mode, a packet size or a privilege that the server "
-    .. "would refuse, or that would not reach the server's replicas. Tables that the dump does not have stay",
+    .. "would refuse, or that would not reach the server's replicas. Tables that the dump does not have stay, "
+    .. "unless `replace` is set",
   run = function(db, path, options)
     refuse_plain(db, "restore")
     if not native.is_unknown(options.sha256) and options.sha256 == "" then
@@ -269,19 +292,27 @@ return module.fn { "restore",
     if options.discard_history and not is_seed then
       fail(db, "usage.argument", '`discard_history` needs `position = "seed"`; without it the server gets no position')
     end
+    if options.replace and options.compact and not (options.size or options.sha256) then
+      fail(db, "usage.argument", "`replace` with `compact` needs `size` or `sha256`: such a dump has no last line that "
+        .. "shows it to be complete")
+    end
     local database = options.database or database_of(db)
+    -- After a crash the database may be missing, and a login that selects it would fail.
+    local selected = options.replace and "" or database
     local variables = is_seed and seed_variables(db, options.check_only) or {}
-    for _, name in ipairs { "check_only", "discard_history", "drop_definers", "compact" } do
+    for _, name in ipairs { "check_only", "discard_history", "drop_definers", "compact", "replace" } do
       variables[name] = options[name] and "yes" or ""
     end
     variables.only_database, variables.position = options.database or "", options.position or ""
-    variables.database = database
+    variables.database = selected
     local result = client.read_file(db, { program = "mysql", script = SCRIPT, variables = variables,
       purpose = purpose_of(options),
+      words = options.replace and not options.check_only and native.is_plan()
+        and replaced.words(db, path, options) or nil,
       before = { path, options.size and ("%d"):format(options.size) or "", options.sha256 or "",
         "--default-character-set=utf8mb4", "--binary-mode", "--batch", "--max-allowed-packet=1G" },
-      after = { database ~= "" and "--database=" .. database or nil },
-      repeatable = options.repeatable or options.check_only }, options)
+      after = { selected ~= "" and "--database=" .. selected or nil },
+      repeatable = options.repeatable or options.check_only or options.replace and not is_seed }, options)
     if native.is_plan() then return native.unknown("what was restored") end
     check_result(db, path, result, options, database)
     local named = said(result, "database")
@@ -295,6 +326,7 @@ return module.fn { "restore",
     end
     local size, log = said(result, "done"):match("^(%d+)(.*)$")
     return { size = tonumber(size), binary_log = log == "", duration = result.duration,
+      replaced = options.replace and replaced.names(result) or nil,
       position = is_seed and not options.check_only and native.internal("mysql/gtid").union(said(result, "position"))
         or nil }
   end,

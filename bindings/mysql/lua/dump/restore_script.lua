@@ -1,8 +1,8 @@
 -- The shell script of mysql.restore.
 
 -- Arguments: FILE SIZE SHA256, then those of mysql. An empty SIZE or SHA256 is not checked. Variables: database,
--- only_database, position, check_only, compact, drop_definers, and those of seed_variables. All checks are made here,
--- because a resume that finds the script's result must not repeat them on the restored server.
+-- only_database, position, check_only, compact, drop_definers, replace, and those of seed_variables. All checks are
+-- made here, because a resume that finds the script's result must not repeat them on the restored server.
 return [==[
 client=$(command -v mysql || command -v mariadb) || exit 69
 file=$1 size=$2 sum=$3
@@ -26,6 +26,12 @@ if [ -n "$sum" ]; then
 fi
 refuse() { printf '%s\n' "$2"; exit "$1"; }
 [ -z "$(fact foreign)" ] || refuse 75 "foreign $(fact foreign)"
+if [ -n "$replace" ]; then
+  [ -z "$(fact restarts)" ] || refuse 86 "restarts $(fact restarts | head -n 1)"
+  # mysqldump escapes NUL bytes. A crash or a sparse copy leaves them in place of the data.
+  [ -n "$sum" ] || [ "$(unpack <"$file" 2>/dev/null | tr -cd '\000' | head -c 1 | wc -c)" -eq 0 ] || exit 86
+  [ -n "$(fact drop)" ] && [ -z "$(fact not_created)" ] || refuse 87 "not_created $(fact not_created | head -n 1)"
+fi
 
 # A table is dropped before it is created, so a statement that the server refuses loses it. Find those first.
 echo "checking yes"
@@ -110,10 +116,16 @@ if [ "$position" = seed ]; then
 $edits"
   log=" unlogged" session="sql_log_bin = 0,"
 fi
-[ -z "$check_only" ] || { echo "done $seen$log"; exit; }
+list_replaced() { fact drop | head -n 200 | sed 's/^[0-9]* /replaced /'; }
+[ -z "$check_only" ] || { list_replaced; echo "done $seen$log"; exit; }
 # The position is set last: after a failure the server must not claim the dump's transactions, nor its earlier ones.
 [ "$position" != seed ] || ask "$forget" "$@"
 
+# Each database is dropped in the line that creates it: with the dump's settings for foreign keys and the binary log,
+# and only after the databases before it were loaded. The first CREATE fails if the account could not create it again.
+drop='s/^CREATE DATABASE [^`]*\(\(`[^`]*`\)\{1,\}\)/CREATE DATABASE IF NOT EXISTS \1; DROP DATABASE \1; &/'
+[ -z "$replace" ] || edits="$(fact drop | while read -r line _; do printf '%s%s\n' "$line" "$drop"; done)
+$edits"
 [ -z "$repairs" ] || edits="$repairs
 $edits"
 if [ -n "$drop_definers" ]; then
@@ -165,12 +177,14 @@ case $code:$answer in
   *)
     printf '%s\n' "$answer" | grep -av -e "$unread" -e ': Broken pipe' >&2 || :
     echo "at $(place)"
+    fact drop | head -n 200 | sed 's/^/drop /'
     printf 'lines %s\ntables %s\n' "$(fact lines)" "$(fact tables)"
     stop_at=$(printf '%s\n' "$answer" | sed -n 's/^ERROR [0-9]* ([0-9A-Z]*) at line \([0-9]*\).*/\1/p' | tail -n 1)
     if [ -n "$stop_at" ]; then read_dump "$file" 2>/dev/null; fact reached | sed 's/^/reached /'; fi
     exit "$code"
 esac
 fact database | head -n 200 | sed 's/^/database /'
+list_replaced
 if [ "$position" = seed ]; then
   # A dump of the database mysql has the accounts, and the table in which the server keeps its GTIDs.
   # Before MySQL 8 it also has the table of events, with their status on the primary.

@@ -1,0 +1,79 @@
+-- The databases that mysql.restore drops with `replace`: for its plan, its result and its errors.
+local native = ...
+
+local client = native.internal("mysql/dump/client")
+local route = native.internal("mysql/route")
+
+local replaced = {}
+
+local LIST = [[
+set -eu
+export LC_ALL=C
+replace=yes format=$(format_of "$2")
+read_dump "$2"
+fact drop | sed 's/^[0-9]* /replaced /'
+]]
+
+--- The names that the script has printed.
+---@param result table
+---@return string[]
+function replaced.names(result)
+  local names = {}
+  for name in ("\n" .. result.stdout):gmatch("\nreplaced ([^\n]*)") do names[#names + 1] = name end
+  return names
+end
+
+--- Empty if the dump cannot be read now: an earlier step may create it, and a large one takes too long.
+---@param db table
+---@param path string
+---@param options table
+---@return string[]
+local function names_in_plan(db, path, options)
+  local via = not options.local_file and route.via(db)
+  local script = "{\n" .. native.internal("mysql/dump/reader") .. LIST .. "}\n"
+  native.push_scope { watched = true, filled = { "preview" } }
+  local ok, result = native.pcall(native.internal("place").call, via or native.globals.require("local"), "read",
+    { "sh", "-s", "list the databases of the dump", path },
+    { stdin = native.hidden_text(script, "the script"), timeout = 60, as_user = via and route.user(db) or nil })
+  native.pop_scope()
+  if not ok and (native.is_stop(result) or not native.is_error(result)) then error(result, 0) end
+  return ok and not native.is_unknown(result) and replaced.names(result) or {}
+end
+
+--- The line of a plan for a restore with `replace`.
+---@param db table
+---@param path string
+---@param options table
+---@return string
+function replaced.words(db, path, options)
+  local dropped = "the database " .. tostring(options.database)
+  if not options.database then
+    local names = names_in_plan(db, path, options)
+    dropped = "every database that the dump creates"
+      .. (names[1] and " (now: " .. table.concat(names, ", ") .. ")" or "")
+  end
+  return ("drop %s on %s, and restore the dump %s%s%s%s"):format(dropped, tostring(db):match("^<?(.-)>?$"), path,
+    options.position and ", and " .. options.position .. " its GTID position" or "",
+    options.discard_history and ", after deleting the server's binary logs" or "",
+    options.drop_definers and ", without its DEFINER clauses" or "")
+end
+
+--- The end of the message of a restore that has failed after its checks.
+---@param result table
+---@param line integer? of the failed statement; nil: unknown
+---@return string
+function replaced.after_failure(result, line)
+  if client.said(result, "checking") ~= "no" then return "" end
+  local current
+  for at, name in ("\n" .. result.stdout):gmatch("\ndrop (%d+) ([^\n]*)") do
+    if line and tonumber(at) == line then
+      return (". The database %q was not replaced; check that it exists"):format(name)
+    end
+    if line and tonumber(at) < line then current = name end
+  end
+  if line and not current then return ". No database was dropped" end
+  return (". %s incomplete until the restore is repeated"):format(
+    current and ("The database %q was dropped, and is"):format(current) or "A database may have been dropped, and be")
+end
+
+return replaced
