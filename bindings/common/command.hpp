@@ -22,6 +22,7 @@ struct RunOptions {
   Size max_output = 16_MiB;
   Callback<std::string, std::string> on_line{};
   bool repeatable = false;
+  bool shows_last_line = false;  ///< not an option of scripts: the live progress wants a LastLine
 };
 OPSHOST_RECORD(
     RunOptions, "Options for running a program",
@@ -67,6 +68,8 @@ struct StoppedCommand {
   std::string errors{};
   Duration duration{};
   std::optional<std::string> kill_failed{};
+  bool is_output_known = true;  ///< only for the message
+  bool is_output_cut = false;   ///< only for the message: `max_output` has dropped bytes
 };
 OPSHOST_RECORD(StoppedCommand, "A program that was terminated before it finished",
                (output, "its stdout so far, or the end of it", named("stdout")),

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "bindings/common/last_output.hpp"
 #include "bindings/common/refusal_to_start.hpp"
 #include "bindings/k8s/exec_channels.hpp"
 #include "bindings/k8s/refusal.hpp"
@@ -14,6 +15,7 @@
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/declare/value_of.hpp"
+#include "host/runtime/fiber/last_line.hpp"
 #include "host/runtime/json/record.hpp"
 
 namespace opshost::k8s {
@@ -117,7 +119,8 @@ class Run {
         command_(command),
         options_(options),
         output_("stdout", options),
-        errors_("stderr", options) {}
+        errors_("stderr", options),
+        last_line_(call, options.shows_last_line) {}
 
   Awaitable<ProgramResult> run() {
     const auto socket = co_await open();
@@ -126,7 +129,13 @@ class Run {
     // Input without a byte.
     socket->keep_alive(kBetweenSigns, std::string(1, static_cast<char>(Channel::input)));
     send_input(*socket, net::reveal(options_.input));
-    auto status = co_await converse(*socket);
+    std::string status;
+    try {
+      status = co_await converse(*socket);
+    } catch (const Error&) {
+      if (!call_.stop().stopped()) throw;
+      throw stopped_error(Clock::now() - began);
+    }
     socket->close();
     ProgramResult result;
     result.duration = Clock::now() - began;
@@ -165,6 +174,7 @@ class Run {
       const auto text = std::string_view(*message).substr(1);
       if (channel == Channel::output) output_.feed(text, static_cast<bool>(options_.on_line));
       if (channel == Channel::errors) errors_.feed(text, static_cast<bool>(options_.on_line));
+      if (channel == Channel::output || channel == Channel::errors) last_line_.feed(text, channel == Channel::errors);
       const bool is_over = channel == Channel::status && !text.empty();
       if (options_.on_line) {
         if (is_over) output_.finish();
@@ -186,6 +196,23 @@ class Run {
       failed = net::named_error("k8s", error, cluster());
     }
     throw lost(failed->message());
+  }
+
+  Error stopped_error(Duration took) {
+    place::StoppedCommand stopped;
+    stopped.is_output_cut = output_.tail().dropped() + errors_.tail().dropped() > 0;
+    stopped.output = output_.tail().take();
+    stopped.errors = errors_.tail().take();
+    stopped.duration = took;
+    stopped.kill_failed = "Kubernetes cannot kill it";
+    const bool timed_out = call_.stop().reason() == StopReason::timeout;
+    const std::string after = timed_out ? format_duration(options_.timeout) : humanize_duration(took);
+    return Error(timed_out ? "k8s.timeout" : "cancelled", shown(command_) + " had not ended after " + after +
+                                                              " and may still run" +
+                                                              place::last_output(command_, stopped))
+        .on(cluster())
+        .maybe_applied()
+        .with(value_of(stopped));
   }
 
   [[nodiscard]] Error lost(const std::string& why) const {
@@ -222,7 +249,7 @@ class Run {
     result.exit_code = *code;
     if (accepts(options_.accept, *code)) return;
     throw Error("k8s.exit", shown(command_) + " ended with exit code " + std::to_string(*code) +
-                                what_it_wrote(result.output, result.errors))
+                                place::last_output(command_, result))
         .on(cluster())
         .with(value_of(result));
   }
@@ -233,6 +260,7 @@ class Run {
   const ProgramOptions& options_;
   Output output_;
   Output errors_;
+  LastLine last_line_;
 };
 
 }  // namespace

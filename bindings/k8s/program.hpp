@@ -19,6 +19,7 @@ struct ProgramOptions {
   Callback<std::string, std::string> on_line{};
   bool repeatable = false;
   Duration timeout = std::chrono::seconds(60);
+  bool shows_last_line = false;  ///< not an option of scripts: the live progress wants a LastLine
 };
 OPSHOST_RECORD(ProgramOptions, "Options for running a program in a pod", (container, "the container"),
                (input, "text for its stdin", named("stdin")), (accept, "exit codes that count as success, or \"any\""),

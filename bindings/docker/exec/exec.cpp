@@ -5,6 +5,7 @@
 #include <random>
 #include <utility>
 
+#include "bindings/common/last_output.hpp"
 #include "bindings/common/refusal_to_start.hpp"
 #include "bindings/docker/errors.hpp"
 #include "bindings/docker/exec/ending.hpp"
@@ -19,6 +20,7 @@
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/fiber/event.hpp"
+#include "host/runtime/fiber/last_line.hpp"
 
 namespace opshost::docker {
 
@@ -59,13 +61,17 @@ const char* code_of_refusal(std::string_view reason) {
 /// Collects the output of a run.
 class Outputs {
  public:
-  explicit Outputs(const RunOptions& options)
-      : on_line_(options.on_line), demultiplexer_(options.pty), outputs_{Kept(options), Kept(options)} {}
+  Outputs(const Call& call, const RunOptions& options)
+      : on_line_(options.on_line),
+        demultiplexer_(options.pty),
+        outputs_{Kept(options), Kept(options)},
+        last_line_(call, options.shows_last_line) {}
 
   void feed(std::string_view bytes) {
     demultiplexer_.feed(bytes, [this](Output output, std::string_view piece) {
       Kept& kept = output == Output::standard ? this->output() : errors();
       kept.tail.feed(piece);
+      last_line_.feed(piece, output == Output::errors);
       kept.beginning.append(piece.substr(0, kBeginning - std::min(kBeginning, kept.beginning.size())));
       if (!on_line_) return;
       kept.lines.feed(piece);
@@ -105,6 +111,7 @@ class Outputs {
   const Callback<std::string, std::string>& on_line_;
   Demultiplexer demultiplexer_;
   std::array<Kept, 2> outputs_;
+  LastLine last_line_;
   std::deque<std::pair<Output, std::string>> ready_;  ///< lines in the order they arrived
 };
 
@@ -121,7 +128,7 @@ Awaitable<void> send_input(std::shared_ptr<net::HttpConnection> connection, std:
 class Run {
  public:
   Run(Call& call, std::shared_ptr<Container> container, const Command& command, const RunOptions& options)
-      : call_(call), container_(std::move(container)), command_(command), options_(options), outputs_(options) {}
+      : call_(call), container_(std::move(container)), command_(command), options_(options), outputs_(call, options) {}
 
   Awaitable<CommandResult> run() {
     co_await create();
@@ -277,8 +284,7 @@ class Run {
     if (codes != nullptr && *codes != ExitCodeList{0}) {
       message += " (accepted: " + default_text(options_.accept) + ")";
     }
-    throw Error("docker.exit",
-                message + " in container " + container_->name() + what_it_wrote(result.output, result.errors))
+    throw Error("docker.exit", message + " in container " + container_->name() + place::last_output(command_, result))
         .on(engine())
         .with(value_of(result));
   }
@@ -304,17 +310,19 @@ class Run {
     stopped.exec_id = id_;
     stopped.ended = ending.ended;
     stopped.kill_failed = stopped.problem = ending.problem;
+    stopped.is_output_cut = outputs_.output().tail.dropped() + outputs_.errors().tail.dropped() > 0;
     stopped.output = outputs_.output().tail.take();
     stopped.errors = outputs_.errors().tail.take();
     stopped.duration = Clock::now() - began_;
-    if (call_.stop().reason() != StopReason::timeout) std::rethrow_exception(failure);
+    const bool timed_out = call_.stop().reason() == StopReason::timeout;
+    if (!timed_out && stopped.output.empty() && stopped.errors.empty()) std::rethrow_exception(failure);
     std::string message = shown(command_) + " in container " + container_->name() + " had not ended after " +
-                          format_duration(options_.timeout);
+                          (timed_out ? format_duration(options_.timeout) : humanize_duration(stopped.duration));
     message += !stopped.ended     ? "; it could not be killed and may still run"
                : ending.signalled ? " and was killed"
                                   : "; it exited just before it could be killed";
     if (stopped.kill_failed) message += " (" + *stopped.kill_failed + ")";
-    throw Error("docker.timeout", message + what_it_wrote(stopped.output, stopped.errors))
+    throw Error(timed_out ? "docker.timeout" : "cancelled", message + place::last_output(command_, stopped))
         .on(engine())
         .maybe_applied()
         .with(value_of(stopped));

@@ -81,6 +81,7 @@ Child::Child(Call& call, Spawned spawned, Options options)
       output_(executor_, "stdout", options.keep),
       errors_(executor_, "stderr", options.keep),
       change_(executor_, kNoDeadline),
+      last_line_(call, options.shows_last_line),
       input_(std::move(options.input)),
       cuts_lines_(options.cuts_lines) {
   if (spawned.stdin_pipe) stdin_.assign(spawned.stdin_pipe.release());
@@ -159,6 +160,7 @@ void Child::signal_group(int signal) const {
 }
 
 void Child::abandon() {
+  last_line_.hide();
   if (reap_on_exit_) return;  // note_exit reaps it later
   close();
   if (reaped_) return;
@@ -233,6 +235,7 @@ std::size_t Child::read_once(Output& output) {
   if (size > 0) {
     const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
     output.kept.feed(bytes);
+    last_line_.feed(bytes, &output == &errors_);
     if (cuts_lines_) output.lines.feed(bytes);
     return bytes.size();
   }

@@ -11,6 +11,7 @@
 #include "bindings/local/process/spawn.hpp"
 #include "host/runtime/base/text/output.hpp"
 #include "host/runtime/fiber/blocking.hpp"
+#include "host/runtime/fiber/last_line.hpp"
 
 namespace opshost::local {
 
@@ -21,6 +22,7 @@ class Child : public std::enable_shared_from_this<Child> {
     std::string input;        ///< written to its stdin, which is then closed
     std::size_t keep = 0;     ///< limit for the bytes kept of each output
     bool cuts_lines = false;  ///< lines wait for next_line; reading pauses until they were taken
+    bool shows_last_line = false;
   };
   struct Line {
     std::string text;
@@ -97,6 +99,7 @@ class Child : public std::enable_shared_from_this<Child> {
   Output output_;
   Output errors_;
   asio::steady_timer change_;
+  LastLine last_line_;
   std::string input_;
   std::size_t written_ = 0;
   bool cuts_lines_;

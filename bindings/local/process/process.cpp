@@ -180,6 +180,7 @@ Awaitable<StoppedCommand> end_child(Call& call, std::shared_ptr<Child> child, Du
   StoppedCommand stopped;
   stopped.pid = child->pid();
   for (const ProcessEntry& process : left) stopped.not_killed.push_back(shown(process));
+  stopped.is_output_cut = child->output().kept.dropped() + child->errors().kept.dropped() > 0;
   stopped.output = child->output().kept.take();
   stopped.errors = child->errors().kept.take();
   stopped.duration = Clock::now() - began;
@@ -247,7 +248,8 @@ Awaitable<CommandResult> run_process(Call& call, Command command, RunOptions opt
   Child::Options child_options{
       .input = plain_input != nullptr ? std::move(*plain_input) : std::string(net::reveal(options.input)),
       .keep = static_cast<std::size_t>(options.max_output.bytes),
-      .cuts_lines = static_cast<bool>(options.on_line)};
+      .cuts_lines = static_cast<bool>(options.on_line),
+      .shows_last_line = options.shows_last_line};
   auto child = std::make_shared<Child>(call, spawn(request), std::move(child_options));
   const Abandon abandon(child);
   child->start();

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "bindings/common/last_output.hpp"
 #include "bindings/local/files/file_work.hpp"
 #include "bindings/local/files/nearest_file.hpp"
 #include "bindings/local/system_error.hpp"
@@ -152,13 +153,13 @@ Error exit_error(const Command& command, const AcceptedCodes& accepted, const Co
   std::string message = shown(command) + " ended with exit code " + std::to_string(result.exit_code.value_or(0));
   const auto* codes = std::get_if<ExitCodeList>(&accepted);
   if (codes != nullptr && *codes != ExitCodeList{0}) message += " (accepted: " + default_text(accepted) + ")";
-  return Error("local.exit", message + what_it_wrote(result.output, result.errors)).with(value_of(result));
+  return Error("local.exit", message + place::last_output(command, result)).with(value_of(result));
 }
 
 Error signal_error(const Command& command, const CommandResult& result) {
   const std::string signal = result.signal.value_or("a signal");
   std::string message = shown(command) + " was ended by " + signal;
-  message.append(likely_reason(signal)).append(what_it_wrote(result.output, result.errors));
+  message.append(likely_reason(signal)).append(place::last_output(command, result));
   return Error("local.signal", message).with(value_of(result));
 }
 
@@ -172,7 +173,7 @@ Error stopped_error(const Command& command, std::optional<Duration> timeout, con
   std::string left;
   for (const std::string& process : stopped.not_killed) left += (left.empty() ? "" : ", ") + process;
   if (!left.empty()) message += "; could not be killed and may still run: " + left;
-  return Error(timeout ? "local.timeout" : "cancelled", message + what_it_wrote(stopped.output, stopped.errors))
+  return Error(timeout ? "local.timeout" : "cancelled", message + place::last_output(command, stopped))
       .maybe_applied()
       .with(value_of(stopped));
 }

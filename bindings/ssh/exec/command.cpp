@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "bindings/common/last_output.hpp"
 #include "bindings/net/background_call.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
 #include "bindings/ssh/exec/kept_shell.hpp"
@@ -19,6 +20,8 @@ namespace {
 constexpr Duration kKillTime = std::chrono::seconds(4);
 /// Time for the channel to end after the command's processes are gone.
 constexpr Duration kEndTime = std::chrono::seconds(1);
+/// Limit for each output of a stopped job, which has to arrive within kKillTime.
+constexpr std::uint64_t kMostOfStoppedJob = std::uint64_t{64} * 1024;
 
 Error exit_error(const Connection& connection, const Command& command, const AcceptedCodes& accepted,
                  const CommandResult& result) {
@@ -26,14 +29,12 @@ Error exit_error(const Connection& connection, const Command& command, const Acc
                         std::to_string(result.exit_code.value_or(0));
   const auto* codes = std::get_if<ExitCodeList>(&accepted);
   if (codes != nullptr && *codes != ExitCodeList{0}) message += " (accepted: " + default_text(accepted) + ")";
-  return Error("ssh.exit", message + what_it_wrote(result.output, result.errors))
-      .on(connection.name())
-      .with(value_of(result));
+  return Error("ssh.exit", message + place::last_output(command, result)).on(connection.name()).with(value_of(result));
 }
 
 Error signal_error(const Connection& connection, const Command& command, const CommandResult& result) {
   return Error("ssh.signal", connection.name() + ": " + shown(command) + " was ended by " +
-                                 result.signal.value_or("a signal") + what_it_wrote(result.output, result.errors))
+                                 result.signal.value_or("a signal") + place::last_output(command, result))
       .on(connection.name())
       .with(value_of(result));
 }
@@ -51,7 +52,7 @@ Error stopped_error(const Connection& connection, const Command& command, std::o
     for (const std::string& process : stopped.not_killed) left += (left.empty() ? "" : ", ") + process;
     if (!left.empty()) message += "; could not be killed and may still run: " + left;
   }
-  return Error(timeout ? "ssh.timeout" : "cancelled", message + what_it_wrote(stopped.output, stopped.errors))
+  return Error(timeout ? "ssh.timeout" : "cancelled", message + place::last_output(command, stopped))
       .on(connection.name())
       .maybe_applied()
       .with(value_of(stopped));
@@ -81,6 +82,8 @@ class Ending {
 
   Awaitable<void> run(RemoteCommand& remote, const CommandToken& token, const AsJob& job) {
     bool found = false;
+    // The channel of a job has its output only after the end, unless the output is streamed.
+    stopped_.is_output_known = job.name.empty() || !stopped_.output.empty() || !stopped_.errors.empty();
     try {
       if (!job.name.empty()) found = co_await stop_job(job.name);
       // A stopped job has already had its grace time.
@@ -91,6 +94,7 @@ class Ending {
     } catch (const Error& error) {
       stopped_.kill_failed = background_->stop().stopped() ? "the host did not answer in time" : error.message();
     }
+    if (!job.name.empty() && !background_->stop().stopped()) co_await read_output_of_job(job.name);
     if (stopped_.kill_failed || !stopped_.not_killed.empty()) co_return;
     background_->stop_after(std::min<Duration>(kEndTime, background_->deadline() - Clock::now()), background_);
     if (co_await remote.ends(*background_)) co_return;
@@ -108,6 +112,25 @@ class Ending {
       stopped_.not_killed.push_back("pid " + std::to_string(status.pid.value_or(0)) + " (job " + name + ")");
     }
     co_return status.state != JobState::never_began;
+  }
+
+  Awaitable<void> read_output_of_job(std::string name) {
+    const std::uint64_t wanted = options_.max_output.bytes - std::min(options_.max_output.bytes, kBesideOutput);
+    const std::uint64_t most = std::min(wanted, kMostOfStoppedJob);
+    const JobQuestion question("tail", std::move(name), {std::to_string(most)});
+    try {
+      CommandResult answer = co_await ask(question.command);
+      const JobAnswer job = take_answer(*connection_, question, answer);
+      // The channel has what the login printed, which may explain why the job has not started.
+      if (job.status.state != JobState::never_began) {
+        if (stopped_.output.size() <= most) stopped_.output = std::move(answer.output);
+        if (stopped_.errors.size() <= most) stopped_.errors = std::move(answer.errors);
+        stopped_.is_output_cut = job.output_size > most || job.errors_size > most;
+      }
+      stopped_.is_output_known = true;
+    } catch (const Error&) {
+      // The message reports that the output is unknown.
+    }
   }
 
   /// The user's master also carries the user's own shells and commands, which a guess would kill.

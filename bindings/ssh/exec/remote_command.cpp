@@ -37,6 +37,7 @@ RemoteCommand::RemoteCommand(Call& call, Connection& connection, const RunOption
       output_(0, "stdout", static_cast<std::size_t>(options.max_output.bytes), token.output_mark()),
       errors_(SSH_EXTENDED_DATA_STDERR, "stderr", static_cast<std::size_t>(options.max_output.bytes),
               options.as_user ? "" : token.errors_mark()),
+      last_line_(call, options.shows_last_line),
       input_(options.pty ? typed(net::reveal(options.input)) : input_with_secret_variables(options)) {
   if (options.as_user) sudo_.emplace(connection, *options.as_user, options.as_user_password, token);
 }
@@ -230,6 +231,7 @@ void RemoteCommand::take(Stream& stream, std::string_view bytes) {
   }
   bytes = stream.noise.skip(bytes);
   stream.kept.feed(bytes);
+  last_line_.feed(bytes.substr(0, mark_.empty() ? bytes.size() : bytes.find(mark_)), &stream == &errors_);
   if (options_.on_line) stream.lines.feed(bytes);
 }
 
@@ -313,6 +315,7 @@ CommandResult RemoteCommand::finish() {
 
 StoppedCommand RemoteCommand::stopped() {
   StoppedCommand stopped;
+  stopped.is_output_cut = output_.kept.dropped() + errors_.kept.dropped() > 0;
   // If the login itself hangs, its output is the only hint.
   stopped.output = output_.noise.text() + output_.kept.take();
   stopped.errors = errors_.noise.text() + errors_.kept.take();

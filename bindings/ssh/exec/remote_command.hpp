@@ -10,6 +10,7 @@
 #include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "bindings/ssh/transport/connection.hpp"
 #include "host/runtime/base/text/output.hpp"
+#include "host/runtime/fiber/last_line.hpp"
 
 namespace opshost::ssh {
 
@@ -80,6 +81,7 @@ class RemoteCommand {
   TimePoint began_{};
   Stream output_;
   Stream errors_;
+  LastLine last_line_;
   std::optional<SudoDialog> sudo_;  ///< until the command starts as another user
   std::string input_;
   std::size_t written_ = 0;

@@ -106,6 +106,8 @@ std::string transfer_text(const Copied& transfer) {
 
 std::string call_text(const CallInFlight& call) {
   if (call.transfer) return transfer_text(*call.transfer);
+  // Instead of the call, which alone may fill the line.
+  if (!call.last_line.empty()) return "> " + call.last_line;
   return call.text + (call.text.empty() || call.seen.empty() ? "" : "; ") + call.seen;
 }
 

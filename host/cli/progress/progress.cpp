@@ -16,6 +16,7 @@
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/fiber/last_line.hpp"
 #include "host/runtime/fiber/transfer.hpp"
 #include "host/runtime/gate/scope.hpp"
 #include "host/runtime/log/log.hpp"
@@ -65,6 +66,7 @@ Progress::Progress(fiber::Scheduler& scheduler, bool live)
   if (!live) return;
   notice_continuation();
   area_ = &area_of_stderr();
+  LastLine::set_watched(true);
   pause_ = TerminalArea::kEvery;
   standard_error().draw_below(area_);
   if (are_same_terminal(STDOUT_FILENO, STDERR_FILENO)) standard_output().draw_below(area_);
@@ -131,6 +133,7 @@ void Progress::see_step(const std::string& path, const std::string& seen) { tree
 void Progress::end() {
   timer_.cancel();
   if (area_ == nullptr) return;
+  LastLine::set_watched(false);
   area_->clear();
   standard_output().draw_below(nullptr);
   standard_error().draw_below(nullptr);
@@ -183,6 +186,7 @@ void Progress::look_at_fibers(TimePoint now) {
     if (work.calls > 1) text += " and " + std::to_string(work.calls - 1) + " more";
     part->call.text = std::move(text);
     part->call.seen = call.seen();
+    part->call.last_line = LastLine::of(call);
     if (const auto* transfer = Transfer::of(call)) {
       measure(part->call.transfer, transfer->done(), transfer->total(), now);
     } else {

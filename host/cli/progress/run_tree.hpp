@@ -41,6 +41,7 @@ struct CallInFlight {
   std::string text{};  ///< `local.run({"sleep", "5"})`
   std::string seen{};  ///< what the call observed last: "connecting to web1"
   std::optional<Copied> transfer{};
+  std::string last_line{};  ///< of a command's output
 };
 
 struct Part {

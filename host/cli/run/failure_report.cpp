@@ -77,22 +77,22 @@ const Step* step_before_rollback(const History& history, const Error& error) {
   return nullptr;
 }
 
-/// The last output of the change's command.
-std::string output_of(const Change& change) {
+/// The end of one output of the change's command. `old_name`: of the field, in older journals.
+std::string stream_of(const Change& change, const char* name, const char* old_name) {
   constexpr std::size_t kMost = 400;
   const auto* detail = change.error ? change.error->field("detail") : nullptr;
   const std::optional<Value> source = detail == nullptr ? change.result : std::optional<Value>(*detail);
-  for (const char* name : {"stderr", "errors", "stdout", "output"}) {
-    const auto* text = text_in(source, name);
-    if (text == nullptr || text->empty()) continue;
-    return text->size() > kMost ? "..." + text->substr(text->size() - kMost) : *text;
-  }
-  return {};
+  const auto* text = text_in(source, name);
+  if (text == nullptr) text = text_in(source, old_name);
+  if (text == nullptr) return {};
+  return text->size() > kMost ? "..." + text->substr(text->size() - kMost) : *text;
 }
+std::string stdout_of(const Change& change) { return stream_of(change, "stdout", "output"); }
+std::string stderr_of(const Change& change) { return stream_of(change, "stderr", "errors"); }
 
 /// The output as indented lines. Empty if the message `shown` has all of them.
-std::string output_text(const std::string& output, const std::string& shown) {
-  std::string text = "  last output:\n";
+std::string stream_text(const std::string& title, const std::string& output, const std::string& shown) {
+  std::string text = "  last " + title + ":\n";
   bool is_shown = output.empty() || !shown.empty();
   std::istringstream lines(output);
   for (std::string line; std::getline(lines, line);) {
@@ -100,6 +100,13 @@ std::string output_text(const std::string& output, const std::string& shown) {
     is_shown = is_shown && (shown.find(line) != std::string::npos || shown.find(printable(line)) != std::string::npos);
   }
   return is_shown ? "" : text;
+}
+
+std::string output_text(const Change& change, const std::string& shown) {
+  const auto output = stdout_of(change);
+  const auto errors = stderr_of(change);
+  if (output.empty() || errors.empty()) return stream_text("output", output + errors, shown);
+  return stream_text("stdout", output, shown) + stream_text("stderr", errors, shown);
 }
 
 /// `shown`: the message above it, whose output is not repeated.
@@ -111,7 +118,7 @@ std::string step_text(const History& history, const Step& step, const std::strin
     text += "  " + call_text(*last) + ": " + last->state() +
             (i < step.first_of_attempt ? " (in an earlier attempt)" : "") + "\n";
   }
-  return text + (last == nullptr ? "  it sent no change\n" : output_text(output_of(*last), shown));
+  return text + (last == nullptr ? "  it sent no change\n" : output_text(*last, shown));
 }
 
 ValueList undone(const History& history) {
@@ -353,7 +360,13 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
     const auto attempt = history.attempt_changes(*step);
     ValueMap at_fault{{"path", step->path}, {"at", step->at}, {"changes", std::move(changes)}};
     if (step->seen) at_fault.emplace_back("seen", *step->seen);
-    if (!attempt.empty()) at_fault.emplace_back("output", output_of(*attempt.back()));
+    if (!attempt.empty()) {
+      const auto output = stdout_of(*attempt.back());
+      const auto errors = stderr_of(*attempt.back());
+      at_fault.emplace_back("output", errors.empty() ? output : errors);
+      if (!output.empty()) at_fault.emplace_back("stdout", output);
+      if (!errors.empty()) at_fault.emplace_back("stderr", errors);
+    }
     report.emplace_back("step", std::move(at_fault));
   }
   report.emplace_back("undone", undone(history));

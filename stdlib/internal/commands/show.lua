@@ -2,6 +2,7 @@
 local native = ...
 
 local comparison = native.internal("history/comparison")
+local last_output = native.internal("history/last_output")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
@@ -86,6 +87,10 @@ local function steps(run)
     for _, id in ipairs(step.is_coordinator and {} or step.changes) do
       local change = change_line(run, run.change[id])
       lines[#lines + 1] = indent .. "  " .. (is_terminal and Run.without_checksums(change) or change)
+    end
+    local last = not step.finished and run.change[step.changes[#step.changes]]
+    for _, line in ipairs(last and last_output(last, step.error and step.error.message or "") or {}) do
+      lines[#lines + 1] = indent .. "    " .. line
     end
     if step.error then
       add_error(lines, indent .. "  ",

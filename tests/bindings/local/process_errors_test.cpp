@@ -32,9 +32,9 @@ struct ErrorFixture : Fixture {
 
 TEST_CASE_FIXTURE(ErrorFixture, "an exit code that was not accepted") {
   const auto error = failing({"sh", "-c", "echo out; echo first >&2; echo >&2; echo last >&2; exit 3"});
-  CHECK_ERROR(
-      error, "local.exit",
-      "sh -c 'echo out; echo first >&2; echo >&2; echo last >&2; exit 3' ended with exit code 3; stderr: first | last");
+  CHECK_ERROR(error, "local.exit",
+              "sh -c 'echo out; echo first >&2; echo >&2; echo last >&2; exit 3' ended with exit code 3; stderr: first "
+              "| last; stdout: out");
   CHECK(*error.detail().field("exit_code") == Value(3));
   CHECK(*error.detail().field("stdout") == Value("out\n"));
   CHECK(*error.detail().field("stderr") == Value("first\n\nlast\n"));

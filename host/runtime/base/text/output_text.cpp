@@ -58,4 +58,11 @@ std::string what_it_wrote(std::string_view output, std::string_view errors) {
   return "; it wrote nothing";
 }
 
+std::string what_it_wrote_to_both(std::string_view output, std::string_view errors) {
+  const std::string of_output = last_lines(output);
+  const std::string of_errors = last_lines(errors);
+  if (of_output.empty() || of_errors.empty()) return what_it_wrote(output, errors);
+  return "; stderr: " + of_errors + "; stdout: " + of_output;
+}
+
 }  // namespace opshost

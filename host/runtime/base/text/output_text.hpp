@@ -11,4 +11,8 @@ std::string one_line(std::string_view text, std::size_t limit);
 /// The last non-empty lines of stderr, or else of stdout: "; stderr: a | b | c".
 std::string what_it_wrote(std::string_view output, std::string_view errors);
 
+/// The last non-empty lines of both streams: "; stderr: a | b; stdout: c". For the commands of scripts. opshost's own
+/// commands use what_it_wrote, because their stdout may be the content of a file.
+std::string what_it_wrote_to_both(std::string_view output, std::string_view errors);
+
 }  // namespace opshost

@@ -162,7 +162,8 @@ local function finish_command(reply, call, options)
   end
   if not result.signal and is_accepted(options.accept, result.exit_code, result.exit_code == 0) then return end
   local command = stubs.arguments(call)[1]
-  local said = result.stderr:find("%S") and "stderr: " .. result.stderr
+  local also = result.stdout:find("%S") and "; stdout: " .. result.stdout or ""
+  local said = result.stderr:find("%S") and "stderr: " .. result.stderr:match("^.*%S") .. also
     or result.stdout:find("%S") and "nothing on stderr; stdout: " .. result.stdout or "it wrote nothing"
   reply.result, reply.error = nil, { code = call.module .. (result.signal and ".signal" or ".exit"), detail = result,
     message = ("%s %s; %s"):format(type(command) == "table" and table.concat(command, " ") or command or "the job",

@@ -187,3 +187,16 @@ test("old names work as before", function()
     end
   end)
 end)
+
+test("a failure and a timeout quote both outputs", function()
+  local function check(failure)
+    t.equal(failure.message:match("; stderr: .*"), "; stderr: no space; stdout: unpacking | shop")
+    t.equal({ failure.detail.stdout, failure.detail.stderr }, { "unpacking\nshop\n", "no space\n" })
+  end
+  local writes = "echo unpacking; echo no space >&2; echo shop; "
+  local fails, hangs = ops.shell(writes .. "exit 1"), ops.shell(writes .. "exec sleep 1000")
+  everywhere(function(place, _, binding)
+    check(t.raises(binding .. ".exit", nil, function() place.run(fails) end))
+    check(t.raises(binding .. ".timeout", nil, function() place.run(hangs, { timeout = "2s" }) end))
+  end)
+end)

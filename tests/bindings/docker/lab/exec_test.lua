@@ -61,7 +61,7 @@ end)
 in_container("an exit code that is not accepted raises with the result", function(container)
   local failure = t.raises("docker.exit",
     "/bin/sh -c 'echo working; echo broken >&2; exit 7' ended with exit code 7 in "
-    .. "container " .. container:name() .. "; stderr: broken", function()
+    .. "container " .. container:name() .. "; stderr: broken; stdout: working", function()
     container:run({ "/bin/sh", "-c", "echo working; echo broken >&2; exit 7" })
   end)
   t.equal({ failure.detail.exit_code, failure.detail.stdout, failure.maybe_applied }, { 7, "working\n", false })

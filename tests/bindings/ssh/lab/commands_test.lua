@@ -39,7 +39,8 @@ end)
 
 test("an exit code that is not accepted raises, with the result as detail", function()
   local failure = t.raises("ssh.exit", name .. ": echo working; echo broken >&2; exit 7 ended with exit code 7; "
-    .. "stderr: broken", function() host:run(ops.shell "echo working; echo broken >&2; exit 7") end)
+    .. "stderr: broken; stdout: working",
+    function() host:run(ops.shell "echo working; echo broken >&2; exit 7") end)
   t.equal({ failure.detail.exit_code, failure.detail.stdout, failure.detail.stderr }, { 7, "working\n", "broken\n" })
   t.equal({ failure.target, failure.maybe_applied, failure.retryable }, { name, false, false })
   t.equal(host:run({ "false" }, { accept = "any" }).exit_code, 1)

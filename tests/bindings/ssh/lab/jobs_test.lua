@@ -29,7 +29,7 @@ test("a job that never began, that runs, that ended", function()
   local result = lab.connect():job(key):wait_exited { accept = { 3 }, every = "50ms" }
   t.equal({ result.exit_code, result.stdout, result.stderr }, { 3, "begun\nover\n", "problem\n" })
   t.equal(job:status().exit_code, 3)
-  t.raises("ssh.exit", name .. ": job " .. key .. " ended with exit code 3; stderr: problem",
+  t.raises("ssh.exit", name .. ": job " .. key .. " ended with exit code 3; stderr: problem; stdout: begun | over",
     function() job:wait_exited() end)
   job:delete()
   t.equal(job:status().state, "never_began")

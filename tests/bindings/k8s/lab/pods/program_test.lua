@@ -60,7 +60,11 @@ end)
 
 test("a lost connection is no success, and a timeout says that it may run on", function()
   with_pod(function(pod)
-    local failure = t.raises("k8s.timeout", nil, function() pod:run({ "sleep", "5" }, { timeout = "500ms" }) end)
+    local failure = t.raises("k8s.timeout", nil, function()
+      pod:run({ "sh", "-c", "echo begun; echo slow >&2; sleep 9" }, { timeout = "3s" })
+    end)
+    t.equal(failure.message:match("had not ended.*"),
+      "had not ended after 3s and may still run; stderr: slow; stdout: begun")
     t.equal(failure.maybe_applied, true)
     local machine = require "local"
     machine.write_file(os.getenv "LAB_K8S_FRONT_RULES", "1 GET /exec cut 10\n")

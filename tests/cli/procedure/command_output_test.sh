@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# A failed command shows both outputs in the report and in `show`; a running one shows its last line at a terminal.
+# shellcheck disable=SC2016  # for the shells that the runs begin
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+export OPSHOST_STATE=$PWD/state
+
+# step API OPTIONS BODY
+step() {
+  cat >p.lua <<LUA
+local machine, ops = require "local", require "ops"
+return require("ops.procedure").define { summary = "x", api = $1, uses = { ["local"] = "change" }, run = function(ctx)
+  ctx:step("upgrade", { $2 run = function() $3 end })
+end }
+LUA
+}
+has() { grep -qF -- "$2" "$TMPDIR/$1"; }
+lacks() { ! grep -rqF -- "$@"; }
+
+echo 'echo "unpacking shop"; echo "no space" >&2; eval "$1"' >job.sh
+step 1 '' 'machine.run { "sh", "job.sh", "exit 1" }'
+run run p.lua
+exits 2 "a failed command"
+holds "the report has both" has stderr 'exit code 1; stderr: no space; stdout: unpacking shop [local.exit]'
+run show last
+holds "show has both" has stdout 'stderr: no space; stdout: unpacking shop'
+run abandon last --reason test
+
+step 1 '' 'ops.deadline("2s", function() machine.run { "sh", "job.sh", "exec sleep 100" } end)'
+run run p.lua
+holds "after a deadline: stdout" has stderr '    unpacking shop'
+holds "after a deadline: stderr" has stderr '    no space'
+run show last
+holds "show after a deadline: stdout" has stdout 'stdout: unpacking shop'
+holds "show after a deadline: stderr" has stdout 'stderr: no space'
+
+export OPSHOST_STATE=$PWD/sensitive
+step 1 'sensitive = true,' 'machine.run { "sh", "job.sh", "exit 1" }'
+run run p.lua
+exits 2 "a sensitive step"
+holds "its stdout is not printed or recorded" lacks 'unpacking shop' "$TMPDIR/stderr" sensitive
+holds "its stderr is not recorded" lacks 'no space' sensitive
+
+finish
