@@ -307,9 +307,9 @@ void declare_errors(Module& module) {
                "use wait_running, or run a check of your own with `read`");
   module.error<CommandResult>("docker.exit", "the program ended with an exit code that `accept` does not list",
                               "read the program's stderr in the message; add the code to `accept` if it is expected");
-  module.error<StoppedCommand>(
-      "docker.timeout", "no answer within `timeout`; a running program was killed",
-      "use a longer `timeout` in the call or in docker.connect, or find out what the program waits for");
+  module.error<StoppedCommand>("docker.timeout", "no answer within `timeout`; a running program was killed",
+                               "set a longer `timeout` on the call (or on the step, for a command without its own), or "
+                               "find out what the program waits for");
   module.error("docker.wrong_type",
                "the path is a directory where a file is needed, or a file where a directory is needed",
                "check the path for typos, and the type of file at it");

@@ -124,7 +124,8 @@ void declare_errors(Module& module) {
   module.error<CommandResult>("local.signal", "the program was ended by a signal that opshost did not send",
                               "find out what sent it: the OOM killer (dmesg), an administrator, or a crash");
   module.error<StoppedCommand>("local.timeout", "no answer within `timeout`; a running program was killed",
-                               "use a longer `timeout`, or find out what the program waits for");
+                               "set a longer `timeout` on the call (or on the step, for a command without its own), or "
+                               "find out what the program waits for");
   module.error<SystemFailure>("local.not_found", "the program, file or directory does not exist",
                               "check the spelling; the message suggests a similar one");
   module.error<SystemFailure>("local.permission", "the operating system does not allow this",

@@ -264,7 +264,8 @@ void declare_command_errors(Module& module) {
   module.error<CommandResult>("ssh.signal", "the command was ended by a signal that opshost did not send",
                               "find out what sent it: the OOM killer (dmesg), an administrator, or a crash");
   module.error<StoppedCommand>("ssh.timeout", "no answer within `timeout`; the command was killed",
-                               "use a longer `timeout`, or find out what the command waits for");
+                               "set a longer `timeout` on the call (or on the step, for a command without its own), or "
+                               "find out what the command waits for");
   module.error<CommandResult>("ssh.cwd", "the working directory in `cwd` cannot be entered",
                               "create the directory, or check its permissions");
   module.error("ssh.as_user", "sudo, su or doas does not allow this login to run the command as that user",

@@ -10,7 +10,8 @@
 -- `replaced_by = "Container:edit"` marks an old function: it works, but help does not show it.
 --
 -- For a function that `waits`, `timeout` is the longest timeout of its calls. Set `repeatable = true` if all its
--- changes are repeatable.
+-- changes are repeatable. Set `runs_commands = true` if the `timeout` in its last parameter is that of commands
+-- (default_timeout.lua).
 --
 -- `says` has the words of a change for the page of a plan: "scale the {kind} {self} to {count}".
 -- host/runtime/gate/words.hpp describes their form. They stand for the one change that `run` makes; of several, each
@@ -27,6 +28,10 @@ local function checked(check, watch, run)
   return function(...)
     return run(check(...))
   end
+end
+
+local function marking_default_timeout(spec, check, skipped)
+  return spec.runs_commands and native.internal("default_timeout").marking(check, #spec.params, skipped) or check
 end
 
 local function after_call(ok, ...)
@@ -71,6 +76,7 @@ function declare.module(name, summary, about)
 
   function module.fn(spec)
     local check, watch, words = native.declare_function(name, spec)
+    check = marking_default_timeout(spec, check, 0)
     local fn = with_words(words, checked(check, watch, spec.run))
     module.exports[spec[1]] = as_helper(name .. "." .. spec[1], spec, fn)
     return module.exports[spec[1]]
@@ -79,6 +85,7 @@ function declare.module(name, summary, about)
   --- A method of a handle type that C++ declares; `run` gets self, then the checked arguments.
   function module.method(type_name, spec)
     local check, watch, words = native.declare_method(name, type_name, spec)
+    check = marking_default_timeout(spec, check, 1)
     local function run(self, ...)
       return spec.run(self, check(self, ...))
     end

@@ -2,6 +2,7 @@
 -- repaired. It does not report the counter, so every unit that has crashed gets `reset-failed` before its next start.
 local native = ...
 
+local default_timeout = native.internal("default_timeout")
 local in_place = native.internal("place")
 
 local start_limit = {}
@@ -18,9 +19,9 @@ local start_limit = {}
 ---@return any  nil: sudo has refused it
 local function try(unit, verb, command)
   local options = unit.options
-  local ok, result = native.pcall(in_place.call, unit.place, verb, command, { as_user = options.as_user,
-    as_user_password = options.as_user_password, timeout = options.timeout, accept = "any",
-    repeatable = verb == "run" or nil })
+  local how = { as_user = options.as_user, as_user_password = options.as_user_password, timeout = options.timeout,
+    accept = "any", repeatable = verb == "run" or nil }
+  local ok, result = native.pcall(in_place.call, unit.place, verb, command, default_timeout.pass_on(options, how))
   if ok then return result end
   if not native.is_error(result) or not result.code:find("%.as_user$") then error(result, 0) end
 end

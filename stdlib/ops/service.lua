@@ -2,6 +2,7 @@
 local native = ...
 
 local declare = native.internal("declare")
+local default_timeout = native.internal("default_timeout")
 local in_place = native.internal("place")
 local service_log = native.internal("service_log")
 local start_limit = native.internal("start_limit")
@@ -29,7 +30,7 @@ module.record("ServiceStatus", "The state of a service", {
 module.record("ServiceOptions", "How to manage a service", {
   { "as_user", "string", "run as this user: \"root\"" },
   { "as_user_password", "secret", "the password for sudo" },
-  { "timeout", "duration", "how long the call may take", default = "60s" },
+  { "timeout", "duration", "timeout of each command; a step may raise the default", default = "60s" },
 })
 module.record("ServiceWaitOptions", "How to wait for a service", {
   { "as_user", "string", "run as this user: \"root\"" },
@@ -41,7 +42,7 @@ module.record("ServiceWaitOptions", "How to wait for a service", {
 local function call(place, verb, command, options, more)
   local how = { as_user = options.as_user, as_user_password = options.as_user_password, timeout = options.timeout }
   for name, value in pairs(more or {}) do how[name] = value end
-  return in_place.call(place, verb, command, how)
+  return in_place.call(place, verb, command, default_timeout.pass_on(options, how))
 end
 
 -- The PATH of a login without privileges often lacks the sbin directories.
@@ -199,6 +200,7 @@ local function verb(name, doc, says)
     touches = "the machine",
     waits = true,
     raises = { "service.not_found", "service.no_manager" },
+    runs_commands = true,
     doc = doc,
     run = act(name),
   }
@@ -216,6 +218,7 @@ module.fn { "reset_start_limit",
   repeatable = true,
   touches = "the machine",
   waits = true,
+  runs_commands = true,
   doc = "Run `systemctl reset-failed` if a systemd unit has crashed. Call it before your own command starts the unit",
   run = function(place, name, options)
     local unit = { place = place, name = name, options = options }
@@ -245,6 +248,7 @@ module.fn { "status",
   returns = "ServiceStatus",
   waits = true,
   raises = { "service.not_found", "service.no_manager" },
+  runs_commands = true,
   doc = "Query the state of a service",
   run = status,
 }

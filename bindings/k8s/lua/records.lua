@@ -75,7 +75,9 @@ for _, entry in ipairs {
   { "protocol", "the response is not from a Kubernetes API server", "check which program listens there" },
   { "local_port", "the local port is not available", "use another one, or leave out local_port to get a free one" },
   { "too_large", "the answer is too large to be held in memory", "request less data, for example with `labels`" },
-  { "timeout", "no answer within `timeout`", "use a longer `timeout`, or check why the server is slow" },
+  { "timeout", "no answer within `timeout`",
+    "set a longer `timeout` on the call (or on the step, for a command without its own), or check why the server or "
+    .. "the program is slow" },
 } do
   module.error("k8s." .. entry[1], entry[2], entry[3])
 end

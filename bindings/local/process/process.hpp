@@ -16,7 +16,9 @@ struct RunOptions : place::RunOptions {
 };
 OPSHOST_DERIVED_RECORD(RunOptions, place::RunOptions, "Options for running a program",
                        (env, "environment variables to add to opshost's own"),
-                       (timeout, "timeout; the program is then killed with all its child processes"))
+                       (timeout,
+                        "timeout; the program is then killed with all its child processes. A step's `timeout` raises "
+                        "the default, and with `api = 2` it is 1h for `run` in a step"))
 
 struct CommandResult : place::CommandResult {
   bool left_behind = false;

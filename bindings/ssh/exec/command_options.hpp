@@ -29,7 +29,8 @@ OPSHOST_DERIVED_RECORD(
     (pty, "allocate a terminal; stderr then arrives as stdout"),
     (timeout,
      "timeout; the command is then killed with all its child processes. Default is the connection's, or 60s plus "
-     "`grace`"),
+     "`grace`. With `api = 2` it is the connection's, or 1h, for `run` in a step. A step's `timeout` raises the "
+     "default"),
     (tracked,
      "for `run`: the host keeps pid, output and exit code, so the command survives a lost connection, and a resume can "
      "read its result. A name instead of true: a second run with the same name returns the result of the first. "

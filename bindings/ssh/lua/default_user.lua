@@ -2,6 +2,7 @@
 local native = ...
 
 local connections = native.internal("connections")
+local default_timeout = native.internal("default_timeout")
 
 --- method -> the position of its options, after self
 local OPTIONS_AT = { read = 2, run = 2, read_file = 2, stat = 2, exists = 2, list = 2, checksum = 2, get = 3,
@@ -19,7 +20,7 @@ local function with_default(method, position)
     if type(given) == "nil" or type(given) == "table" then
       local options = { as_user = user }
       for name, value in pairs(given or {}) do options[name] = value end
-      arguments[position] = options
+      arguments[position] = default_timeout.pass_on(given, options)
     end
     return method(self, unpack(arguments, 1, math.max(position, select("#", ...))))
   end

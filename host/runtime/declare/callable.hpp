@@ -59,6 +59,12 @@ int answer_with_unknown_argument(lua_State* state, const Callable& callable);
 /// and arguments, for messages. `repeatable`: from the declaration or the call's options.
 void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable);
 
+/// The timeout of a command whose options are at this stack index. `usual`: its timeout outside of a step.
+/// `has_connection_default`: the script has given its connection a timeout.
+Duration timeout_of_command(lua_State* state, int options, Effect effect, Duration usual, bool has_connection_default);
+/// True if the live progress shows the last output line of a command that begins now.
+bool shows_last_line(lua_State* state, Effect effect);
+
 /// The parameter and result types of a C++ function.
 template <class F>
 struct Signature;
@@ -190,6 +196,12 @@ bool repeatable_of(const FunctionInfo& info, const Params& params) {
       params);
   return repeatable;
 }
+
+/// True for the parameters of a function that runs a command: only its options have the field `shows_last_line`.
+template <class Params>
+inline constexpr bool kRunsCommand = false;
+template <class First, class Options>
+inline constexpr bool kRunsCommand<std::tuple<First, Options>> = requires(Options options) { options.shows_last_line; };
 
 /// Calls the function with self, the Call where it takes one, and the decoded parameters.
 template <class F>
@@ -348,7 +360,18 @@ class WaitingCallable final : public Callable {
     }
     if (!known) return answer_with_unknown_argument(state, *this);
     const auto handles = default_timeout_of(operation->target().self);
-    operation->begin(timeout_of(*this, handles, params), grace_of(params));
+    auto limit = timeout_of(*this, handles, params);
+    // The intent keeps the options as the script gave them.
+    if constexpr (kRunsCommand<typename Signature<F>::Params>) {
+      auto& options = std::get<1>(operation->target().params);
+      // A timeout that is not optional has a default of its own, which hides that of the connection.
+      const bool of_connection = handles && !std::is_same_v<decltype(options.timeout), Duration>;
+      limit =
+          timeout_of_command(state, Target<F>::is_method ? 3 : 2, effect, limit.value_or(Duration{}), of_connection);
+      options.timeout = *limit;
+      options.shows_last_line = shows_last_line(state, effect);
+    }
+    operation->begin(limit, grace_of(params));
     return kPark;
   }
 

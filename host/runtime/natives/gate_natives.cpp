@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "host/runtime/base/text/names.hpp"
+#include "host/runtime/declare/command_timeout.hpp"
 #include "host/runtime/declare/module_list.hpp"
+#include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/gate/gate.hpp"
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -16,6 +18,10 @@ namespace {
 bool is_plan(const Context* context) { return context->gate->mode == gate::Mode::plan; }
 
 bool is_observe_only(const Context* context) { return context->gate->observe_only; }
+
+Duration command_timeout(Duration usual, bool is_plain_change, const Context* context) {
+  return default_command_timeout(context->scheduler->current_scope(), usual, is_plain_change);
+}
 
 void plan_unknown(const std::string& path, const RawValue& stop) {
   const auto message = to_error(stop.state, stop.index).message();
@@ -129,6 +135,8 @@ bool is_list(const RawValue& value) { return is_marked_list(value.state, value.i
 void declare_gate_natives(Module& natives) {
   natives.observe("is_plan", is_plan, {}, "True if changes are only listed");
   natives.observe("is_observe_only", is_observe_only, {}, "True if changes are refused");
+  natives.observe("command_timeout", command_timeout, {{"usual"}, {"is_plain_change"}},
+                  "The default timeout of a command in the current step");
   natives.observe("plan_unknown", plan_unknown, {{"path"}, {"stop"}},
                   "List an unknown that ends this step, group or item, but not the whole plan");
   natives.observe(

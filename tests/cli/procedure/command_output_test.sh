@@ -41,4 +41,20 @@ exits 2 "a sensitive step"
 holds "its stdout is not printed or recorded" lacks 'unpacking shop' "$TMPDIR/stderr" sensitive
 holds "its stderr is not recorded" lacks 'no space' sensitive
 
+export OPSHOST_STATE=$PWD/live TERM=xterm API_KEY=very-secret-key
+cat >job.sh <<'SH'
+printf 'half\rkey %s\nunfinished' "$KEY"
+until [ -e seen ]; do sleep 0.05; done
+SH
+step 2 '' 'machine.run({ "sh", "job.sh" }, { env = { KEY = ops.secret.env "API_KEY" } })'
+watch_progress() {
+  for _ in {1..600}; do
+    if has stdout '> key'; then break; fi
+    sleep 0.05
+  done
+  touch seen
+}
+with_person watch_progress run p.lua
+exits 0 "at a terminal"
+holds "the progress has the last complete line, masked" has stdout '> key ***'
 finish

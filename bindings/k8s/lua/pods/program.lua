@@ -2,6 +2,7 @@
 local native = ...
 
 local change = native.internal("k8s/changes/change")
+local default_timeout = native.internal("default_timeout")
 local handles = native.internal("k8s/handles")
 local module = native.internal("k8s/records")
 local pods = native.internal("k8s/pods/pod")
@@ -17,7 +18,8 @@ module.record("RunOptions", "Options for running a program", {
   { "repeatable", "boolean", "for `run`: true if the command is idempotent, so that a resume may run it again",
     default = false },
   { "timeout", "duration",
-    "timeout; Kubernetes does not kill the program then, so it may keep running", default = "60s" },
+    "timeout; Kubernetes does not kill the program then, so it may keep running. A step's `timeout` raises the "
+    .. "default, and with `api = 2` it is 1h for `run` in a step", default = "60s" },
 })
 module.record("ProgramResult", "The result of a program", {
   { "exit_code", "integer", "its exit code", required = true },
@@ -37,7 +39,7 @@ local program = {}
 --- A program in the container that is meant, of this pod and no other one of its name. `name`: "run" or "ask", see
 --- bindings/k8s/module.cpp.
 function program.run(self, name, command, options)
-  local object, all = handles.state_of(self), {}
+  local object, all = handles.state_of(self), default_timeout.pass_on(options, {})
   for field, value in pairs(options) do all[field] = value end
   local document = preview.current(self, "read")
   if document and object.uid and document.metadata.uid ~= object.uid then
@@ -56,6 +58,7 @@ module.method("Pod", { "read",
   params = PARAMS,
   returns = "ProgramResult",
   waits = true,
+  runs_commands = true,
   raises = module.raises("k8s.exit", "k8s.cannot_start", "k8s.not_running", "k8s.not_found",
     "k8s.invalid"),
   doc = "Run a program that only reads; a plan runs it too",
@@ -66,6 +69,7 @@ module.method("Pod", { "run",
   returns = "ProgramResult",
   effect = "change",
   waits = true,
+  runs_commands = true,
   raises = module.raises("k8s.exit", "k8s.cannot_start", "k8s.not_running", "k8s.not_found", "k8s.invalid",
     "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
   doc = "Run a program that changes something. If the connection is lost, the error reports that it may still be "

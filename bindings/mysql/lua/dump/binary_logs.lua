@@ -66,6 +66,7 @@ end
 local exports = {}
 
 exports.copy_binary_logs = module.fn { "copy_binary_logs",
+  runs_commands = true,
   params = {
     { "db", "Database", "the server" },
     { "folder", "string", "an existing directory on this machine" },
@@ -93,6 +94,7 @@ exports.copy_binary_logs = module.fn { "copy_binary_logs",
 }
 
 exports.replay = module.fn { "replay",
+  runs_commands = true,
   params = {
     { "db", "Database", "the server" },
     { "path", "string", "a file on this machine" },

@@ -1,6 +1,7 @@
 -- Runs mysqldump and mysql in a shell script, on this machine or on the jump host (`via`) of the connection.
 local native = ...
 
+local default_timeout = native.internal("default_timeout")
 local route = native.internal("mysql/route")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
@@ -169,6 +170,7 @@ function client.run(db, call, options)
   end
   local settings = { stdin = native.hidden_text(script_of(db, call, options), "the script"), timeout = options.timeout,
     repeatable = call.repeatable, max_output = 65536, as_user = route.user(db) }
+  default_timeout.pass_on(options, settings)
   local notify = options.on_progress
   if notify then
     settings.on_line = function(line, stream)
@@ -187,7 +189,7 @@ function client.run(db, call, options)
   if not native.is_error(result) or not (FAILURES[result.code] or TIMEOUTS[result.code]) then error(result, 0) end
   if TIMEOUTS[result.code] then
     client.fail(db, "mysql.timeout", ("%s did not end within %s and was stopped%s"):format(call.program,
-      native.duration_text(options.timeout), client.progress_of(result.detail)),
+      native.duration_text(default_timeout.of_change(options)), client.progress_of(result.detail)),
       { maybe_applied = result.maybe_applied, cause = result })
   elseif result.detail.exit_code == NO_PROGRAM then
     client.fail(db, "mysql.no_client", ("there is no %s on %s"):format(client.said(result.detail, "program")

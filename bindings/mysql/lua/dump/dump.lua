@@ -196,6 +196,7 @@ local function check_result(db, path, result)
 end
 
 return module.fn { "dump",
+  runs_commands = true,
   params = {
     { "db", "Database", "the server" },
     { "path", "string", "the file to write, compressed if it ends with .gz or .zst; an existing file is replaced when "

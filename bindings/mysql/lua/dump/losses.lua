@@ -280,7 +280,8 @@ end
 ---@return string[] warnings
 ---@return string[] lost those of the warnings that name changed data, or say that it could not be searched
 function losses.after(db, databases, options, before, result)
-  local scope = scope_of(db, databases, options, options.timeout - result.duration)
+  local timeout = native.internal("default_timeout").of_change(options)
+  local scope = scope_of(db, databases, options, timeout - result.duration)
   local omissions, failure = attempt(function()
     return native.internal("mysql/dump/grants")(db, databases, options.tables, {})
   end)

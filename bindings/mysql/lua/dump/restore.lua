@@ -268,6 +268,7 @@ local function purpose_of(options)
 end
 
 return module.fn { "restore",
+  runs_commands = true,
   params = {
     { "db", "Database", "the server" },
     { "path", "string", "the dump, on this machine or on the `via` host; plain, gzip or zstd, whatever its name" },

@@ -76,6 +76,7 @@ local function find_start(db, wanted, had)
 end
 
 return module.fn { "dump_transactions",
+  runs_commands = true,
   params = {
     { "db", "Database", "the server" },
     { "path", "string", "the file to write; an existing one is replaced when the new one is complete" },

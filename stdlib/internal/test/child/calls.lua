@@ -3,6 +3,7 @@ local native = ...
 
 local codec = native.internal("test/seam/codec")
 local context = native.internal("test/seam/context")
+local default_timeout = native.internal("default_timeout")
 local describe = native.internal("test/seam/describe")
 local functions = native.internal("test/seam/functions")
 local link = native.internal("test/child/link")
@@ -65,6 +66,10 @@ local function prepare(info, self, arguments, call)
   local options, fields = functions.options(info, arguments)
   local own, of_handle = seconds(options, fields, "timeout"), (describe.handles[self] or {}).timeout
   local timeout = own or (of_handle or info.timeout or 60) + (seconds(options, fields, "grace") or 0)
+  local is_command = info.params[1] and info.params[1].name == "command"
+  if default_timeout.is_marked(options) or is_command and type(rawget(options, "timeout")) == "nil" then
+    timeout = native.command_timeout(timeout, info.effect ~= "observe" and (own ~= nil or of_handle == nil))
+  end
   local other = link.decoder(info.module, timeout,
     { timeout = info.name == "connect" and own or of_handle, is_bare = info.is_lua })
   local state = { timeout = timeout, repeatable = rawequal(rawget(options, "repeatable"), true),

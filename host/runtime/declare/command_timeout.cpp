@@ -1,0 +1,51 @@
+#include "host/runtime/declare/command_timeout.hpp"
+
+#include <algorithm>
+
+#include "host/runtime/declare/callable.hpp"
+#include "host/runtime/fiber/last_line.hpp"
+#include "host/runtime/fiber/scheduler.hpp"
+
+namespace opshost::lua {
+
+namespace {
+
+/// Killing a package manager or a migration after a minute does more harm than waiting.
+constexpr Duration kTimeoutOfChange = std::chrono::hours(1);
+
+bool is_in_step_of_api_2(const gate::Scope* scope) { return scope != nullptr && scope->step && scope->step->api >= 2; }
+
+/// A helper passes its own default as an option, and marks the table (stdlib/internal/default_timeout.lua).
+bool has_explicit_timeout(lua_State* state, int options) {
+  if (lua_type(state, options) != LUA_TTABLE) return false;
+  const int top = lua_gettop(state);
+  lua_pushliteral(state, "timeout");
+  lua_rawget(state, options);
+  const bool is_explicit = !lua_isnil(state, -1) && luaL_getmetafield(state, options, "__default_timeout") == 0;
+  lua_settop(state, top);
+  return is_explicit;
+}
+
+}  // namespace
+
+Duration default_command_timeout(const gate::Scope* scope, Duration usual, bool is_plain_change) {
+  if (scope == nullptr || !scope->step) return usual;
+  const Duration of_api = is_plain_change && is_in_step_of_api_2(scope) ? kTimeoutOfChange : Duration::zero();
+  return std::max({usual, of_api, scope->step->command_timeout});
+}
+
+Duration timeout_of_command(lua_State* state, int options, Effect effect, Duration usual, bool has_connection_default) {
+  if (has_explicit_timeout(state, options)) return usual;
+  return default_command_timeout(context_of(state).scheduler->current_scope(), usual,
+                                 effect != Effect::observe && !has_connection_default);
+}
+
+bool shows_last_line(lua_State* state, Effect effect) {
+  const auto* scope = context_of(state).scheduler->current_scope();
+  if (effect == Effect::observe || !LastLine::is_watched() || !is_in_step_of_api_2(scope)) return false;
+  // The script of a ready step has a description, and its output is internal.
+  const bool is_ready_step = scope->filled == std::vector<std::string>{"script"};
+  return !scope->sensitive && !is_ready_step;
+}
+
+}  // namespace opshost::lua
