@@ -5,6 +5,7 @@
 #include <cerrno>
 
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/private_keys.hpp"
 #include "host/runtime/base/secrets/redacted_ranges.hpp"
@@ -78,6 +79,10 @@ std::vector<std::int64_t> redacted_positions(const RawString& text) { return pos
 
 std::vector<std::int64_t> key_positions(const RawString& text) { return positions_of(find_private_keys(text.text)); }
 
+std::vector<std::int64_t> input_positions(const RawString& command, const RawString& input) {
+  return positions_of(find_passwords_in_input(command.text, input.text));
+}
+
 std::optional<std::int64_t> key_mark_position(const RawString& text) {
   const auto mark = find_private_key_mark(text.text);
   return mark ? std::optional(static_cast<std::int64_t>(*mark) + 1) : std::nullopt;
@@ -118,6 +123,10 @@ void declare_secret_natives(Module& natives) {
   natives.observe("redacted_positions", redacted_positions, {{"text"}},
                   "For each part that `redact` replaces, its first position and the one after its last");
   natives.observe("private_key_positions", key_positions, {{"text"}}, "The same for the secret parts of private keys");
+  natives.observe("password_input_positions", input_positions, {{"command"}, {"input"}},
+                  "The same for the passwords in the standard input of a command line");
+  natives.observe("switch_account_passwords", switch_account_passwords, {{"is_off"}},
+                  "Stop or resume masking the passwords of chpasswd and its kind; nothing may wait in between");
   natives.observe("private_key_mark", key_mark_position, {{"text"}},
                   "Where the first line of a private key is, even without the rest; nil: nowhere");
   natives.observe("secrecy_of_name", secrecy_level, {{"name"}}, "0: none, 1: possible, 2: probable, 3: certain");

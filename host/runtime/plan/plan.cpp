@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -55,7 +56,7 @@ bool shows_whole(std::string_view diff, std::string_view text) {
 ValueList printed_arguments(const Plan::Change& change) {
   constexpr std::size_t kLongestWithoutDiff = 80;
   if (change.sensitive) return hidden_arguments(change.arguments, change.path);
-  auto arguments = change.arguments;
+  auto arguments = without_password_input(change.arguments);
   const bool is_write = change.function.ends_with("write_file") && arguments.size() > 1;
   const auto* text = is_write ? arguments[1].get_if<std::string>() : nullptr;
   if (text == nullptr) return arguments;
@@ -316,7 +317,7 @@ Value Plan::document() const {
   for (const auto& read : stale_reads_) {
     reads.emplace_back(ValueMap{{"before_change", static_cast<std::int64_t>(read.change)},
                                 {"function", read.function},
-                                {"arguments", read.arguments},
+                                {"arguments", without_password_input(read.arguments)},
                                 {"at", read.at}});
     if (!read.step.empty()) reads.back().get_if<ValueMap>()->emplace_back("step", read.step);
   }

@@ -45,6 +45,10 @@ forms.commands = {
   { "sshpass", "-p", "@@", "ssh", "-p", "2222", "web" }, { "/opt/sshpass", "-p@@", "ssh" },
   { "etcdctl", "--user", "root:@@", "get", "a" }, { "etcdctl", "--user=root:@@" }, { "ldapsearch", "-x", "-w", "@@" },
   { "docker", "login", "-p", "@@" }, { "rabbitmqctl", "add_user", "shop", "@@" }, { "mysql", "-p@@" },
+  { "htpasswd", "-b", "/etc/users", "bob", "@@" }, { "sudo", "/usr/bin/htpasswd", "-nbBC", "10", "bob", "@@" },
+  { "usermod", "-p", "$6$salt$@@", "bob" }, { "useradd", "-mp", "@@", "bob" }, { "slappasswd", "-s", "@@" },
+  { "openssl", "passwd", "-6", "-salt", "abc", "@@" }, { "mosquitto_passwd", "-b", "users", "bob", "@@" },
+  { "sh", "-c", "echo bob:@@ | sudo chpasswd" }, { "sh", "-c", "echo '@@' | passwd --stdin bob" },
   { "sqlline", "jdbc:oracle:thin:scott/@@@db1:1521:shop" },
   { "echo", "-----BEGIN PRIVATE KEY-----\n@@AAAA\n-----END PRIVATE KEY-----" },
 }
@@ -90,6 +94,7 @@ forms.harmless = {
   "grep -e '-----BEGIN PRIVATE KEY-----' \"$file\"", "root:x:0:0:root:/root:/bin/bash", "Subsystem sftp internal-sftp",
   "sha256 = " .. ("0123456789abcdef"):rep(4), "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIB0bQm9ndXMga2V5IDEyMzQ1 a@b",
   "redis-cli ping && ls -a /srv", "docker run --name mongo -p 27017:27017 mongo", "sshpass -e ssh -p 2222 web",
+  "echo $PASS | chpasswd", "echo bob | grep -f - /etc/passwd", "echo 1 | sudo -n tee a",
   "openssl rsa -passin env:KEY_PASS", 'user_agent="shop"', "X-Request-Id: 17",
   "id = 0b6c7a52-4d0e-4b5e-9d5c-2f6f0f1e2d3c", "image: library/nginx@sha256:" .. ("0123456789abcdef"):rep(4),
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/private_keys.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
@@ -293,6 +294,7 @@ class CommandFinder {
 
 void find_passwords_in_commands(std::string_view text, TextKind kind, std::vector<TextRange>& found) {
   CommandFinder(text, kind, found).run();
+  if (kind != TextKind::lua) find_account_passwords(text, found);
   // A key that was cut short ends with its quotes, so that it does not take the rest of a JSON document with it.
   for (const auto& key : find_private_keys(text)) {
     const auto secret = text.substr(key.begin, key.end - key.begin);
@@ -304,6 +306,7 @@ void find_passwords_in_commands(std::string_view text, TextKind kind, std::vecto
 
 Value without_passwords_in_commands(const Value& value) {
   if (const auto* text = value.get_if<std::string>()) return redact(*text);
+  if (const auto* line = value.get_if<Opaque>(); line != nullptr && !line->secret) return Opaque{redact(line->shown)};
   if (const auto* map = value.get_if<ValueMap>()) {
     ValueMap safe;
     for (const auto& [name, element] : *map) {

@@ -1,5 +1,6 @@
 #include "host/runtime/base/text/call_text.hpp"
 
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 
 namespace opshost {
@@ -19,8 +20,9 @@ std::string shown_subject(const std::string& subject) {
 
 constexpr std::size_t kShort = 80;
 
-std::string call_text_of(const std::string& function, const ValueList& arguments, const std::string& subject,
+std::string call_text_of(const std::string& function, const ValueList& given, const std::string& subject,
                          std::size_t max_string) {
+  const auto arguments = without_password_input(given);
   std::string text;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     // `redact` does not know the forms that passwords have in files, so such a content is shown by its size.

@@ -100,12 +100,14 @@ function keys.are_near(times, others)
   return true
 end
 
---- A pattern in which a placeholder stands for one word; as the whole value of a line, also for several.
+--- A pattern in which a placeholder stands for one word; as a whole line, the value of one, or in quotes, also for
+--- several.
 ---@param key string
 ---@return string
 function keys.pattern(key)
   return "^" .. native.internal("test/values").as_pattern(key):gsub("([=:] ?)hidden%d%d+(%%\\n)", '%1[^"\\]+%2')
-    :gsub("hidden%d%d+", '[^%%s"\\]+') .. "$"
+    :gsub('(%%")hidden%d%d+(%%[\\"])', '%1[^"\\]+%2'):gsub("(%%\\n)hidden%d%d+(%%\\n)", '%1[^"\\]+%2')
+    :gsub("(%%[:'])hidden%d%d+(%%')", '%1[^"\\]+%2'):gsub("hidden%d%d+", '[^%%s"\\]+') .. "$"
 end
 
 return keys

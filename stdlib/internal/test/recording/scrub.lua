@@ -108,9 +108,24 @@ local function cached(change)
   end
 end
 
+--- The passwords that a command such as chpasswd reads from its standard input.
+---@param command any
+---@param options table
+function Scrubber:find_in_input(command, options)
+  local words = {}
+  each_text({ command }, function(word)
+    words[#words + 1] = word
+    return word
+  end)
+  local positions, places = native.password_input_positions(table.concat(words, " "), options.stdin), {}
+  for i = 1, #positions, 2 do places[#places + 1] = { positions[i], positions[i + 1] } end
+  options.stdin = self:replace(options.stdin, places)
+end
+
 --- A password in a command is recognised by the words before it: { "mysql", "-pSECRET" }.
 ---@param form table
 function Scrubber:find_in_commands(form)
+  if type(form[2]) == "table" and type(form[2].stdin) == "string" then self:find_in_input(form[1], form[2]) end
   if type(form[1]) == "string" and type(form[2]) == "string" then
     -- The words as a list in Lua. Their own quotes would end a word early.
     local words, starts, length = {}, {}, 0
