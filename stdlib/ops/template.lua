@@ -48,6 +48,7 @@ local template = require "ops.template"
 print(template.render("{% for name in servers %}server {{ name }};\n{% endfor %}", { servers = { "a", "b" } }))]],
   run = function(text, vars, options)
     native.internal("inputs/rendered_files").note_render(text)
+    options.on_failure = native.is_plan() and native.internal("plan/certain").of_template or nil
     return native.internal("template/render")(text, vars, options)
   end,
 }

@@ -1,12 +1,17 @@
 // The plan as Lua tables; stdlib/internal/plan/model.lua describes the fields.
+#include <filesystem>
+
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/gate/gate.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/journal/subject_host.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/plan/checkouts.hpp"
+#include "host/runtime/plan/downloads.hpp"
 #include "host/runtime/plan/made_diffs.hpp"
 #include "host/runtime/plan/signed_form.hpp"
 
@@ -19,6 +24,20 @@ using gate::Plan;
 /// A field of the call's options; empty if it is not given.
 std::string option_of(const Plan::Change& change, std::string_view name) {
   return change.arguments.empty() ? std::string() : text_field(change.arguments.back(), name);
+}
+
+/// The standard input of a command; empty if it has none that is plain text.
+std::string input_of(const Plan::Change& change) {
+  if (change.sensitive || option_of(change, "stdin").empty()) return {};
+  return text_field(without_password_input(change.arguments).back(), "stdin");
+}
+
+/// The file of this machine that the change sends, if that does not exist now. A test has no real files.
+std::string missing_file_of(const Plan::Change& change) {
+  const auto& file = change.compared.file;
+  if (file.empty() || virtual_clock || gate::downloads::actual_path(file) != file) return {};
+  std::error_code failed;
+  return std::filesystem::exists(file, failed) || failed ? std::string() : file;
 }
 
 Value planned_change(const Plan::Change& change) {
@@ -36,6 +55,9 @@ Value planned_change(const Plan::Change& change) {
                          {"mode", option_of(change, "mode")},
                          {"owner", option_of(change, "owner")},
                          {"group", option_of(change, "group")},
+                         {"input", input_of(change)},
+                         {"missing_file", missing_file_of(change)},
+                         {"at", change.at},
                          {"subject", change.subject},
                          {"place", gate::place_name(change.subject)},
                          {"address", host.address},
@@ -52,7 +74,11 @@ Value planned_entry(const Plan& plan, const Plan::Line& line) {
   if (line.kind == Plan::Line::Kind::change) return planned_change(plan.changes()[line.index]);
   if (line.kind == Plan::Line::Kind::read) {
     const auto& read = plan.stale_reads()[line.index];
-    return present_fields({{"kind", "read"}, {"path", read.step}, {"behind", read.change}});
+    const bool is_of_file = read.function == "local.read_file" && !read.arguments.empty();
+    return present_fields({{"kind", "read"},
+                           {"path", read.step},
+                           {"behind", read.change},
+                           {"local_file", is_of_file ? read.arguments.front() : Value()}});
   }
   if (line.kind == Plan::Line::Kind::unknown) {
     const auto& unknown = plan.unknowns()[line.index];
@@ -136,9 +162,54 @@ Value files_with_diffs(const lua::Context* context) {
   return files;
 }
 
+Value saved_plan_version(const lua::Context* context) {
+  const auto& plan = context->gate->signed_plan;
+  const auto* version = plan ? plan->document().field("version") : nullptr;
+  return version == nullptr ? Value() : *version;
+}
+
+std::optional<std::size_t> change_without_file(const lua::Context* context) {
+  const auto& changes = context->gate->plan.changes();
+  if (changes.empty() || changes.back().unless_so || missing_file_of(changes.back()).empty()) return std::nullopt;
+  return changes.back().number;
+}
+
+/// A change on a server may write a file here, too, such as a dump. Then the file or its folder is an argument.
+bool names_place(const Value& argument, const gate::Place& place) {
+  constexpr std::size_t kLongestPath = 1024;
+  if (const auto* options = argument.get_if<ValueMap>())
+    return std::ranges::any_of(*options, [&place](const auto& option) { return names_place(option.second, place); });
+  const auto* text = argument.get_if<std::string>();
+  if (text == nullptr || text->empty() || text->size() > kLongestPath) return false;
+  return gate::concerns(gate::place_of(FunctionInfo(), place.subject, *text), place);
+}
+
+/// For each planned change that may write the file: {number, command}. `command`: it does not declare its files.
+Any changes_of_local_file(const std::string& file, const lua::Context* context) {
+  auto place = gate::place_of(FunctionInfo(), std::string(gate::kThisMachine), file);
+  place.reach = Reach::subject;
+  ValueList found;
+  for (const auto& change : context->gate->plan.changes()) {
+    const bool is_here = change.subject.starts_with(gate::kThisMachine);
+    const auto names_it = [&](const Value& argument) {
+      return argument != Value(change.compared.file) && argument != Value(change.path) && names_place(argument, place);
+    };
+    if (is_here ? !gate::concerns(change.place, place) : std::ranges::none_of(change.arguments, names_it)) continue;
+    const bool is_command = is_here && change.place.reach == Reach::anything;
+    found.push_back(
+        present_fields({{"number", change.number}, {"command", is_command ? json_text(change.arguments) : ""}}));
+  }
+  return {std::move(found)};
+}
+
 }  // namespace
 
 void declare_plan_table(lua::Module& natives) {
+  natives.observe("saved_plan_version", saved_plan_version, {}, "The format of the run's saved plan; nil: it has none");
+  natives.observe("change_without_file", change_without_file, {},
+                  "The number of the last planned change, if it surely sends a file that is missing now");
+  natives.observe("changes_of_local_file", changes_of_local_file, {{"file"}},
+                  "The planned changes that may write a file of this machine, as {number, command}");
   natives.observe("plan_table", plan_table, {}, "The plan so far");
   natives.observe("saved_plan_table", saved_plan_table, {{"path"}},
                   "Read a saved plan; raises if a run would refuse it");

@@ -18,6 +18,8 @@
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/declare/convert.hpp"
+#include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/protect.hpp"
 #include "host/runtime/plan/downloads.hpp"
 #include "host/runtime/terminal/output.hpp"
 
@@ -64,7 +66,12 @@ class PlanView {
     const bool ends_unknown = !outcome.returned && outcome.error.code() == "plan.unknown";
     if (ends_unknown) plan_.add_unknown("", outcome.error.message(), outcome.at);
     if (!outcome.returned && !ends_unknown && outcome.error.code() != "exit") return show_failed(outcome);
-    standard_output().write(session_.json ? json_text(plan_.document()) + "\n" : text(false));
+    const auto errors = certain_errors(nullptr);
+    auto document = session_.json ? plan_.document() : Value(ValueMap());
+    if (!errors.empty()) document.get_if<ValueMap>()->emplace_back("certain_errors", text_list(errors));
+    standard_output().write(session_.json ? json_text(document) + "\n" : text(false));
+    for (const auto& error : errors) say("opshost: " + error + "\n");
+    if (!errors.empty()) return refuse();
     if (options_.file) save_plan_to(*options_.file, words, session_, runtime_);
     const bool has_tasks = std::ranges::any_of(plan_.questions(), [](const auto& one) { return one.kind == "manual"; });
     const bool nothing_to_do = plan_.changes().empty() && !has_tasks && plan_.exact() && gate::downloads::count() == 0;
@@ -72,7 +79,12 @@ class PlanView {
   }
 
   /// Shows the changes before the error, then the error: a run would make these changes and then fail, too.
-  int show_failed(const Outcome& outcome) {
+  int show_failed(Outcome outcome) {
+    // Without an earlier change, a wrong parameter or a mistake in the script needs no further words.
+    const int failed = static_cast<int>(ExitCode::script_error);
+    const bool is_certain =
+        (!plan_.changes().empty() || outcome.exit_code != failed) && !certain_errors(&outcome).empty();
+    if (is_certain) outcome.exit_code = failed;
     if (plan_.changes().empty()) {
       report(outcome, session_, runtime_);
     } else {
@@ -80,11 +92,29 @@ class PlanView {
       if (!session_.json) standard_output().write(text(true));
       report(outcome, session_, runtime_, *plan_.document().get_if<ValueMap>());
     }
+    if (is_certain) return refuse();
     if (options_.file) say("The plan is not saved in " + *options_.file + ", because an error ended it.\n");
     return outcome.exit_code;
   }
 
  private:
+  /// The messages of the errors that no earlier change can cure: of the one that has ended the plan, or else of those
+  /// after which it has continued.
+  [[nodiscard]] std::vector<std::string> certain_errors(const Outcome* ending) const {
+    const auto code = ending == nullptr ? std::string() : ending->error.code();
+    if (code == "interrupted" || code == "script.memory") return {};
+    ValueMap request;
+    if (ending != nullptr) request = {{"code", code}, {"message", ending->error.message()}};
+    return text_list_field(call_front_end(runtime_, "plan/verdict", {std::move(request)}), "errors");
+  }
+
+  [[nodiscard]] int refuse() const {
+    say(std::string("The plan has failed: no earlier change can cure this error, so the ") +
+        (options_.rollback ? "rollback" : "run") + " would fail there too." +
+        (options_.file ? " The plan is not saved in " + *options_.file + "." : "") + "\n");
+    return static_cast<int>(ExitCode::script_error);
+  }
+
   [[nodiscard]] std::string text(bool failed) const {
     if (!options_.page.value_or(is_terminal(STDOUT_FILENO))) return plan_.text();
     try {
@@ -108,6 +138,13 @@ int plan_script(const SessionOptions& session, const RunOptions& options, const 
                 const Modules& modules, const std::vector<Option>& ours, std::vector<std::string> arguments) {
   const auto runtime = open_session(session, modules);
   runtime->begin_plan();
+  // stdlib/internal/plan/certain.lua needs the natives of the front end while a plain script runs.
+  const auto add_natives = [&runtime](lua_State* state) {
+    add_front_natives(state, *runtime);
+    return 0;
+  };
+  if (int count = 0; !lua::protect(runtime->vm().state(), add_natives, count))
+    throw Error(lua::to_error(runtime->vm().state(), -1));
   if (const auto failed = read_inventory(session, *runtime)) return *failed;
   const auto name = arguments.front();
   const auto script = find_named_script(name, *runtime);

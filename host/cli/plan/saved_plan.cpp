@@ -7,9 +7,12 @@
 #include "host/cli/plan/planned_command.hpp"
 #include "host/runtime/base/command.hpp"
 #include "host/runtime/base/os/replace_file.hpp"
+#include "host/runtime/base/timestamp.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/lua/unknown.hpp"
+#include "host/runtime/plan/planned_times.hpp"
 #include "host/runtime/plan/saved_plan.hpp"
 
 namespace opshost::cli {
@@ -57,6 +60,7 @@ ValueList loaded_files(const lua::Vm& vm) {
 }
 
 void hold_to(std::shared_ptr<gate::SignedPlan> plan, Runtime& runtime) {
+  gate::note_start_of_run(std::chrono::system_clock::to_time_t(script_date()));
   plan->compare_files([&vm = runtime.vm()] { return loaded_files(vm); });
   runtime.gate().signed_plan = std::move(plan);
   call_front_end(runtime, "plan/compare_writes", {});
@@ -80,6 +84,7 @@ void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJourn
   }
   // The move to the checkout in which the run began. stdlib/internal/inputs/checkout.lua adds the later ones.
   const auto& start = *run.history().start();
+  if (const auto time = parse_timestamp(start.time)) gate::note_start_of_run(static_cast<std::int64_t>(*time));
   const auto began_in = journal::bytes_field(start.fields, "cwd");
   std::error_code ignored;
   const bool may_move = start.field("plan_checksum") != nullptr || std::filesystem::current_path(ignored) != began_in;
@@ -99,7 +104,8 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
   const auto page = call_front_end(runtime, "plan/show", {ValueMap{{"is_kept", true}}});
   const auto* diffs = page.field("diffs")->get_if<ValueMap>();
   const gate::PageNotes notes{.diffs = diffs == nullptr ? ValueMap() : *diffs,
-                              .withheld = text_list_field(page, "withheld")};
+                              .withheld = text_list_field(page, "withheld"),
+                              .clock = page.field("clock") == nullptr ? Value() : *page.field("clock")};
   const auto inputs = plan.about().is_script ? Value() : call_front_end(runtime, "inputs/of_plan", {});
   const auto command = call_front_end(runtime, "plan/saved_command",
                                       {present_fields({{"words", text_list(words)},
@@ -119,6 +125,8 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
     text += "These values are unknown until run time, so they match any value:\n";
     for (const auto& open : saved.open) text += "  " + open + "\n";
   }
+  if (saved.has_times)
+    text += "A time in a change matches the planned time, or the time at the same distance from the run's clock.\n";
   if (!plan.unknowns().empty())
     text += "This plan is incomplete: the run will stop at the first change that could not be planned.\n";
   if (!plan.stale_reads().empty())

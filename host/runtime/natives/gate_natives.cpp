@@ -25,7 +25,9 @@ Duration command_timeout(Duration usual, bool is_plain_change, const Context* co
 
 void plan_unknown(const std::string& path, const RawValue& stop) {
   const auto message = to_error(stop.state, stop.index).message();
-  context_of(stop.state).gate->plan.add_unknown(path, message, error_position(stop.state, stop.index));
+  // An error of Lua itself is a text.
+  const auto at = lua_istable(stop.state, stop.index) ? error_position(stop.state, stop.index) : std::string();
+  context_of(stop.state).gate->plan.add_unknown(path, message, at);
 }
 
 gate::Plan::RemarkKind remark_kind(const std::string& name) {

@@ -94,6 +94,8 @@ std::string table_text(const std::vector<std::string>& titles, std::vector<std::
 
 std::string to_base64(const std::string& bytes) { return base64_encoded(bytes); }
 
+std::optional<std::string> from_base64(const std::string& text) { return base64_decoded(text); }
+
 std::string printable_text(const std::string& text) { return printable(text); }
 
 // ascending(one, other) -> one < other; for table.sort. Raises the stop if the script has to end
@@ -113,6 +115,7 @@ void add_text_natives(lua_State* state) {
 void declare_text_natives(Module& natives) {
   natives.observe("printable", printable_text, {{"text"}}, "The text with its control characters escaped");
   natives.observe("to_base64", to_base64, {{"bytes"}}, "With padding, on one line");
+  natives.observe("from_base64", from_base64, {{"text"}}, "The bytes; nil: the text is not base64");
   natives.observe("columns_of", columns_of, {{"line"}, {"offsets"}}, "The terminal columns of these bytes of a line");
   natives.observe("table_text", table_text, {{"titles"}, {"rows"}}, "Aligned columns");
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
@@ -41,14 +42,25 @@ Value PlannedForm::form_of_text(const std::string& text, Shown shown) {
   const auto is_plain = [is_shown](const std::string& part) {
     return part.empty() || (is_shown && journal::to_journal_form(part).get_if<std::string>() != nullptr);
   };
+  const auto form_of_parts = [&is_plain](const std::vector<std::string>& texts) {
+    ValueList parts;
+    for (const auto& part : texts) {
+      parts.push_back(is_plain(part) ? Value(redact(part, TextKind::stored))
+                                     : part_digest(redact(part, TextKind::stored)));
+    }
+    return parts;
+  };
+  // A secret may begin before an unknown value and end in it. Only kTextParts allows for that.
+  const bool may_have_times = (found.names.empty() || safe == text) && std::ranges::count(differing_, text) == 0;
+  if (auto timed = may_have_times ? texts_.find_with_times(safe, !is_shown) : std::nullopt) {
+    has_times_ = true;
+    return ValueMap{{std::string(kTimedText),
+                     ValueMap{{"parts", form_of_parts(timed->parts)}, {"between", std::move(timed->between)}}}};
+  }
   if (found.names.empty()) return is_plain(text) ? Value(safe) : text_digest(safe);
   const auto is_empty = [](const std::string& part) { return part.empty(); };
   if (std::all_of(found.parts.begin(), found.parts.end(), is_empty)) return unknown_mark(found.names);
-  ValueList parts;
-  for (const auto& part : found.parts)
-    parts.push_back(is_plain(part) ? Value(redact(part, TextKind::stored))
-                                   : part_digest(redact(part, TextKind::stored)));
-  return ValueMap{{std::string(kTextParts), std::move(parts)}};
+  return ValueMap{{std::string(kTextParts), form_of_parts(found.parts)}};
 }
 
 /// The words of a command: behind "--password" comes one.
@@ -81,6 +93,15 @@ Value PlannedForm::form_of(const Value& value, Shown shown) {
   }
   auto form = journal::to_journal_form(value);
   const bool is_number = !value.is_null() && value.get_if<bool>() == nullptr;
+  if (is_number) {
+    // The plain time is a text that differs in each run, too, but only texts match such a mark.
+    auto time = texts_.clock().form_of_number(json_text(form), shown == Shown::by_digest);
+    if (!time.is_null()) {
+      has_times_ = true;
+      return ValueMap{{std::string(kTimedText),
+                       ValueMap{{"parts", ValueList{Value(""), Value("")}}, {"between", ValueList{std::move(time)}}}}};
+    }
+  }
   return is_number && shown == Shown::by_digest ? text_digest(json_text(form)) : form;
 }
 
@@ -98,8 +119,9 @@ ValueList PlannedForm::arguments(const std::string& function, const ValueList& a
   const auto given = without_empty_options(arguments);
   // z:set("/app/password", VALUE): the word for credentials stands before the secret.
   bool is_doubtful = is_sensitive_;
+  const auto masked = without_password_input(given);
   for (std::size_t i = 0; i < given.size(); ++i) {
-    const bool is_content = i == 1 && function.ends_with("write_file");
+    const bool is_content = (i == 1 && function.ends_with("write_file")) || masked[i] != given[i];
     form.push_back(form_of(given[i], is_doubtful || is_content ? Shown::by_digest : Shown::careful));
     is_doubtful = is_doubtful || speaks_of_credentials(describe(given[i], std::string::npos));
   }

@@ -4,7 +4,7 @@
 //
 //   {"$unknown": "stdout of change 1"}     only the run knows the value; everything fits
 //   "***"                                  a secret; every secret fits
-//   and those of text_parts.hpp
+//   and those of text_parts.hpp and planned_times.hpp
 #include <set>
 #include <string>
 #include <vector>
@@ -31,6 +31,8 @@ class PlannedForm {
 
   /// The names of all unknown values in them, where everything fits.
   [[nodiscard]] const std::set<std::string>& open() const { return open_; }
+  /// True if a value moves with the clock of the run.
+  [[nodiscard]] bool has_times() const { return has_times_; }
 
  private:
   enum class Shown : std::uint8_t {
@@ -45,6 +47,7 @@ class PlannedForm {
   const TextsOfRun& texts_;
   const std::vector<std::string>& differing_;
   bool is_sensitive_;
+  bool has_times_ = false;
   std::set<std::string> open_;
 };
 

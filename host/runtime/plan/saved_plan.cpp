@@ -24,7 +24,7 @@ class Saver {
  public:
   Saver(const Plan& plan, const std::vector<std::string>& unknowns, const PageNotes& notes)
       : plan_(plan),
-        texts_(unknowns, plan.differing()),
+        texts_(unknowns, plan.differing(), PlanClock(notes.clock)),
         withheld_(notes.withheld),
         diffs_(notes.diffs.begin(), notes.diffs.end()) {}
 
@@ -66,6 +66,7 @@ class Saver {
     return documents;
   }
 
+  [[nodiscard]] bool has_times() const { return has_times_; }
   [[nodiscard]] std::vector<std::string> take_open() && { return std::move(open_); }
 
  private:
@@ -86,6 +87,7 @@ class Saver {
       for (auto& element : *list) withhold(element, is_part);
     } else if (auto* map = form.get_if<ValueMap>(); map != nullptr && form.field("sha256") == nullptr) {
       for (auto& [name, element] : *map) {
+        if (name == kTimedText) withhold(element.get_if<ValueMap>()->front().second, true);
         if (name == kTextParts || !name.starts_with('$')) withhold(element, name == kTextParts);
       }
     }
@@ -113,14 +115,16 @@ class Saver {
                     {"effect", effect_name(change.effect)},
                     {"subject", is_secret_address ? form.document(where) : form.name(where)}};
     // A place that only the run knows is named after an argument, which tells the same.
-    const bool is_known_path = texts_.find_in(change.path, change.differing).names.empty();
+    const bool is_known_path =
+        texts_.find_in(change.path, change.differing).names.empty() && !texts_.find_with_times(change.path, false);
     if (!change.path.empty() && is_known_path && !is_secret_address)
       fields.emplace_back("path", journal::bytes_form(signed_path(change.subject, change.path)));
     fields.emplace_back("arguments", form.arguments(change.function, change.arguments));
     withhold(fields.back().second);
     if (!content.empty()) fields.emplace_back("content", form.document(content));
     if (!file.empty()) fields.emplace_back("file", sha256.empty() ? form.unknown("content of " + file) : Value(sha256));
-    add_diff(fields, change.number, !form.open().empty());
+    add_diff(fields, change.number, !form.open().empty() || form.has_times());
+    has_times_ = has_times_ || form.has_times();
     if (!change.step.empty()) fields.emplace_back("step", journal::bytes_form(redact(change.step, TextKind::stored)));
     fields.emplace_back("at", change.at);
     if (change.unless_so) fields.emplace_back("unless_so", true);
@@ -147,6 +151,7 @@ class Saver {
   std::map<std::string, Value> diffs_;
   std::map<ChangeNumbers, std::size_t> first_behind_;  ///< list of `comes_after` -> the first change that has it
   std::vector<std::string> open_;
+  bool has_times_ = false;
 };
 
 /// One element of a list a line, so that two plans can be compared with `diff`.
@@ -213,7 +218,8 @@ SavedPlan save_plan(const Plan& plan, const Value& page, const std::vector<std::
   fields.emplace_back(kPlanChecksums, checksums_of(read_back));
   read_back.push_back(fields.back());
   fields.emplace_back(kPlanDigest, sha256_hex(json_text(document)));
-  return {.text = file_text(fields), .open = std::move(saver).take_open()};
+  const bool has_times = saver.has_times();
+  return {.text = file_text(fields), .open = std::move(saver).take_open(), .has_times = has_times};
 }
 
 }  // namespace opshost::gate

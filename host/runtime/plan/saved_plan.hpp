@@ -9,7 +9,7 @@
 namespace opshost::gate {
 
 /// Version of the format. Increase it with every change that an older opshost would misread.
-inline constexpr std::int64_t kPlanFormat = 2;
+inline constexpr std::int64_t kPlanFormat = 3;
 inline constexpr const char* kPlanFormatName = "opshost plan";
 /// The field with the SHA-256 of all others.
 inline constexpr const char* kPlanDigest = "sha256";
@@ -26,12 +26,14 @@ struct SavedPlan {
   std::string text{};  ///< of the file, without secrets
   /// What fits everything in the run: "change 3: stdout of change 1".
   std::vector<std::string> open{};
+  bool has_times = false;  ///< a value moves with the clock of the run
 };
 
 /// What the page adds to the changes.
 struct PageNotes {
   ValueMap diffs{};                     ///< the field `diff` by the number of its change
   std::vector<std::string> withheld{};  ///< the values of parameters that may be secrets
+  Value clock{};                        ///< for PlanClock
 };
 
 /// `page`: the rows of the plan for a person to read; they must not show secrets.

@@ -11,6 +11,7 @@
 #include "host/runtime/gate/place.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/plan/plan.hpp"
+#include "host/runtime/plan/planned_times.hpp"
 #include "host/runtime/plan/text_parts.hpp"
 
 namespace opshost::gate {
@@ -41,6 +42,7 @@ namespace {
 bool fits_text(const Value& planned, const std::string& sent) {
   const auto safe = redact(sent, TextKind::stored);
   if (const auto* text = planned.get_if<std::string>()) return *text == safe;
+  if (const auto* timed = content_of_mark(planned, kTimedText)) return fits_timed(*timed, safe);
   const auto* marked = content_of_mark(planned, kTextParts);
   const auto* parts = marked == nullptr ? nullptr : marked->get_if<ValueList>();
   if (parts == nullptr) return is_text_of(planned, safe);
@@ -79,6 +81,7 @@ bool fits(const Value& planned, const Value& sent) {
   }
   // As text, because the file does not say which type a number had.
   const auto text = json_text(journal::to_journal_form(sent));
+  if (const auto* timed = content_of_mark(planned, kTimedText)) return fits_timed(*timed, text);
   return json_text(planned) == text || is_text_of(planned, text);
 }
 
@@ -89,12 +92,16 @@ Value shown_value(const Value& planned) {
     const auto* name = unknown->get_if<std::string>();
     return Opaque{"<" + (name == nullptr ? "unknown" : *name) + ">"};
   }
-  const auto* parts = content_of_mark(planned, kTextParts);
+  const auto* timed = content_of_mark(planned, kTimedText);
+  const auto* parts = timed == nullptr ? content_of_mark(planned, kTextParts) : timed->field("parts");
   if (const auto* list = parts == nullptr ? nullptr : parts->get_if<ValueList>()) {
+    const auto* field = timed == nullptr ? nullptr : timed->field("between");
+    const auto* between = field == nullptr ? nullptr : field->get_if<ValueList>();
     std::string text;
-    for (const auto& part : *list) {
-      const auto* known = part.get_if<std::string>();
-      text += (&part == &list->front() ? "" : "<...>") + (known == nullptr ? describe(shown_value(part)) : *known);
+    for (std::size_t i = 0; i < list->size(); ++i) {
+      if (i > 0) text += shown_time(between != nullptr && i <= between->size() ? (*between)[i - 1] : Value());
+      const auto* known = (*list)[i].get_if<std::string>();
+      text += known == nullptr ? describe(shown_value((*list)[i])) : *known;
     }
     return text;
   }

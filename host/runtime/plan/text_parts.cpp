@@ -81,6 +81,12 @@ bool is_text_of(const Value& digest, std::string_view text) {
   return !sha256.empty() && sha256 == sha256_hex(text);
 }
 
+std::optional<std::size_t> size_of_part_at_start(std::string_view text, const Value& part) {
+  const PartOfText known(part);
+  if (known.size() > text.size() || !known.is(text.substr(0, known.size()))) return std::nullopt;
+  return known.size();
+}
+
 bool has_parts(std::string_view text, const ValueList& parts) {
   if (parts.size() < 2) return false;
   const PartOfText first(parts.front());

@@ -299,7 +299,7 @@ function probe.plan(target, path, found, state, diff)
   planned.paths[found.path] = state
   for _, name in ipairs(native.is_plan() and { path, found.path } or {}) do
     if state.type == "file" and state.detail ~= found.state.detail then
-      local is_public = diff and not diff:find("***", 1, true) and not state.is_secret
+      local is_public = diff and not native.internal("plan/context_lines").hides_change(diff) and not state.is_secret
       planned_texts.set(target.place, name, target.options,
         { text = is_public and state.content or nil, mode = state.mode, is_ready = true, expected = state.detail })
     elseif state.type == "absent" or state.type == "link" then

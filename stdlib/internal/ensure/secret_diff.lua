@@ -33,16 +33,14 @@ local function is_plain(value)
   return values.is_plain(value:match("^[\"']?(.-)[\"']?[;,]?%s*$"))
 end
 
----@param path string
+---@param script table[]  the result of diff.compare
 ---@param old string
 ---@param new string
----@param masked string  the new text with placeholders
----@return string
----@return string  the diff for the plan page
-return function(path, old, new, masked)
+---@param masked string
+local function mask(script, old, new, masked)
   local public, public_keys = index(masked)
   local old_keys, new_keys = select(2, index(old)), select(2, index(new))
-  local script, lines = diff.compare(old, new), {}
+  local lines = {}
   for i, entry in ipairs(script) do lines[i] = entry[2] end
   file_diff.mask(script, old, new, false)
   for i, entry in ipairs(script) do
@@ -52,5 +50,23 @@ return function(path, old, new, masked)
       and key:find("%a") and is_plain(line:sub(#key + 1))
     entry[2] = is_public and entry[2] or (public_keys[key] ~= nil and key or "") .. "***\n"
   end
-  return diff.text(script, path, path .. " (new)", CONTEXT), native.internal("plan/located_diff")(script, path)
+end
+
+---@param path string
+---@param old string
+---@param new string
+---@param masked string  the new text with placeholders
+---@param is_private boolean
+---@return string
+---@return string?  the diff for the plan page
+return function(path, old, new, masked, is_private)
+  local script = diff.compare(old, new)
+  mask(script, old, new, masked)
+  local function for_page(lines, before, after)
+    local short = (before ~= old or after ~= new) and native.internal("plan/certificates").summarized(masked)
+    mask(lines, before, after, short or masked)
+    return true
+  end
+  return diff.text(script, path, path .. " (new)", CONTEXT),
+    native.internal("plan/page_diff").of(path, old, new, is_private, for_page)
 end

@@ -30,6 +30,16 @@ local function resolve(path)
 end
 source.resolve = resolve
 
+--- Raises the error of fail(...), and lets a plan decide whether an earlier change can cure it.
+---@param path string
+---@param fail function
+---@param ... any
+local function refuse(path, fail, ...)
+  local _, failure = native.pcall(fail, ...)
+  if native.is_plan() then native.internal("plan/certain").of_source(failure, resolve(path)) end
+  error(failure, 0)
+end
+
 --- path, size and time of a large file -> its checksum. The target verifies what it receives.
 local checksums = {}
 
@@ -43,10 +53,12 @@ function source.open(path, may_be_tree)
     local content = planned.read(machine, path, {}, function() return with_local_reads(machine.read_file, path) end)
     return { path = path, size = #content, content = content, sha256 = native.sha256(content) }
   end
-  local info = with_local_reads(machine.stat, path)
+  local info = planned and with_local_reads(native.internal("plan/certain").read_local, true, machine.stat, path)
+    or with_local_reads(machine.stat, path)
   if info.type == "directory" and may_be_tree then return native.internal("ensure/tree_source").open(path) end
   if info.type == "directory" then
-    frames.fail("ensure.refused", ("the source %s is a directory; the step `tree` copies directories"):format(path))
+    refuse(path, frames.fail, "ensure.refused",
+      ("the source %s is a directory; the step `tree` copies directories"):format(path))
   end
   local file = { path = path, size = info.size, mode = info.mode, modified = info.modified }
   if info.size <= states.SMALL then
@@ -69,10 +81,12 @@ end
 function source.open_for(target, path, what, is_tree)
   local ok, file = native.pcall(source.open, path, is_tree)
   if not ok and native.is_error(file) and file.code == "local.not_found" then
-    target:fail("ensure.refused", what, resolve(path) .. " is missing on this machine")
+    refuse(path, target.fail, target, "ensure.refused", what, resolve(path) .. " is missing on this machine")
   end
   if not ok then error(file, 0) end
-  if is_tree and not file.entries then target:fail("ensure.refused", what, "the source is a file; use `copy`") end
+  if is_tree and not file.entries then
+    refuse(path, target.fail, target, "ensure.refused", what, "the source is a file; use `copy`")
+  end
   return file
 end
 

@@ -112,9 +112,13 @@ function states.diffs(path, old, new)
   end
   local file_diff = native.internal("secrets/file_diff")
   local reason = file_diff.objection(path, old.content or "", new.content, is_private)
-  if reason then return path .. ": " .. reason .. "\n", path .. ": " .. reason .. "\n" end
+  if reason then
+    return path .. ": " .. reason .. "\n", path .. ": " .. reason .. "\n",
+      native.internal("plan/page_diff").of_certificates(path, old.content or "", new.content)
+  end
   if new.masked then
-    local diff, for_page = native.internal("ensure/secret_diff")(path, old.content or "", new.content, new.masked)
+    local diff, for_page = native.internal("ensure/secret_diff")(path, old.content or "", new.content, new.masked,
+      is_private)
     return diff, nil, for_page
   end
   local made = file_diff.of(path, old.content or "", new.content, is_private)

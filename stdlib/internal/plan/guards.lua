@@ -133,16 +133,27 @@ libraries.os.time = function(...)
   if date ~= nil then return raw_time(...) end
   local now = raw_time()
   native.plan_differs(("%d"):format(now))
+  native.internal("plan/clock").note_reading(now)
   return now
 end
 guard_each(libraries.os, { date = ALL, difftime = ALL, exit = ALL, getenv = ALL })
 
--- The run has another time, as in backup-2026-03-01: a saved plan lets every text stand where one of these is.
+-- The run has another time, as in backup-2026-03-01: a saved plan lets every text stand where one of these is. Other
+-- dates must keep their distance from the clock.
 local date_of = libraries.os.date
 libraries.os.date = function(format, time)
-  if time ~= nil then return date_of(format, time) end
-  local text = date_of(format)
-  if raw_type(text) == "string" and #text >= 8 then native.plan_differs(text) end
+  local clock, is_now = native.internal("plan/clock"), raw_type(time) == "nil"
+  if is_now then
+    time = raw_time()
+    clock.note_reading(time)
+  end
+  local text = date_of(format, time)
+  if raw_type(text) ~= "string" then return text end
+  if is_now and #text >= 8 then
+    native.plan_differs(text)
+  else
+    clock.note_date(text, format or "%c", tonumber(time))
+  end
   return text
 end
 

@@ -1,6 +1,7 @@
 -- Turns the entries of a plan (host/cli/natives/plan_table.cpp) into the lines of its page.
 local native = ...
 
+local command_input = native.internal("plan/command_input")
 local diff_lines = native.internal("plan/diff_lines")
 local remarks = native.internal("plan/remarks")
 local text = native.internal("front/text")
@@ -10,7 +11,7 @@ local text = native.internal("front/text")
 ---  = is a point of no return, # a precondition or a wait, [ and ] enclose the changes of a guard
 ---@field label string
 ---@field detail string?
----@field below string[]  a diff or a task; each begins with "+", "-" or " "
+---@field below string[]  a diff or a task; each begins with "+", "-", "=" or " "
 ---@field diff string[]?  of a saved plan: the diff, which is not in `below` then
 ---@field file string?  of the diff, until `below` names it
 ---@field target string?  nil: the line is not a change
@@ -173,9 +174,12 @@ function Builder:line_of(change, note)
   else
     local is_named = step.is_ready or mentions(change.text, step.name)
     local script, has_input = script_of(change)
+    has_input = (has_input or change.input) and not step.is_ready and diff == ""
+    local input = has_input and command_input(change.input, change.text .. " " .. table.concat(script or {}, " "))
     local description = text.join(" ", script and change.text:gsub("'.- … %(%d+ lines%)", "SCRIPT", 1) or change.text,
-      permissions_of(change), has_input and not step.is_ready and diff == "" and "(with input)")
+      permissions_of(change), has_input and not input and "(with input)")
     text.append(line.below, text.map(script or {}, function(one) return " " .. one end))
+    text.append(line.below, text.map(input or {}, function(one) return " < " .. one end))
     line.label, line.detail = is_named and description or step.name, not is_named and description or nil
     line.is_partial = description:find("…", 1, true) ~= nil
       or not change.is_complete and (diff == "" or text.starts(diff, "content: ") and change.call:find('}%]$') ~= nil)
@@ -278,6 +282,18 @@ function Builder:add_change(change)
   text.append(last.below, line.below)
 end
 
+---@param lines plan.Line[]
+local function share_context(lines)
+  local diffs = text.map(lines, function(line)
+    -- An item of a fan-out may have its files on another machine.
+    local item = line.groups[1] and line.groups[#line.groups]:match("[^/]*$")
+    local host = line.machine ~= "this machine" and line.machine or item or line.target
+    return line.below[1] and { line = line, lines = line.below, host = host }
+  end)
+  native.internal("plan/context_lines").share(diffs)
+  for _, diff in ipairs(diffs) do diff.line.below = diff.lines end
+end
+
 ---@param plan table
 ---@param notes table  see notes.lua
 ---@param hosts table<string, table>
@@ -315,6 +331,7 @@ return function(plan, notes, hosts, is_kept)
     end
   end
   self.lines = text.map(self.lines, function(line) return not line.is_dropped and line end)
+  share_context(self.lines)
   for i, line in ipairs(self.lines) do
     if line.step and line.step.verifies and (self.lines[i + 1] or {}).path ~= line.path then
       line.detail = text.join(", ", line.detail, "then wait for its health check")

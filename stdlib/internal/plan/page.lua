@@ -1,6 +1,7 @@
 -- The content of the plan page: what changes and where, what clients notice, what cannot be undone, and the questions.
 local native = ...
 
+local context_lines = native.internal("plan/context_lines")
 local failures = native.internal("plan/failures")
 local project_line = native.internal("plan/project_line")
 local sharing = native.internal("plan/sharing")
@@ -89,9 +90,7 @@ local function add_node(section, node, indent, taken, is_kept)
   section[#section + 1] = { prefix = (node.is_uncertain and "? " or "  ") .. indent .. node.mark .. " ",
     text = text.join(": ", scope, node.label), style = STYLES[node.mark], detail = text.join(" ", node.detail) }
   for _, below in ipairs(text.append({}, node.below, is_kept and node.is_private and 1 or nil)) do
-    local sign = below:match("^[+-]")
-    section[#section + 1] = { prefix = indent .. "      " .. (sign or " ") .. " ", text = below:sub(2), sign = sign,
-      style = STYLES[sign] }
+    section[#section + 1] = context_lines.row(below, indent)
   end
 end
 

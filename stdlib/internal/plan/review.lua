@@ -4,12 +4,11 @@
 -- sections, and all diffs, are made here from the fields that the run enforces.
 local native = ...
 
+local context_lines = native.internal("plan/context_lines")
 local render = native.internal("plan/render")
 local saved_page = native.internal("plan/saved_page")
 local sharing = native.internal("plan/sharing")
 local text = native.internal("front/text")
-
-local STYLES = { ["+"] = "good", ["-"] = "bad" }
 
 ---@param value any
 ---@return table
@@ -58,24 +57,27 @@ end
 ---@param is_compared boolean
 ---@return plan.Section
 local function diffs(plan, is_compared)
-  local groups, by_text = {}, {}
-  for _, call in ipairs(plan.calls) do
+  local all = text.map(plan.calls, function(call)
     local diff = list_of(call.diff)
-    if type(diff.lines) == "string" and (diff.compared == true) == is_compared then
-      local file = type(diff.file) == "string" and diff.file or ""
-      -- The list of calls has the address and the route of a host.
-      local target = target_of(call, file):gsub("^host %S+ %(([^ )]+)%) by [^>]*$", "%1")
-      local own = file .. "\n" .. diff.lines
-      local general = not own:find("{host}", 1, true) and target:find("^%w.*%w$")
-        and own:gsub("%f[%w]" .. target:gsub("%p", "%%%0") .. "%f[%W]", "{host}")
-      local key = general and "+" .. general or "-" .. own
-      if not by_text[key] then
-        by_text[key] = { text = own, targets = {} }
-        table.insert(groups, by_text[key])
-      end
-      if by_text[key].text ~= own then by_text[key].text = general end
-      table.insert(by_text[key].targets, target)
+    if type(diff.lines) ~= "string" or (diff.compared == true) ~= is_compared then return nil end
+    local file = type(diff.file) == "string" and diff.file or ""
+    -- The list of calls has the address and the route of a host.
+    return { file = file, lines = text.lines(diff.lines),
+      host = (target_of(call, file):gsub("^host %S+ %(([^ )]+)%) by [^>]*$", "%1")) }
+  end)
+  context_lines.share(all)
+  local groups, by_text = {}, {}
+  for _, diff in ipairs(all) do
+    local target, own = diff.host, diff.file .. "\n" .. table.concat(diff.lines, "\n")
+    local general = not own:find("{host}", 1, true) and target:find("^%w.*%w$")
+      and own:gsub("%f[%w]" .. target:gsub("%p", "%%%0") .. "%f[%W]", "{host}")
+    local key = general and "+" .. general or "-" .. own
+    if not by_text[key] then
+      by_text[key] = { text = own, targets = {} }
+      table.insert(groups, by_text[key])
     end
+    if by_text[key].text ~= own then by_text[key].text = general end
+    table.insert(by_text[key].targets, target)
   end
   local section = { is_target = true, has_gap = true, title = is_compared and "Diffs; the run stops if its own differ"
     or "Expected diffs; the run does not compare them" }
@@ -83,11 +85,7 @@ local function diffs(plan, is_compared)
     local file, lines = group.text:match("^([^\n]*)\n(.*)$")
     section[#section + 1] = { prefix = "  ", style = "strong",
       text = text.join(": ", sharing.names(text.unique(group.targets)), file) }
-    for _, line in ipairs(text.lines(lines)) do
-      local sign = line:match("^[+-]")
-      section[#section + 1] = { prefix = "      " .. (sign or " ") .. " ", text = line:sub(2), sign = sign,
-        style = STYLES[sign] }
-    end
+    for _, line in ipairs(text.lines(lines)) do section[#section + 1] = context_lines.row(line, "") end
   end
   return section
 end

@@ -5,10 +5,24 @@ local native = ...
 local saved_diffs = {
   --- True if the run is held to a plan with diffs.
   is_wanted = false,
+  --- True if that plan has format 2. Its diffs have no context, certificates as base64, and fewer masks.
+  has_format_2 = false,
 }
 
 ---@type table<string, true?>?
 local files
+
+--- Calls a function that masks, with the masks that the plan of this run has. The function must not wait.
+---@param fn function
+---@param ... any
+---@return any
+function saved_diffs.as_saved(fn, ...)
+  native.switch_account_passwords(saved_diffs.has_format_2)
+  local ok, result = native.pcall(fn, ...)
+  native.switch_account_passwords(false)
+  if not ok then error(result, 0) end
+  return result
+end
 
 --- The lines of a diff as a saved plan has them.
 ---@param lines string[]  of diff_lines.lua
@@ -41,7 +55,7 @@ end
 function saved_diffs.note(file, diff)
   if diff == nil or not saved_diffs.has(file) then return end
   native.note_made_diff(native.step_path() or "", file,
-    diff and saved_diffs.text_of(native.internal("plan/diff_lines")(diff, false)) or nil)
+    diff and saved_diffs.as_saved(saved_diffs.text_of, native.internal("plan/diff_lines")(diff, false)) or nil)
 end
 
 return saved_diffs

@@ -3,7 +3,9 @@
 local native = ...
 
 local classifier = native.internal("secrets/classifier")
+local context_lines = native.internal("plan/context_lines")
 local file_diff = native.internal("secrets/file_diff")
+local page_diff = native.internal("plan/page_diff")
 local place = native.internal("place")
 local planned_texts = native.internal("plan/texts")
 local saved_diffs = native.internal("plan/saved_diffs")
@@ -100,12 +102,15 @@ local function description(path, old, new)
     or old.stale and ("the file before change " .. old.stale) or "the current file"
   if old.text == new.text then return is_new and "empty\n" or ("the same as " .. current .. "\n") end
   local made = not is_private(old) and not is_private(new) and file_diff.of(path, old.text, new.text, false)
-  if not made then return "no diff, because the file is private or may contain credentials\n" end
-  if not made.is_shown then return made.text:sub(#path + 3) end
+  if not (made and made.is_shown) then
+    local for_page = made and made.page or page_diff.of_certificates(path, old.text, new.text)
+    return made and made.text:sub(#path + 3) or "no diff, because the file is private or may contain credentials\n",
+      for_page and "compared with " .. current .. "\n" .. for_page
+  end
   local lines, for_page = made.text, made.page
   if old.stale then lines = lines:gsub("[^\n]+", "  %0") end
   local caption = (is_new and not old.stale and "a new file" or ("compared with " .. current)) .. "\n"
-  return caption .. lines, caption .. for_page
+  return caption .. lines, for_page and caption .. for_page
 end
 
 --- Plans or makes a write with its diff.
@@ -145,7 +150,7 @@ local function planned(write, at, path, options, source)
   local is_redundant = is_shown and (old.failure or old.stale or old.text and not old.text:find("\n."))
   local result = write()
   local lines, for_page = description(path, old, new)
-  local is_public = old.text == new.text or for_page and not for_page:find("***", 1, true)
+  local is_public = old.text == new.text or for_page and not context_lines.hides_change(for_page)
   planned_texts.set(at, path, options,
     { text = is_public and new.text or nil, mode = options.mode and tostring(options.mode):match("^[0-7]+$") })
   -- The list of calls hides a text only for its diff.
@@ -189,7 +194,13 @@ end
 ---@param machine table
 function preview.add_to_module(machine)
   watch_other_changes(machine, machine)
-  local write_file = machine.write_file
+  local write_file, read_file = machine.write_file, machine.read_file
+  if native.is_plan() then
+    rawset(machine, "read_file", function(...)
+      if select("#", ...) == 0 then return read_file() end
+      return native.internal("plan/certain").read_local(false, read_file, ...)
+    end)
+  end
   rawset(machine, "write_file", function(...)
     local arguments, count = { ... }, select("#", ...)
     local path, content, options = ...
@@ -213,11 +224,16 @@ function preview.add_to_methods(methods)
     local arguments, count = { ... }, select("#", ...)
     local at, source, path, options = ...
     if native.is_unknown(at) or native.is_unknown(source) then return put(...) end
-    if type(at) ~= "userdata" or type(source) ~= "string" or classifier.is_password_file(source, false) then
-      return put(...)
+    if type(at) ~= "userdata" or type(source) ~= "string" then return put(...) end
+    local result
+    if classifier.is_password_file(source, false) then
+      result = put(...)
+    else
+      result = planned(function() return put(unpack(arguments, 1, count)) end, at, path, options,
+        function() return with_local_reads(read, native.globals.require("local"), source) end)
     end
-    return planned(function() return put(unpack(arguments, 1, count)) end, at, path, options,
-      function() return with_local_reads(read, native.globals.require("local"), source) end)
+    if native.is_plan() then native.internal("plan/certain").check_upload(source) end
+    return result
   end
 end
 

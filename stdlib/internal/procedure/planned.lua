@@ -15,24 +15,15 @@ function planned.is_unknown(failure)
   return native.is_stop(failure) and failure.code == "plan.unknown"
 end
 
-local MISTAKES = {
-  definition = true, outside = true, name = true, path_used = true, step_in_step = true, step_in_look = true,
-  not_boolean = true, not_data = true, secret = true, no_value = true, value_too_long = true,
-}
-
--- True for a mistake in the script, which does not depend on the state of the systems.
-local function is_mistake(failure)
-  local family, name = native.to_error(failure).code:match("^([^.]+)%.(.+)$")
-  if family == "procedure" then return MISTAKES[name] == true end
-  return family == "usage" or family == "gate" or family == "ops" or family == "script" and name ~= "error"
-end
-
 --- The unknown for a failure that ends only its step, group or item; nil: the failure ends the plan, as it would end
 --- the run. `behind`: an earlier planned change may be the reason.
 function planned.passing(failure, behind)
   if planned.is_unknown(failure) then return failure end
-  if not behind or native.is_stop(failure) or is_mistake(failure) then return nil end
-  local object = native.to_error(failure)
+  if native.is_stop(failure) then return nil end
+  local certain, object = native.internal("plan/certain"), native.to_error(failure)
+  -- `behind` is true for a step that is done now, so the run may never reach its error.
+  local is_certain = certain.is_mistake(object.code) or certain.is(object) and behind ~= true
+  if not behind or is_certain then return nil end
   local stop = native.new_stop("plan.unknown", "it fails in the current state: " .. object.message)
   stop.at = object.at
   if object.code == "script.error" then

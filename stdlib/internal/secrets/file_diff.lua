@@ -51,6 +51,8 @@ local function shown_lines(script, side)
   for _, entry in ipairs(script) do
     if entry[1] ~= " " then
       for number = entry[side] - CONTEXT, entry[side] + CONTEXT do numbers[number] = true end
+    elseif entry.is_heading then
+      numbers[entry[side]] = true
     end
   end
   return numbers
@@ -89,19 +91,26 @@ function file_diff.of(path, old, new, is_private, mask)
   for i, entry in ipairs(script) do changed, real[i] = changed + (entry[1] == " " and 0 or 1), entry[2] end
   local count = ("%s: %d line%s changed\n"):format(path, changed, changed == 1 and "" or "s")
   local reason = file_diff.objection(path, old, new, is_private)
-  if reason then return { text = path .. ": " .. reason .. "\n", kept = count } end
-  if not file_diff.mask(script, mask and mask(old) or old, mask and mask(new) or new, is_private) then
-    return { text = path .. ": only secrets differ\n", kept = path .. ": only secrets differ\n" }
+  local page_diff = (native.is_plan() or native.internal("plan/saved_diffs").is_wanted)
+    and native.internal("plan/page_diff") or nil
+  if reason then
+    return { text = path .. ": " .. reason .. "\n", kept = count,
+      page = page_diff and page_diff.of_certificates(path, old, new) }
+  end
+  local function masked(lines, before, after)
+    return file_diff.mask(lines, mask and mask(before) or before, mask and mask(after) or after, is_private)
+  end
+  local page = page_diff and page_diff.of(path, old, new, is_private, masked, mask ~= nil)
+  if not masked(script, old, new) then
+    return { text = path .. ": only secrets differ\n", kept = path .. ": only secrets differ\n", page = page }
   end
   local function unified(context) return diff.text(script, path, path .. " (new)", context) end
   local is_plain = not is_private and #old <= LONGEST_MASKED_WHOLE
   for _, entry in ipairs(script) do is_plain = is_plain and (entry[1] == "+" or not entry[2]:find("***", 1, true)) end
   local stored = not is_private and #old + #new <= LONGEST_KEPT and native.keeps_diff()
     and not native.speaks_of_credentials(path) and stored_lines(script, real)
-  local has_page = native.is_plan() or native.internal("plan/saved_diffs").is_wanted
   return { is_shown = true, is_plain = is_plain, text = unified(is_private and not mask and 0 or CONTEXT),
-    kept = stored and diff.text(stored, path, path .. " (new)", 0) or count,
-    page = has_page and native.internal("plan/located_diff")(script, path) or nil }
+    kept = stored and diff.text(stored, path, path .. " (new)", 0) or count, page = page }
 end
 
 return file_diff

@@ -11,6 +11,7 @@ local values = native.internal("template/values")
 ---@field expand boolean
 ---@field dict_order "sorted"|"written"|nil
 ---@field on_masked fun(text: string)?  if the result is a secret, gets the text with placeholders for the secrets
+---@field on_failure fun(failure: table)?  gets an error of the template before it is raised
 
 --- A resume has copies of the inventory's tables.
 ---@param one any
@@ -143,6 +144,9 @@ return function(text, vars, options)
       :gsub("the filter .* is not supported", "a filter is not supported")
       :gsub("the test .* is not supported", "a test is not supported")
   end
-  error(native.new_error("template." .. code, ("%s%d: %s%s"):format(options.file and options.file .. ":" or "line ",
-    rendering.line, problem.message, code == "undefined" and "; define it, or use the filter default" or "")), 0)
+  local place = options.file and options.file .. ":" or "line "
+  local failure = native.new_error("template." .. code, ("%s%d: %s%s"):format(place,
+    rendering.line, problem.message, code == "undefined" and "; define it, or use the filter default" or ""))
+  if options.on_failure then options.on_failure(failure) end
+  error(failure, 0)
 end

@@ -39,7 +39,7 @@ runs_as_planned
 
 page "a write, a ready step, an edit and a copy" 'step("write", function() machine.write_file("./f", "a=2\n") end)
   on:line("f", "b=1") replace("b=1", "b=2") on:copy("f", "g")'
-diff_is '- a=1' '+ a=2' '+ b=1' '- b=1' '+ b=2' '+ a=2' '+ b=2'
+diff_is '- a=1' '+ a=2' a=2 '+ b=1' a=2 '- b=1' '+ b=2' '+ a=2' '+ b=2'
 shows 'A rollback stops at f, because "set b=2" changes it again and has no undo.'
 runs_as_planned
 run resume --rollback last
@@ -79,7 +79,7 @@ shows '+ b'
 
 rm f
 page "a ready step on a new file" 'step("write", function() machine.write_file("f", "a\n") end) on:line("f", "b")'
-diff_is '+ a' '+ b'
+diff_is '+ a' a '+ b'
 runs_as_planned
 
 mkdir d
@@ -107,7 +107,7 @@ same "its name" '[mysqld]' "$(grep -o '\[.*' "$TMPDIR/stdout")"
 
 printf '%s\n' 'allow a' 'deny all' log 'x 1' y 'z 1' >f
 page "a moved line, and changes apart" 'on:file("f", "deny all\nlog\nallow a\nx 1\ny\nz 2\n")'
-diff_is 'at line 1:' '- allow a' 'at line 4:' '+ allow a' ... '- z 1' '+ z 2'
+diff_is 'at line 1:' '- allow a' 'deny all' log 'at line 4:' '+ allow a' 'x 1' y '- z 1' '+ z 2'
 
 echo a | tee f >g
 page "a title for two files" 'ctx:step("x", { title = "update", run = function()
@@ -117,8 +117,7 @@ diff_is f: '- a' '+ b' g: '- a' '+ c'
 page "a short script, and input" 'step("upgrade", function() machine.run { "sh", "-c", "set -e\nrm -r data\n" } end)
   step("load", function() machine.run({ "cat" }, { stdin = "x" }) end)
   ctx:step("hide", { sensitive = true, run = function() machine.run { "sh", "-c", "a\nb" } end })'
-diff_is 'set -e' 'rm -r data'
-shows 'run cat (with input)'
+diff_is 'set -e' 'rm -r data' '< x'
 
 # Passwords that the script has never seen ---------------------------------------------------------------------------
 

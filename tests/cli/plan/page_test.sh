@@ -64,6 +64,7 @@ this machine
 ? ~ raise the limit     write db.cnf
       - max = 100
       + max = 500
+        other = 1
 
   ! by hand: load balancer
         Take the shop out of the load balancer.

@@ -36,4 +36,14 @@ holds "version 2 has its diff" grep -qx '      + workers = 8' "$TMPDIR/stdout"
 run run --as-planned plan.json
 exits 0 "and runs in another checkout"
 same "its file" "workers = 8" "$(cat shop.ini)"
+
+# Of commit f468e618: its diffs have no context, a certificate as base64, and the passwords of accounts.
+cp "$OPSHOST_SOURCE/tests/cli/plan/certificates/new.crt" .
+cp "$OPSHOST_SOURCE/tests/cli/plan/certificates/old.crt" site.crt
+printf 'if true; then\n  id bob\n  echo bob:stale | chpasswd\nfi\n' >setup.sh
+printf 'a\nb\nusermod -p stale bob\nc\n' >users.sh
+chmod 644 site.crt setup.sh users.sh
+run run --as-planned accounts.json
+exits 0 "a plan with the diffs and masks of format 2"
+holds "has made its changes" cmp new.crt site.crt
 finish

@@ -35,7 +35,7 @@ holds "two plans of the same state are the same" cmp plan.json again.json
 holds "its format" python3 - plan.json <<'END'
 import json, sys
 plan = json.load(open(sys.argv[1]))
-assert (plan["format"], plan["version"], plan["summary"], plan["exact"]) == ("opshost plan", 2, "x", True), plan
+assert (plan["format"], plan["version"], plan["summary"], plan["exact"]) == ("opshost plan", 3, "x", True), plan
 two = plan["changes"][1]
 assert (two["says"], two["comes_after"], two["step"]) == ("write two", [1], "two"), two
 assert two["arguments"][0] == "two" and two["arguments"][1]["bytes"] == 1, two
@@ -275,10 +275,10 @@ says <<END
 opshost: --as-planned: $PWD/other.json is not a saved plan, or is truncated; make one with \`opshost plan --save FILE PROCEDURE\`
 \`opshost run --help\` shows the usage.
 END
-echo '{"format": "opshost plan", "version": 3}' >other.json
+echo '{"format": "opshost plan", "version": 4}' >other.json
 run run --as-planned other.json p.lua
 says <<END
-opshost: --as-planned: $PWD/other.json has the format 3, and this opshost knows the formats up to 2; make the plan and the run with the same opshost
+opshost: --as-planned: $PWD/other.json has the format 4, and this opshost knows the formats up to 3; make the plan and the run with the same opshost
 \`opshost run --help\` shows the usage.
 END
 procedure "$two"
