@@ -18,11 +18,14 @@ end
 --- These are decisions of the operator.
 local REFUSALS = { ["gate.observe_only"] = true, ["gate.not_confirmed"] = true, ["gate.not_planned"] = true }
 --- Programs that write files without naming them.
-local GENERATORS = { "git", "hg", "svn", "make", "rsync", "tar", "unzip", "patch" }
+local GENERATORS = { "git", "hg", "svn", "make", "unzip", "patch" }
 
 --- The messages of the errors that are certain for another reason than their code.
 ---@type table<string, true?>
 local marked = {}
+--- By the path of a missing file: the first planned change that may write it. Each host may ask for the same file.
+---@type table<string, integer?>
+local written = {}
 
 --- True for a mistake in the script, which does not depend on the state of the systems.
 ---@param code string
@@ -41,11 +44,14 @@ function certain.mark(failure) marked[native.to_error(failure).message] = true e
 ---@param file string
 ---@return boolean
 local function may_be_rewritten(file)
-  local folder, name = native.absolute_path(file):match("([^/]*)/([^/]*)$")
+  local path = native.absolute_path(file)
   for _, change in ipairs(native.changes_of_local_file(file)) do
-    if not change.command then return true end
-    for word in change.command:gmatch("[^%s\"'/\\,;|&<>()%[%]=]+") do
-      if word == name or word == folder or text.find(GENERATORS, word) then return true end
+    if not change.command or change.command:find('%f[%w]tar[ ",]+%-*%a-x') then return true end
+    for word in change.command:gsub("\\.", " "):gmatch("[^%s\"',;|&<>()%[%]{}=]+") do
+      local name, place = word:match("[^/]*$"), native.absolute_path(word):gsub("/+%.?$", "")
+      if name == path:match("[^/]*$") or text.find(GENERATORS, name) or text.starts(path, place .. "/") then
+        return true
+      end
     end
   end
   return false
@@ -73,8 +79,8 @@ end
 ---@param before integer?  only the changes before this one count
 ---@return boolean
 function certain.may_be_created(file, before)
-  local first = native.changes_of_local_file(file)[1]
-  if first and first.number < (before or math.huge) then return true end
+  written[file] = written[file] or (native.changes_of_local_file(file)[1] or {}).number
+  if written[file] and written[file] < (before or math.huge) then return true end
   for _, entry in ipairs(native.plan_table().entries) do
     if before and entry.number == before then break end
     -- A person, or a part that is not planned, may do anything.
@@ -92,7 +98,7 @@ end
 ---@return any
 function certain.read_local(is_source, read, path, ...)
   if not native.is_plan() or native.is_unknown(path) or type(path) ~= "string" then return read(path, ...) end
-  if native.changes_of_local_file(path)[1] then return read(path, ...) end
+  if written[path] then return read(path, ...) end
   native.push_scope { caught = { "local.not_found" } }
   local ok, result = native.pcall(read, path, ...)
   native.pop_scope()

@@ -40,6 +40,7 @@ TEMPLATE='on:template("app.j2", "app.conf")'
 fails "an undefined variable" "$COMMAND$TEMPLATE" prot
 holds "the page has the changes before it" grep -q '> stop' "$TMPDIR/stdout"
 fails "as the first step" "$TEMPLATE" prot
+fails "after a command on another file of its folder" "${COMMAND/\"true\"/\"rm\", \"$PWD/key.pub\"}$TEMPLATE" prot
 fails "with variables" "$COMMAND"'on:template("app.j2", "app.conf", { vars = { port = 1 } })' prot
 fails "a syntax error" "$COMMAND"'on:template("broken.j2", "app.conf")' broken.j2:1
 fails "in a step of the script" "$COMMAND"'ctx:step("write", { run = function()
@@ -78,6 +79,7 @@ passes "an upload that it does not need" "$REMOTE"'ctx:step("s", { run = functio
 passes "an upload that a command may build" "$REMOTE$COMMAND"'ctx:step("s", { run = function() host:put("none", "/b") end })'
 passes "a template that a command names" \
   'ctx:step("fix", { run = function() machine.run { "sed", "-i", "s/prot/1/", "app.j2" } end })'"$TEMPLATE"
+passes "one whose folder it names" "${COMMAND/\"true\"/\"cp\", \"-r\", \"/new\", \".\"}$TEMPLATE"
 passes "a template after git" 'ctx:step("pull", { run = function() machine.run { "git", "pull" } end })'"$TEMPLATE"
 STALE='local port = machine.read({ "echo" }).stdout:match("%d+") '
 passes "a variable that is read after a change" "$COMMAND$STALE"'on:template("app.j2", "a", { vars = { prot = port } })'

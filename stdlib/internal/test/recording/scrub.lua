@@ -125,7 +125,8 @@ end
 --- A password in a command is recognised by the words before it: { "mysql", "-pSECRET" }.
 ---@param form table
 function Scrubber:find_in_commands(form)
-  if type(form[2]) == "table" and type(form[2].stdin) == "string" then self:find_in_input(form[1], form[2]) end
+  local options = form[2] and form[#form]
+  if type(options) == "table" and type(options.stdin) == "string" then self:find_in_input(form[#form - 1], options) end
   if type(form[1]) == "string" and type(form[2]) == "string" then
     -- The words as a list in Lua. Their own quotes would end a word early.
     local words, starts, length = {}, {}, 0
