@@ -114,7 +114,7 @@ local function quoted(text) return "'" .. text:gsub("'", [['\'']]) .. "'" end
 ---@class mysql.ClientCall
 ---@field program string "mysql" or "mysqldump"
 ---@field purpose string? added to its name, so that a saved plan holds the run to it
----@field words string? its line in a plan
+---@field plan_note string? shown below its line in a plan
 ---@field script string
 ---@field before string[] arguments before those of the connection
 ---@field after string[]
@@ -179,12 +179,11 @@ function client.run(db, call, options)
     end
   end
   local via = route.via(db)
-  native.push_scope { caller = call.words, caller_says_all = true }
   local ok, result = native.pcall(function()
     if via then return via:run(argv, settings) end
     return native.globals.require("local").run(argv, settings)
   end)
-  native.pop_scope()
+  if ok and call.plan_note then native.plan_diff(call.plan_note) end
   if ok then return result end
   if not native.is_error(result) or not (FAILURES[result.code] or TIMEOUTS[result.code]) then error(result, 0) end
   if TIMEOUTS[result.code] then

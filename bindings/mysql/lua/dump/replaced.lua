@@ -40,22 +40,15 @@ local function names_in_plan(db, path, options)
   return ok and not native.is_unknown(result) and replaced.names(result) or {}
 end
 
---- The line of a plan for a restore with `replace`.
+--- For a plan, below the line of the restore.
 ---@param db table
 ---@param path string
 ---@param options table
 ---@return string
-function replaced.words(db, path, options)
-  local dropped = "the database " .. tostring(options.database)
-  if not options.database then
-    local names = names_in_plan(db, path, options)
-    dropped = "every database that the dump creates"
-      .. (names[1] and " (now: " .. table.concat(names, ", ") .. ")" or "")
-  end
-  return ("drop %s on %s, and restore the dump %s%s%s%s"):format(dropped, tostring(db):match("^<?(.-)>?$"), path,
-    options.position and ", and " .. options.position .. " its GTID position" or "",
-    options.discard_history and ", after deleting the server's binary logs" or "",
-    options.drop_definers and ", without its DEFINER clauses" or "")
+function replaced.plan_note(db, path, options)
+  local names = options.database and { options.database } or names_in_plan(db, path, options)
+  if not names[1] then return "drops every database that the dump creates; their names cannot be read now\n" end
+  return ("drops the database%s %s\n"):format(names[2] and "s" or "", table.concat(names, ", "))
 end
 
 --- The end of the message of a restore that has failed after its checks.

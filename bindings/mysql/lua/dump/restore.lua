@@ -308,8 +308,8 @@ return module.fn { "restore",
     variables.database = selected
     local result = client.read_file(db, { program = "mysql", script = SCRIPT, variables = variables,
       purpose = purpose_of(options),
-      words = options.replace and not options.check_only and native.is_plan()
-        and replaced.words(db, path, options) or nil,
+      plan_note = options.replace and not options.check_only and native.is_plan()
+        and replaced.plan_note(db, path, options) or nil,
       before = { path, options.size and ("%d"):format(options.size) or "", options.sha256 or "",
         "--default-character-set=utf8mb4", "--binary-mode", "--batch", "--max-allowed-packet=1G" },
       after = { selected ~= "" and "--database=" .. selected or nil },

@@ -126,6 +126,11 @@ list_replaced() { fact drop | head -n 200 | sed 's/^[0-9]* /replaced /'; }
 drop='s/^CREATE DATABASE [^`]*\(\(`[^`]*`\)\{1,\}\)/CREATE DATABASE IF NOT EXISTS \1; DROP DATABASE \1; &/'
 [ -z "$replace" ] || edits="$(fact drop | while read -r line _; do printf '%s%s\n' "$line" "$drop"; done)
 $edits"
+# The client of a killed run may still be loading, and would add its rows to the new tables. Galera has no such locks.
+if [ -n "$replace" ] && ! ask "SHOW VARIABLES LIKE 'wsrep_on'" "$@" | grep 'ON$' >/dev/null; then
+  lock=$(fact drop | sed 's/^[0-9]* //' | cksum)
+  session="$session @opshost_lock = GET_LOCK('opshost restore $lock', 31536000),"
+fi
 [ -z "$repairs" ] || edits="$repairs
 $edits"
 if [ -n "$drop_definers" ]; then

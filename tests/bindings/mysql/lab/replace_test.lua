@@ -1,6 +1,7 @@
 -- mysql.restore with `replace`: what is dropped, and the dumps that are refused before anything is dropped.
 local machine = require "local"
 local mysql = require "mysql"
+local ops = require "ops"
 local pair = require "bindings.mysql.lab.pair"
 local support = require "bindings.mysql.lab.support"
 local t = require "testing"
@@ -49,6 +50,25 @@ test("several databases, an awkward name, and a foreign key from another databas
   t.equal(mysql.restore(admin, path, { replace = true }).replaced, { "a`b &/c", "shop" })
   t.equal({ tables("`a``b &/c`"), tables("shop") }, { "", "cheap item" })
   sql("DROP DATABASE `a``b &/c`")
+end)
+
+test("a repeated restore waits for the first one, which a killed run may have left running", function()
+  migrated(path)
+  machine.edit(path, function(text) return (text:gsub("\nLOCK TABLES", "\nDO SLEEP(1);%0")) end)
+  ops.each({ 1, 2 }, {}, function() mysql.restore(admin, path, { replace = true }) end)
+  t.equal(sql("SELECT COUNT(*) FROM shop.item"), "2")
+end)
+
+test("a plan names the databases, and drops none", function()
+  migrated(path, { databases = { "shop", "blog" } })
+  machine.write_file(folder .. "/p.lua", ([[
+    local mysql = require "mysql"
+    mysql.restore(mysql.connect { socket = %q, user = "root" }, %q, { replace = true })]])
+    :format(support.env "LAB_MYSQL_PRIMARY_SOCKET", path))
+  local program = machine.stat("/proc/self/exe", { follow = false }).target
+  local plan = machine.read({ program, "plan", folder .. "/p.lua" }, { accept = "any" })
+  t.truthy(plan.stdout:find("drops the databases shop, blog\n", 1, true), plan.stdout .. plan.stderr)
+  t.equal(tables("shop"), "cheap item newer")
 end)
 
 test("a system database is never dropped", function()
