@@ -364,8 +364,7 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
       const auto output = stdout_of(*attempt.back());
       const auto errors = stderr_of(*attempt.back());
       at_fault.emplace_back("output", errors.empty() ? output : errors);
-      if (!output.empty()) at_fault.emplace_back("stdout", output);
-      if (!errors.empty()) at_fault.emplace_back("stderr", errors);
+      if (!output.empty() && !errors.empty()) at_fault.emplace_back("stdout", output);
     }
     report.emplace_back("step", std::move(at_fault));
   }
