@@ -3,13 +3,19 @@ local native = ...
 
 local raw_pcall, raw_error = native.pcall, error
 
-local function finish(ok, ...)
+-- fiber -> true while its reads are not those of the script (procedure/calls.lua)
+native.reads_own_files = {}
+
+local function finish(was_reading, ok, ...)
+  native.reads_own_files[native.fiber()] = was_reading
   native.pop_scope()
   if not ok then raw_error((...), 0) end
   return ...
 end
 
 return function(fn, ...)
+  local was_reading = native.reads_own_files[native.fiber()]
+  native.reads_own_files[native.fiber()] = true
   native.push_scope { uses = { ["local"] = "observe" } }
-  return finish(raw_pcall(fn, ...))
+  return finish(was_reading, raw_pcall(fn, ...))
 end

@@ -60,7 +60,11 @@ function containers.recreate(self, options, ...)
   return recreate(self, options, ...)
 end
 
-for _, name in ipairs { "stop", "restart", "recreate" } do containers[name] = leaves_grace(containers[name]) end
+-- For a step each is one call, whose probes are not reads of the script.
+for _, name in ipairs { "stop", "restart", "recreate" } do
+  containers[name] = native.interceptable(leaves_grace(containers[name]), "Container:" .. name, "change", "object", nil,
+    true)
+end
 
 -- Like the docker command, it continues without a login that cannot be read: the image may be public. Returns the
 -- error for the case that it is not.

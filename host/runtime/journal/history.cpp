@@ -33,7 +33,7 @@ bool was_killed(const Value& tracked, const Value& error) {
   if (tracked.field("is_always_killed") != nullptr) return true;
   const auto message = bytes_field(error, "message");
   const auto has = [&message](std::string_view words) { return message.find(words) != std::string::npos; };
-  return has(" was killed") && !has("could not be killed");
+  return (has(" was killed") || has(" and killed")) && !has("could not be killed");
 }
 
 constexpr std::string_view kManual = "manual";

@@ -258,7 +258,7 @@ function Block:begin_work()
   self.entering = latch
   if self:phase() ~= "working" then self:set_phase("entering") end
   local ok, failure = raw_pcall(self.enter, self)
-  self.entering, self.has_worked = nil, ok
+  self.entering, self.has_worked = nil, ok or nil
   native.open_latch(latch)
   if not ok then raw_error(failure, 0) end
   self:set_phase("working")
@@ -292,7 +292,7 @@ function Block:leave_round(round, is_unguarded)
     self:ask(('`leave` of "%s" needs the value of `enter`, which the journal does not have. `enter` sent:\n%s')
       :format(self.path, native.attempt_text(round.enter_prefix .. self:step_path("enter", round.number))),
       "skip-rest", "you have left that state by hand, or it was never entered")
-    leave = function() end
+    leave = function(_, _) end
   end
   self:run_step("leave", round.number, round.leave_prefix, { is_unguarded = is_unguarded,
     run = function(s) leave((result or {}).value, s) end })
@@ -335,7 +335,7 @@ function Block:release()
   local is_always_left = self.options.on_failure == "leave"
   if not is_always_left or self.has_worked then
     local ok, failure = raw_pcall(self.verify, self)
-    if not ok and not is_always_left then self:stay("its `verify` has not passed") end
+    if not ok and not is_always_left then frames.shielded(self.stay, self, "its `verify` has not passed") end
     if not ok and is_always_left and not native.is_stop(failure) then self:leave() end
     if not ok then raw_error(failure, 0) end
   end

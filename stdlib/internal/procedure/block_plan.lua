@@ -42,7 +42,8 @@ end
 ---@param round integer
 ---@return { value: any }?
 function block_plan.enter(block, prefix, round)
-  local path, is_active, may_change = prefix .. block:step_path("enter", round), false, false
+  local path = prefix .. block:step_path("enter", round)
+  local is_active, may_change
   planned.describe_step(path, block:step_name("enter", 1), block.frame, true)
   if block.options.active then is_active, may_change = block_plan.is_active(block, path) end
   if is_active and not may_change then

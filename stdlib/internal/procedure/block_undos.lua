@@ -3,6 +3,7 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
 local skips = native.internal("procedure/skips")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -29,7 +30,10 @@ local function tree_of(undos)
     return by_block[block]
   end
   local function mark(block, field)
-    while block do node_of(block)[field], block = true, block.outer end
+    while block do
+      rawset(node_of(block), field, true)
+      block = block.outer
+    end
   end
   local pending = {}
   for _, block in ipairs(run.blocks) do
@@ -77,7 +81,7 @@ end
 local function enter(block)
   local ok, failure = raw_pcall(block.enter, block)
   if not ok then
-    raw_pcall(block.stay, block, "its `enter` has not finished")
+    raw_pcall(frames.shielded, block.stay, block, "its `enter` has not finished")
     raw_error(failure, 0)
   end
   block.has_worked = true
@@ -86,8 +90,11 @@ end
 
 ---@param block procedure.Block
 local function leave(block)
-  if not skips.steps[block.leave_path] then return attempt(block, block.release, block.leave_path) end
-  skips.add_pending("undo: " .. block.leave_path, block.frame.item_host)
+  if skips.steps[block.leave_path] then
+    skips.add_pending("undo: " .. block.leave_path, block.frame.item_host)
+  else
+    attempt(block, block.release, block.leave_path)
+  end
 end
 
 --- Returns the functions that plan what `enter` and `leave` do.
@@ -116,18 +123,28 @@ local function planners(block)
   return plan_enter, plan_leave
 end
 
----@param node procedure.UndoNode
----@param entries table[]
----@param is_inside boolean  a pause would leave a block in effect
-local function flatten(node, entries, is_inside)
-  local block = node.block
-  local function add(kind, action, is_within)
-    entries[#entries + 1] = { path = "undo: " .. block:step_path(kind, 1), frame = block.frame,
-      enclosure = block.frame.enclosure, block_action = action, is_within_batch = is_within }
+--- The entries that enter and leave a block.
+---@param block procedure.Block
+---@param is_inside boolean?  a pause before it would leave a block in effect
+---@return table
+---@return table
+local function entries_of(block, is_inside)
+  local function entry(kind, action, is_within)
+    return { path = "undo: " .. block:step_path(kind, 1), frame = block.frame, enclosure = block.frame.enclosure,
+      block_action = action, is_within_batch = is_within }
   end
   local on_enter, on_leave = function() attempt(block, enter) end, function() leave(block) end
-  if block and native.is_plan() then on_enter, on_leave = planners(block) end
-  if block and node.has_undos then add("enter", on_enter, is_inside or node.is_pending) end
+  if native.is_plan() then on_enter, on_leave = planners(block) end
+  return entry("enter", on_enter, is_inside), entry("leave", on_leave, true)
+end
+
+---@param node procedure.UndoNode
+---@param entries table[]
+---@param is_inside boolean
+local function flatten(node, entries, is_inside)
+  local block, first, last = node.block, nil, nil
+  if block then first, last = entries_of(block, is_inside or node.is_pending) end
+  entries[#entries + 1] = node.has_undos and first or nil
   for _, inner in ipairs(pending_first(node.nodes)) do
     if inner.undo then
       inner.undo.is_within_batch = block and true
@@ -136,7 +153,7 @@ local function flatten(node, entries, is_inside)
       flatten(inner, entries, block ~= nil)
     end
   end
-  if block and (node.has_undos or block:is_pending()) then add("leave", on_leave, true) end
+  entries[#entries + 1] = block and (node.has_undos or block:is_pending()) and last or nil
 end
 
 --- Returns the undos, and between them entries with a `block_action` that enters or leaves a block.

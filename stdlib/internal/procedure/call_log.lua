@@ -10,11 +10,12 @@ local native = ...
 local call_log = {}
 
 ---@class procedure.Call : procedure.CallIdentity
+---@field record integer  its number in the journal
 ---@field is_helper boolean?
 ---@field has_callback boolean?
 ---@field after_read string?  the first function with which the step's function had read a server before it
 ---@field is_parallel boolean?  another fiber has made it, so the calls have no order
----@field session "begin"|"rows"|"other"|nil  it has an effect on a session, or is part of one
+---@field session "begin"|"rows"|"commit"|"other"|nil  it has an effect on a session, or is part of one
 ---@field changes table[]  of native.attempt_changes
 ---@field ending table  the fields of its `return` records
 
@@ -45,7 +46,7 @@ function call_log.session_of(name, arguments)
     if first == "begin" and second ~= "not" or first == "start" and second == "transaction" then
       return name == "Session:execute" and "begin" or "other"
     end
-    if name == "Session:execute" then return CHANGES_ROWS[first] and "rows" or "other" end
+    if name == "Session:execute" then return CHANGES_ROWS[first] and "rows" or first == "commit" and first or "other" end
     if first == "set" and LASTING_SET[second] then return nil end
     for _, pattern in ipairs(OF_SESSION) do
       if sql:find(pattern) then return "other" end

@@ -90,17 +90,16 @@ end
 ---@param value any
 ---@param second any
 local function record_end_of_helper(fields, ok, value, second)
-  fields.has_ended = true
-  if not ok then
-    fields.error = native.to_error(value)
-    if native.in_sensitive_step() then
-      fields.error = { code = fields.error.code, message = "***", maybe_applied = fields.error.maybe_applied }
-    end
-    return native.record("return", fields, true)
+  local is_sensitive = native.in_sensitive_step()
+  fields.has_ended, fields.error = true, not ok and native.to_error(value) or nil
+  if fields.error and is_sensitive then
+    fields.error = { code = fields.error.code, message = "***", maybe_applied = fields.error.maybe_applied }
   end
-  local is_data = second == nil and not native.in_sensitive_step() and raw_pcall(native.plain_data, { value = value })
-  if is_data then return native.record_value("return", fields, { value = value }, true) end
-  native.record("return", fields, true)
+  if ok and second == nil and not is_sensitive and raw_pcall(native.plain_data, { value = value }) then
+    native.record_value("return", fields, { value = value }, true)
+  else
+    native.record("return", fields, true)
+  end
 end
 
 ---@param watch procedure.Watch
@@ -178,7 +177,7 @@ local function intercept(called, fn, ...)
   end
   if watch.obstacle then stop(watch) end
   if called.access == "read" then
-    note_read(watch, called)
+    if not (native.reads_own_files or {})[native.fiber()] then note_read(watch, called) end
     return fn(...)
   end
   if watch.is_parallel or native.fiber() ~= watch.fiber then

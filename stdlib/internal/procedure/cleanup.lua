@@ -126,7 +126,7 @@ end
 ---@param frame table
 ---@return boolean
 function cleanup.has_to_wait(frame)
-  local command = tracked.may_run_within(frame.path, { "clean-up: ", "undo: " })
+  local command = frames.shielded(tracked.may_run_within, frame.path, { "clean-up: ", "undo: " })
   if not command then return false end
   local paths = {}
   for i, entry in ipairs(frame.cleanups) do paths[i] = '"' .. entry.path .. '"' end

@@ -62,8 +62,11 @@ local function obstacle_of(step, record, log)
     end
     return has_finished and "it makes changes inside a fan-out or a lock, whose order is not known" or nil
   end
+  local session, is_in_transaction
   for position = 1, log.finished do
-    if log.calls[position].session then
+    session = log.calls[position].session or session
+    is_in_transaction = session == "begin" or is_in_transaction and session ~= "commit"
+    if session == "other" or is_in_transaction and position == log.finished then
       return "a finished change was part of a session, which has ended with its settings, locks and temporary data"
     end
   end
@@ -71,6 +74,7 @@ local function obstacle_of(step, record, log)
   local reverter, read = reverter_of(step, record), log.calls[log.finished].after_read
   local reasons = {}
   reasons[#reasons + 1] = reverter and reverter .. " has run since, and may have reverted the finished changes"
+  reasons[#reasons + 1] = session and "a finished change was made in a session, which has ended with its variables"
   reasons[#reasons + 1] = read
     and ("it calls %s before a finished change, and that may now return what the change has made"):format(read)
   for position = 1, log.finished do
@@ -144,7 +148,8 @@ end
 ---@return procedure.Position|"skipped"|nil  nil: the whole function runs
 function continuation.decide(step, failure, obstacle)
   check_ended(step)
-  local record, log, can_be_accepted = native.step_state(step.path), log_of(step.path), false
+  local record, log = native.step_state(step.path), log_of(step.path)
+  local can_be_accepted
   if not obstacle then obstacle, can_be_accepted = obstacle_of(step, record, log) end
   -- The question of api 1 was about the whole function.
   if record.api == 1 then return doubt.decide_whole(step, obstacle) == "skip" and "skipped" or nil end
@@ -166,13 +171,17 @@ end
 
 --- What is left to do after a failure in this process.
 ---@param step table
----@return boolean is_finished  all its changes have succeeded
+---@return boolean is_finished  all its changes have succeeded, the last one since the previous call of this function
 ---@return boolean is_clear  it can continue without a question
 ---@return boolean has_unfinished
 function continuation.assess(step)
   local log = log_of(step.path)
   local obstacle = obstacle_of(step, native.step_state(step.path), log)
-  return log.finished == #log.calls, not obstacle and not log.unfinished, log.unfinished ~= nil
+  -- A function may raise a recorded error again, which is no reason to call it once more.
+  local last = log.calls[#log.calls]
+  local is_new = last ~= nil and step.assessed_call ~= last.record
+  step.assessed_call = last and last.record
+  return is_new and log.finished == #log.calls, not obstacle and not log.unfinished, log.unfinished ~= nil
 end
 
 --- Decides about a function that has returned, but whose goal is not reached.

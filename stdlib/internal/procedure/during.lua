@@ -59,31 +59,29 @@ local function replay_block(block, body)
   return value
 end
 
---- For on_failure = "leave". A stop waits for it, as for a clean-up.
+--- For on_failure = "leave". It has the limits of a clean-up.
 ---@param block procedure.Block
 local function leave_after_failure(block)
-  native.shield()
   local ok, failure = raw_pcall(function()
     block:check_commands_ended()
     waiting.deadline(block.options.timeout, block.leave, block, true)
     if block:phase() == "working" then block:set_phase("released") end
   end)
-  if not ok and not block.stays then
-    raw_pcall(block.stay, block, "its `leave` has failed: " .. native.to_error(failure).message)
-  end
-  native.unshield()
+  if not ok and not block.stays then block:stay("its `leave` has failed: " .. native.to_error(failure).message) end
 end
 
+--- Leaves the state or records that it stays, and raises the failure.
 ---@param block procedure.Block
 ---@param failure any
----@param reason string
-local function fail(block, failure, reason)
-  if block.options.on_failure == "leave" and block.has_worked ~= false then
-    leave_after_failure(block)
+---@param part "enter"|"body"|"verify"|"leave"  that has failed
+local function fail(block, failure, part)
+  local reason = part ~= "body" and ("its `%s` has not %s"):format(part, part == "verify" and "passed" or "finished")
+    or native.is_stop(failure) and "the run was stopped inside it" or "a step inside it has failed"
+  -- If the journal cannot be written, the block stays pending, and the first failure is the one to report.
+  if block.options.on_failure == "leave" and part ~= "enter" and part ~= "leave" then
+    raw_pcall(frames.shielded, leave_after_failure, block)
   elseif not block.stays then
-    -- The journal may be what has failed.
-    local is_stopped = native.is_stop(failure) and block.has_worked ~= false
-    raw_pcall(block.stay, block, is_stopped and "the run was stopped inside it" or reason)
+    raw_pcall(frames.shielded, block.stay, block, reason)
   end
   local frame = block.stays and not native.is_stop(failure) and block.frame
   while frame do
@@ -100,12 +98,9 @@ local function finish(block)
     block:check_commands_ended()
     block:verify()
   end)
-  if not ok then fail(block, failure, "its `verify` has not passed") end
+  if not ok then fail(block, failure, "verify") end
   ok, failure = raw_pcall(block.leave, block)
-  if not ok then
-    block.has_worked = false
-    fail(block, failure, "its `leave` has not finished")
-  end
+  if not ok then fail(block, failure, "leave") end
   block:set_phase("ended")
 end
 
@@ -119,14 +114,14 @@ local function run_block(block, body)
     person.await_decision()
     steps.check_may_begin(block.path, not phase)
     local ok, failure = raw_pcall(block.begin_work, block)
-    if not ok then fail(block, failure, "its `enter` has not finished") end
+    if not ok then fail(block, failure, "enter") end
   end
   local ok, value = call_body(block, body)
   -- The replay of a finished ctx:try ends at the step that had failed.
   local has_ended = ok or frames.is_unwinding(value)
-  local is_open = block.has_worked ~= nil or block:is_pending()
+  local is_open = block.has_worked or block:is_pending()
     or block:phase() == "returned" and not block.frame.settled
-  if not has_ended and is_open then fail(block, value, "a step inside it has failed") end
+  if not has_ended and is_open then fail(block, value, "body") end
   if has_ended and is_open then finish(block) end
   if not ok then raw_error(value, 0) end
   if not native.recorded("fact", ended_fact(block)) then

@@ -105,6 +105,16 @@ function frames.scoped(change, fn, ...)
   end)(raw_pcall(fn, ...))
 end
 
+--- Calls fn(...) so that no stop ends it. In a stopped fiber, even a pattern match would raise.
+function frames.shielded(fn, ...)
+  native.shield()
+  return (function(ok, ...)
+    native.unshield()
+    if not ok then raw_error((...), 0) end
+    return ...
+  end)(raw_pcall(fn, ...))
+end
+
 --- Calls fn(...) in a block without a path of its own: a view of the current frame that differs only in `fields`.
 function frames.with_view(fields, fn, ...)
   local frame = frames.current()

@@ -10,7 +10,7 @@ local raw_pcall, raw_error = native.pcall, error
 --- The helpers that always send a change -> whether it is repeatable. Others may find nothing to do.
 local ALWAYS_SENDS = { ["mysql.restore"] = false, ["mysql.replay"] = false, ["mysql.dump"] = true, ["Pod:run"] = false,
   ["ops.service.restart"] = false, ["ops.service.start"] = true, ["ops.service.stop"] = true,
-  ["ops.service.reload"] = true }
+  ["ops.service.reload"] = true, ["Container:stop"] = true, ["Container:restart"] = false }
 --- The reads that may be made twice.
 local PLAIN_READS = { exists = true, stat = true, list = true, checksum = true, read_file = true, read = true,
   query = true }
@@ -25,12 +25,16 @@ local function give_up() raw_error(native.new_stop("cancelled", "the rehearsal o
 ---@param replacements table<string, function>
 ---@return fun()
 local function replace(owner, replacements)
-  local fiber, originals = native.fiber(), {}
+  ---@type integer?
+  local fiber = native.fiber()
+  local originals = {}
   for name, replacement in pairs(replacements) do
     originals[name] = owner[name]
     owner[name] = function(...) return (native.fiber() == fiber and replacement or originals[name])(...) end
   end
   return function()
+    -- A module that was loaded meanwhile may have kept a replacement.
+    fiber = nil
     for name, original in pairs(originals) do owner[name] = original end
   end
 end

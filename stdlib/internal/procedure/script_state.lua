@@ -7,7 +7,7 @@ local script_state = {}
 local MOST_VALUES = 20000
 
 ---@class procedure.Snapshot
----@field upvalues table<function, any[]>
+---@field upvalues table<function, { n: integer, [integer]: any }>
 ---@field tables table<table, table>
 
 ---@param fn function

@@ -218,14 +218,12 @@ function tracked.is_given_up(path, command)
     and run.options.in_doubt == "skip"
 end
 
---- A command of the step that may be running, after a short wait. It also works in a fiber that was stopped.
+--- A command of the step that may be running, after a short wait.
 ---@param path string
 ---@return { step: table, failure: any, is_running: boolean? }?
 function tracked.may_run_in(path)
   if native.is_plan() or native.steps_with_open_commands(path)[1] ~= path then return nil end
-  native.shield()
   local ok, failure = raw_pcall(refresh, path, SHORT_WAIT)
-  native.unshield()
   local command = tracked.unended[path] or not ok and { step = { path = path }, failure = failure } or nil
   return command and not tracked.is_given_up(path, command) and command or nil
 end
