@@ -16,8 +16,8 @@ namespace opshost::ssh {
 // Answers: the answer's line starts with the mark, and stderr has a line with only the mark, because a login may print
 // lines before them. After the mark comes "never", "running PID", "ended CODE HOW OUT ERR FOLDER" (HOW: "-", the
 // signal's name, or "cwd"; OUT and ERR: sizes of the outputs; FOLDER: only if its disk was full), "unknown WHY" or
-// "noplace WHY". `run`, `wait` and `since` add output. `stream` is a `run` that sends the output while it is written,
-// before that line.
+// "noplace WHY". `run`, `wait`, `tail` and `since` add output. `stream` is a `run` that sends the output while it is
+// written, before that line.
 const std::string kJobScript = R"sh(
 verb=$1 name=$2 mark=$3
 shift 3
@@ -200,6 +200,7 @@ case $verb in
     state ;;
   wait) await; tell "$1" ;;
   since) since "$@" ;;
+  tail) tell "$1" ;;
   stop) stop "$1" ;;
   forget)
     if alive; then state; else rm -rf "$d"; state; fi ;;

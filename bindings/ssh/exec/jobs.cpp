@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "bindings/common/last_output.hpp"
 #include "bindings/ssh/exec/command.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
@@ -77,7 +78,7 @@ Awaitable<CommandResult> Job::wait_exited(Call& call, JobWaitOptions options) {
   how.max_output = Size{options.max_output.bytes + kBesideOutput};
   CommandResult answer = co_await run_quietly(call, connection, question.command, std::move(how));
   JobResult job = result_of(*connection, question, std::move(answer), options.max_output);
-  const Command shown{{"job " + name}, "job " + name};
+  const Command shown{{"job " + name}, "job " + name, place::is_in_sensitive_step(call)};
   throw_unless_accepted(*connection, shown, options.accept, job.result);
   co_return std::move(job.result);
 }

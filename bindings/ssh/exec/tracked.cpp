@@ -154,8 +154,9 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
                                      Command command, RunOptions options) {
   check_command(command, options);
   std::vector<std::string> arguments = begin_arguments(command, options);
-  if (!options.on_line) arguments.insert(arguments.begin(), std::to_string(options.max_output.bytes));
-  const JobQuestion question(options.on_line ? "stream" : "run", tracking.name, arguments);
+  const bool streams = options.on_line || options.shows_last_line;
+  if (!streams) arguments.insert(arguments.begin(), std::to_string(options.max_output.bytes));
+  const JobQuestion question(streams ? "stream" : "run", tracking.name, arguments);
   const AsJob job{.name = question.name, .mark = question.mark, .command = command};
   RunOptions plain = options;
   Value note = tracked_note(*connection, "run", job.name, options);

@@ -8,12 +8,15 @@
 namespace opshost::journal {
 
 void SensitiveOutput::add(const Error& error) {
-  const auto quote = what_it_wrote(text_field(error.detail(), "stdout"), text_field(error.detail(), "stderr"));
-  if (quote == what_it_wrote("", "")) return;
-  // The error of a fan-out has the first line of each item's message.
-  for (const auto& form : {quote, redact(quote), redact(quote, TextKind::stored)}) {
-    quotes_.insert(form);
-    quotes_.insert(form.substr(0, form.find('\n')));
+  const auto output = text_field(error.detail(), "stdout");
+  const auto errors = text_field(error.detail(), "stderr");
+  for (const auto& quote : {what_it_wrote(output, errors), what_it_wrote_to_both(output, errors)}) {
+    if (quote == what_it_wrote("", "")) return;
+    // The error of a fan-out has the first line of each item's message.
+    for (const auto& form : {quote, redact(quote), redact(quote, TextKind::stored)}) {
+      quotes_.insert(form);
+      quotes_.insert(form.substr(0, form.find('\n')));
+    }
   }
 }
 

@@ -108,3 +108,13 @@ test("with one session a connection, files and commands take turns", function()
   end)
   for _, result in ipairs(results) do t.equal(result.value, true) end
 end)
+
+test("the output of a tracked command is fetched from the host after its timeout", function()
+  local command = ops.shell "echo unpacking; echo no space >&2; exec sleep 1000"
+  for _, options in ipairs { {}, { as_user = "root" }, { on_line = function() end } } do
+    options.tracked, options.timeout = true, "3s"
+    local failure = t.raises("ssh.timeout", nil, function() host:run(command, options) end)
+    t.equal(failure.message:match("and was killed.*"), "and was killed; stderr: no space; stdout: unpacking")
+    t.equal({ failure.detail.stdout, failure.detail.stderr }, { "unpacking\n", "no space\n" })
+  end
+end)
