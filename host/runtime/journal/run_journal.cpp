@@ -8,6 +8,7 @@
 #include <map>
 
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -209,9 +210,10 @@ namespace {
 Value shown_arguments(const Intent& intent) {
   const bool is_file = intent.function.ends_with("write_file");
   ValueList shown;
-  shown.reserve(intent.arguments.size());
-  for (std::size_t i = 0; i < intent.arguments.size(); ++i) {
-    const auto& argument = intent.arguments[i];
+  const auto arguments = intent.sensitive ? intent.arguments : without_password_input(intent.arguments);
+  shown.reserve(arguments.size());
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const auto& argument = arguments[i];
     const auto* text = argument.get_if<std::string>();
     if (intent.sensitive || (is_file && i == 1)) {
       shown.push_back(long_text(text == nullptr ? json_text(to_journal_form(argument)) : *text));

@@ -114,6 +114,10 @@ local function plan_one(frame, entry)
     function() return after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn)) end)
   if ok then return end
   if native.is_stop(failure) and not planned.is_unknown(failure) then error(failure, 0) end
+  if not native.is_stop(failure) then
+    failure = native.to_error(failure)
+    native.internal("plan/certain").note_cleanup(step, failure)
+  end
   native.plan_unknown(step, failure)
 end
 
