@@ -1,5 +1,6 @@
 // opshost abandon RUN --reason TEXT: gives up a run and frees its targets.
 #include "host/cli/commands.hpp"
+#include "host/cli/history/run_words.hpp"
 #include "host/cli/history/unfinished_run.hpp"
 #include "host/cli/run/journal_copy.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -62,14 +63,20 @@ int abandon(const std::string& name, const std::string& reason) {
     throw Error(refusal->code(), refusal->message() + journal::open_run_hint());
   std::string owed;
   const auto whole = journal::is_fleet(run->history()) ? journal::history_with_shards(folder) : run->history();
-  for (const auto* cleanup : whole.owed()) owed += (owed.empty() ? "\"" : ", \"") + cleanup->path + "\"";
+  std::string in_effect;
+  for (const auto* cleanup : whole.owed()) {
+    const auto block = block_of(*cleanup);
+    auto& list = block.empty() ? owed : in_effect;
+    list += (list.empty() ? "\"" : ", \"") + (block.empty() ? cleanup->path : block) + "\"";
+  }
   run->append("abandon", {{"reason", reason}, {"who", journal::identity()}}, journal::Room::reserved,
               [](const std::optional<Error>&) {});
   if (const auto failure = run->flush()) throw Error(*failure);
   tell_copy_of_abandon(*run);
   if (const auto* start = run->history().start()) journal::release_targets(journal::targets_of(*start), folder.id);
   standard_output().write("The run " + folder.id + " is abandoned." +
-                          (owed.empty() ? "" : " Its clean-up " + owed + " did not run: do it by hand.") + "\n" +
+                          (owed.empty() ? "" : " Its clean-up " + owed + " did not run: do it by hand.") +
+                          (in_effect.empty() ? "" : " Still in effect: " + in_effect + ". End that by hand.") + "\n" +
                           given_up_text(whole));
   return 0;
 }

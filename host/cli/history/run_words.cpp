@@ -67,6 +67,12 @@ void add_skips(std::vector<NextCommand>& commands, const std::string& resume, co
 
 }  // namespace
 
+std::string block_of(const journal::Cleanup& cleanup) {
+  constexpr std::string_view kLeave = " (leave)";
+  const bool is_leave = cleanup.group == cleanup.path && cleanup.path.ends_with(kLeave);
+  return is_leave ? cleanup.path.substr(0, cleanup.path.size() - kLeave.size()) : std::string();
+}
+
 std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const journal::History& history) {
   using journal::Action;
   const auto allows = [&](Action action) { return !journal::refusal_of(action, history, folder.id); };
@@ -86,6 +92,11 @@ std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const j
       commands.push_back({"rollback", "or roll back with", resume + " --rollback"});
   }
   if (allows(Action::resume) || !commands.empty()) add_skips(commands, resume, process, can_roll_back);
+  const auto is_block = [](const journal::Cleanup* cleanup) { return !block_of(*cleanup).empty(); };
+  if (allows(Action::resume) && std::ranges::any_of(history.owed(), is_block)) {
+    commands.push_back(
+        {"cleanup", "or only end what is still in effect", program_for_runs() + " cleanup " + folder.id});
+  }
   if (!allows(Action::resume) && allows(Action::cleanup))
     commands.push_back({"cleanup", "run the pending clean-ups", program_for_runs() + " cleanup " + folder.id});
   return commands;

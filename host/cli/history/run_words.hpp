@@ -13,6 +13,9 @@ bool is_script(const journal::History& history);
 /// True for the record of a change or of a line for the shell that a person typed at a procedure's failed step.
 bool is_typed(const journal::Record& record);
 
+/// The path of the ctx:during block whose `leave` this clean-up stands for; empty: it is a clean-up of the script.
+std::string block_of(const journal::Cleanup& cleanup);
+
 /// The start of a printed command for a run: "opshost". A relative OPSHOST_STATE would not work from another directory,
 /// so it is put in front as an absolute path. The first call makes the variable absolute: call it before a chdir.
 const std::string& program_for_runs();

@@ -271,8 +271,9 @@ std::string owed_text(const History& history) {
   for (const auto* cleanup : history.owed()) {
     const auto* message = text_in(cleanup->error, "message");
     const auto* code = text_in(cleanup->error, "code");
+    const auto block = block_of(*cleanup);
     if (message != nullptr && code != nullptr)
-      text += "  " + cleanup->path + ": " + printable(*message) + " [" + *code + "]\n";
+      text += "  " + (block.empty() ? cleanup->path : block) + ": " + printable(*message) + " [" + *code + "]\n";
   }
   return text;
 }
@@ -312,8 +313,15 @@ std::string run_text(RunJournal& run, const Error& error) {
   std::string text;
   if (const auto list = undone(history); !list.empty()) text += "Undone: " + some_names(list) + "\n";
   if (const auto list = not_taken_back(history); !list.empty()) text += "No `undo` ran for: " + names(list) + "\n";
-  if (const auto list = owed(history); !list.empty())
-    text += "Pending: the clean-up " + names(list) + "\n" + owed_text(history);
+  ValueList cleanups;
+  ValueList blocks;
+  for (const auto* cleanup : history.owed()) {
+    const auto block = block_of(*cleanup);
+    block.empty() ? cleanups.emplace_back(cleanup->path) : blocks.emplace_back(block);
+  }
+  if (!blocks.empty()) text += "Still in effect: " + names(blocks) + "\n";
+  if (!cleanups.empty()) text += "Pending: the clean-up " + names(cleanups) + "\n";
+  text += owed_text(history);
   if (const auto list = by_hand(history); !list.empty()) text += "Done by hand: " + names(list) + "\n";
   text += typed_remains(run) + pending_text(history);
   const auto named = "The run " + run.folder().id + targets_text(history);

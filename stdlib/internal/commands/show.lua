@@ -143,9 +143,13 @@ local function lines_of(run)
   section("due handlers", run:handlers_left_due())
   section("answers", answers(run))
   section("generated secrets", run:secret_files())
-  section("pending clean-ups", text.map(run.owed, function(cleanup)
-    return text.join(": ", cleanup.path, cleanup.error and Run.error_text(cleanup.error))
-  end))
+  for _, title in ipairs { "still in effect", "pending clean-ups" } do
+    section(title, text.map(run.owed, function(cleanup)
+      local block = cleanup.path:match("^(.*) %(leave%)$")
+      return (block ~= nil) == (title == "still in effect")
+        and text.join(": ", block or cleanup.path, cleanup.error and Run.error_text(cleanup.error))
+    end))
+  end
   section(run.abandoned and "skipped, and given up" or "pending", run:pending_lines())
   section("later runs in the way", run:check_later_runs())
   for _, next_step in ipairs(not run.is_running and run.commands or {}) do

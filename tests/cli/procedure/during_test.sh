@@ -51,10 +51,12 @@ pool 'verify = is_healthy,'
 touch fail-restart-a broken-a
 run run p.lua
 exits 2 "the body fails"
+mentions 'Still in effect: "a/drained"'
 mentions '"drained" stays in effect, because a step inside it has failed'
+mentions 'Or only end what is still in effect: '
 logged "out-a up-a"
 run show last
-holds "show names it" grep -qF 'a/drained (leave): "drained" stays in effect' "$TMPDIR/stdout"
+holds "show names it" grep -qF 'a/drained: "drained" stays in effect' "$TMPDIR/stdout"
 run cleanup last
 exits 2 "a clean-up does not return a broken host"
 run resume last --rollback
@@ -89,7 +91,7 @@ run run p.lua
 exits 2 "verify fails"
 logged "out-a up-a restart-a"
 run abandon last --reason test
-holds "abandon names it" grep -qF '"a/drained (leave)" did not run' "$TMPDIR/stdout"
+holds "abandon names it" grep -qF 'Still in effect: "a/drained"' "$TMPDIR/stdout"
 
 pool ''
 touch fail-restart-a

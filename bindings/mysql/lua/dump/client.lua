@@ -157,6 +157,16 @@ local function script_of(db, call, options)
     .. call.script .. "exit\n}\n"
 end
 
+--- Calls fn(...), which starts MySQL's programs here. A procedure that may change MySQL need not declare `local`:
+--- it has not called `local`, and would learn of it only in the middle of its run.
+---@param fn function
+---@param ... any
+---@return any ...
+function client.on_this_machine(fn, ...)
+  if native.frame() == 0 or not native.pcall(native.check_callee_uses, { mysql = "change" }) then return fn(...) end
+  return native.internal("procedure/frame").scoped({ uses = { ["local"] = "change", mysql = "change" } }, fn, ...)
+end
+
 --- Returns also the result of a program that failed. To the journal that is a failure: if opshost is killed meanwhile,
 --- a resume must not take it for a success.
 ---@param db table
@@ -181,7 +191,7 @@ function client.run(db, call, options)
   local via = route.via(db)
   local ok, result = native.pcall(function()
     if via then return via:run(argv, settings) end
-    return native.globals.require("local").run(argv, settings)
+    return client.on_this_machine(native.globals.require("local").run, argv, settings)
   end)
   if ok and call.plan_note then native.plan_diff(call.plan_note) end
   if ok then return result end

@@ -32,7 +32,9 @@ local function names_in_plan(db, path, options)
   local via = not options.local_file and route.via(db)
   local script = "{\n" .. native.internal("mysql/dump/reader") .. LIST .. "}\n"
   native.push_scope { watched = true, filled = { "preview" } }
-  local ok, result = native.pcall(native.internal("place").call, via or native.globals.require("local"), "read",
+  local call = native.internal("place").call
+  local read = via and call or function(...) return client.on_this_machine(call, ...) end
+  local ok, result = native.pcall(read, via or native.globals.require("local"), "read",
     { "sh", "-s", "list the databases of the dump", path },
     { stdin = native.hidden_text(script, "the script"), timeout = 60, as_user = via and route.user(db) or nil })
   native.pop_scope()

@@ -51,5 +51,10 @@ exits 3 "a setting of the session is gone"
 mentions "a finished change was part of a session"
 rows "1"
 
+fails 'require("mysql").dump(db, "dump.sql", { databases = { "continued" } }); insert(db, 1); insert(db, 2)'
+sed -i 's/\["local"\] = "destroy"//' p.lua
+run run p.lua
+exits 0 "a dump needs only mysql in uses"
+
 sql 'DROP DATABASE continued'
 finish
