@@ -18,6 +18,7 @@ local tokens = native.internal("source/tokens")
 ---@field never_stops boolean? before a run it is only a warning, because released versions ran such scripts
 ---@field is_old_name boolean? a name that was replaced, and still works
 ---@field is_missing boolean? no declaration has the name; a newer opshost may have it
+---@field is_about_order boolean? it is from change_order.lua
 ---@field may_be_caught boolean? it is in a function that is passed to pcall or to a function of the script
 ---@field module string? the unknown module
 ---@field field string? the finding is dropped if the script assigns such a field anywhere
@@ -49,14 +50,36 @@ end
 local function folder_of(file) return file:match("^.*/") or "." end
 
 ---@param source string
+---@return function? extend
+local function unstable_values(source)
+  for _, name in ipairs { "os.date", "os.time", "os.clock", ".now", "math.random" } do
+    if source:find(name, 1, true) then return native.internal("check/unstable_values") end
+  end
+end
+
+--- A parser takes one extension, so this reads the source a second time.
+---@param source string
+---@param scope check.Scope of the first reading
+---@param has_api_1 boolean
+local function add_change_order(source, scope, has_api_1)
+  local second = Scope.new(scope.known)
+  parse(source, second, function(parser) native.internal("check/change_order")(parser, has_api_1) end)
+  for _, finding in ipairs(second.suspicions) do
+    if finding.is_about_order then table.insert(scope.suspicions, finding) end
+  end
+end
+
+---@param source string
 ---@param file string its name in messages; modules are also searched beside it
 ---@param declarations source.Declarations
 ---@param script string? the file that requires it; modules are searched beside that too
+---@param has_api_1 boolean? also find the changes that the gate refuses with api = 1
 ---@return check.Finding[] findings in source order
-return function(source, file, declarations, script)
+return function(source, file, declarations, script, has_api_1)
   local scope = Scope.new { declarations = declarations, folders = { folder_of(file), script and folder_of(script) },
     globals = globals, global_names = global_names, removed = facts.removed }
-  if not parse(source, scope) then return {} end
+  if not parse(source, scope, unstable_values(source)) then return {} end
+  if has_api_1 or source:find(":during", 1, true) then add_change_order(source, scope, has_api_1 == true) end
   if scope.defines_procedure and scope.sources[1] then native.internal("check/sources")(scope, source, file) end
   local findings, locate = scope:verdict(), tokens.locator(source)
   for _, finding in ipairs(findings) do

@@ -205,16 +205,12 @@ end
 --- Reads the source into the scope. False: it has a syntax error, or is nested too deeply.
 ---@param source string
 ---@param scope check.Scope
+---@param extend fun(parser: check.Parser)? adds an analysis
 ---@return boolean
-return function(source, scope)
+return function(source, scope, extend)
   local parser = setmetatable({ source = source, next_token = native.source_lexer(source), scope = scope, depth = 0 },
     Parser)
-  for _, name in ipairs { "os.date", "os.time", "os.clock", ".now", "math.random" } do
-    if source:find(name, 1, true) then
-      native.internal("check/unstable_values")(parser)
-      break
-    end
-  end
+  if extend then extend(parser) end
   parser:advance()
   local ok, failure = pcall(parser.block, parser)
   if not ok and failure ~= Parser.SYNTAX_ERROR then error(failure, 0) end

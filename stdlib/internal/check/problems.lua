@@ -32,6 +32,24 @@ function problems.unstable_value(name)
     .. "resume or rollback; use ctx:fact(NAME, function() return %s(...) end)"):format(name, name) }
 end
 
+---@param role string "run", "undo"
+---@param first string the unrepeatable change
+---@param second string? nil: a loop repeats the first one
+---@return check.Finding
+function problems.after_unrepeatable(role, first, second)
+  local seen = second and ("%s follows %s, which is not repeatable"):format(second, first)
+    or ("a loop repeats %s, which is not repeatable"):format(first)
+  return { is_mistake = false, is_about_order = true, text = ("%s. With api = 1 such a change must be the last one of "
+    .. "`%s`, and the next one is refused; set api = 2 in procedure.define"):format(seen, role) }
+end
+
+---@return check.Finding
+function problems.handler_around_block()
+  return { is_mistake = false, is_about_order = true, text = "this handler has a ctx:during block in its body, so its "
+    .. "`run` comes after the block's `leave`, for example a restart after the host is back in its pool; put the "
+    .. "handler inside the block" }
+end
+
 ---@param declared table a function or field
 ---@param owner string
 ---@return check.Finding

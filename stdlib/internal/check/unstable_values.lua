@@ -60,9 +60,10 @@ end
 --- With this many arguments, the function only converts a given time.
 local SOURCES = { ["os.date"] = 2, ["os.time"] = 1, ["os.clock"] = math.huge, ["ops.now"] = math.huge,
   ["math.random"] = math.huge }
-local DEFINES_STEPS = set_of "step handler group each rolling try call cleanup"
+local DEFINES_STEPS = set_of "step handler during group each rolling try call cleanup"
 --- The argument of these methods of ctx that a resume runs again.
-local BODIES = { handler = "body", guard = "body", group = "fn", each = "fn", rolling = "fn", try = "fn" }
+local BODIES = { handler = "body", during = "body", guard = "body", group = "fn", each = "fn", rolling = "fn",
+  try = "fn" }
 --- Methods that go to a server, for handles whose type is not known.
 local SENDS = set_of "run read read_file write_file execute query start_job"
 --- Options that only people read.

@@ -78,6 +78,19 @@ local function with_modules(name, text, folders)
   return files
 end
 
+--- The `api` of the procedures that a file defines. nil: it defines none; false: they differ.
+---@param file check.File
+---@return string|false|nil
+local function api_of(file)
+  local list, api = file.tokens, nil
+  for i = 1, file.text:find("%.define%s*[({]") and #list - 2 or 0 do
+    if list[i].text == "api" and list[i + 1].tag == "=" and list[i + 2].tag == "<number>" then
+      api = (api == nil or api == list[i + 2].text) and list[i + 2].text
+    end
+  end
+  return api
+end
+
 ---@param file check.File
 ---@param all check.File[]
 ---@return boolean is_fine
@@ -88,7 +101,10 @@ local function check_file(file, all)
     return false
   end
   local lines, has_mistake = "", false
-  for _, finding in ipairs(findings(file.text, file.name, declarations)) do
+  -- A module has the version of the procedure that calls it.
+  local api = api_of(file)
+  if api == nil then api = api_of(all[1]) end
+  for _, finding in ipairs(findings(file.text, file.name, declarations, nil, api == "1")) do
     if not file.modules[finding.module] then
       lines, has_mistake = lines .. finding.line .. "\n", has_mistake or finding.is_mistake
     end

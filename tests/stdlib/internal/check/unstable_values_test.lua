@@ -23,6 +23,10 @@ local REPORTED = {
   procedure('local name = ({ "a", "b" })[@math.random(2)]' .. SAVE),
   procedure('ctx:rolling({ "a" }, {}, function(host) local name = host .. @os.time()' .. SAVE .. "end)"),
   procedure('ctx:handler("h", { run = print }, function() local name = @os.date()' .. SAVE .. "end)"),
+  procedure('ctx:during("d", { enter = print, leave = print }, function() local name = @os.date()' .. SAVE .. "end)"),
+  procedure('local name = @os.date() ctx:step("s", function() machine.write_file(name, "") end)'),
+  procedure('local name = @os.date() ctx:during("d", { leave = print,'
+    .. ' enter = function() machine.write_file(name, "") end }, print)'),
   procedure('ops.deadline("1m", function() local name = @os.date()' .. SAVE .. "end)"),
   procedure('ctx:step("at " .. @os.time(), { run = print })'),
   procedure('require("ops.ensure").on(ctx, machine):directory("/srv/" .. @os.date "%F")'),
@@ -50,6 +54,8 @@ local HARMLESS = {
   procedure('local name = "a" if os.date "%H" > "06" then ctx:refuse "too late" end' .. SAVE),
   procedure('ctx:guard("night", function() return os.date "%H" < "06" end, function() local name = "a"' .. SAVE
     .. "end)"),
+  procedure('ctx:step("s", function() machine.write_file("t", os.date()) end)'),
+  procedure('ctx:during("d", { enter = function() machine.write_file("t", os.date()) end, leave = print }, print)'),
   procedure('ctx:cleanup("c", function() machine.write_file("ended", os.date()) end)'),
   procedure('local name = "a" note(ctx, os.date())' .. SAVE, "local function note(ctx, text) ctx:log(text) end"),
   procedure('local name = "a" print(machine.read { "logs", "--since", os.date "%F" }.stdout)' .. SAVE),
