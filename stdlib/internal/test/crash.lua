@@ -12,6 +12,7 @@ local values = native.internal("test/values")
 
 ---@class test.CrashPoint: test.Point
 ---@field records integer of the journal
+---@field unsent test.Call? the change of which the journal has the intent, and the site nothing
 ---@field calls integer that have reached the site
 
 ---@class test.Baseline
@@ -63,7 +64,8 @@ local function points_of(baseline)
   end
   for i, call in ipairs(calls) do
     local add = function(when, records, count)
-      list[#list + 1] = { records = records, calls = count, text = points.text(when, call) }
+      list[#list + 1] = { records = records, calls = count, text = points.text(when, call),
+        unsent = when == "before" and call or nil }
     end
     local outcome, last = call.key and outcomes[call.key:match("%d+$")], i
     if outcome then
@@ -88,6 +90,7 @@ local function perform_until(baseline, point)
     local outcome, crashes = baseline.site.history[position], position == baseline.position
     for i = 1, crashes and point.calls or #outcome.calls do process.feed(site, outcome.calls[i]) end
     if not crashes then return outcome end
+    site.unsent = point.unsent and { call = point.unsent, after = #site.changes }
     for name, content in pairs(baseline.files) do
       native.create_file(site.scratch .. "/state/runs/" .. name,
         name == baseline.journal and table.concat(baseline.lines, "", 1, point.records) or content)

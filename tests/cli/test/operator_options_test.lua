@@ -60,3 +60,16 @@ t.test("an earlier run is rolled back only with ignore_later_runs", function(sit
   site:rollback { run = first, ignore_later_runs = true }
   t.equal(contents(), { "old", "old" })
 end)
+
+local three_commands = write([[ctx:step("migrate", function()
+    for _, name in ipairs { "dump", "migrate", "index" } do host:run({ name }, { tracked = false }) end
+  end)]], 2)
+t.crash_test('"correct" answers for the unfinished change of a function, not for its earlier ones', function(site)
+  local host, sent = site:host "web1", {}
+  for _, name in ipairs { "dump", "migrate", "index" } do
+    host:on("run", { name }, function() sent[#sent + 1] = name end)
+  end
+  site:run(three_commands)
+  site:resume { in_doubt = "correct" }
+  t.equal(sent, { "dump", "migrate", "index" })
+end)

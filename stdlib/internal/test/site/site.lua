@@ -20,6 +20,7 @@ local values = native.internal("test/values")
 ---@field hosts table<string, test.Host>
 ---@field changes { call: test.Call, applied: boolean }[]
 ---@field first_change integer of the latest run
+---@field unsent { call: test.Call, after: integer }? a crash came before this change, and after so many others
 ---@field history table[] the outcome of each command
 ---@field tracked table<string, table> applied commands, by the key of their change
 ---@field jobs table<any, test.Reply> by host and name
