@@ -144,6 +144,24 @@ says <<'END'
 HH:MM:SS warning: eval:1: a CommandResult has no field "rc", so it is nil; did you mean "exit_code"?
 END
 
+# The order of changes. A module has the version of its procedure.
+printf '%s\n' "$machine"'return function(ctx) ctx:step("s", function() machine.run { "true" } machine.run { "true" } end) end' >two.lua
+define='return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },'
+found '' "$define"' api = 2, run = require "two" }'
+echo "$define"' api = 1, run = require "two" }' >script.lua
+run check script.lua
+exits 0 "two changes with api = 1 are a warning"
+says <<'END'
+two.lua:1:102: perhaps a mistake: machine.run follows machine.run, which is not repeatable. With api = 1 such a change must be the last one of `run`, and the next one is refused; set api = 2 in procedure.define
+END
+run run script.lua
+holds "only check gives it" test -z "$(grep 'perhaps a mistake' "$TMPDIR/stderr")"
+found 'perhaps a mistake: this handler has a ctx:during block in its body, so its `run` comes after the block'"'"'s `leave`, for example a restart after the host is back in its pool; put the handler inside the block' \
+  "$define"' api = 2, run = function(ctx)
+  ctx:handler("h", { run = print }, function() ctx:during("out", { enter = print, leave = print }, print) end) end }'
+run describe script.lua
+holds "describe lists a block" grep -qF 'during "out"' "$TMPDIR/stdout"
+
 # Lua's traps, in the words of who wrote the line.
 syntax() {
   printf '%s\n' "$2" >script.lua

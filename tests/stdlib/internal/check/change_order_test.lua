@@ -1,4 +1,4 @@
--- The warnings about the order of changes, and about a handler around a block. "@" marks each call that must be reported.
+-- The warnings about the order of changes and about a handler around a block. "@" marks each call to be reported.
 local t = require "testing"
 
 local HEAD = 'local ops, machine, procedure = require "ops", require "local", require "ops.procedure"\n'
@@ -62,8 +62,10 @@ local BLOCKS = {
   procedure('@ctx:handler("h", { run = print }, function() ' .. BLOCK .. " end)"),
   procedure('@ctx:handler("h", { run = print }, function() ctx:rolling(x, {}, function() ' .. BLOCK .. " end) end)"),
   procedure("local function drained() " .. BLOCK .. ' end @ctx:handler("h", { run = print }, drained)'),
-  procedure("local function drained() " .. BLOCK .. ' end @ctx:handler("h", { run = print }, function() drained() end)'),
-  procedure('ctx:during("out", { enter = print, leave = print }, function() ctx:handler("h", { run = print }, print) end)'),
+  procedure("local function drained() " .. BLOCK
+    .. ' end @ctx:handler("h", { run = print }, function() drained() end)'),
+  procedure('ctx:during("out", { enter = print, leave = print },'
+    .. ' function() ctx:handler("h", { run = print }, print) end)'),
   procedure(BLOCK .. ' ctx:handler("h", { run = print }, function() end) ' .. BLOCK),
 }
 
