@@ -21,6 +21,9 @@ hide_ids() { sed -E 's/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g'; }
 
 cp "$OPSHOST_SOURCE/examples/procedures/raise_limit.lua" .
 same "the procedure that the README shows" "$(cat raise_limit.lua)" "$(block lua)"
+# manual/guides_test.sh runs the procedure of that page.
+pool_block() { sed -n '/ctx:during("out of the pool"/,+9s/^ *//p' "$1"; }
+same "the block that the README shows" "$(pool_block "$OPSHOST_SOURCE/docs/writing-procedures.md")" "$(pool_block "$README")"
 commands >shown
 while IFS= read -r line; do
   printf '%s\n' "$line"

@@ -8,7 +8,7 @@ local PROCEDURE = [[
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
 
 return procedure.define {
-  summary = "Put a notice into a file", api = 1, uses = { ["local"] = "change" },
+  summary = "Put a notice into a file", api = 2, uses = { ["local"] = "change" },
   params = {
     file = procedure.param.string { default = "NAME.txt", doc = "the file" },
     notice = procedure.param.string { default = "under maintenance", doc = "the text to write" },
@@ -17,7 +17,17 @@ return procedure.define {
     -- For a server: ensure.on(ctx, ssh.connect { host = "web1", as_user = "root" }), with ssh = "change" in `uses`.
     local on = ensure.on(ctx, machine)
     on:file(p.file, p.notice .. "\n", { name = "write the notice" })
-    -- `opshost help ops.ensure` lists the other ready steps, and `opshost help Context:step` explains your own.
+    -- `opshost help ops.ensure` lists the other ready steps. Your own steps may make several changes, and
+    -- ctx:during holds a drain or a silence around them (`opshost help procedures`):
+    -- ctx:during("stopped", {
+    --   enter = function() machine.run { "shopctl", "stop" } end,
+    --   leave = function() machine.run { "shopctl", "start" } end,
+    -- }, function()
+    --   ctx:step("migrate", function()
+    --     machine.run { "shopctl", "backup" }
+    --     machine.run { "shopctl", "migrate" }
+    --   end)
+    -- end)
   end,
 }
 ]]

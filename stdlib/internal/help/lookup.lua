@@ -9,6 +9,28 @@ local text = native.internal("front/text")
 
 local MOST_RECIPES, MOST_MENTIONS, MOST_BESIDE_RECIPES = 3, 20, 6
 
+--- What a reader who searches for these words usually needs, although no page has such a name.
+local TASKS = {
+  { words = { "drain", "undrain", "silence", "downtime", "haproxy", "alertmanager", "load balancer", "pool", "depool" },
+    pages = { "Context:during", "blocks" } },
+  { words = { "password", "passwords", "generate password", "random password" },
+    pages = { "Context:secret", "secrets" } },
+}
+
+---@param page help.Page
+---@param catalog help.Catalog
+---@param name string
+local function add_task(page, catalog, name)
+  local task = text.map(TASKS, function(one) return text.find(one.words, name:lower()) and one end)[1]
+  if not task then return end
+  page:paragraph("In a procedure, see:")
+  page:blank()
+  page:rows(text.map(task.pages, function(one)
+    local topic = text.find(native.internal("help/topics"), one, "name")
+    return { "opshost help " .. one, topic and topic.summary or assert(catalog:callable(one)).doc }
+  end))
+end
+
 --- Functions of this name, also called through a variable of the script: "ctx:step", "machine.read".
 ---@param catalog help.Catalog
 ---@param asked string
@@ -80,13 +102,13 @@ local function add_mentions(page, recipes, mentions, name)
   if #shown < #mentions then page:paragraph("and " .. #mentions - #shown .. " more; add words to narrow the search") end
 end
 
----@param asked string[]
----@param usage string?  of the command with this name
+---@param catalog help.Catalog
+---@param words string[]
+---@param usage string?
 ---@return string text
----@return boolean found  false: the text suggests similar names
-return function(asked, usage)
-  local catalog, page = native.internal("help/catalog").load(), Page.new()
-  local words = text.words(table.concat(asked, " "))
+---@return boolean found
+local function look_up(catalog, words, usage)
+  local page = Page.new()
   local name, codes = table.concat(words, " "), text.map(catalog.errors, function(one) return one.code end)
   if words[1] == "error" and #words <= 2 then
     add_errors(page, catalog, words[2])
@@ -122,4 +144,16 @@ return function(asked, usage)
   end
   if #page > 0 then return page:text(), true end
   return ('opshost help: no help on "%s"%s\nopshost help lists modules and topics\n'):format(name, nearest), false
+end
+
+---@param asked string[]
+---@param usage string?  of the command with this name
+---@return string text
+---@return boolean found  false: the text suggests similar names
+return function(asked, usage)
+  local catalog, words, task = native.internal("help/catalog").load(), text.words(table.concat(asked, " ")), Page.new()
+  local page, found = look_up(catalog, words, usage)
+  add_task(task, catalog, table.concat(words, " "))
+  if #task == 0 then return page, found end
+  return task:text() .. (found and "\n" .. page or ""), true
 end

@@ -7,10 +7,18 @@ local types = native.internal("help/types")
 local pages = {}
 
 local FIRST_SCRIPT = [[
-local machine = require "local"
+local machine, procedure = require "local", require "ops.procedure"
 
-local result = machine.read({"uname", "-r"})
-print("kernel: " .. result.stdout)
+return procedure.define {
+  summary = "Note the kernel", api = 2, uses = { ["local"] = "change" },
+  run = function(ctx)
+    local kernel = machine.read({ "uname", "-r" }).stdout
+    ctx:step("write the note", function()
+      machine.run({ "mkdir", "-p", "notes" }, { repeatable = true })
+      machine.write_file("notes/kernel", kernel)
+    end)
+  end,
+}
 ]]
 
 ---@param catalog help.Catalog
@@ -52,17 +60,20 @@ end
 ---@param catalog help.Catalog
 function pages.start(page, catalog)
   local function summary(one) return { one.name, one.summary } end
-  page:paragraph("opshost runs Lua scripts that operate machines and clusters.")
-  page:section("Run a command on this machine and look at its output", "Save this as kernel.lua:")
+  page:paragraph("opshost runs runbooks as Lua procedures that you can plan, resume and roll back.")
+  page:section("A first procedure", "Save this as kernel.lua:")
   page:blank()
   page:code(FIRST_SCRIPT, 6)
   page:heading("  Then:")
   page:blank()
   page:rows { { "opshost check kernel.lua", "look for mistakes without running it" },
-    { "opshost plan kernel.lua", "show its changes without making them" }, { "opshost run kernel.lua", "run it" } }
+    { "opshost plan kernel.lua", "show its changes without making them" },
+    { "opshost run kernel.lua", "run it" }, { "opshost resume last", "continue it after a failure or a crash" } }
   page:blank()
-  page:paragraph("`read` is for programs that change nothing. `run` is for programs that change something: a plan lists"
-    .. " them without running them. A failed program raises an error with its output.", 2)
+  page:paragraph("`read` is for programs that change nothing. `run` is for programs that change something: put it into"
+    .. " a step, which may make several changes. To drain a host or silence its alerts while steps run, use ctx:during."
+    .. " `opshost help procedures` has the rules. A file without procedure.define is a plain script: `opshost help"
+    .. " commands`.", 2)
   page:section("Modules", text.map(catalog.modules, summary))
   page:section("Topics", text.map(native.internal("help/topics"), summary))
   page:section("More", {

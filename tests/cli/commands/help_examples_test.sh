@@ -17,10 +17,13 @@ take start uname
 echo "$example" >kernel.lua
 run_line start 'opshost check'
 says_nothing
-run_line start 'opshost plan'
-shows "^kernel: $(uname -r)\$"
-run_line start 'opshost run'
-prints "kernel: $(uname -r)"
+EXIT=10 run_line start 'opshost plan'
+shows '^2 changes'
+touch notes  # a file in place of the directory
+EXIT=2 run_line start 'opshost run'
+rm notes
+run_line start 'opshost resume'
+same "the note" "$(uname -r)" "$(cat notes/kernel)"
 
 # --- programs
 

@@ -63,11 +63,7 @@ END
 
 run help
 exits 0 "help without a name"
-holds "it answers how to run a command here and look at its output" grep -q 'Run a command on this machine and look at its output' "$TMPDIR/stdout"
-sed -n '/^      local machine/,/^      print/s/^      //p' "$TMPDIR/stdout" >from_help.lua
-run run from_help.lua
-exits 0 "with a script that runs as it stands"
-prints "kernel: $(uname -r)"
+holds "it begins with a procedure" grep -qF 'return procedure.define {' "$TMPDIR/stdout"
 
 run help lag
 exits 0 "help on a field"

@@ -10,7 +10,10 @@ exits 0 "a new procedure"
 prints 'wrote restart_web.lua; see what it would change with: opshost plan restart_web.lua
 wrote restart_web_test.lua; run it with: opshost test restart_web_test.lua
 `opshost help procedures` explains its parts.'
-same "its lines" 17 "$(wc -l <restart_web.lua)"
+same "its lines" 27 "$(wc -l <restart_web.lua)"
+sed '/-- ctx:during(/,/^    -- end)/s/-- //' restart_web.lua >uncommented.lua
+run plan uncommented.lua
+holds "the block in its comment works" grep -q '^5 changes' "$TMPDIR/stdout"
 run check restart_web.lua
 exits 0 "checked"
 run plan restart_web.lua

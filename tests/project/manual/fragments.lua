@@ -1,4 +1,4 @@
--- Runs the fragments of writing-procedures.md and testing.md: guides_test.sh puts them into writing.lua and stubs.lua.
+-- Runs the Lua blocks of writing-procedures.md, ready-steps.md and testing.md, which guides_test.sh has put into files.
 local t = require "ops.test"
 
 t.test("the steps of writing-procedures.md, and their rollback", function(site)
@@ -11,11 +11,34 @@ t.test("the steps of writing-procedures.md, and their rollback", function(site)
   z:on("set", "/shop/mode", function(_, value) mode = value return {} end)
   host:on("run", { "notesctl", "restart" }, function() host.files["/run/notes.pid"] = "7" return {} end)
   host:on("run", { "notesctl", "stop" }, function() host.files["/run/notes.pid"] = nil return {} end)
+  local silences = 0
+  host:on("run", t.like "^amtool silence add ", function() silences = silences + 1 return { stdout = "7\n" } end)
+  host:on("run", t.like "^xargs amtool silence expire", function(_, options)
+    if options.stdin == "7\n" then silences = silences - 1 end
+  end)
   site:run "writing.lua"
+  t.equal(silences, 0)
   t.equal({ mode, host.restarts.shop, host.files["/etc/shop.conf"], host.attributes["/etc/sudoers.d/dba"].mode },
-    { "maintenance", 1, "port 8080\n", "0440" })
+    { "cluster", 1, "port 8080\n", "0440" })
   site:rollback()
   t.equal({ mode, host.restarts.shop, host.files["/etc/mysql/my.cnf"] }, { "open", 2, "[mysqld]\n" })
+end)
+
+t.failure_test("patch.lua upgrades each host once, outside of its pool", function(site)
+  local is_out, upgrades = {}, {}
+  for _, name in ipairs { "web1", "web2" } do
+    site:host("lb1"):on("run", { "pool", "remove", name }, function() is_out[name] = true end)
+    site:host("lb1"):on("run", { "pool", "add", name }, function() is_out[name] = nil end)
+    site:host(name):on("run", { "apt-get", "update" }, {})
+    site:host(name):on("run", { "apt-get", "-y", "dist-upgrade" }, function()
+      upgrades[#upgrades + 1] = is_out[name] and name
+    end)
+  end
+  site:at("http"):on("get", t.like "/health$", { status = 200 })
+  site:run { "patch.lua", hosts = { "web1", "web2" } }
+  site:reconnect()
+  site:resume { in_doubt = "correct" }
+  t.equal({ is_out, upgrades }, { {}, { "web1", "web2" } })
 end)
 
 t.test("the stubs of testing.md", function(site)

@@ -10,7 +10,7 @@ lua_blocks() { awk '/^```/ { inside = $0 == "```lua"; next } inside' "$@"; }
 
 for page in "$docs"/bindings/*.md; do lua_blocks "$page" >"$(basename "$page" .md)_guide.lua"; done
 cat >ready_steps.lua <<LUA
-return require("ops.procedure").define { summary = "Examples", api = 1, uses = { ssh = "change", http = "observe" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Examples", api = 2, uses = { ssh = "change", http = "observe" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, require("ssh").connect { host = "web1", as_user = "root" })
   $(grep '^on:' "$docs/reference/ops.ensure.md")
 end }
@@ -53,9 +53,11 @@ mkdir templates
 echo 'dba ALL=(mysql) ALL' >files/dba
 echo 'port {{ 8000 + 80 }}' >templates/shop.conf.j2
 mapfile -t fragments < <(printf '%s\n' blocks/writing-procedures_* | sort -V)
+tail -n +2 "${fragments[0]}" >patch.lua
+fragments=("${fragments[@]:1}" blocks/ready-steps_*)
 cat >writing.lua <<LUA
 $prelude
-return require("ops.procedure").define { summary = "Examples", api = 1, uses = { ssh = "change", http = "observe", zk = "change" },
+return require("ops.procedure").define { summary = "Examples", api = 2, uses = { ssh = "change", http = "observe", zk = "change" },
   run = function(ctx)
     z = require("zk").connect { hosts = "zk1:2181" }
     $(tail -qn +2 "${fragments[@]}")
@@ -70,11 +72,11 @@ require("k8s").connect { context = "prod" }:node("n1"):drain()
 LUA
 echo "local t = require 'ops.test' return function(site) $(tail -n +2 "$(grep -l webctl blocks/testing_*)") end" >stubs.lua
 cp "$OPSHOST_SOURCE/tests/project/manual/fragments.lua" fragments_test.lua
-holds "writing-procedures.md, and the stubs of testing.md" "$OPSHOST" test fragments_test.lua
+holds "writing-procedures.md, ready-steps.md, and the stubs of testing.md" "$OPSHOST" test fragments_test.lua
 
 cat >deployment.lua <<LUA
 $prelude
-return require("ops.procedure").define { summary = "Examples", api = 1,
+return require("ops.procedure").define { summary = "Examples", api = 2,
   uses = { ssh = "change", http = "observe", docker = "destroy", k8s = "destroy", ["local"] = "observe" }, run = function(ctx)
     local host = ssh.connect { host = "web1" }
     on, p = ensure.on(ctx, host), require "params"
@@ -100,5 +102,5 @@ done
 # lab/machines/etcd_library_long_test.sh runs the site.lua of writing-a-library.md.
 # tutorial_test.sh and incident_test.sh run their pages, and cli/site/guide_long_test.sh customising.md. The libraries' hooks need a whole site.
 same "blocks that no test runs" "" "$(grep -LE 'raise_limit|webctl|north\.rec' blocks/* |
-  grep -vE '/(templates|deployment-steps|writing-procedures|writing-a-library|tutorial|incident|customising|ark|hotdb|mysql|tianqing|triage|zookeeper)[_-]')"
+  grep -vE '/(templates|deployment-steps|ready-steps|writing-procedures|writing-a-library|tutorial|incident|customising|ark|hotdb|mysql|tianqing|triage|zookeeper)[_-]')"
 finish

@@ -9,8 +9,7 @@ local function prepare(site)
     local host = site:host(name)
     host.files = { ["/etc/shop.conf"] = "workers = 2\n", ["/etc/shop.licence"] = "", ["/etc/change-freeze"] = "" }
     host.services = { shop = "running", cron = "running", backup = "stopped" }
-    host:allow("run", { "shopctl", "flush" }, {})
-    host:allow("run", { "shopctl", "start" }, {})
+    for _, verb in ipairs { "flush", "start", "drain", "undrain" } do host:allow("run", { "shopctl", verb }, {}) end
     host:allow("run", { "shopctl", "warm" }, { exit_code = 1 })
   end
   site:at("http"):allow("get", t.like "/health$", { status = 200 })

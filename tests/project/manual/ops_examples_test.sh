@@ -20,8 +20,8 @@ done <functions
 run help Context:confirm
 holds "help shows an example" grep -qF 'ctx:confirm("downtime"' "$TMPDIR/stdout"
 
-define='return require("ops.procedure").define { summary = "Example", api = 1,
-  uses = { ssh = "change", http = "observe", docker = "destroy", k8s = "destroy" },'
+define='return require("ops.procedure").define { summary = "Example", api = 2,
+  uses = { ssh = "destroy", http = "observe", docker = "destroy", k8s = "destroy" },'
 for file in examples/*; do
   name=${file#*/} code=$(<"$file")
   case $name in

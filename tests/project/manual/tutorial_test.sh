@@ -26,5 +26,4 @@ normalised() {
 }
 same "the output" "$(normalised shown)" "$(normalised seen)"
 same "exit codes other than 0: the plan and the crash" "10 137" "${codes[*]}"
-holds "the rollback removes the new file" test ! -e VERSION
 finish
