@@ -200,10 +200,10 @@ exits 0 "version --check of one for this one"
 run version --check syntax.lua
 exits 1 "version --check of what Lua cannot read"
 holds "says so" grep -qF "syntax.lua:1: unexpected symbol near '='" "$TMPDIR/stderr"
-echo 'return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function() end }' >later.lua
+echo 'return require("ops.procedure").define { summary = "x", api = 3, uses = {}, run = function() end }' >later.lua
 run version --check later.lua
 exits 5 "version --check of a procedure for a later api"
-holds "names it" grep -qx "  later.lua: api = 2; this opshost has api 1" "$TMPDIR/stdout"
+holds "names it" grep -qx "  later.lua: api = 3; this opshost has api 2" "$TMPDIR/stdout"
 run version --check missing.lua
 exits 1 "version --check of none"
 

@@ -33,6 +33,8 @@ for example in example.*.lua; do
   # What stands behind a program are lines for a shell.
   sed -i '/^opshost /d' "$example"
   grep -q require "$example" || continue
+  # A fragment of a procedure takes its context for granted.
+  grep -q procedure.define "$example" || sed -i '1i local ctx' "$example"
   checked=$((checked + 1))
   if grep -q procedure.define "$example"; then
     run plan "$example"
