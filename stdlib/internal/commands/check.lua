@@ -84,7 +84,7 @@ end
 local function api_of(file)
   local list, api = file.tokens, nil
   for i = 1, file.text:find("%.define%s*[({]") and #list - 2 or 0 do
-    if list[i].text == "api" and list[i + 1].tag == "=" and list[i + 2].tag == "<number>" then
+    if list[i].text == "api" and list[i + 1].text == "=" and list[i + 2].kind == "number" then
       api = (api == nil or api == list[i + 2].text) and list[i + 2].text
     end
   end

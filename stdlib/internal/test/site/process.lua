@@ -47,8 +47,8 @@ handlers.finished = function(_, message, outcome) outcome.run, outcome.state = m
 handlers.doubt = function(site, message)
   -- The earlier changes of its function say nothing about a change that a crash has prevented.
   local unsent = message.is_about_last and site.unsent
-  local is_unsent = unsent and unsent.call.part == message.part and not unsent.call.repeatable
-  for i = #site.changes, math.max(site.first_change, is_unsent and unsent.after + 1 or 1), -1 do
+  local ignored = unsent and unsent.call.part == message.part and not unsent.call.repeatable and unsent.after or 0
+  for i = #site.changes, math.max(site.first_change, ignored + 1), -1 do
     local change = site.changes[i]
     -- The calls of an undo belong to no part.
     local is_own = change.call.part == message.part or message.part:find("^undo: ") ~= nil
