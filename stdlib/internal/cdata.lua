@@ -2,9 +2,10 @@
 -- use.
 local native, ffi = ...
 
+-- A member of a struct hides the field of that name, so that of an unknown must not be one that a result could have.
 ffi.cdef [[
 typedef struct { int64_t bits; bool is_unsigned; } opshost_int64;
-typedef struct { uint32_t id; } opshost_unknown;
+typedef struct { uint32_t opshost_unknown_id; } opshost_unknown;
 ]]
 
 local raw_error, tostring, tonumber, type = error, tostring, tonumber, type
@@ -118,7 +119,7 @@ end
 local labels, types = {}, {}
 
 local function label_of(value)
-  return labels[value.id]
+  return labels[value.opshost_unknown_id]
 end
 
 local function shown(value)
@@ -134,7 +135,7 @@ end
 unknown_type = ffi.metatype("opshost_unknown", {
   __tostring = shown,
   __concat = function(one, other) return shown(one) .. shown(other) end,
-  __index = function(value, key) return native.unknown_field(types[value.id], label_of(value), key) end,
+  __index = function(value, key) return native.unknown_field(types[value.opshost_unknown_id], label_of(value), key) end,
   __newindex = stop, __eq = stop, __lt = stop, __le = stop, __len = stop, __call = stop,
   __add = stop, __sub = stop, __mul = stop, __div = stop, __mod = stop, __unm = stop, __pow = stop,
   __pairs = stop, __ipairs = stop,
@@ -167,7 +168,7 @@ return {
   labels = labels,
   --- The label and type of an unknown; nil for other values.
   unknown_label = function(value)
-    if ffi.istype(unknown_type, value) then return label_of(value), types[value.id] end
+    if ffi.istype(unknown_type, value) then return label_of(value), types[value.opshost_unknown_id] end
     return nil
   end,
 }

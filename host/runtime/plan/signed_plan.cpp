@@ -42,6 +42,9 @@ bool puts_back(const std::string& step) {
   return step.starts_with(journal::kCleanupStep) || step.starts_with(journal::kUndoStep);
 }
 
+/// The `leave` of a ctx:during block also runs after a failure, but only with its planned changes.
+bool leaves_block(const std::string& step) { return step.ends_with(" (leave)"); }
+
 /// A place that only the run knows has none.
 std::string key_of_call(const std::string& step, const std::string& function, const std::string& subject) {
   return step + '\n' + function + '\n' + subject;
@@ -247,7 +250,7 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
       .arguments = sent_arguments(intent.arguments, scope == nullptr ? std::vector<std::string>() : scope->filled)};
   begin_attempt(sent.step, scope);
   const auto call = [&] { return shown_call(intent, sent.arguments); };
-  if (!first_refused_.empty() && !puts_back(intent.step)) {
+  if (!first_refused_.empty() && !puts_back(intent.step) && !leaves_block(step)) {
     throw Error("gate.not_planned", "the run has left the plan " + name_ + " at " + first_refused_ + ", so " + call() +
                                         " was not sent either");
   }

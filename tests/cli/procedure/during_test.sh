@@ -228,6 +228,18 @@ run resume last
 exits 0 "a step that an outer clean-up has reopened runs inside the block"
 logged "out up in unflag out up in last unflag"
 
+procedure_2 'local name = machine.read_file("name")
+ctx:during("silence", { on_failure = "leave",
+  enter = function() return require("data").from_json(machine.run({ "echo", [[{"id": "seven"}]] }).stdout).id end,
+  leave = function(id) sh("expire-" .. id) end,
+}, function() ctx:step("work", function() sh(name) end) end)'
+printf planned >name
+run plan --save plan.json p.lua
+printf other >name
+run run --as-planned plan.json --yes
+exits 5 "the run leaves its saved plan"
+logged expire-seven
+
 echo "== killed at every point"
 for direction in "" --rollback; do
   point=0 code=137

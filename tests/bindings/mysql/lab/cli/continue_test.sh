@@ -24,7 +24,7 @@ ctx:step("rows", function() '"$1"' end)'
   sql 'DELETE FROM continued.gate'
 }
 
-fails 'local first = insert(db, 1); insert(db, 2); insert(db, 10 + first.affected_rows)'
+fails 'local first = insert(db, 1); insert(db, 2); insert(db, 10 + first.affected)'
 run resume last
 exits 0 "a statement that the server has refused is sent again without a question"
 rows "1 2 11"
@@ -52,7 +52,7 @@ mentions "a finished change was part of a session"
 rows "1"
 
 fails 'require("mysql").dump(db, "dump.sql", { databases = { "continued" } }); insert(db, 1); insert(db, 2)'
-sed -i 's/\["local"\] = "destroy"//' p.lua
+sed -i 's/\["local"\] = "destroy"//; /^local function sh/,/^end/d' p.lua
 run run p.lua
 exits 0 "a dump needs only mysql in uses"
 
