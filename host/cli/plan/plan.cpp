@@ -71,7 +71,10 @@ class PlanView {
     if (!errors.empty()) document.get_if<ValueMap>()->emplace_back("certain_errors", text_list(errors));
     standard_output().write(session_.json ? json_text(document) + "\n" : text(false));
     for (const auto& error : errors) say("opshost: " + error + "\n");
-    if (!errors.empty()) return refuse();
+    if (!errors.empty()) {
+      say_refusal();
+      return static_cast<int>(ExitCode::script_error);
+    }
     if (options_.file) save_plan_to(*options_.file, words, session_, runtime_);
     const bool has_tasks = std::ranges::any_of(plan_.questions(), [](const auto& one) { return one.kind == "manual"; });
     const bool nothing_to_do = plan_.changes().empty() && !has_tasks && plan_.exact() && gate::downloads::count() == 0;
@@ -84,7 +87,9 @@ class PlanView {
     const int failed = static_cast<int>(ExitCode::script_error);
     const bool is_certain =
         (!plan_.changes().empty() || outcome.exit_code != failed) && !certain_errors(&outcome).empty();
-    if (is_certain) outcome.exit_code = failed;
+    // These errors have always ended a plan, and pipelines know their exit codes.
+    const bool keeps_code = plan_.changes().empty() || outcome.error.code().starts_with("procedure.");
+    if (is_certain && !keeps_code) outcome.exit_code = failed;
     if (plan_.changes().empty()) {
       report(outcome, session_, runtime_);
     } else {
@@ -92,8 +97,9 @@ class PlanView {
       if (!session_.json) standard_output().write(text(true));
       report(outcome, session_, runtime_, *plan_.document().get_if<ValueMap>());
     }
-    if (is_certain) return refuse();
-    if (options_.file) say("The plan is not saved in " + *options_.file + ", because an error ended it.\n");
+    if (is_certain) say_refusal();
+    if (options_.file && !is_certain)
+      say("The plan is not saved in " + *options_.file + ", because an error ended it.\n");
     return outcome.exit_code;
   }
 
@@ -108,11 +114,10 @@ class PlanView {
     return text_list_field(call_front_end(runtime_, "plan/verdict", {std::move(request)}), "errors");
   }
 
-  [[nodiscard]] int refuse() const {
+  void say_refusal() const {
     say(std::string("The plan has failed: no earlier change can cure this error, so the ") +
         (options_.rollback ? "rollback" : "run") + " would fail there too." +
         (options_.file ? " The plan is not saved in " + *options_.file + "." : "") + "\n");
-    return static_cast<int>(ExitCode::script_error);
   }
 
   [[nodiscard]] std::string text(bool failed) const {

@@ -8,6 +8,12 @@ local skips = native.internal("procedure/skips")
 
 local raw_pcall, raw_error = native.pcall, error
 
+local block_undos = {}
+
+--- The blocks that this process has entered for their undos, outer ones first.
+---@type procedure.Block[]
+local entered = {}
+
 --- An undo, or a block with what is inside it.
 ---@class procedure.UndoNode
 ---@field undo procedure.Undo?
@@ -84,7 +90,7 @@ local function enter(block)
     raw_pcall(frames.shielded, block.stay, block, "its `enter` has not finished")
     raw_error(failure, 0)
   end
-  block.has_worked = true
+  block.has_worked, entered[#entered + 1] = true, block
   if block:phase() ~= "working" then block:set_phase("undoing") end
 end
 
@@ -102,20 +108,20 @@ end
 ---@return function
 ---@return function
 local function planners(block)
-  local block_plan, entered = native.internal("procedure/block_plan"), nil
+  local block_plan, planned_round = native.internal("procedure/block_plan"), nil
   local function plan_enter()
     -- block_plan.enter asks `active` itself.
     local round = block:round_to_enter(function() return false end)
     local result = round and block_plan.enter(block, "undo: ", round)
-    entered = result and { number = round, value = result.value }
+    planned_round = result and { number = round, value = result.value }
   end
   local function plan_leave()
     block_plan.verify(block, "undo: ")
     if skips.steps[block.leave_path] then return end
-    if entered then block_plan.leave(block, "undo: ", entered.number, entered.value) end
+    if planned_round then block_plan.leave(block, "undo: ", planned_round.number, planned_round.value) end
     for _, round in ipairs(block:open_rounds()) do
       local result = block:result_of(round) or { value = native.unknown("value of `enter`") }
-      if not entered or round.number ~= entered.number and block:takes_value() then
+      if not planned_round or round.number ~= planned_round.number and block:takes_value() then
         block_plan.leave(block, round.leave_prefix or "undo: ", round.number, result.value)
       end
     end
@@ -159,8 +165,25 @@ end
 --- Returns the undos, and between them entries with a `block_action` that enters or leaves a block.
 ---@param undos procedure.Undo[]
 ---@return table[]
-return function(undos)
+function block_undos.arrange(undos)
   local entries = {}
   flatten(tree_of(undos), entries, false)
   return entries
 end
+
+--- After a failed undo: leaves the blocks that this rollback has entered, and in which it has changed nothing. Their
+--- hosts were healthy. A failure here is recorded with its block; the undo's error is the one to report.
+function block_undos.leave_untouched()
+  for i = #entered, 1, -1 do
+    local block, is_touched = entered[i], false
+    for _, undo in ipairs(native.recorded_steps("undo: " .. block.path .. "/")) do
+      is_touched = is_touched or undo.changed and not undo.is_of_block
+    end
+    if block.has_worked and block:phase() == "undoing" and not is_touched and not block:has_pending_inner() then
+      local ok, failure = raw_pcall(block.release, block)
+      if not ok and native.is_stop(failure) then raw_error(failure, 0) end
+    end
+  end
+end
+
+return block_undos

@@ -188,7 +188,7 @@ local function with_blocks(undos)
   for _, undo in ipairs(undos) do
     undo.is_undo, undo.api = true, not undo.options.is_ready_step and undo.frame.api or 1
   end
-  return run.blocks[1] and native.internal("procedure/block_undos")(undos) or undos
+  return run.blocks[1] and native.internal("procedure/block_undos").arrange(undos) or undos
 end
 
 --- Rolls back in the run's root frame. A failed undo ends the rollback; a resume continues with it.
@@ -203,7 +203,14 @@ function rollback.run(after_failure)
   for _, work in ipairs(list.skipped) do skips.add_pending("undo: " .. work.path, work.host) end
   local undos = with_blocks(list.undos)
   mark_batches(undos)
-  enclosures.each_with_locks(undos, run_one)
+  enclosures.each_with_locks(undos, function(undo)
+    local ok, failure = raw_pcall(run_one, undo)
+    if ok then return end
+    if undo.frame.block and not undo.block_action and not native.is_stop(failure) then
+      native.internal("procedure/block_undos").leave_untouched()
+    end
+    raw_error(failure, 0)
+  end)
   if run.ready_steps[1] then run.compare({}) end
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
 end

@@ -22,10 +22,10 @@ plan() {
   rm -f plan.json
   run plan --unchecked --page --save plan.json p.lua
 }
-# fails WHAT BODY MESSAGE
+# fails WHAT BODY MESSAGE [EXIT_CODE]
 fails() {
   plan "$2"
-  exits 1 "$1"
+  exits "${4:-1}" "$1"
   holds "$1: is not saved" test ! -e plan.json
   holds "$1: the error" grep -qF -- "$3" "$TMPDIR/stderr"
   same "$1: the last line" "$VERDICT The plan is not saved in plan.json." "$(tail -n 1 "$TMPDIR/stderr")"
@@ -39,7 +39,7 @@ passes() {
 TEMPLATE='on:template("app.j2", "app.conf")'
 fails "an undefined variable" "$COMMAND$TEMPLATE" prot
 holds "the page has the changes before it" grep -q '> stop' "$TMPDIR/stdout"
-fails "as the first step" "$TEMPLATE" prot
+fails "as the first step, with the exit code of a run" "$TEMPLATE" prot 2
 fails "after a command on another file of its folder" "${COMMAND/\"true\"/\"rm\", \"$PWD/key.pub\"}$TEMPLATE" prot
 fails "with variables" "$COMMAND"'on:template("app.j2", "app.conf", { vars = { port = 1 } })' prot
 fails "a syntax error" "$COMMAND"'on:template("broken.j2", "app.conf")' broken.j2:1

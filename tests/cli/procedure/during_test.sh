@@ -145,6 +145,14 @@ end)'
   logged "out-a up-a in-a out-b up-b in-b"
 done
 
+procedure_2 'ctx:during("drained", { enter = function() sh "out" end, leave = function() sh "in" end },
+  function() require("ops.ensure").on(ctx, machine):file("conf", "new") end)'
+run run p.lua
+printf edited >conf
+run resume last --rollback
+holds "an undo refuses to overwrite an edit" grep -qF '[ensure.changed]' "$TMPDIR/stderr"
+logged "out in out in"
+
 echo "== active"
 pool 'active = is_drained,'
 touch drained-a

@@ -1,6 +1,7 @@
 // The calls and changes of a step that has not finished, for the resume in stdlib.
 #include <algorithm>
 
+#include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -75,7 +76,10 @@ std::vector<std::string> steps_with_open_commands(const std::string& prefix, con
 
 std::string masked_arguments(const RawValue& given) {
   auto arguments = value_from_lua(given.state, given.index);
-  if (auto* list = arguments.get_if<ValueList>()) hide_bound_passwords(*list);
+  if (auto* list = arguments.get_if<ValueList>()) {
+    hide_bound_passwords(*list);
+    *list = without_password_input(*list);
+  }
   return json_text(journal::to_journal_form(without_passwords_in_commands(arguments)));
 }
 
