@@ -2,7 +2,7 @@
 -- node begins when the evicted workloads are ready again. A node that was cordoned before stays cordoned. So does a
 -- node that has failed; a rollback uncordons it if it is healthy. Evicted pods stay where they are.
 --   opshost plan --inventory hosts node_maintenance.lua --context prod --nodes @workers
-local ensure, k8s, list, ops = require "ops.ensure", require "k8s", require "ops.list", require "ops"
+local ensure, k8s, list = require "ops.ensure", require "k8s", require "ops.list"
 local procedure, ssh = require "ops.procedure", require "ssh"
 local param = procedure.param
 
