@@ -128,7 +128,7 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
   if (saved.has_times)
     text += "A time in a change matches the planned time, or the time at the same distance from the run's clock.\n";
   if (!plan.unknowns().empty())
-    text += "This plan is incomplete: the run will stop at the first change that could not be planned.\n";
+    text += "This plan is incomplete: if the run has a change that could not be planned, it stops there.\n";
   if (!plan.stale_reads().empty())
     text += "Some changes depend on the results of earlier ones. If they differ in the run, it stops there.\n";
   say(text);

@@ -96,6 +96,7 @@ std::string stream_text(const std::string& title, const std::string& output, con
   bool is_shown = output.empty() || !shown.empty();
   std::istringstream lines(output);
   for (std::string line; std::getline(lines, line);) {
+    if (line.ends_with('\r')) line.pop_back();  // as dpkg writes its lines
     text += "    " + printable(line) + "\n";
     is_shown = is_shown && (shown.find(line) != std::string::npos || shown.find(printable(line)) != std::string::npos);
   }

@@ -268,7 +268,9 @@ end
 function Block:verify()
   local is_undone = run.mode == "rollback" or native.rolling_back()
   local check = is_undone and self.options.verify_undo or self.options.verify
-  if check then self:run_step("verify", 1, nil, { done = check, run = function() end, is_wait = true }) end
+  if not check then return end
+  self:run_step("verify", 1, nil,
+    { done = check, run = function() end, is_wait = true, reuses_verify = not self.options.verify_undo })
 end
 
 --- Asks a question about the block that --in-doubt answers, and raises for "stop".

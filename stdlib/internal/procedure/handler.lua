@@ -212,6 +212,7 @@ local function undo_options(handler)
   if not options.undo then services.watch("undo: " .. handler.path, handler) end
   return step_options(handler, {
     undo_of_script = options.undo,
+    reuses_verify = not options.verify_undo,
     undo = function(value, s)
       if not applies() then return end
       if options.undo then

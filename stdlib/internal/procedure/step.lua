@@ -71,9 +71,12 @@ local function await(step, what, wanted, give_up)
   end
   local reached, seen, value = waiting.until_true(give_up - native.now(), step.options.every, look)
   if reached then return seen, value end
+  local is_forward_check = step.is_undo and step.options.reuses_verify
   fail("procedure.goal", 'the step "' .. step.path .. '" waited ' .. native.duration_text(step.options.timeout)
-    .. (step.options.is_wait and " for its condition" or " for its `" .. what .. "` to be " .. tostring(wanted))
-    .. seen_text(seen))
+    .. (step.options.is_wait and " for its condition"
+      or " for its `" .. (is_forward_check and "verify" or what) .. "` to be " .. tostring(wanted)) .. seen_text(seen)
+    .. (is_forward_check and ". If `verify` expects the new state, add a `verify_undo` for the old one, and resume with"
+      .. " --edited" or ""))
 end
 steps.await = await
 

@@ -316,6 +316,10 @@ return module.fn { "restore",
       repeatable = options.repeatable or options.check_only or options.replace and not is_seed }, options)
     if native.is_plan() then return native.unknown("what was restored") end
     check_result(db, path, result, options, database)
+    if not options.replace and not options.check_only and (native.step_path() or ""):find("^undo: ") then
+      native.warn(("%s: tables that are not in %s remain, such as those that a migration has created. To drop them,"
+        .. " give mysql.restore the option `replace = true`"):format(tostring(db), path))
+    end
     local named = said(result, "database")
     if named and database ~= "" and not ("\n" .. result.stdout):find("\ndatabase " .. database .. "\n", 1, true) then
       native.warn(("%s: %s was restored into %q, which it names, not into the connection's %q. Pass `database` to "
