@@ -31,7 +31,7 @@ UNION SELECT CONCAT('a long write of the session ', trx_mysql_thread_id) FROM in
   WHERE trx_rows_modified > 0 AND trx_started < CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM') - INTERVAL 5 SECOND]]
 
 return procedure.define {
-  summary = "Switch a MySQL pair and its virtual address to the replica", api = 2,
+  summary = "Switch a MySQL pair and its virtual address to the replica", api = 1,
   forbid_skips = "both servers could accept writes",
   params = {
     old = param.host { doc = "the primary" },

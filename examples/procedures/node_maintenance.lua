@@ -1,8 +1,8 @@
 -- Drains, reboots and uncordons Kubernetes nodes, one at a time. Each node's name is also its name for ssh. The next
--- node begins when the evicted workloads are ready again. A node that was cordoned before stays cordoned. So does a
--- node that has failed; a rollback uncordons it if it is healthy. Evicted pods stay where they are.
+-- node begins when the evicted workloads are ready again. Also after a failure, a node stays cordoned only if it was
+-- before, or is not healthy. Evicted pods stay where they are.
 --   opshost plan --inventory hosts node_maintenance.lua --context prod --nodes @workers
-local ensure, k8s, list = require "ops.ensure", require "k8s", require "ops.list"
+local ensure, k8s, list, ops = require "ops.ensure", require "k8s", require "ops.list", require "ops"
 local procedure, ssh = require "ops.procedure", require "ssh"
 local param = procedure.param
 
@@ -63,7 +63,7 @@ local function are_ready(cluster, workloads)
 end
 
 return procedure.define {
-  summary = "Drain and reboot Kubernetes nodes", api = 2,
+  summary = "Drain and reboot Kubernetes nodes", api = 1,
   params = {
     context = param.string { doc = "the cluster's context in the kubeconfig" },
     nodes = param.hosts { doc = "the nodes" },
@@ -82,6 +82,10 @@ return procedure.define {
         local status, reported = node:status(), node:inspect().status.nodeInfo.bootID
         return status.ready and reported == boot_id(), status.problem or ("the kubelet reports the boot " .. reported)
       end
+      local function uncordon()
+        ops.wait_until(is_ready, { timeout = p.patience, what = "a healthy node " .. name })
+        node:uncordon()
+      end
 
       ctx:require("the node is ready, and ssh reaches the same machine", is_ready)
       ctx:require("every pod can be evicted", function()
@@ -94,16 +98,21 @@ return procedure.define {
           return fate.budget and fate.why and list.contains(serving, fate.pod)
         end)
       end, { timeout = p.patience, every = "5s" })
+      local was_cordoned = ctx:fact("cordoned before", is_cordoned)
       local workloads = ctx:fact("workloads", function() return workloads_on(cluster, node) end)
 
-      ctx:during("cordoned", {
-        active = is_cordoned,
-        enter = function() node:cordon() end,
-        verify = is_ready, timeout = p.patience,
-        leave = function() node:uncordon() end,
-      }, function()
-        ctx:step("drain", function() node:drain(options) end)
+      -- The group ends before the last wait, so a resume of that wait does not drain the node again.
+      ctx:group("maintain", function()
+        if not was_cordoned then
+          ctx:cleanup("uncordon after a failure, if the node is healthy", function()
+            if is_cordoned() and ops.try(is_ready, { "ssh.*" }) then node:uncordon() end
+          end)
+          ctx:step("cordon", { done = is_cordoned, run = function() node:cordon() end, undo = uncordon })
+        end
+        ctx:step("drain", { run = function() node:drain(options) end })
         ensure.on(ctx, host):rebooted()
+        ctx:wait("wait for the kubelet", is_ready, { timeout = p.patience })
+        if not was_cordoned then ctx:step("uncordon", { run = function() node:uncordon() end }) end
       end)
       -- After the uncordon, because a pod with a local volume can only return to this node.
       ctx:wait("the evicted workloads are ready", function() return are_ready(cluster, workloads) end,

@@ -13,7 +13,7 @@ local function address(name)
 end
 
 return procedure.define {
-  summary = "Restart ZooKeeper without losing its quorum", api = 2,
+  summary = "Restart ZooKeeper without losing its quorum", api = 1,
   forbid_skips = "the ensemble could lose its quorum",
   params = {
     hosts = param.hosts { doc = "all servers of the ensemble" },

@@ -46,7 +46,9 @@ function call_log.session_of(name, arguments)
     if first == "begin" and second ~= "not" or first == "start" and second == "transaction" then
       return name == "Session:execute" and "begin" or "other"
     end
-    if name == "Session:execute" then return CHANGES_ROWS[first] and "rows" or first == "commit" and first or "other" end
+    if name == "Session:execute" then
+      return CHANGES_ROWS[first] and "rows" or first == "commit" and "commit" or "other"
+    end
     if first == "set" and LASTING_SET[second] then return nil end
     for _, pattern in ipairs(OF_SESSION) do
       if sql:find(pattern) then return "other" end

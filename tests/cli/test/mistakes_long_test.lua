@@ -31,7 +31,7 @@ plant("an append that is not repeatable", "deploy_release",
   .. 'function(text) return text .. "RELEASE=" .. p.release .. "\\n" end) end })', 22)
 plant("a guard that is always true", "zookeeper_restart", "own.survives_loss == true", "own.survives_loss ~= nil", 41)
 plant("a health check that is always true", "deploy_release", '":8080/health") end', '":8080/health") or true end', 17)
-plant("a block without its health check", "node_maintenance", "verify = is_ready, ", "", 103)
+plant("a missing undo", "node_maintenance", ", undo = uncordon", "", 110)
 plant("a missing wait", "mysql_switchover", "new:wait_caught_up(old)", "", 105)
 plant("a misspelt name in an undo", "mysql_switchover", "pair[p.old]:start()", "pair[p.old]:strat()", 99)
 plant("a stop before the server is out", "rolling_restart",

@@ -42,7 +42,7 @@ timeout 300 docker -H "unix://$LAB_DOCKER_SOCKET" wait node2 >/dev/null
 same "pods during the reboot" 0 "$(pods)"
 reports_boot earlier
 engine start node2 >/dev/null &
-killed_after '"k":"step".*cordoned .verify' resume last
+killed_after '"k":"step".*wait for the kubelet' resume last
 cordoned true
 reports_boot "$boot"
 long resume last
@@ -55,7 +55,7 @@ on node2 'printf "#!/bin/sh\necho inhibited >&2; exit 1\n" >/usr/local/sbin/rebo
 long run "${maintain[@]}"
 exits 2 "a machine that refuses to reboot"
 on node2 'rm /usr/local/sbin/reboot'
-cordoned true
+cordoned ""
 long resume --rollback last
 exits 0 "rolled back"
 cordoned ""

@@ -316,7 +316,9 @@ return module.fn { "restore",
       repeatable = options.repeatable or options.check_only or options.replace and not is_seed }, options)
     if native.is_plan() then return native.unknown("what was restored") end
     check_result(db, path, result, options, database)
-    if not options.replace and not options.check_only and (native.step_path() or ""):find("^undo: ") then
+    -- A built-in library drops such tables itself.
+    local is_in_own_undo = (native.step_path() or ""):find("^undo: ") and not native.position():find("^scripts/")
+    if is_in_own_undo and not options.replace and not options.check_only then
       native.warn(("%s: tables that are not in %s remain, such as those that a migration has created. To drop them,"
         .. " give mysql.restore the option `replace = true`"):format(tostring(db), path))
     end
