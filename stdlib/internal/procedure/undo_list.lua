@@ -69,6 +69,12 @@ local function check_commands_ended(after_failure)
       command = command or own
     end
   end
+  for _, path in ipairs(not command and native.steps_with_open_commands("") or {}) do
+    if is_left_out((path:gsub("^undo: ", ""))) then
+      native.warn(('the command of the skipped step "%s" may still be running, and the other undos do not wait for it')
+        :format(path))
+    end
+  end
   if not command then return end
   if not command.is_running and command.step.frame then
     skips.offer(command.step.frame, command.failure, command.step.path)

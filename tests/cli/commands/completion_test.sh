@@ -81,7 +81,7 @@ offers "run stop.lua --mode=s" --mode=safe
 offers "run --inventory site.yml stop.lua --target w" web1 web2
 offers "run stop.lua --inventory site.yml --target d" db1
 offers "plan --inventory site.yml --limit web1,@" web1,@all web1,@web web1,@db
-offers "run stop.lua --in-doubt " retry skip stop
+offers "run stop.lua --in-doubt " retry skip continue restart skip-rest stop
 offers "run stop.lua --on" --on-failure --on
 offers "run stop.lua --on-failure r" rollback repl
 offers "run stop.lua --on-failure=a" --on-failure=ask

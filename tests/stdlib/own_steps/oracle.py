@@ -61,7 +61,9 @@ class Oracle:
             return
         what = f"`{command}` for {host}"
         check(not self.line.startswith("abandon"), "abandon", what)
-        check(host not in self.running, "beside", f"{what} beside `{self.running.get(host)}`")
+        # With --skip-host the operator gets round a command that never ends. opshost warns of it.
+        is_given_up = f"--skip-host {host}" in self.line
+        check(host not in self.running or is_given_up, "beside", f"{what} beside `{self.running.get(host)}`")
         if not change.repeatable:
             check((host, command) not in self.made, "twice", what)
             is_asked = re.search("--in-doubt[= ](retry|continue|restart)", self.line)
