@@ -283,8 +283,9 @@ void History::apply_cleanup(const Record& record) {
 
 void History::reopen_after(const Cleanup& cleanup) {
   for_each_within(cleanup.group, [&](Step& step) {
-    if (std::max(step.begun, step.kept) <= cleanup.registered || step.is_of_block) return;
+    if (std::max(step.begun, step.kept) <= cleanup.registered) return;
     step.reopened_at = last_number_;
+    if (step.is_of_block) return;
     step.was_done = step.was_done || step.finished();
     step.reopened = true;
   });

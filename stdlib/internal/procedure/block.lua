@@ -11,7 +11,9 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/doubt")
 local enclosures = native.internal("procedure/enclosures")
+local skips = native.internal("procedure/skips")
 local steps = native.internal("procedure/step")
+local text = native.internal("front/text")
 local tracked = native.internal("procedure/tracked")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -39,6 +41,7 @@ local raw_pcall, raw_error = native.pcall, error
 ---@field frame table  around it
 ---@field outer procedure.Block?
 ---@field stays boolean?  it has failed in this process, and its state is still in effect
+---@field failure any  the error with which its host counts as failed, also if the script catches it
 ---@field has_worked boolean?  this process has entered it, or has found the state in effect
 ---@field is_planned_unless_so boolean?  in a plan: it is in effect now, which an earlier change may alter
 ---@field private entering userdata?  a latch for other fibers of its body
@@ -208,7 +211,10 @@ function Block:round_to_enter(is_active)
   if not (is_unfinished and last.enter.changed) then
     local leave = last and last.leave or {}
     local is_untouched = last and last.enter.finished and not leave.changed and not leave.finished
-    if self.options.active and is_active() or not self.options.active and is_untouched then return nil, nil end
+    local is_half_left = leave.changed and not leave.finished
+    if self.options.active and not is_half_left and is_active() or not self.options.active and is_untouched then
+      return nil, nil
+    end
   end
   if is_unfinished then return last.number, last.enter_prefix end
   return #rounds + 1, nil
@@ -234,11 +240,31 @@ function Block:can_finish_enter(round)
   return is_finished and is_clear
 end
 
+---@return procedure.Round?
+function Block:half_left_round()
+  for _, round in ipairs(self:open_rounds()) do
+    if round.leave and round.leave.changed then return round end
+  end
+  return nil
+end
+
+--- One check, without waiting. A host that cannot be checked is not healthy.
+---@return boolean
+function Block:is_healthy_now()
+  if not self.options.verify or self.options.on_failure == "leave" then return true end
+  local ok, is_healthy = raw_pcall(frames.reading, self.options.verify, { attempt = 0, in_doubt = false })
+  if not ok and native.is_stop(is_healthy) then raw_error(is_healthy, 0) end
+  return ok and is_healthy == true
+end
+
 --- Makes the state hold, unless it does.
 function Block:enter()
   for _, round in ipairs(self:rounds()) do
     if round.leave then tracked.await_step(round.leave_prefix .. self:step_path("leave", round.number)) end
   end
+  -- A state that is half left is neither in effect nor ready for another `enter`.
+  local half_left = self:half_left_round()
+  if half_left and self:is_healthy_now() then self:leave_round(half_left) end
   local round, prefix = self:round_to_enter(function() return self:is_active() end)
   if round or self:open_rounds()[1] then
     self:record_pending("registered")
@@ -274,12 +300,12 @@ function Block:verify()
 end
 
 --- Asks a question about the block that --in-doubt answers, and raises for "stop".
----@param text string
+---@param question string
 ---@param answer string
 ---@param meaning string
-function Block:ask(text, answer, meaning)
+function Block:ask(question, answer, meaning)
   local step = { path = self.leave_path, is_taken_on = run.resuming, is_block = true }
-  if doubt.choose(step, { text = text, choices = { answer, "stop" },
+  if doubt.choose(step, { text = question, choices = { answer, "stop" },
     meanings = { [answer] = meaning, stop = "keep it in effect" } }) == "stop" then
     frames.fail("procedure.refused", ('"%s" stays in effect, because the answer was to stop'):format(self.path))
   end
@@ -319,21 +345,43 @@ function Block:leave(is_unguarded)
   self.has_worked, self.stays = nil, nil
 end
 
---- True if a block inside it is still in effect.
----@return boolean
-function Block:has_pending_inner()
-  for _, other in ipairs(run.blocks) do
-    if other.outer == self and (other:is_pending() or other:has_pending_inner()) then return true end
+--- A clean-up or a block inside it that is pending, and so keeps it in effect: a stopped service, for example. Skipped
+--- hosts do not count, and nothing keeps a block with on_failure = "leave".
+---@return string?  its path
+function Block:pending_inside()
+  for _, path in ipairs(self.options.on_failure ~= "leave" and native.owed_cleanups() or {}) do
+    local is_inside = text.starts(path, self.path .. "/")
+    for _, item in ipairs(skips.items) do is_inside = is_inside and not text.starts(path, item.path .. "/") end
+    if is_inside then return path end
   end
-  return false
+  return nil
+end
+
+--- Raises if the work inside it has not ended.
+function Block:check_may_leave()
+  self:check_commands_ended()
+  local pending = self:pending_inside()
+  if not pending then return end
+  local reason = ('"%s" inside it is pending'):format(pending)
+  self:stay(reason)
+  frames.fail("procedure.in_effect", ('"%s" cannot be left, because %s'):format(self.path, reason))
+end
+
+--- The undos of its body that have sent a change.
+---@return table[]  of native.recorded_steps
+function Block:sent_undos()
+  return text.map(native.recorded_steps("undo: " .. self.path .. "/"), function(undo)
+    return undo.changed and not undo.is_of_block and undo
+  end)
 end
 
 --- Leaves the state in a rollback or in `opshost cleanup`, if the host is known to be healthy.
 function Block:release()
   local phase, is_open = self:phase(), self:open_rounds()[1] ~= nil
   if not is_open and not self.has_worked then return self:leave() end
-  self:check_commands_ended()
+  self:check_may_leave()
   local has_failed = phase == "working" or phase == "undoing" and run.mode ~= "rollback"
+    or text.find(self:sent_undos(), false, "finished") ~= nil
   local is_always_left = self.options.on_failure == "leave"
   if not is_always_left or self.has_worked then
     local ok, failure = raw_pcall(self.verify, self)

@@ -47,7 +47,8 @@ function block_plan.enter(block, prefix, round)
   planned.describe_step(path, block:step_name("enter", 1), block.frame, true)
   if block.options.active then is_active, may_change = block_plan.is_active(block, path) end
   if is_active and not may_change then
-    planned.tell(path, "already in effect, so the run neither enters nor leaves it")
+    local is_own = prefix ~= "" and block:is_pending()
+    planned.tell(path, is_own and "still in effect" or "already in effect, so the run neither enters nor leaves it")
     return nil
   end
   local result = { value = native.unknown(('value of `enter` of "%s"'):format(block.path)) }

@@ -60,16 +60,29 @@ local function tree_of(undos)
   return root
 end
 
---- Moves the blocks that are in effect before the first one that has to be entered.
+---@param node procedure.UndoNode
+---@return string?  the item of a fan-out that it belongs to
+local function item_of(node)
+  local frame = (node.block or node.undo).frame
+  return frame.item_host or frame.item
+end
+
+--- Moves the blocks that are in effect before the work of other hosts. They overtake nothing else, because an undo may
+--- rely on the undos before it.
 ---@param nodes procedure.UndoNode[]
 ---@return procedure.UndoNode[]
 local function pending_first(nodes)
-  local ordered, later = {}, {}
+  local ordered = {}
   for _, node in ipairs(nodes) do
-    local waits = not node.is_pending and (node.block or later[1])
-    table.insert(waits and later or ordered, node)
+    local position, own = #ordered + 1, node.is_pending and item_of(node)
+    while own and position > 1 do
+      local before = ordered[position - 1]
+      if before.is_pending or (item_of(before) or own) == own then break end
+      position = position - 1
+    end
+    table.insert(ordered, position, node)
   end
-  return table.move(later, 1, #later, #ordered + 1, ordered)
+  return ordered
 end
 
 --- Offers the skips that would go round a failure.
@@ -94,13 +107,31 @@ local function enter(block)
   if block:phase() ~= "working" then block:set_phase("undoing") end
 end
 
+--- True if the operator has skipped its `leave`, or that of a block that keeps it in effect.
+---@param block procedure.Block
+---@return boolean
+local function is_skipped(block)
+  if skips.steps[block.leave_path] then return true end
+  for _, inner in ipairs(block.options.on_failure ~= "leave" and run.blocks or {}) do
+    if inner.outer == block and inner:is_pending() and is_skipped(inner) then return true end
+  end
+  return false
+end
+
 ---@param block procedure.Block
 local function leave(block)
-  if skips.steps[block.leave_path] then
+  if is_skipped(block) then
     skips.add_pending("undo: " .. block.leave_path, block.frame.item_host)
   else
     attempt(block, block.release, block.leave_path)
   end
+end
+
+---@param block procedure.Block
+---@param round procedure.Round
+---@return any
+local function value_of(block, round)
+  return (block:result_of(round) or { value = native.unknown("value of `enter`") }).value
 end
 
 --- Returns the functions that plan what `enter` and `leave` do.
@@ -110,6 +141,10 @@ end
 local function planners(block)
   local block_plan, planned_round = native.internal("procedure/block_plan"), nil
   local function plan_enter()
+    local half_left = block:half_left_round()
+    if half_left then
+      block_plan.leave(block, half_left.leave_prefix or "", half_left.number, value_of(block, half_left))
+    end
     -- block_plan.enter asks `active` itself.
     local round = block:round_to_enter(function() return false end)
     local result = round and block_plan.enter(block, "undo: ", round)
@@ -117,12 +152,13 @@ local function planners(block)
   end
   local function plan_leave()
     block_plan.verify(block, "undo: ")
-    if skips.steps[block.leave_path] then return end
+    if is_skipped(block) then return end
     if planned_round then block_plan.leave(block, "undo: ", planned_round.number, planned_round.value) end
     for _, round in ipairs(block:open_rounds()) do
-      local result = block:result_of(round) or { value = native.unknown("value of `enter`") }
-      if not planned_round or round.number ~= planned_round.number and block:takes_value() then
-        block_plan.leave(block, round.leave_prefix or "undo: ", round.number, result.value)
+      local is_left = planned_round and (round.number == planned_round.number or not block:takes_value()
+        or round.leave and round.leave.changed)
+      if not is_left then
+        block_plan.leave(block, round.leave_prefix or "undo: ", round.number, value_of(block, round))
       end
     end
   end
@@ -175,11 +211,8 @@ end
 --- hosts were healthy. A failure here is recorded with its block; the undo's error is the one to report.
 function block_undos.leave_untouched()
   for i = #entered, 1, -1 do
-    local block, is_touched = entered[i], false
-    for _, undo in ipairs(native.recorded_steps("undo: " .. block.path .. "/")) do
-      is_touched = is_touched or undo.changed and not undo.is_of_block
-    end
-    if block.has_worked and block:phase() == "undoing" and not is_touched and not block:has_pending_inner() then
+    local block = entered[i]
+    if block.has_worked and block:phase() == "undoing" and not block:sent_undos()[1] and not block:pending_inside() then
       local ok, failure = raw_pcall(block.release, block)
       if not ok and native.is_stop(failure) then raw_error(failure, 0) end
     end

@@ -16,7 +16,7 @@ local calls = {}
 ---@class procedure.Position
 ---@field log procedure.CallLog
 ---@field may_read boolean?  the operator has accepted that it reads before a finished change
----@field may_differ boolean?  the script was edited, so the calls after the finished ones may be others
+---@field may_differ boolean?  the script was edited, so the unfinished call may be another one
 ---@field has_failed boolean?  the attempt that it continues has ended with an error
 
 ---@class procedure.Watch  one run of a function
@@ -128,8 +128,9 @@ local function compare(watch, now)
   local earlier = watch.log.calls[watch.count]
   local is_same = call_identity.is_same(earlier, now)
   if is_same then return end
-  if watch.count > watch.log.finished and watch.position.may_differ then
-    watch.expected = watch.count
+  if watch.position.may_differ and watch.count > watch.log.finished and watch.count == watch.expected
+    and not call_log.has_succeeded(earlier) then
+    return
   elseif is_same == nil then
     stop(watch, ("%s has masked values, and the key for comparing them is missing here"):format(text_of(earlier)))
   else
@@ -142,7 +143,8 @@ end
 ---@param watch procedure.Watch
 ---@param called prelude.Called
 local function note_parallel_call(watch, called)
-  if watch.count < watch.log.finished or watch.count < watch.expected and not watch.position.may_differ then
+  local is_unfinished = watch.count + 1 == watch.expected and watch.count >= watch.log.finished
+  if watch.count < watch.expected and not (is_unfinished and watch.position.may_differ) then
     stop(watch, "it now makes a change inside a fan-out or a lock")
   end
   if watch.is_parallel then return end
@@ -218,8 +220,7 @@ end
 ---@return string?
 local function obstacle_at_end(watch, ok, value)
   if watch.obstacle or not ok and native.is_stop(value) then return watch.obstacle end
-  local needed = watch.position.may_differ and watch.log.finished or watch.expected
-  if ok and watch.count < needed then
+  if ok and watch.count < watch.expected then
     return ("it now returns before %s"):format(text_of(watch.log.calls[watch.count + 1]))
   end
   if not ok and watch.position.has_failed and not watch.has_new_input and not is_of_question(value) then

@@ -74,6 +74,13 @@ local function obstacle_of(step, record, log)
   local reverter, read = reverter_of(step, record), log.calls[log.finished].after_read
   local reasons = {}
   reasons[#reasons + 1] = reverter and reverter .. " has run since, and may have reverted the finished changes"
+  for position = log.expected + 1, #log.calls do
+    local call = log.calls[position]
+    if call.changes[1] and call.changes[1].sent and not call.session then
+      reasons[#reasons + 1] = "it has made further changes after the failure, which may have reverted the finished ones"
+      break
+    end
+  end
   reasons[#reasons + 1] = session and "a finished change was made in a session, which has ended with its variables"
   reasons[#reasons + 1] = read
     and ("it calls %s before a finished change, and that may now return what the change has made"):format(read)
@@ -165,7 +172,7 @@ function continuation.decide(step, failure, obstacle)
     step.has_failed = nil
     return continuation.decide(step)
   end
-  if answer == "restart" or log.finished == 0 then return nil end
+  if answer == "restart" or log.is_parallel then return nil end
   return { log = log, may_read = answer == "continue", may_differ = run.is_edited, has_failed = step.has_failed }
 end
 

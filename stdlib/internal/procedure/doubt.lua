@@ -217,8 +217,13 @@ function doubt.choose(step, question)
   local decided = step.decided
   step.decided = nil
   if decided and is_valid(decided) then return decided end
-  local given = is_valid(run.options.in_doubt or "") and given_answer(step)
-  if given then return record_answer(step, given, CUT_OFF.option) end
+  -- The operator has not seen a doubt that arises in a resume, and an answer must not repeat a change without end.
+  local is_open = not step.has_used_option and (step.is_taken_on or not run.resuming or run.options.in_doubt == "stop")
+  local given = is_open and is_valid(run.options.in_doubt or "") and given_answer(step)
+  if given then
+    step.has_used_option = true
+    return record_answer(step, given, CUT_OFF.option)
+  end
   await_single_step(step)
   local shown = question.text .. (question.failure and "  " .. tostring(question.failure) .. "\n" or "")
   local has_terminal, answers = native.has_terminal(), ""
@@ -230,7 +235,7 @@ function doubt.choose(step, question)
   end
   if run.options.in_doubt then
     shown = shown .. ("--in-doubt %s does not answer this question%s.\n"):format(run.options.in_doubt,
-      is_valid(run.options.in_doubt) and ": it is for one step that an earlier process has asked about" or "")
+      is_valid(run.options.in_doubt) and ": it was given for another doubt" or "")
   end
   if has_terminal then
     return record_answer(step, native.internal("procedure/question").choose_at_terminal(shown .. "Valid answers:\n"

@@ -48,8 +48,7 @@ local function replay_block(block, body)
   if not block:phase() then replay.skips(block.path) end
   local ok, value = call_body(block, body)
   local is_interrupted = not ok and native.is_stop(value) and not frames.is_unwinding(value)
-  local waits_for_inner = block.options.on_failure ~= "leave" and block:has_pending_inner()
-  if not run.rolls_back and not is_interrupted and block:is_pending() and not waits_for_inner then
+  if not run.rolls_back and not is_interrupted and block:is_pending() then
     local is_left, failure = raw_pcall(block.release, block)
     if not is_left and native.is_stop(failure) then raw_error(failure, 0) end
     run.unleft = run.unleft or not is_left and failure or nil
@@ -83,7 +82,10 @@ local function fail(block, failure, part)
   elseif not block.stays then
     raw_pcall(frames.shielded, block.stay, block, reason)
   end
-  local frame = block.stays and not native.is_stop(failure) and block.frame
+  -- That includes a host that somebody else has drained.
+  local is_out = block.stays or block.has_worked and block.options.on_failure ~= "leave"
+  block.failure = is_out and not native.is_stop(failure) and failure or nil
+  local frame = block.failure and block.frame
   while frame do
     frame.block_failure = frame.block_failure or failure
     frame = not frame.is_item and frame.parent
@@ -93,15 +95,26 @@ end
 
 ---@param block procedure.Block
 local function finish(block)
+  local ok, failure = raw_pcall(block.check_may_leave, block)
+  if not ok then fail(block, failure, "body") end
   block:set_phase("returned")
-  local ok, failure = raw_pcall(function()
-    block:check_commands_ended()
-    block:verify()
-  end)
+  ok, failure = raw_pcall(block.verify, block)
   if not ok then fail(block, failure, "verify") end
   ok, failure = raw_pcall(block.leave, block)
   if not ok then fail(block, failure, "leave") end
   block:set_phase("ended")
+end
+
+--- The `leave` of a later block would return a host that an earlier one keeps out.
+---@param block procedure.Block
+local function check_host_not_failed(block)
+  local host = block.frame.item_host
+  for _, other in ipairs(host and run.blocks or {}) do
+    if other.failure and other.frame.item_host == host then
+      frames.fail("procedure.in_effect", ('"%s" is not entered, because %s has failed in "%s"'):format(block.path, host,
+        other.path))
+    end
+  end
 end
 
 ---@param block procedure.Block
@@ -109,6 +122,7 @@ end
 ---@return any
 local function run_block(block, body)
   local phase = block:phase()
+  if not block.frame.settled and phase ~= "ended" then check_host_not_failed(block) end
   -- A body that has returned before is entered only if one of its steps has to run again.
   if not block.frame.settled and phase ~= "returned" and phase ~= "ended" then
     person.await_decision()
@@ -117,8 +131,9 @@ local function run_block(block, body)
     if not ok then fail(block, failure, "enter") end
   end
   local ok, value = call_body(block, body)
-  -- The replay of a finished ctx:try ends at the step that had failed.
+  -- The replay of a finished ctx:try ends at the step that had failed. If that has failed the block, it stays.
   local has_ended = ok or frames.is_unwinding(value)
+  if not ok and has_ended and phase == "working" then raw_error(value, 0) end
   local is_open = block.has_worked or block:is_pending()
     or block:phase() == "returned" and not block.frame.settled
   if not has_ended and is_open then fail(block, value, "body") end

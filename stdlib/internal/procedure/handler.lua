@@ -130,6 +130,10 @@ local function follow_changes(handler, name)
     -- An interrupted round may end after the body's last change, although it made its own change before that.
     local ran = record and (record.changed and record.last_change or record.attempted > 0
       and record.attempted or record.ended)
+    -- A continued function has not repeated its first changes.
+    for _, change in ipairs(record and record.api == 2 and native.attempt_changes(handler.rounds[round - 1]) or {}) do
+      if change.is_current and change.sent then ran = math.min(ran, change.record) end
+    end
     if not ran or ran > last and not native.step_state(frames.path(next_name)) then return result end
     -- For host/runtime/plan/signed_plan.cpp: a saved plan lists only the first round.
     native.begin_part(handler.path .. " (rounds)")

@@ -18,7 +18,9 @@ local PLAIN_READS = { exists = true, stat = true, list = true, checksum = true, 
 local EFFECTS = { write = true, show = true, log = true, warn = true, append = false, record = false,
   record_value = false, spawn = false, sleep = false, read_line = false, wait_latch = false }
 
-local function give_up() raw_error(native.new_stop("cancelled", "the rehearsal of an undo cannot go further"), 0) end
+local GIVEN_UP = "the rehearsal of an undo cannot go further"
+
+local function give_up() raw_error(native.new_stop("cancelled", GIVEN_UP), 0) end
 
 --- Gives the fields of `owner` other functions in the current fiber. Returns the function that restores them.
 ---@param owner table
@@ -54,7 +56,7 @@ local function silence_effects()
 end
 
 --- Stands in for the gate. It raises `refusal` where the gate would refuse.
----@param refusal table  gets the names of the two functions
+---@param refusal table  gets the names of the two functions. With `fails_first`, the unrepeatable change raises it
 ---@return function
 local function gate(refusal)
   local fiber, has_changed = native.fiber(), false
@@ -74,8 +76,28 @@ local function gate(refusal)
     local is_repeatable = called.is_repeatable or ALWAYS_SENDS[called.name]
       or type(options) == "table" and rawget(options, "repeatable") == true
     has_changed, refusal.first = true, not is_repeatable and called.name or nil
+    if refusal.first and refusal.fails_first then raw_error(refusal.error, 0) end
     return native.internal("procedure/call_results").partial({}, give_up, give_up)
   end
+end
+
+--- Returns the names of the changes, if the function has ended with the error of the stand-in.
+---@param undo procedure.Undo
+---@param snapshot procedure.Snapshot
+---@param fails_first boolean?
+---@return { first: string, second: string? }?
+local function rehearse(undo, snapshot, fails_first)
+  local refusal = { fails_first = fails_first,
+    error = native.new_error("gate.after_unrepeatable", "a change follows an unrepeatable one") }
+  local restore = silence_effects()
+  native.intercept = gate(refusal)
+  local ok, failure = raw_pcall(frames.scoped, { step = { path = undo.path }, unguarded = true }, undo.options.undo,
+    undo.value, undo.s)
+  native.intercept = nil
+  restore()
+  script_state.restore(snapshot)
+  if not ok and native.is_stop(failure) and failure.message ~= GIVEN_UP then raw_error(failure, 0) end
+  return not ok and rawequal(failure, refusal.error) and refusal or nil
 end
 
 --- Raises if the gate would certainly refuse the undo after its first change.
@@ -84,18 +106,11 @@ return function(undo)
   local own = undo.options.undo_of_script or undo.options.undo
   if not script_state.is_of_script(own) or native.get_info(own, "S").source:find("^@scripts/") then return end
   local snapshot = script_state.take { own, undo.value or {}, undo.s }
-  if not snapshot then return end
-  local refusal = { error = native.new_error("gate.after_unrepeatable", "a change follows an unrepeatable one") }
-  local restore = silence_effects()
-  native.intercept = gate(refusal)
-  local ok, failure = raw_pcall(frames.scoped, { step = { path = undo.path }, unguarded = true }, undo.options.undo,
-    undo.value, undo.s)
-  native.intercept = nil
-  restore()
-  script_state.restore(snapshot)
-  if ok then return end
-  if native.is_stop(failure) and not failure.message:find("^the rehearsal") then raw_error(failure, 0) end
-  if not rawequal(failure, refusal.error) then return end
+  local refusal = snapshot and rehearse(undo, snapshot)
+  if not snapshot or not refusal then return end
+  -- If the function goes on after a failure of the first change, that change may be one that is never sent.
+  local after_failure = rehearse(undo, snapshot, true)
+  if not after_failure or after_failure.second then return end
   frames.fail("gate.after_unrepeatable", ('the step "%s" was not begun, because it would stop halfway: %s follows %s,'
     .. " which is not repeatable. With api = 1 such a change must be the last one of its function. Set api = 2 in"
     .. " procedure.define, then resume with --rollback --edited"):format(undo.path, refusal.second, refusal.first))

@@ -105,11 +105,11 @@ local function planned_value(value)
 end
 
 -- The outcome of a `try` is final, so no resume would return to a host that a block inside it has left out.
-local function has_failed_block(path)
+local function failure_of_block(path)
   for _, block in ipairs(run.blocks) do
-    if block.stays and block.path:sub(1, #path + 1) == path .. "/" then return true end
+    if block.failure and block.path:sub(1, #path + 1) == path .. "/" then return block.failure end
   end
-  return false
+  return nil
 end
 
 function try.run(name, fn, codes)
@@ -123,6 +123,7 @@ function try.run(name, fn, codes)
   local ok, value = raw_pcall(frames.within, name, fn, { caught = codes })
   -- In settle mode only the clean-ups and undos of its steps count, not the outcome.
   if run.mode ~= "plan" and frames.replaying_for_cleanup() and not native.is_stop(value) then frames.unwind(path) end
+  if ok and failure_of_block(path) then raw_error(failure_of_block(path), 0) end
   if ok then
     if run.mode == "plan" then return planned_value(value) end
     value = native.record_value("try", { path = path, ok = true, failed_hosts = tolerated.record_final(path) }, value)
@@ -131,7 +132,7 @@ function try.run(name, fn, codes)
   end
   if native.is_stop(value) then raw_error(value, 0) end
   local failure = native.to_error(value)
-  if not fits(failure, codes) or has_failed_block(path) then raw_error(value, 0) end
+  if not fits(failure, codes) or failure_of_block(path) then raw_error(value, 0) end
   tolerated.end_try(path, false)
   if run.mode ~= "plan" then native.record_failure("try", { path = path, ok = false, error = failure }, failure) end
   return nil, failure

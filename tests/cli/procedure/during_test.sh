@@ -153,7 +153,84 @@ run resume last --rollback
 holds "an undo refuses to overwrite an edit" grep -qF '[ensure.changed]' "$TMPDIR/stderr"
 logged "out in out in"
 
+echo "== what keeps a block in effect"
+# blocks BODY: state(NAME) is a block without verify, and step(NAME) a step with an undo.
+blocks() {
+  procedure_2 'local function state(name, body)
+  ctx:during(name, { enter = function() sh("enter-" .. name) end, leave = function() sh("leave-" .. name) end }, body)
+end
+local function step(name) ctx:step(name, { run = function() sh(name) end, undo = function() sh("un" .. name) end }) end
+'"$1"
+}
+blocks 'state("out", function() ctx:cleanup("start", function() sh("start", { repeatable = true }) end); step "stop" end)'
+touch fail-start
+run run p.lua
+exits 2 "a failed clean-up in the body"
+logged "enter-out stop"
+rm fail-start
+run resume last
+exits 0 "the resume repeats the clean-up, and leaves"
+logged "enter-out stop start leave-out"
+
+blocks 'for _, wave in ipairs { "one", "two" } do
+  ctx:group(wave, function() ctx:rolling({ "a" }, { max_fail = 1 }, function() state("out", function() step(wave) end) end) end)
+end'
+touch fail-one
+run run p.lua
+exits 2 "a later block does not return a failed host"
+logged enter-out
+
+blocks 'ctx:try("tolerant", function()
+  ctx:rolling({ "a" }, { max_fail = 1 }, function() state("out", function() step "up" end) end)
+end, { "local.exit" })'
+touch fail-up
+run run p.lua
+rm fail-up
+run resume last --in-doubt retry
+exits 0 "a try around a tolerant loop leaves the host to the resume"
+logged "enter-out up leave-out"
+
+blocks 'state("out", function() state("stopped", function() step "up" end) end)'
+run run p.lua
+: >log
+touch fail-leave-stopped
+run resume last --rollback
+run resume last --rollback --skip-step 'out/stopped (leave)'
+exits 7 "an outer block stays with the inner one"
+logged "enter-out enter-stopped unup"
+
+blocks 'state("out", function() ctx:step("up", { run = function() sh "up" end, undo = function() sh "drop"; sh "load" end }) end)'
+run run p.lua
+touch fail-load
+run resume last --rollback
+run resume last --rollback --skip-step out/up
+exits 3 "after a skipped undo that has begun, the rollback asks"
+
+blocks 'state("out", function() step "up" end)'
+touch fail-leave-out
+run run p.lua
+rm fail-leave-out
+run resume last --rollback
+exits 3 "a leave that has failed comes before another enter"
+run resume last --rollback --in-doubt retry
+logged "enter-out up leave-out enter-out unup leave-out"
+
+procedure_2 'ctx:cleanup("start", function() sh("start", { repeatable = true }) end)
+ctx:during("frozen", { enter = function() sh "stop"; sh "snapshot" end, leave = function() end }, function() end)'
+touch fail-snapshot
+run run p.lua
+run resume last --in-doubt retry
+exits 3 "enter does not continue by itself after a clean-up"
+
 echo "== active"
+procedure_2 'ctx:try("may fail", function()
+  ctx:during("out", { active = function() return true end, enter = function() end, leave = function() end },
+    function() ctx:step("up", function() sh "up" end) end)
+end, { "local.exit" })'
+touch fail-up
+run run p.lua
+exits 2 "a host that somebody else has drained counts as failed, too"
+
 pool 'active = is_drained,'
 touch drained-a
 run run p.lua

@@ -154,6 +154,49 @@ fails_at b
 touch short
 asks "it now returns before local.run" --in-doubt retry
 
+asks "it now returns before local.run" --in-doubt retry --edited
+
+procedure_2 'ctx:step("once", function()
+  if not machine.exists("made") then machine.write_file("made", ""); sh "reload" end end)'
+fails_at reload
+asks "it now returns before local.write_file" --in-doubt retry
+
+for first in "" 'sh "a"'; do
+  procedure_2 'local old = machine.read_file("conf")
+ctx:step("appends", function() '"$first"' machine.write_file("conf", old .. "x"); sh "b" end)'
+  : >conf
+  fails_at b
+  asks "was local.write_file" --in-doubt retry --edited
+  same "the file" x "$(cat conf)"
+done
+
+procedure_2 'ctx:step("finally", function()
+  sh "stop"
+  local ok, failure = pcall(sh, "migrate")
+  sh("start", { repeatable = true })
+  if not ok then error(failure, 0) end
+end)'
+fails_at migrate
+asks "further changes after the failure" --in-doubt retry
+
+procedure_2 'ctx:step("first", function() sh "a" end)
+ctx:step("slow", function() machine.run({ "sh", "-c", "echo slow >>log; exec sleep 60" }, { timeout = "2s" }) end)'
+fails_at a
+asks "it was given for another doubt" --in-doubt retry
+logged "a slow"
+
+procedure_2 'ctx:handler("build", { repeatable = false, run = function() sh "build"; sh "restart" end }, function()
+  ctx:rolling({ "x", "y" }, { max_fail = 1 }, function(name)
+    ctx:step("change", { repeatable = true, run = function() sh(name) end })
+  end)
+end)'
+touch fail-y
+fails_at restart
+rm fail-y
+run resume last --in-doubt retry
+exits 0 "a continued handler runs again for the changes of the resume"
+logged "x build y restart build restart"
+
 procedure_2 'ctx:step("fan-out", function() ops.each({ "a", "b" }, { parallel = 1 }, function(name) sh(name) end) end)'
 fails_at b
 asks "inside a fan-out" --in-doubt retry
@@ -260,6 +303,13 @@ run resume last --rollback
 exits 0 "that check leaves no trace in an undo that it accepts"
 prints undoing
 logged "run right"
+
+procedure_2 'ctx:step("notifies", { run = function() sh "run" end,
+  undo = function() pcall(machine.run, { "no-such-program" }); sh "undo" end })'
+sed -i 's/api = 2/api = 1/' p.lua
+run run p.lua
+run resume last --rollback
+exits 0 "it accepts an undo whose first change may never be sent"
 
 echo "== killed at every point"
 point=0 code=137 asked=0
