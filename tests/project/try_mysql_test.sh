@@ -19,7 +19,7 @@ chmod -R go+rX . tree
 try=(env "OPSHOST=$PWD/tree/opshost" "TMPDIR=$TMPDIR/user" HOME=/nonexistent PATH=/usr/bin:/bin tree/tools/try-mysql)
 if ((EUID == 0)); then
   chown 65534:65534 "$TMPDIR/user"
-  try=(setpriv --reuid 65534 --regid 65534 --clear-groups "${try[@]}")
+  try=(setpriv --reuid 65534 --regid 65534 --clear-groups env USER=nobody "${try[@]}")
 fi
 
 begin() {
