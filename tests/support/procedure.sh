@@ -20,6 +20,7 @@ first_line() {
 procedure_2() {
   rm -rf "$OPSHOST_STATE" log fail-* kill-*
   : >log
+  # shellcheck disable=SC2016  # the variables are for the shell of a step
   procedure 'local function sh(name, options)
   return machine.run({ "sh", "-c", [[! test -e "fail-$0" && echo "$0" >>log && echo "$0 is done" &&
     { ! rm "kill-$0" 2>/dev/null || kill -s KILL $PPID; }]], name }, options)

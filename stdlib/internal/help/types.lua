@@ -33,9 +33,13 @@ end
 ---@return table[]
 function types.current(list) return text.map(list, function(one) return not one.replaced_by and one end) end
 
+--- Also finds the options of a parameter that takes a function as their short form: "StepOptions|function".
 ---@param type table
 ---@return table?
 function types.record_inside(type)
+  if type and text.find(type.alternatives, "function", "name") then
+    type = text.find(type.alternatives, "record", "kind")
+  end
   while type and (type.kind == "optional" or type.kind == "list" or type.kind == "stream") do type = type.element end
   return type and type.kind == "record" and type or nil
 end

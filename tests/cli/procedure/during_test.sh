@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # ctx:during: a state that holds while a block runs, in a run, a resume, a rollback and `opshost cleanup`.
+# shellcheck disable=SC2016  # the backquotes are part of what opshost says
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"
