@@ -45,7 +45,7 @@ std::string checked_note(const std::string& text) {
   throw Error("usage.option", "--note takes a text of 1 to 1000 bytes, got " + std::to_string(text.size()));
 }
 
-const std::string& checked_answer(const std::string& text) {
+std::string checked_answer(const std::string& text) {
   if (text.find('=', 1) != std::string::npos) return text;
   throw Error("usage.option", "--answer takes the path of a question and its answer: --answer 'failover=done'");
 }
