@@ -53,7 +53,7 @@ printf '%s\n' 'local lab = dofile(os.getenv("OPSHOST_SOURCE") .. "/tests/lab/ark
 OPSHOST_SCRIPTS=$PWD/bare:$OPSHOST_SCRIPTS procedure run stop ark1 --writable-side outage
 exits 3 "nobody backed the client node up"
 holds "it says what to do" grep -qF "ark1 is a client node (/home/admin/ark/conf/ark.properties is there). If its disk may be lost, save installer and image registry." "$TMPDIR/stderr"
-holds "it says where the answer goes" grep -qF '{"back up the client node": ...}' "$TMPDIR/stderr"
+holds "it says where the answer goes" grep -qF -e "--answer 'back up the client node=" "$TMPDIR/stderr"
 
 engine ark1 pause "$database" >/dev/null
 procedure run stop ark1 --writable-side outage

@@ -23,7 +23,7 @@ same "what happened in the plan" "" "$(seen events.txt)"
 
 procedure run stop ark1
 exits 3 "a person has to say what happens to a database that writes there"
-holds "it says where the answer goes" grep -qF '{"hitsdb-mysql_minidbpaas writes on the host": ...}' "$TMPDIR/stderr"
+holds "it says where the answer goes" grep -qF -e "--answer 'hitsdb-mysql_minidbpaas writes on the host=" "$TMPDIR/stderr"
 same "what happened until then" "" "$(seen events.txt)"
 same "the databases until then" "$(cat databases.before)" "$(database_states)"
 # What its plans and refused runs ran in the containers only looks.

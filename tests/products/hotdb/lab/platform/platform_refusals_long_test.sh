@@ -63,7 +63,7 @@ wait_until no_backup hotdb3
 rm answers.json
 procedure run upgrade.platform "${upgrade[@]}"
 exits 3 "nobody has looked at the backup tasks"
-holds "it says where the answer goes" grep -qF '{"backup tasks": ...}' "$TMPDIR/stderr"
+holds "it says where the answer goes" grep -qF -e "--answer 'backup tasks=" "$TMPDIR/stderr"
 
 mkdir own
 echo 'return { hooks = { ["hotdb.backup.idle"] = function(args) return args.host ~= "hotdb4" end } }' >own/site.lua
