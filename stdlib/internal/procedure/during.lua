@@ -88,7 +88,8 @@ local function fail(block, failure, part)
   local frame = block.failure and block.frame
   while frame do
     frame.block_failure = frame.block_failure or failure
-    frame = not frame.is_item and frame.parent or nil
+    if frame.is_item then break end
+    frame = frame.parent
   end
   raw_error(failure, 0)
 end
