@@ -50,6 +50,8 @@ local RULES = {
 ---@field has_filters boolean?  also true for filters of system schemas
 ---@field replica mysql_ha.Channel?  nil: it has no source
 ---@field semi_sync mysql.SemiSync?
+---@field variables table<string, string>?  the global variables that internal/drift.lua compares
+---@field skipped_errors integer?  how many errors its applier has ignored since the server's start
 ---@field lock string?  describes a lock that blocks its applier, or every write
 ---@field stalled string?  describes commits that have waited for long
 ---@field blocked string?  describes writers that have waited for long for another session
