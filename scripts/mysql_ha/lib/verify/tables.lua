@@ -1,5 +1,6 @@
 -- The tables of a server, and the SQL with which mysql_ha.verify reads one.
 local grants, list = require "mysql_ha.lib.checks.grants", require "ops.list"
+local column_types = require "mysql_ha.internal.column_types"
 local settings = require("mysql_ha.library").settings
 
 local tables, quoted = {}, grants.quoted
@@ -7,6 +8,7 @@ local tables, quoted = {}, grants.quoted
 ---@class mysql_ha.Column
 ---@field name string
 ---@field type string
+---@field full_type string?  with its length, sign or members
 ---@field charset string?
 ---@field collation string?
 
@@ -70,20 +72,25 @@ end
 ---@param of { database: string, name: string }
 ---@return mysql_ha.Column[]  empty: there is no such table
 function tables.columns(server, of)
+  local full_types = column_types.read(server, of)
   return list.map(list.filter(server.db:query("SELECT TABLE_SCHEMA AS db, TABLE_NAME AS tbl, COLUMN_NAME AS name, "
     .. "DATA_TYPE AS type, CHARACTER_SET_NAME AS charset, COLLATION_NAME AS coll, EXTRA AS extra FROM "
     .. "information_schema.COLUMNS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION",
     { of.database, of.name }), function(row)
     return row.db == of.database and row.tbl == of.name and not (row.extra or ""):find("VIRTUAL")
-  end), function(row) return { name = row.name, type = row.type, charset = row.charset, collation = row.coll } end)
+  end), function(row)
+    return { name = row.name, type = row.type, full_type = full_types[row.name], charset = row.charset,
+      collation = row.coll }
+  end)
 end
 
---- Equal for columns that the same SQL can compare.
+--- Equal for columns that can hold the same values, and that the same SQL can compare.
 ---@param columns mysql_ha.Column[]
 ---@return string
 function tables.definition(columns)
   return table.concat(list.map(columns, function(column)
-    return ("%s %s %s"):format(quoted(column.name), column.type, ((column.collation or ""):gsub("^utf8mb3", "utf8")))
+    return ("%s %s %s"):format(quoted(column.name), column.full_type or column.type,
+      ((column.collation or ""):gsub("^utf8mb3", "utf8")))
   end), ", ")
 end
 
