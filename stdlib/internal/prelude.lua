@@ -287,6 +287,7 @@ local function load_module(name)
   if name == "site" then return native.internal("site/file").load(file, run) end
   overridden[name] = registry and origin ~= "built in" and registry.is_copy(name, file) or nil
   if overridden[name] then native.internal("library/overrides").warn_if_outdated(name, file) end
+  if name:find(".internal.copy_", 1, true) then native.internal("library/private").warn_if_outdated(name, file) end
   local section = library and registry.section_of(name)
   if section then return native.internal("site/settings").complete(section, run(), overridden[name] and file) end
   if overridden[name] then return native.internal("library/overrides").complete(name, run()) end

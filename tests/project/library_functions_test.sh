@@ -40,7 +40,8 @@ for entry in cf2f6ff:90 8b391838:500 2aae08a1:500 119ac101:500 f468e618:500; do
     exit 77
   fi
   # A plain script would run when it is required. It returns nothing, and a procedure exports no functions.
-  mapfile -t modules < <(cd "$release" && grep -rlP --include='*.lua' '^return (?!\w+\.define)' |
+  # The modules in internal/ are private.
+  mapfile -t modules < <(cd "$release" && grep -rlP --include='*.lua' --exclude-dir=internal '^return (?!\w+\.define)' |
     sed 's/\.lua$//; s|/|.|g')
   run run --unsafe-lua --unchecked --scripts "$release" functions.lua "${modules[@]}"
   exits 0 "the modules of $release load"

@@ -5,6 +5,8 @@ local names = native.internal("names")
 
 ---@class check.File
 ---@field name string
+---@field path string? its file, if `name` is that of a module
+---@field is_built_in boolean?
 ---@field text string
 ---@field tokens site.Token[]
 ---@field modules table<string, check.File?> the site's own that it requires

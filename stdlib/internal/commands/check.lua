@@ -115,6 +115,7 @@ local function check_file(file, all)
       lines, has_mistake = ("%s%s %s\n"):format(lines, finding.at, finding.text), has_mistake or finding.is_mistake
     end
   end
+  if not file.is_built_in then lines = lines .. native.internal("check/private_use")(file) end
   native.say(lines)
   return not has_mistake
 end
@@ -144,6 +145,8 @@ local function check_script(name, directory)
   local script = native.named_script(name)
   local folder = script.is_file and (name:match("^(.*)/") or ".") or ""
   local files, has_mistake = with_modules(name, script.text, { folder, directory }), false
+  local named = not script.is_file and name ~= "-" and native.find_script(name)
+  files[1].path, files[1].is_built_in = named and named.file or nil, named and named.is_built_in or nil
   for _, file in ipairs(files) do
     local path = native.absolute_path(file.name)
     has_mistake = not checked[path] and not check_file(file, files) or has_mistake

@@ -5,6 +5,8 @@ local files = native.internal("library/files")
 local machine = native.globals.require("local")
 local names = native.internal("names")
 local overrides = native.internal("library/overrides")
+local private = native.internal("library/private")
+local private_copies = native.internal("library/private_copies")
 local registry = native.internal("library/registry")
 
 ---@class scripts.Options
@@ -72,6 +74,14 @@ local function row_of(script, entry)
   return { entry.name, entry.path, entry.summary .. remark }
 end
 
+--- Of private modules, only a site's file that replaces one is listed.
+---@param script table of native.script_listings
+---@return table|false script
+local function is_listed(script)
+  return (not private.is_private(script.name) or script.folder ~= "" and registry.is_copy(script.name, script.path))
+    and script
+end
+
 local COPY = "site's copy of"
 
 local actions = {}
@@ -83,7 +93,7 @@ function actions.list(_, options)
   local is_module, rows, objects = {}, {}, {}
   for _, name in ipairs(native.own_modules()) do is_module[name] = true end
   native.warn_of_unused_overrides()
-  for index, script in ipairs(native.script_listings(folders)) do
+  for index, script in ipairs(native.internal("front/text").map(native.script_listings(folders), is_listed)) do
     local entry, members = entry_of(script, is_module), {}
     entry.named_by, entry.hides = named_by[script.folder] or "", script.hidden
     local is_helper = script.folder == "" and (entry.kind == "library" or script.name:find("^shared%."))
@@ -108,13 +118,19 @@ local function original_of(name)
   return file and { text = machine.read_file(file), file = file, is_built_in = library.folder == "" }
 end
 
+---@param name string
+---@return boolean  false: it is the path of a library's other file
+local function is_module_name(name) return not name:find("/") end
+
 --- The site's copies of modules and other files, by their names.
 ---@param options scripts.Options
----@return table<string, string?>
+---@return table<string, string?> paths
+---@return table<string, string> folders  the script folder of each module
 local function copies_of(options)
-  local paths = {}
+  local paths, folders = {}, {}
   for _, script in ipairs(native.script_listings((folders_of(options)))) do
     paths[script.name] = script.folder ~= "" and registry.is_copy(script.name, script.path) and script.path or nil
+    folders[script.name] = script.folder
   end
   for _, name in ipairs(registry.names()) do
     local library = assert(registry.locate(name))
@@ -123,7 +139,7 @@ local function copies_of(options)
       if original and original ~= file.path then paths[key] = paths[key] or file.path end
     end
   end
-  return paths
+  return paths, folders
 end
 
 --- The wanted names, or all.
@@ -153,12 +169,14 @@ function actions.diff(wanted, options)
     native.write(native.internal("plain_text").for_terminal(native.globals.require("ops.text").diff(before, after,
       { before_name = before_name, after_name = after_name })))
   end
+  local is_shown = {}
   for _, name in ipairs(chosen(wanted, paths, COPY)) do
     local path, original = paths[name], assert(original_of(name))
+    local own = native.text_if_exists(path)
     local now, origin = overrides.normalized(original.text), original.is_built_in and "built in" or original.file
     local base = overrides.base_of(path) or now
     local base_name = base == now and origin or origin .. ", when it was copied"
-    show(base, overrides.normalized(native.text_if_exists(path)), base_name, path)
+    show(base, overrides.normalized(is_module_name(name) and private.without_copies(own) or own), base_name, path)
     if registry.section_of(name) and not overrides.base_of(path) then
       native.say(("%s is merged over the defaults, so settings that it omits still apply. `opshost scripts settings"
         .. " LIBRARY` shows the values in use.\n"):format(native.printable(path)))
@@ -167,6 +185,20 @@ function actions.diff(wanted, options)
       show(base, now, base_name, origin .. ", now")
       native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.\n"):format(path, name))
     end
+    local has_outdated = false
+    for _, copy in ipairs(is_module_name(name) and private_copies.used_by(own) or {}) do
+      if not is_shown[copy.file] then
+        local old_name = copy.module .. ", when it was copied"
+        show(copy.base, copy.text, old_name, copy.file)
+        show(copy.base, copy.now or "", old_name, copy.module .. (copy.now and ", now" or ", now removed"))
+      end
+      is_shown[copy.file], has_outdated = true, has_outdated or copy.base ~= copy.now
+    end
+    if has_outdated then
+      native.say(("%s uses copies of private modules that have changed since. `opshost scripts merged %s` switches it"
+        .. " to new copies. A copy that you have edited keeps its text, so apply the changes to that copy first.\n")
+        :format(native.printable(path), name))
+    end
   end
 end
 
@@ -174,10 +206,28 @@ end
 ---@param wanted string[]
 ---@param options scripts.Options
 function actions.merged(wanted, options)
-  local paths = copies_of(options)
+  local paths, folder_of = copies_of(options)
   for _, name in ipairs(chosen(wanted, paths, COPY)) do
-    machine.write_file(overrides.base_path(assert(paths[name])), assert(original_of(name)).text)
+    local path = assert(paths[name])
+    if is_module_name(name) and not private.is_private(name) then
+      local text = native.text_if_exists(path)
+      local renewed = private_copies.renew(folder_of[name], text)
+      if renewed ~= text then machine.write_file(path, renewed) end
+    end
+    machine.write_file(overrides.base_path(path), assert(original_of(name)).text)
   end
+  for _, directory in ipairs(private_copies.unused(native.script_listings((folders_of(options))))) do
+    native.say(("No file in the script folders uses %s any more. Delete it when its runs are finished.\n")
+      :format(native.printable(directory)))
+  end
+end
+
+--- True if neither the site nor an upgrade has made an exported module differ from its original.
+---@param text string
+---@param original string
+---@return boolean
+local function is_unchanged(text, original)
+  return private.without_copies(text) == original and not private_copies.has_outdated(text)
 end
 
 ---@param arguments string[]
@@ -186,7 +236,15 @@ function actions.export(arguments)
   local paths, prefix = registry.original_paths(), folder:gsub("[^/]$", "%0/")
   -- A second library.lua would make the copies a library of their own.
   for _, library in ipairs(registry.names()) do paths[library .. ".library"] = nil end
+  for name in pairs(paths) do
+    if private.is_private(name) then paths[name] = nil end
+  end
   for _, name in ipairs(arguments) do
+    if private.is_private(name) then
+      error(native.new_error("usage.name", ("%s is a private module, and is not exported by itself. Export the file"
+        .. " that uses it, and edit the copy of the private module that comes with that file")
+        :format(native.printable(name))), 0)
+    end
     if name:find("^[^/]+/") and not name:find("%.lua$") and original_of(name) then paths[name] = name end
   end
   native.set_script_folder(folder)
@@ -198,11 +256,17 @@ function actions.export(arguments)
     local directory = prefix .. name:match("^[^./]*") .. "/"
     local is_present = not present.is_built_in and present.file:sub(1, #directory) == directory
     if not is_present then
-      local path = prefix .. paths[name]
-      native.create_file(path, original.text)
+      local path, text, written = prefix .. paths[name], original.text, 0
+      if is_module_name(name) then text, written = private_copies.write(folder, text) end
+      native.create_file(path, text)
       if machine.exists(overrides.base_path(path)) then machine.delete(overrides.base_path(path)) end
       native.create_file(overrides.base_path(path), original.text)
-      count = count + 1
+      count = count + 1 + written
+    elseif is_module_name(name) and present.text ~= original.text and is_unchanged(present.text, original.text) then
+      -- Restores deleted copies of private modules.
+      if present.text == private_copies.text_for(original.text) then
+        count = count + select(2, private_copies.write(folder, original.text))
+      end
     elseif present.text ~= original.text then
       error(native.new_error("script.exists", ("%s exists already and differs from the %s %s; compare them with"
         .. " `opshost scripts diff`, or export elsewhere"):format(native.printable(present.file),

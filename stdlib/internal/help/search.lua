@@ -95,7 +95,7 @@ end
 ---@return table[]
 local function candidates(catalog)
   local rows = text.map(native.embedded_below("scripts/"), function(file)
-    local definition = file.text:find("procedure.define", 1, true)
+    local definition = not file.path:find("^[^/]+/internal/") and file.text:find("procedure.define", 1, true)
     local summary = definition and file.text:match('summary = "([^"]+)', definition)
     return summary and { file.path:gsub("%.lua$", ""):gsub("/", "."), summary, type = "procedure" }
   end)

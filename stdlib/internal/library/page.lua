@@ -27,6 +27,7 @@ local function overview(library)
   local definition, identity = assert(library.definition), files.identity(library)
   local procedures = text.map(text.keys(registry.original_paths()), function(module)
     if not text.starts(module, library.name .. ".") or module:find("_test$") then return nil end
+    if native.internal("library/private").is_private(module) then return nil end
     local source = assert(registry.original(module)).text
     local names = native.internal("names")
     return names.kind_of(source) ~= "library" and { module, names.summary_of(source) }

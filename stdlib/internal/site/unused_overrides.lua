@@ -35,7 +35,7 @@ local function intended_module(name, paths, libraries)
   if similar ~= library then return nil end
   local siblings, last_names, matches = {}, {}, {}
   for known in pairs(paths) do
-    if known:match("^[^.]*") == library then siblings[#siblings + 1] = known end
+    if known:match("^[^.]*") == library and not known:find("^[^.]+%.internal%.") then table.insert(siblings, known) end
   end
   table.sort(siblings, function(a, b) return paths[a] < paths[b] end)
   for i, known in ipairs(siblings) do last_names[i] = last_name(known) end
@@ -94,7 +94,8 @@ return function(files)
       messages[#messages + 1] = ("%s is not used: %s is part of opshost and cannot be replaced; rename the file")
         :format(file.shown, file.module)
     elseif not (file.is_loadable and paths[native.current_module_name(file.module)]) then
-      local intended = intended_module(file.module, paths, libraries)
+      local intended = not file.module:find(".internal.copy_", 1, true)
+        and intended_module(file.module, paths, libraries)
       if intended and (file.module:lower() == intended or not is_own_module(file, files)) then
         messages[#messages + 1] = ("%s is not used as a replacement of a %s module. To replace %s, name it %s "
           .. "in its script folder"):format(file.shown,

@@ -6,7 +6,10 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 run scripts export out
 exits 0 "export"
 prints "$(find out -name '*.lua' | wc -l) files written to out"
-holds "it is what was built in, without library.lua" diff -r -x '.*.base' -x library.lua out "$OPSHOST_SOURCE/scripts"
+cp -r out plain
+find plain -name '*.lua' -exec sed -i -E 's/\.internal\.copy_[0-9a-f]{8}\./.internal./g' {} +
+holds "it is what was built in, without library.lua, and with copies of the private modules" \
+  diff -r -x '.*.base' -x library.lua -x internal plain "$OPSHOST_SOURCE/scripts"
 run scripts export out
 exits 0 "once more"
 prints "0 files written to out"

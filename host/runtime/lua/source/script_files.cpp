@@ -125,6 +125,21 @@ std::optional<ScriptSource> find_under_any_name(const std::string& folder, const
   return found;
 }
 
+/// An exported file that is run by its path has only its own directory as a script folder. The copies of its private
+/// modules (stdlib/internal/library/private.lua) are in the folder of the export, which is above that directory.
+std::optional<ScriptSource> find_private_copy_above(const std::string& folder, const std::string& module) {
+  if (module.find(".internal.copy_") == std::string::npos) return std::nullopt;
+  std::error_code ignored;
+  for (auto above = fs::absolute(folder, ignored).lexically_normal(); above.has_relative_path();
+       above = above.parent_path()) {
+    // Any user could create the file in a directory such as /tmp.
+    const auto permissions = fs::status(above.parent_path(), ignored).permissions();
+    if ((permissions & fs::perms::others_write) != fs::perms::none) break;
+    if (auto found = find_in(above.parent_path().string(), module)) return found;
+  }
+  return std::nullopt;
+}
+
 /// A file with a name that find_script knows, and its place in the order of the search: the folder, then x.lua before
 /// x/init.lua.
 struct Found {
@@ -239,6 +254,7 @@ std::optional<ScriptSource> find_script(const std::string& module, const std::ve
   for (const auto& folder : folders) {
     if (auto found = find_under_any_name(folder, module)) return found;
   }
+  if (auto found = folders.empty() ? std::nullopt : find_private_copy_above(folders.front(), module)) return found;
   for (const auto& candidate : candidates(module)) {
     const auto path = std::string(kBuiltInFolder) + candidate;
     const auto text = embedded_text(path);

@@ -13,7 +13,8 @@ local library = {}
 ---@return string[]
 function library.members(path)
   return text.unique(text.map(native.script_listings(native.searched_folders(true)), function(script)
-    return text.starts(script.name, path .. ".") and script.name:match("^[^.]*", #path + 2)
+    return text.starts(script.name, path .. ".") and not native.internal("library/private").is_private(script.name)
+      and script.name:match("^[^.]*", #path + 2)
   end))
 end
 
