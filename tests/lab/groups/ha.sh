@@ -84,13 +84,15 @@ write_inventory() {
   local host
   install -m 0600 "$(artefact ssh-keys)/user_ed25519" "$HA_DIR/key"
   known_hosts_of "$HA_NET".1{1,2,3} "${HA_HOSTS[@]}" >"$HA_DIR/known_hosts"
-  (umask 077 && printf lab-admin >"$HA_DIR/admin-password" && printf lab-repl >"$HA_DIR/replication-password")
+  (umask 077 && printf lab-admin >"$HA_DIR/admin-password" && printf lab-repl >"$HA_DIR/replication-password" &&
+    printf lab-opshost >"$HA_DIR/opshost-password")
   {
     echo '[mysql]'
     for host in "${HA_HOSTS[@]}"; do echo "$host address=$HA_NET.1${host#db}"; done
     printf '%s\n' '[mysql:vars]' user=root "key=$HA_DIR/key" "known_hosts=$HA_DIR/known_hosts" mysql_user=admin \
       "mysql_password=file:$HA_DIR/admin-password" mysql_get_server_public_key=true
   } >"$HA_DIR/inventory.ini"
+  sed '/^mysql_user=/s/admin$/opshost/; s/admin-password$/opshost-password/' "$HA_DIR/inventory.ini" >"$HA_DIR/aged-inventory.ini"
 }
 
 group_up() {
@@ -112,6 +114,7 @@ group_up() {
   publish LAB_HA_PRODUCT "$HA_PRODUCT"
   publish LAB_HA_VERSION "$HA_VERSION"
   publish LAB_HA_INVENTORY "$HA_DIR/inventory.ini"
+  publish LAB_HA_AGED_INVENTORY "$HA_DIR/aged-inventory.ini"
   publish LAB_HA_RESET "$LAB_SOURCE/ha/topology.py"
   publish LAB_HA_SQL "$LAB_SOURCE/ha/sql"
   publish LAB_HA_ON "$LAB_SOURCE/ha/on"

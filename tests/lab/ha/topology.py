@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Usage: $LAB_HA_RESET [--async] [--primary HOST]. Resets the servers of the group `ha` without restarting those that run.
+"""Resets the servers of the group `ha` without restarting those that run.
 
 Afterwards they have only the lab's accounts, an empty database `app`, new binary logs, and the global variables of their
 first start. Files of the hosts stay as they are; `lab mend` restores those too.
@@ -8,6 +8,7 @@ import argparse
 import json
 import os
 import subprocess
+import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -22,6 +23,7 @@ SYSTEM_DATABASES = {"mysql", "sys", "information_schema", "performance_schema"}
 NOT_RESTORED = ("gtid_binlog", "gtid_current", "gtid_executed", "gtid_owned", "gtid_purged", "gtid_slave", "server_uuid",
                 "read_only", "super_read_only", "innodb_buffer_pool", "innodb_temp")
 NEW_WORDS = {"SLAVE": "REPLICA", "CHANGE MASTER": "CHANGE REPLICATION SOURCE", "MASTER_": "SOURCE_", "_master_": "_source_"}
+AGED_OPTIONS = "etc/mysql/conf.d/aged.cnf"
 UNKNOWN_THREAD, READ_ONLY_VARIABLE, UNKNOWN_XID, ROLLED_BACK = 1094, 1238, 1397, 1402
 
 
@@ -73,6 +75,14 @@ class Server:
             return {name.replace("Source", "Master").replace("Replica_", "Slave_"): value for name, value in row.items()}
         return None
 
+    def await_transactions_of(self, source):
+        if self.is_mariadb:
+            result = self.value("SELECT MASTER_GTID_WAIT(%s, 50)", source.value("SELECT @@gtid_binlog_pos"))
+        else:
+            result = self.value("SELECT WAIT_FOR_EXECUTED_GTID_SET(%s, 50)", source.value("SELECT @@GLOBAL.gtid_executed"))
+        if result != 0:
+            raise SystemExit(f"{self.host} does not catch up with {source.host}: {self.replica_status()}")
+
     def semi_sync_replicas(self):
         return int(self.value(self.words("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_clients'")))
 
@@ -86,6 +96,14 @@ def ignoring(code, function, *arguments):
     except pymysql.MySQLError as error:
         if error.args[0] != code:
             raise
+
+
+def until(what, condition):
+    deadline = time.monotonic() + 60
+    while not condition():
+        if time.monotonic() > deadline:
+            raise SystemExit("not within 60 s: " + what)
+        time.sleep(0.02)
 
 
 def enable_service(host):
@@ -104,6 +122,7 @@ def started(host):
     if frozen.exists():
         subprocess.run([os.environ["LAB_COMMAND"], "thaw", host], check=True)
     enable_service(host)
+    (files_of(host) / AGED_OPTIONS).unlink(missing_ok=True)
     try:
         return Server(host)
     except pymysql.OperationalError:
@@ -169,40 +188,63 @@ def make_empty(server):
     if server.is_mariadb:
         server.run("SET GLOBAL gtid_slave_pos = ''")
     restore_variables(server)
+    close_for_writes(server)
+
+
+def close_for_writes(server):
     server.run("SET GLOBAL read_only = ON" if server.is_mariadb else "SET GLOBAL super_read_only = ON")
 
 
-def attach(server, primary):
+def attach(server, primary, short_timeouts=True):
     how = "MASTER_USE_GTID = slave_pos, MASTER_SSL_VERIFY_SERVER_CERT = 0" if server.is_mariadb else "MASTER_AUTO_POSITION = 1"
     if server.is_mysql8:
         how += ", GET_MASTER_PUBLIC_KEY = 1"
+    retry, heartbeat = (1, 1) if short_timeouts else (60, 30)
     server.run(f"CHANGE MASTER TO MASTER_HOST = '{ADDRESSES[primary]}', MASTER_PORT = 3306, MASTER_USER = 'repl', MASTER_SSL = 0,"
-               f" MASTER_PASSWORD = 'lab-repl', MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1, {how}", "START SLAVE")
+               f" MASTER_PASSWORD = 'lab-repl', MASTER_CONNECT_RETRY = {retry}, MASTER_HEARTBEAT_PERIOD = {heartbeat}, {how}",
+               "START SLAVE")
 
 
-def reset(primary="db1", semi_sync=True):
+def empty_servers():
     with ThreadPoolExecutor() as pool:
         servers = dict(zip(ADDRESSES, pool.map(started, ADDRESSES)))
         list(pool.map(stop_replication, servers.values()))
         list(pool.map(make_empty, servers.values()))
-    source = servers.pop(primary)
+    return servers
+
+
+def connect(source, replicas, semi_sync, short_timeouts=True):
+    """Makes `source` the writable primary of these replicas."""
     if semi_sync:
         source.run("SET GLOBAL rpl_semi_sync_master_enabled = ON")
-    for server in servers.values():
-        attach(server, primary)
+    for server in replicas:
+        attach(server, source.host, short_timeouts)
     deadline = time.monotonic() + 60
-    while source.semi_sync_replicas() < len(servers) and semi_sync or any(
-            server.replica_status()["Master_Log_File"] == "" for server in servers.values()):
+    while source.semi_sync_replicas() < len(replicas) and semi_sync or any(
+            server.replica_status()["Master_Log_File"] == "" for server in replicas):
         if time.monotonic() > deadline:
-            raise SystemExit(f"the replicas do not replicate: {[server.replica_status() for server in servers.values()]}")
+            raise SystemExit(f"the replicas do not replicate: {[server.replica_status() for server in replicas]}")
         time.sleep(0.02)
     source.run("SET GLOBAL read_only = OFF")
-    for server in (source, *servers.values()):
+
+
+def reset(primary="db1", semi_sync=True):
+    servers = empty_servers()
+    connect(servers[primary], [server for name, server in servers.items() if name != primary], semi_sync)
+    for server in servers.values():
         server.connection.close()
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(prog="$LAB_HA_RESET", description=__doc__)
     parser.add_argument("--async", dest="semi_sync", action="store_false", help="without semi-synchronous replication")
     parser.add_argument("--primary", choices=ADDRESSES, default="db1")
-    reset(**vars(parser.parse_args()))
+    parser.add_argument("--aged", action="store_true", help="with a history and the vendor's defaults; needs $OPSHOST")
+    parser.add_argument("--short-timeouts", action="store_true", help="with --aged: keep the lab's replica timeouts")
+    given = parser.parse_args()
+    if given.aged:
+        sys.dont_write_bytecode = True
+        import aging
+        aging.reset(given.primary, given.semi_sync, given.short_timeouts)
+    else:
+        reset(given.primary, given.semi_sync)

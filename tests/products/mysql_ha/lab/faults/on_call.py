@@ -7,6 +7,7 @@ import time
 
 import hosts
 import pymysql
+import sites
 from topology import ADDRESSES, Server
 
 SCRIPT_ERROR, FINDINGS, ANSWER_NEEDED, REFUSED = 1, 2, 3, 5
@@ -17,6 +18,8 @@ PATIENCE = 30
 CURE = re.compile(r"REVOKE READ_ONLY ADMIN ON \*\.\* FROM \S+@['`][^'`]*['`]"
                   r"|ALTER (?:PROCEDURE|FUNCTION) \S+ SQL SECURITY INVOKER")
 OWN_XA = re.compile(r"only (db\d) has the prepared XA transaction (X'\w*',X'\w*',\d+)")
+#: The manual says that the account of `prepare --account` is not enough for these.
+NEED_ADMINISTRATOR = ("mysql_ha.rebuild",)
 #: Faults after which a replica starts again, perhaps without its relay log.
 RESTARTS = ("kill the server", "power off", "fill the disk")
 
@@ -53,6 +56,10 @@ class OnCall:
 
     def run(self, words, fault=None):
         """Runs a procedure to its end, and tells the judge what it has promised."""
+        with sites.as_administrator(self.trial.folder) if words[1] in NEED_ADMINISTRATOR else contextlib.nullcontext():
+            return self.run_to_end(words, fault)
+
+    def run_to_end(self, words, fault):
         self.commands += 1
         self.trial.check(self.commands <= MOST_COMMANDS, f"the printed commands lead nowhere: {MOST_COMMANDS} were not enough")
         old, began = self.application.last_primary(), time.monotonic()

@@ -1,5 +1,6 @@
 """Usage: scenarios.py SEEDS [INCIDENT...]. The fault test of mysql_ha, in a lab with one of the groups `ha*`.
 
+The seed 0 has new servers, and all others have the lab's aged cluster.
 A seed decides the site and a history of up to three incidents. The arguments restrict the first incident. Neither the clients
 nor the checks use opshost. MYSQL_HA_SCRIPTS names a directory with a changed copy of the library.
 """
@@ -39,7 +40,7 @@ def draw_history(trial, first):
     """Returns the site, and for each incident its name and whether the servers are healed after it."""
     if trial.seed == 0:
         # In a partition without semi-sync, nothing but the fence protects.
-        return Site(lossless=first != "partition"), [(first, False)]
+        return Site(is_aged=False, lossless=first != "partition"), [(first, False)]
     random = trial.random
     site, names = Site.draw(random), [first, *random.choices(TURNS, k=random.choice([0, 0, 1, 1, 2]))]
     shares = [HEALED_BETWEEN] * (len(names) - 1) + [HEALED_AT_THE_END]

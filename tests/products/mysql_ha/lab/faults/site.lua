@@ -22,6 +22,7 @@ end
 return {
   settings = { mysql_ha = {
     replication = { password = "env:LAB_HA_REPLICATION_PASSWORD" },
+    administrators = { "admin", "opshost" },
     lossless = variant.lossless,
     service = variant.has_ssh and "mysql" or nil,
     times = { query = "2s", statement = "5s", attach = "8s", apply = "10s", start = "60s" },

@@ -1,10 +1,12 @@
 """The site of a seed: the options of its servers, its schema, its application and its opshost project."""
+import contextlib
 import json
 import os
 import shutil
 from dataclasses import dataclass, fields
 from pathlib import Path
 
+import aging
 import topology
 from clients import POOL
 from fault_test import faults
@@ -14,15 +16,16 @@ IS_MARIADB = os.environ["LAB_HA_PRODUCT"] == "MariaDB"
 IS_MYSQL8 = os.environ["LAB_HA_VERSION"].startswith("8.")
 #: A failed seed may leave anything, such as half of a rebuild.
 UNFINISHED = Path(os.environ["LAB_HA_DIR"], "unfinished-seed")
-OPTION_FILE = "etc/mysql/conf.d/fault-test.cnf"
 DELAYED, DELAY = "db3", 2
-#: How often a site has each trait.
+#: How often a site has each trait. MariaDB's defaults are neither strict nor ROW.
 SHARES = {"lossless": 0.7, "has_ssh": 0.8, "has_power_switch": 0.3, "has_event": 0.2, "uses_names": 0.35, "has_delay": 0.2,
-          "is_strict": 0.5 if IS_MARIADB else 1, "logs_rows": 0.7 if IS_MARIADB else 1}
+          "is_strict": 0.3 if IS_MARIADB else 1, "logs_rows": 0.3 if IS_MARIADB else 1}
 
 
 @dataclass
 class Site:
+    #: The lab's aged cluster, but with short replica timeouts. Otherwise the servers are new and identical.
+    is_aged: bool = True
     lossless: bool = True
     has_ssh: bool = True
     has_power_switch: bool = False
@@ -78,24 +81,24 @@ class Site:
             # What a rebuild keeps beside the data directory would fill the disk.
             for kept in files_of(name).glob("var/lib/mysql?*"):
                 shutil.rmtree(kept) if kept.is_dir() else kept.unlink()
-        topology.reset(semi_sync=self.lossless)
-        options = ["gtid_strict_mode = OFF"] * (not self.is_strict) + ["binlog_format = MIXED"] * (not self.logs_rows)
+        if self.is_aged:
+            settings = {"gtid_strict_mode": "ON"} if self.is_strict and IS_MARIADB else {}
+            aging.reset(semi_sync=self.lossless, short_timeouts=True,
+                        settings={**settings, "binlog_format": "ROW" if self.logs_rows else "MIXED"})
+        else:
+            topology.reset(semi_sync=self.lossless)
         with Server("db1") as primary:
             primary.run("SET sql_log_bin = 1", *self.schema())
-            for name in ADDRESSES:
-                (files_of(name) / OPTION_FILE).write_text("\n".join(["[mysqld]", *options, ""]))
-                with Server(name) as server:
-                    server.run(*("SET GLOBAL " + option for option in options))
-                    if name != "db1":
-                        self.set_up_replica(trial, server, primary, restart=bool(options))
+            for name in ("db2", "db3"):
+                with Server(name) as replica:
+                    self.set_up_replica(trial, replica, primary)
 
-    def set_up_replica(self, trial, replica, primary, restart):
-        position = "SELECT @@gtid_binlog_pos" if IS_MARIADB else "SELECT @@global.gtid_executed"
-        trial.wait("the schema on " + replica.host, lambda: replica.value(position) == primary.value(position))
+    def set_up_replica(self, trial, replica, primary):
+        replica.await_transactions_of(primary)
         changes = ["MASTER_HOST = 'db1'", "MASTER_HEARTBEAT_PERIOD = 1"] * self.uses_names
         changes += [f"MASTER_DELAY = {DELAY}"] * (self.has_delay and replica.host == DELAYED)
-        if changes or restart:
-            replica.run("STOP SLAVE", *["CHANGE MASTER TO " + ", ".join(changes)] * bool(changes), "START SLAVE")
+        if changes:
+            replica.run("STOP SLAVE", "CHANGE MASTER TO " + ", ".join(changes), "START SLAVE")
             trial.wait(replica.host + " connects", lambda: replica.replica_status()["Slave_IO_Running"] == "Yes")
 
     def write_project(self, folder):
@@ -107,13 +110,22 @@ class Site:
         shutil.copy(Path(__file__).with_name("site.lua"), folder)
         (folder / "variant.lua").write_text("return {%s}" % ", ".join(f"{k} = {json.dumps(v)}" for k, v in variant.items()))
         scripts = [".", *filter(None, [os.environ.get("MYSQL_HA_SCRIPTS")])]
-        (folder / "opshost.toml").write_text(f"scripts = {json.dumps(scripts)}\n"
-                                             f"inventory = [{json.dumps(os.environ['LAB_HA_INVENTORY'])}]\n")
+        (folder / "opshost.toml").write_text(f'scripts = {json.dumps(scripts)}\ninventory = ["hosts.ini"]\n')
+        shutil.copy(os.environ["LAB_HA_AGED_INVENTORY" if self.is_aged else "LAB_HA_INVENTORY"], folder / "hosts.ini")
         return destination
+
+
+@contextlib.contextmanager
+def as_administrator(folder):
+    """Gives the project in this folder the login of the account that has all privileges."""
+    usual = (folder / "hosts.ini").read_text()
+    shutil.copy(os.environ["LAB_HA_INVENTORY"], folder / "hosts.ini")
+    try:
+        yield
+    finally:
+        (folder / "hosts.ini").write_text(usual)
 
 
 def leave_servers():
     """After a good seed, a reset is enough for the next one."""
-    for name in ADDRESSES:
-        (files_of(name) / OPTION_FILE).unlink()
     UNFINISHED.unlink()
