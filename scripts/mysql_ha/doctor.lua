@@ -15,5 +15,6 @@ for _, server in ipairs(group.servers) do
       :format(server.name))
   end
 end
+for _, note in ipairs(require("mysql_ha.internal.timeouts").notes(group)) do print(note) end
 assumptions:doctor(group)
 print(("Next: `%s`"):format(group:command("switchover"):gsub("^opshost run", "opshost plan")))

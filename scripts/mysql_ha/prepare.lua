@@ -5,6 +5,7 @@ local decide, facts = require "mysql_ha.lib.prepare.decision", require "mysql_ha
 local findings, groups = require "mysql_ha.lib.findings", require "mysql_ha.lib.group"
 local gtids, new_job = require "mysql_ha.lib.prepare.gtids", require "mysql_ha.lib.prepare.job"
 local member, restarts = require "mysql_ha.lib.member", require "mysql_ha.lib.prepare.restarts"
+local prepare_timeouts, timeouts = require "mysql_ha.internal.prepare_timeouts", require "mysql_ha.internal.timeouts"
 local merge = require("ops.table").merge
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
@@ -87,6 +88,8 @@ return procedure.define {
     account = param.string { optional = true,
       doc = "also create this account for opshost, as USER@HOST; its password is in MYSQL_OPSHOST_PASSWORD" },
     to = param.string { optional = true, doc = "the next primary, if the present one has to restart" },
+    replica_timeout = param.duration { optional = true,
+      doc = "also set the time after which a replica notices a dead primary, such as 8s, with a matching heartbeat" },
     allow_stall = member.ALLOW_STALL,
   },
   uses = groups.USES,
@@ -96,8 +99,12 @@ return procedure.define {
     if p.account and not p.account:find("^.+@[^@]+$") then
       ctx:refuse(("--account is %q; write it as USER@HOST, such as opshost@10.0.0.%%"):format(p.account))
     end
+    if p.replica_timeout and (p.replica_timeout % 1 ~= 0 or p.replica_timeout < 2 or p.replica_timeout > 3600) then
+      ctx:refuse(("--replica-timeout is %g s; use whole seconds from 2s to 1h, such as 8s"):format(p.replica_timeout))
+    end
     local password = p.account and secret.from "env:MYSQL_OPSHOST_PASSWORD"
-    local request = { account = p.account, to = p.to, allow_stall = p.allow_stall, answers = {} }
+    local request = { account = p.account, to = p.to, allow_stall = p.allow_stall,
+      replica_timeout = p.replica_timeout, answers = {} }
     local decided = agree(ctx, group, request)
     local site, changes = decided.site, decided.changes
     ctx:log(about_the_primary(changes))
@@ -113,6 +120,7 @@ return procedure.define {
     job:with_these_roles(function()
       gtids.switch_on(job)
       gtids.use_for_positions(job)
+      prepare_timeouts.apply(job)
       job:set_variables()
     end)
     local primary = restarts.rest(job, p.servers, site.successor)
@@ -121,6 +129,10 @@ return procedure.define {
       ctx:log(("To use %s, set mysql_user and mysql_password in the inventory. On MariaDB, first add both accounts "
         .. "to settings.mysql_ha.administrators, because they can write in spite of read_only."):format(p.account))
     end
+    local offer = not p.replica_timeout and timeouts.offer(group, list.map(site.servers, function(setup)
+      return { name = setup.name, timeout = tonumber(setup.variables[timeouts.VARIABLE]) }
+    end))
+    if offer then ctx:log(offer) end
     report(ctx, group, changes)
     return { primary = primary, rebuilds = changes.rebuilds }
   end,

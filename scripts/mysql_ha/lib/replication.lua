@@ -2,7 +2,7 @@
 local login, ops = require "mysql_ha.lib.login", require "ops"
 local FAILURES = require("mysql_ha.lib.group").FAILURES
 local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
-local settings = require("mysql_ha.library").settings
+local settings, timeouts = require("mysql_ha.library").settings, require "mysql_ha.internal.timeouts"
 
 local replication = {}
 
@@ -93,9 +93,10 @@ function replication.follow(group, server, primary, how)
     return
   end
   local source = how.is_way_back and (how.sources or {})[server.name] or { host = primary.address, port = primary.port }
+  local channel = timeouts.fit(server, own or how.channel or replication.usual_settings(group))
   -- The relay log is discarded only if the primary has all its transactions. Otherwise it may be their last copy.
   server.db:replicate_from({ host = source.host, port = source.port, user = account.user,
-    password = account.password, settings = own or how.channel or replication.usual_settings(group) },
+    password = account.password, settings = channel },
     { discard_relay_log = own ~= nil and transactions.extra(server, primary) == "", position = how.position })
 end
 

@@ -3,6 +3,7 @@ local list, ops = require "ops.list", require "ops"
 local FAILURES = require("mysql_ha.lib.group").FAILURES
 local replication, transactions = require "mysql_ha.lib.replication", require "mysql_ha.lib.transactions"
 local keys, settings = require("ops.table").keys, require("mysql_ha.library").settings
+local timeouts = require "mysql_ha.internal.timeouts"
 
 local ring = {}
 
@@ -100,7 +101,8 @@ local OPTIONS = { tls = "SSL", verify = "SSL_VERIFY_SERVER_CERT", ca = "SSL_CA",
 ---@param passive mysql_ha.Server
 local function point(ctx, primary, passive)
   local account, position = replication.account(), not ctx.planning and wait_until_equal(primary, passive) or ""
-  local channel, db = replication.settings(primary) or replication.settings(passive) or {}, primary.db
+  local channel, db = timeouts.fit(primary, replication.settings(primary) or replication.settings(passive)) or {},
+    primary.db
   if not primary:is_mariadb() then
     db:replicate_from({ host = passive.address, port = passive.port, user = account.user, password = account.password,
       settings = channel }, { discard_relay_log = true })

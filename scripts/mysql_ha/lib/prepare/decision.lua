@@ -4,11 +4,13 @@ local list, merge, keys = require "ops.list", require("ops.table").merge, requir
 local accounts, option_files = require "mysql_ha.lib.prepare.accounts", require "mysql_ha.lib.prepare.option_files"
 local new_draft, promotion = require "mysql_ha.lib.prepare.draft", require "mysql_ha.lib.promotion"
 local options, refusals = require "mysql_ha.lib.prepare.options", require "mysql_ha.lib.prepare.refusals"
+local prepare_timeouts = require "mysql_ha.internal.prepare_timeouts"
 
 ---@class mysql_ha.Preparation  The parameters, and the answers by the names of their questions.
 ---@field account string?
 ---@field to string?
 ---@field allow_stall boolean?
+---@field replica_timeout integer?  in seconds
 ---@field answers table<string, string>
 
 ---@class mysql_ha.Question
@@ -30,6 +32,7 @@ local options, refusals = require "mysql_ha.lib.prepare.options", require "mysql
 ---@field restarts string[]  replicas that restart for their binary log
 ---@field modes { name: string, value: string, servers: string[] }[]  the steps towards gtid_mode = ON
 ---@field positions string[]  replicas that change from file and position to GTIDs
+---@field timeouts mysql_ha.TimeoutChange[]?
 ---@field variables { server: string, name: string, value: string }[]
 ---@field acknowledge boolean  semi-sync is switched on, or its replicas connect again
 ---@field keepalived string[]
@@ -323,10 +326,12 @@ local function of_stalls(draft)
       and ((member.semi_sync or {}).replica_active or not state.primary_enabled)
   end)
   if draft.request.allow_stall or #acknowledging > (state.required or 1) then return end
+  local reconnects = {}
+  for _, change in ipairs(changes.timeouts or {}) do reconnects[change.server] = change.reconnects end
   -- Semi-sync that this run switches on precedes only the restarts for filters.
   local first = list.filter(acknowledging, function(setup)
     return list.contains(changes.unfilter, setup.name) and (state.primary_enabled or changes.acknowledge)
-      or state.primary_enabled and (list.contains(changes.restarts, setup.name)
+      or state.primary_enabled and (list.contains(changes.restarts, setup.name) or reconnects[setup.name]
         or list.contains(changes.positions, setup.name) or changes.primary_restart == "switch over")
   end)[1]
   changes.refusal = changes.refusal or first and ("semi-synchronous commits would wait while their last replica "
@@ -343,8 +348,8 @@ return function(site, settings, request)
   local refused = { refusal = refusal, questions = {} }
   if not primary then return refused end
   local draft = new_draft(site, settings, request, primary)
-  for _, rule in ipairs { of_accounts, of_read_only, of_filters, of_dormant_filters, of_logs, of_gtids, of_variables,
-    of_keepalived, of_the_primary, of_stalls } do
+  for _, rule in ipairs { of_accounts, of_read_only, of_filters, of_dormant_filters, of_logs, of_gtids,
+    prepare_timeouts.decide, of_variables, of_keepalived, of_the_primary, of_stalls } do
     rule(draft)
   end
   draft:print_unstored()

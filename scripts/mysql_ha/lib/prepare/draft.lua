@@ -137,7 +137,8 @@ return function(site, settings, request, primary)
     keepalived = {}, unfilter = {}, rebuilds = {}, remaining = {} }
   local draft = setmetatable({ site = site, settings = settings, request = request, changes = changes, setups = {},
     members = {}, servers = {}, unstored = {}, reasons = {}, restart_by_hand = {}, is_supported = true,
-    again = "opshost run mysql_ha.prepare" .. site.cluster.selection }, Draft)
+    again = "opshost run mysql_ha.prepare" .. site.cluster.selection
+      .. (request.replica_timeout and (" --replica-timeout %ds"):format(request.replica_timeout) or "") }, Draft)
   for i, member in ipairs(site.cluster.members) do
     draft.members[member.name], draft.setups[member.name] = member, site.servers[i]
     changes.sources[member.name] = member.replica and member.replica.source

@@ -8,7 +8,7 @@ local login, memory_tables = require "mysql_ha.lib.login", require "mysql_ha.lib
 local option_files, privileges = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.checks.privileges"
 local readers, readiness = require "mysql_ha.lib.readers", require "mysql_ha.lib.checks.readiness"
 local replication, shape = require "mysql_ha.lib.replication", require "mysql_ha.lib.checks.shape"
-local settings = library.settings
+local settings, timeouts = library.settings, require "mysql_ha.internal.timeouts"
 
 ---@class mysql_ha.Site
 ---@field cluster mysql_ha.Facts
@@ -29,6 +29,7 @@ local settings = library.settings
 ---@field why_no_files string?
 ---@field can_restart boolean
 ---@field by_position boolean  it replicates by file and position
+---@field pace mysql_ha.Pace?  of its channel; only read for --replica-timeout
 ---@field unknown_gtids string?  its source has them, and it has passed them without recording them
 ---@field ip string  from which it connects to the others
 ---@field aliases string[]  the names by which they may know it
@@ -48,7 +49,8 @@ local facts = {}
 
 local VARIABLES = { "version", "log_bin", "log_replica_updates", "gtid_mode", "enforce_gtid_consistency",
   "gtid_strict_mode", "super_read_only", "sync_binlog", "innodb_flush_log_at_trx_commit", "binlog_format",
-  "binlog_expire_logs_seconds", "expire_logs_days", "skip_name_resolve", "read_only", "event_scheduler" }
+  "binlog_expire_logs_seconds", "expire_logs_days", "skip_name_resolve", "read_only", "event_scheduler",
+  timeouts.VARIABLE }
 
 ---@param key string
 ---@return boolean
@@ -161,9 +163,9 @@ end
 ---@param group mysql_ha.Group
 ---@param survey table
 ---@param member mysql_ha.Member
----@param account string?
+---@param request mysql_ha.Preparation
 ---@return mysql_ha.Setup
-local function read_server(group, survey, member, account)
+local function read_server(group, survey, member, request)
   local server, seen = group:get(member.name), survey.by_name[member.name]
   local all = server.db:variables()
   local setup = { name = server.name, is_mariadb = server:is_mariadb(), obstacle = shape.obstacle(all, seen.replicas) }
@@ -171,9 +173,10 @@ local function read_server(group, survey, member, account)
   setup.obstacle = setup.obstacle or not suffice and lacking or member.unread
   if setup.obstacle then return setup end
   add_variables(setup, all)
-  add_accounts(setup, server, account)
+  add_accounts(setup, server, request.account)
   setup.persisted, setup.can_restart = persisted(server), server.runner ~= nil
-  setup.files, setup.why_no_files = option_files.read(server)
+  setup.files, setup.why_no_files = option_files.read(server, request.replica_timeout ~= nil)
+  setup.pace = request.replica_timeout and timeouts.pace(server)
   setup.ip, setup.aliases = ip_of(server.address), { server.address, server.name, seen.hostname }
   setup.by_position = seen.status ~= nil and not seen.status.uses_gtid
   if setup.by_position and all.gtid_mode == "ON" and seen.is_source_known and seen.status.io == "running" then
@@ -225,7 +228,7 @@ function facts.read(group, request)
   local members = site.cluster.members
   if list.filter(members, function(member) return member.state ~= "up" end)[1] then return site end
   site.servers = list.map(ops.each(members, {}, function(member)
-    return read_server(group, survey, member, request.account)
+    return read_server(group, survey, member, request)
   end), function(result) return result.value end)
   if list.filter(site.servers, function(setup) return setup.obstacle end)[1] then return site end
   site.login_failure = login_failure(group, survey)

@@ -102,12 +102,15 @@ end
 
 --- Needs ssh, and a server that runs.
 ---@param server mysql_ha.Server
+---@param with_timeout boolean?  true: also slave_net_timeout. Recordings of earlier versions lack that command
 ---@return mysql_ha.Options?  nil: unknown
 ---@return string? why
-function option_files.read(server)
+function option_files.read(server, with_timeout)
   if not server.runner then return nil, "opshost has no ssh to it" end
-  local result = server:host():read(server.container and container.options(server, OF_LINE)
-    or { "sh", "-c", OF_PROCESS, "sh", "", tostring(server.own_port), FILTER }, { accept = "any" })
+  local script = server.container and OF_LINE or OF_PROCESS
+  if with_timeout then script = script:gsub("|trx%.commit", "%0|net.timeout") end
+  local result = server:host():read(server.container and container.options(server, script)
+    or { "sh", "-c", script, "sh", "", tostring(server.own_port), FILTER }, { accept = "any" })
   if result.exit_code ~= 0 then return nil, "its options cannot be read: " .. result.stderr:match("[^\n]*") end
   local found = option_files.parse(result.stdout)
   found.obstacle = server.container and "it runs in a container" or found.obstacle
@@ -157,7 +160,7 @@ function option_files.write(ctx, server, files, options, removes_filters)
   end
   ctx:require("the server reads these options", function()
     if ctx.planning then return true, "only after the changes" end
-    local now, why = option_files.read(server)
+    local now, why = option_files.read(server, (options.slave_net_timeout or options.replica_net_timeout) ~= nil)
     if not now then return false, why end
     for name, value in pairs(options) do
       local key = option_files.canonical(name)
