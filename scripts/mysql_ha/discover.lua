@@ -1,12 +1,14 @@
 -- opshost run mysql_ha.discover ADDRESS [OPTION...]: finds the servers of a cluster from one of them, and prints an
 -- inventory and a project. --help lists the options. Exit code 2: there are problems. Changes no server.
-local list, ops, secret = require "ops.list", require "ops", require "ops.secret"
+local inventory, list, ops, secret = require "ops.inventory", require "ops.list", require "ops", require "ops.secret"
 local arguments, probe = require "mysql_ha.lib.discovery.arguments", require "mysql_ha.lib.discovery.probe"
 local project, report = require "mysql_ha.lib.discovery.project", require "mysql_ha.lib.report"
-local search = require "mysql_ha.lib.discovery.search"
+local known_logins, search = require "mysql_ha.internal.known_logins", require "mysql_ha.lib.discovery.search"
 
 if list.contains(ops.args, "--help") then return print(arguments.USAGE) end
 local options = arguments.parse(ops.args)
+local logins = known_logins(options)
+options.logins = logins
 local servers, problems = search(options)
 local notes = {}
 
@@ -46,6 +48,9 @@ if servers[1] then
       lag = status.lag, semi_sync = server.semi_sync }
   end)) .. "\n")
 end
+if logins.problem then
+  add(problems[1] and problems or notes, "The logins of the inventory were not used: %s", logins.problem)
+end
 if problems[1] then
   show(problems)
   os.exit(2)
@@ -60,6 +65,10 @@ for _, server in ipairs(servers) do
     add(notes, "The replicas know %s as %s. The inventory has %s; that must not be a proxy or a virtual address.",
       server.name, server.known_as.host, server.address.host)
   end
+end
+local omitted = logins:pass_on(servers)
+if omitted[1] then
+  add(notes, "Copy these variables from your inventory, with any host that they name: %s.", table.concat(omitted, ", "))
 end
 local users, password = project.replication_users(servers), options.replication_password
 if users[2] then
@@ -85,8 +94,9 @@ for _, file in ipairs(files) do
 end
 show(notes)
 if not directory then
-  print(("\nNext: `opshost run mysql_ha.discover %s --write mysql-cluster`")
-    :format(table.concat(list.map(ops.args, arguments.quoted), " ")))
+  local words = logins.first and inventory.arguments() or {}
+  for _, word in ipairs { "mysql_ha.discover", unpack(ops.args) } do words[#words + 1] = word end
+  print(("\nNext: `opshost run %s --write mysql-cluster`"):format(table.concat(list.map(words, arguments.quoted), " ")))
 else
   print(("\nNext: %s`opshost run mysql_ha.doctor`")
     :format(directory == "." and "" or ("`cd %s`, then "):format(arguments.quoted(directory))))

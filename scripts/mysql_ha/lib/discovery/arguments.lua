@@ -1,10 +1,12 @@
 -- The command line of mysql_ha.discover. No error repeats a value, because that may be a password.
-local list, machine = require "ops.list", require "local"
+local absolute, list = require "mysql_ha.internal.absolute_path", require "ops.list"
 
 local arguments = {}
 
 arguments.USAGE = [[
 Usage: opshost run mysql_ha.discover ADDRESS[:PORT]... [OPTION...]
+
+ADDRESS may be a host of the inventory. Its login there is used, unless an option replaces it.
 
   --user NAME                 the account of opshost
   --password REF              where its password is: env:NAME, file:PATH, command:PROGRAM or input
@@ -31,6 +33,7 @@ local FILES = { "mysql_defaults_file", "key", "known_hosts" }
 ---@class mysql_ha.Address
 ---@field host string
 ---@field port integer
+---@field has_port boolean?  true: the command line has named the port
 
 ---@class mysql_ha.DiscoverOptions
 ---@field addresses mysql_ha.Address[]
@@ -39,6 +42,7 @@ local FILES = { "mysql_defaults_file", "key", "known_hosts" }
 ---@field uses_ssh boolean
 ---@field skipped table<string, boolean>  hosts and server_ids
 ---@field directory string?
+---@field logins mysql_ha.KnownLogins?
 
 ---@param text string
 local function refuse(text) error(text .. "; see `opshost run mysql_ha.discover --help`", 0) end
@@ -53,21 +57,14 @@ function arguments.is_host(host) return host:find("^[%w:][%w_.:-]*$") ~= nil end
 local function address_of(word)
   local host, port = word:match("^([^:]+):(%d+)$")
   if not host then host, port = word:match("^%[(.+)%]:(%d+)$") end
-  local address = { host = host or word:match("^%[(.+)%]$") or word, port = tonumber(port or 3306) }
+  local address = { host = host or word:match("^%[(.+)%]$") or word, port = tonumber(port or 3306),
+    has_port = port and true }
   local is_ipv6 = address.host:find("^[%x.]*:[%x.]*:[%x:.]*$")
   if not arguments.is_host(address.host) or address.host:find(":") and not is_ipv6 or address.port < 1
     or address.port > 65535 then
     refuse "an address has to be HOST or HOST:PORT, without a login"
   end
   return address
-end
-
---- The project must also work from another directory.
----@param path string
----@return string
-local function absolute(path)
-  if path:find("^[/~]") then return path end
-  return machine.read({ "pwd" }).stdout:gsub("\n$", "") .. "/" .. path:gsub("^%./", "")
 end
 
 ---@param what string

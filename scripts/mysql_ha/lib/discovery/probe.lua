@@ -25,6 +25,7 @@ local probe = {}
 ---@field name string
 ---@field service string?
 ---@field has_keepalived boolean?
+---@field login mysql_ha.Variables?  from the chosen inventory, without the variables that all servers share
 
 ---@param address mysql_ha.Address
 ---@param options mysql_ha.DiscoverOptions
@@ -32,7 +33,8 @@ local probe = {}
 local function host_at(address, options)
   local name = address.host:gsub("[^%w.-]", "-")
   local host = { name = name, variables = { address = address.host, mysql_port = address.port } }
-  return inventory.parse(project.inventory({ host }, options.variables), { format = "ini" }):host(name)
+  host = inventory.parse(project.inventory({ host }, options.variables), { format = "ini" }):host(name)
+  return options.logins and options.logins:complete(host, address) or host
 end
 
 ---@param release string
@@ -71,7 +73,7 @@ function probe.server(address, options, password)
   return ops.try(function()
     return ops.with(mysql.connect { host = host_at(address, options), password = password,
       connect_timeout = times.query, timeout = times.query }, describe)
-  end, { "mysql.*", "ssh.*" })
+  end, { "mysql.*", "ssh.*", "inventory.*", "secret.*" })
 end
 
 -- Prints the server's pid, the number of servers, and the names that its service may have.
@@ -119,7 +121,7 @@ function probe.host(server, options)
     end
     server.has_keepalived = status and status.running and virtual[1] ~= nil
     return virtual
-  end, { "ssh.*", "keepalived.*" })
+  end, { "ssh.*", "keepalived.*", "inventory.*", "secret.*" })
 end
 
 return probe

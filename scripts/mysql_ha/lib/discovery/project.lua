@@ -10,7 +10,7 @@ local project = {}
 ---@param value string|integer|boolean
 ---@return string
 local function assignment(name, value)
-  if value == true then return name .. "=True" end
+  if type(value) == "boolean" then return name .. (value and "=True" or "=False") end
   local is_plain = type(value) == "number" or tostring(value):find("^[%w_@/.:+~-]+$")
     and not (name == "mysql_user" and tonumber(value))
   return name .. "=" .. (is_plain and tostring(value) or ('"' .. tostring(value):gsub('[\\"]', "\\%0") .. '"'))
@@ -93,14 +93,18 @@ end
 ---@param options mysql_ha.DiscoverOptions
 ---@return { name: string, text: string }[]
 function project.files(servers, options)
-  -- A login path or an option file may have another default port.
-  local needs_port = options.variables.mysql_login_path or options.variables.mysql_defaults_file
   local hosts = list.map(servers, function(server)
     local address, known_as = server.address, server.known_as or server.address
-    return { name = server.name, variables = { address = address.host, mysql_service = server.service,
+    local login = server.login or {}
+    -- A login path or an option file may have another default port.
+    local needs_port = options.variables.mysql_login_path or options.variables.mysql_defaults_file
+      or login.mysql_login_path or login.mysql_defaults_file
+    local variables = { address = address.host, mysql_service = server.service,
       mysql_source = relay_of(server), mysql_port = (needs_port or address.port ~= 3306) and address.port or nil,
       mysql_replication_address = known_as.host ~= address.host and known_as.host or nil,
-      mysql_replication_port = known_as.port ~= address.port and known_as.port or nil } }
+      mysql_replication_port = known_as.port ~= address.port and known_as.port or nil }
+    for name, value in pairs(login) do variables[name] = value end
+    return { name = server.name, variables = variables }
   end)
   return { { name = "hosts.ini", text = project.inventory(hosts, options.variables) },
     { name = "site.lua", text = site(servers, options) },

@@ -95,12 +95,14 @@ end
 function Search:follow(routes)
   local count = #self.servers
   routes = list.filter(routes, function(way) return not self.options.skipped[way.host] end)
+  local logins, typed = self.options.logins, {}
+  for _, way in ipairs(routes) do typed[way] = logins and logins:typed_password(way) end
   ops.each(routes, {}, function(way)
     if self.answers[text_of(way)] then return end
     local answer = { failure = { message = "that is no host name" } }
     self.answers[text_of(way)] = answer
     if arguments.is_host(way.host) then
-      answer.server, answer.failure = probe.server(way, self.options, self.password)
+      answer.server, answer.failure = probe.server(way, self.options, self.password or typed[way])
     end
   end)
   for _, way in ipairs(routes) do

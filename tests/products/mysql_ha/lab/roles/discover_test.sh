@@ -36,6 +36,21 @@ exits 0 "status in that project, without db3"
 mentions "└─ 10.93.0.13:3306 (server_id 3)  not listed"
 mentions "Not listed: 10.93.0.13:3306 (server_id 3) replicates from db1. No procedure checks or moves it; add it to the servers of the inventory."
 
+# db2 has another name in the inventory, db1 has another login there, and db3 is not in it.
+q db1 "CREATE USER other IDENTIFIED BY 'lab-other'; GRANT ALL ON *.* TO other"
+sed 's/^db2 /second /; /^db1 /s/$/ mysql_user=other mysql_password=env:OTHER/' hosts.ini >known.ini
+export OTHER=lab-other
+run run -i known.ini mysql_ha.discover second --ssh
+exits 0 "with the logins of an inventory"
+mentions "db1 address=10.93.0.11 mysql_password=env:OTHER mysql_service=mysql mysql_user=other"
+mentions "db3 address=10.93.0.13 mysql_password=env:LAB_HA_ADMIN_PASSWORD mysql_service=mysql mysql_user=admin"
+mentions "known.ini mysql_ha.discover second --ssh --write mysql-cluster"
+run run -i known.ini mysql_ha.discover second --ssh --write known
+run run --project known/opshost.toml mysql_ha.status
+exits 0 "status in the new project"
+OTHER=wrong run run -i known.ini mysql_ha.discover db1 "${ADMIN[@]}"
+exits 0 "options replace those logins"
+
 on_replica db2 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
 run run mysql_ha.verify
 exits 2 "verify in that project"
