@@ -7,7 +7,7 @@ local groups, member = require "mysql_ha.lib.group", require "mysql_ha.lib.membe
 local methods, replication = require "mysql_ha.lib.seed.methods", require "mysql_ha.lib.replication"
 local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
 local events, xa = require "mysql_ha.lib.events", require "mysql_ha.lib.seed.xa"
-local ring = require "mysql_ha.lib.ring"
+local donors, ring = require "mysql_ha.internal.donors", require "mysql_ha.lib.ring"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
 ---@class mysql_ha.Rebuild
@@ -17,6 +17,7 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 ---@field allow_stall boolean
 ---@field primary string
 ---@field from string  the name of the donor
+---@field named_donor string?  " --from NAME" if the operator has chosen it; a command for another attempt repeats that
 ---@field version string  of the donor
 ---@field target_version string?  nil: the target is down
 ---@field channel table?  the target's replication settings
@@ -44,20 +45,19 @@ local MARGIN = 1.1
 ---@param p table
 ---@return string
 local function choose_donor(ctx, servers, survey, p)
-  -- The copy would inherit a donor's errant transactions, and would lack the rows that its filters have dropped.
-  local donors = list.filter(survey.members, function(one)
-    local status = one.source == survey.primary and one.status
-    return one.name ~= p.target and status and status.io == "running" and status.applier == "running"
-      and not one.error and one.errant == "" and #one.filters == 0 and status.delay == 0
-      and (status.lag or math.huge) <= settings.max_lag and not data.was_filtered(servers:get(one.name))
+  local names = list.filter(donors.up_to_date(survey), function(name)
+    return name ~= p.target and not data.was_filtered(servers:get(name))
   end)
-  local names = list.map(donors, function(one) return one.name end)
-  names[#names + 1] = survey.primary
-  if p.from and not list.contains(names, p.from) then
+  if p.from and p.from ~= survey.primary and not list.contains(names, p.from) then
+    names[#names + 1] = survey.primary
     ctx:refuse(("%s is not an up-to-date replica of the primary; --from can be %s"):format(p.from, table.concat(names,
       " or ")))
   end
-  return p.from or names[1]
+  if p.from then return p.from end
+  for _, name in ipairs(names) do
+    if not donors.skips_errors(servers:get(name)) then return name end
+  end
+  return survey.primary
 end
 
 ---@param ctx ops.procedure.Context
@@ -248,7 +248,8 @@ local function replicates(ctx, job)
     ctx:found(("the copy on %s lacks an XA transaction that was prepared when the dump began: %s. A copy of files has "
       .. "no such gap. To try again, run `%s`"):format(target.name,
       stopped_at and stopped_at.message or lacking,
-      servers:command("rebuild --target " .. target.name .. (job.allow_stall and " --allow-stall" or ""))))
+      servers:command("rebuild --target " .. target.name .. (job.named_donor or "")
+        .. (job.allow_stall and " --allow-stall" or ""))))
   end
   return not stopped_at and not lacking
 end
@@ -287,6 +288,7 @@ return procedure.define {
     assumptions:require(ctx, servers, { "supported", "identity" })
     local job = ctx:fact("servers", function() return inspect(ctx, servers, p) end)
     job.servers, job.target, job.donor, job.allow_stall = servers, target, servers:get(job.from), p.allow_stall
+    job.named_donor = p.from and " --from " .. p.from
     -- Otherwise a wrong login would show only after the target's data has been replaced.
     ctx:require("the replication account works", function()
       return replication.can_log_in(job.donor, target, job.channel or replication.usual_settings(servers))
@@ -295,6 +297,10 @@ return procedure.define {
     local choice = ctx:fact("method", function() return choose_method(ctx, job, p.method) end)
     ctx:log(("%s is seeded from %s by %s%s"):format(target.name, job.donor.name, choice.name,
       choice.skipped and "; " .. choice.skipped or ""))
+    if not p.from and job.from ~= job.primary then
+      ctx:log(("The rows of %s are not compared with those of %s. If replicas may differ, first run `%s`, or use "
+        .. "--from %s"):format(job.from, job.primary, servers:command "verify", job.primary))
+    end
     if job.is_delay_inherited then
       ctx:log(("%s gets the delay of %d s from the journal of an interrupted rebuild. If it should have none, set "
         .. "MASTER_DELAY or SOURCE_DELAY to 0 there after this run"):format(target.name, job.delay))

@@ -2,6 +2,7 @@
 -- compares the rows of the replicas with the primary's. Exit code 2: something differs, or was not compared.
 local data, list, ops = require "data", require "ops.list", require "ops"
 local compare, groups = require "mysql_ha.lib.verify.comparison", require "mysql_ha.lib.group"
+local donors = require "mysql_ha.internal.donors"
 local printable = require("mysql_ha.lib.report").printable
 
 local USAGE = "use [--servers HOSTS] [--databases A,B | --tables DB.A,DB.B] [--chunk-rows N] [--json]"
@@ -38,6 +39,13 @@ end)
 local group = groups.of_arguments(given.servers and { "--servers", given.servers } or {})
 local result = compare(group, scope)
 
+-- Without --from, a rebuild may copy a replica that has the same damage, or damage in a table that was not compared.
+local different = list.filter(result.replicas, function(replica) return replica.different[1] ~= nil end)
+local donor = different[1] and not scope.databases and donors.verified(group:survey(), result) or result.primary
+for _, replica in ipairs(different) do
+  replica.rebuild = group:command(("rebuild --target %s --from %s"):format(replica.name, donor))
+end
+
 ---@param replica mysql_ha.ReplicaResult
 local function show(replica)
   local verdict = replica.different[1] and "differs from" or replica.not_compared[1] and "is not fully compared with"
@@ -53,7 +61,7 @@ local function show(replica)
   end
   if replica.different[1] then
     print(("If the data of %s is right, replace that of %s with `%s`"):format(result.primary, replica.name,
-      group:command("rebuild --target " .. replica.name)))
+      replica.rebuild))
   end
 end
 

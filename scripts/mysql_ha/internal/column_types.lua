@@ -16,6 +16,16 @@ function column_types.normalised(text)
   return ({ ["year(4)"] = "year", geomcollection = "geometrycollection" })[text] or text
 end
 
+--- The number of members of an ENUM; nil for another type.
+---@param text string?  COLUMN_TYPE
+---@return integer?
+function column_types.enum_size(text)
+  local members = (text or ""):match("^enum%(('.*')%)$")
+  -- The server doubles a quote in a member, so only the commas between members remain.
+  local commas = members and members:gsub("'[^']*'", "")
+  return commas and not commas:find("[^,]") and #commas + 1 or nil
+end
+
 ---@param server mysql_ha.Server
 ---@param of { database: string, name: string }
 ---@return table<string, string?>  by the name of the column

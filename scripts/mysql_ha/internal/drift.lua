@@ -139,6 +139,11 @@ local function clause(name, member, other)
     lacking ~= "" and "without " .. lacking or "")
 end
 
+--- Whether a server has skipped replication errors, or is set to.
+---@param member mysql_ha.Member
+---@return boolean
+function drift.may_lack_rows(member) return (member.skipped_errors or 0) > 0 or skipping(member) ~= nil end
+
 --- Evidence that a server has skipped replication errors since its start.
 ---@param member mysql_ha.Member
 ---@return string?  a clause

@@ -76,8 +76,12 @@ function M.run(ctx, servers, server, source, rebuild)
     },
     while_saving = function(_, _, save) member.as_administrator(ctx, server, "copies", save) end,
     unequal = function(_, _, _, name)
+      -- Another replica may have the same difference, so the donor is the server that the table was compared with.
+      local command = rebuild:gsub("%.rebuild %-%-target %S+", function(words)
+        return ("%s --from %s"):format(words, source.name)
+      end)
       ctx:found(("%s could not be verified as equal on %s and %s: it differs, is being written to, or is too large. "
-        .. "Compare it with pt-table-checksum, or run `%s`"):format(name, server.name, source.name, rebuild))
+        .. "Compare it with pt-table-checksum, or run `%s`"):format(name, server.name, source.name, command))
     end,
     escalate = function(_, _, state, why)
       is_repaired = false

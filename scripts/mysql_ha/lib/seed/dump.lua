@@ -128,7 +128,8 @@ function M.seed(ctx, job)
   if losses then
     ctx:found(("%s is not an exact copy of %s: %s. Its applier can stop at these rows, and a failover to it would keep "
       .. "the changes. For an exact copy, run `%s`"):format(target.name, job.donor.name, losses, job.servers:command(
-      ("rebuild --target %s --method %s"):format(target.name, job.donor:is_mariadb() and "mariadb-backup" or "clone"))))
+      ("rebuild --target %s%s --method %s"):format(target.name, job.named_donor or "",
+        job.donor:is_mariadb() and "mariadb-backup" or "clone"))))
   end
 end
 

@@ -23,6 +23,7 @@ local FAILURES = { "mysql.*", "ssh.*", "wait.timeout" }
 ---@field equal integer  tables
 ---@field rows number  in these
 ---@field different { table: string, text: string, chunks: integer? }[]  with the first difference of each table
+---@field rebuild string?  if it differs: the command that replaces its data. verify.lua sets it
 ---@field not_compared { table: string?, text: string }[]  without `table`: all that are not counted
 
 ---@param one mysql_ha.Compared
@@ -76,19 +77,33 @@ local function read_around(one, read)
   return before, theirs, read(one.primary)
 end
 
+--- Names the first column that differs.
+---@param ours mysql_ha.Column[]
+---@param theirs mysql_ha.Column[]
+---@param primary string
+---@return string
+local function column_difference(ours, theirs, primary)
+  ---@param column mysql_ha.Column?
+  ---@return string
+  local function text(column) return column and (tables.definition { column }:gsub(" $", "")) or "none" end
+  local i = 1
+  while ours[i] and text(ours[i]) == text(theirs[i]) do i = i + 1 end
+  return ("its columns have other names, types or collations: it has %s where %s has %s"):format(text(theirs[i]),
+    primary, text(ours[i]))
+end
+
 ---@param one mysql_ha.Compared
 ---@param of mysql_ha.Table
 ---@return mysql_ha.Outcome
 local function compare_columns(one, of)
-  ---@param server mysql_ha.Server
-  ---@return string
-  local function read(server) return tables.definition(tables.columns(server, of)) end
-  local wanted = tables.definition(of.columns)
-  if read(one.replica) == wanted then return {} end
-  local before, theirs, after = read_around(one, read)
-  if before ~= wanted or after ~= wanted then return { unknown = "it was altered meanwhile" } end
-  return { difference = theirs == "" and "the table is missing"
-    or theirs ~= wanted and "its columns have other names, types or collations" or nil }
+  ---@param columns mysql_ha.Column[]
+  ---@return boolean
+  local function is_same(columns) return tables.definition(columns) == tables.definition(of.columns) end
+  if is_same(tables.columns(one.replica, of)) then return {} end
+  local before, theirs, after = read_around(one, function(server) return tables.columns(server, of) end)
+  if not (is_same(before) and is_same(after)) then return { unknown = "it was altered meanwhile" } end
+  return { difference = not theirs[1] and "the table is missing"
+    or not is_same(theirs) and column_difference(of.columns, theirs, one.primary.name) or nil }
 end
 
 --- The conditions of the chunks. The first and the last one are open, for rows that only a replica has.

@@ -158,17 +158,37 @@ function tables.key_of(of, row)
   return key
 end
 
+local LARGEST_LISTED_ENUM = 1000
+
+--- Servers use no index for < and > on an ENUM, and would read the whole table for each chunk. So this lists numbers.
+---@param column mysql_ha.Column
+---@param operator "="|">"|"<"|"<="
+---@param literal string
+---@return string
+local function comparison(column, operator, literal)
+  local name, size = quoted(column.name), operator ~= "=" and column_types.enum_size(column.full_type)
+  if not size or size > LARGEST_LISTED_ENUM then return ("%s %s %s"):format(name, operator, literal) end
+  -- 0 is the invalid value, which rows may have. No row has size + 1, but with a single possible member MariaDB sorts
+  -- all its rows.
+  local own, numbers = tonumber(literal), {}
+  for number = operator == ">" and own + 1 or 0, operator == ">" and size + 1 or operator == "<" and own - 1 or own do
+    numbers[#numbers + 1] = number
+  end
+  return numbers[1] and ("%s IN (%s)"):format(name, table.concat(numbers, ", ")) or "FALSE"
+end
+
 --- The condition for the rows with this key, after it, or up to it.
 ---@param of mysql_ha.Table
 ---@param operator "="|">"|"<="
 ---@param key mysql_ha.Key
 ---@return string
 function tables.condition(of, operator, key)
-  local condition = ("%s %s %s"):format(quoted(of.key[#key].name), operator, key[#key])
+  local condition = comparison(of.key[#key], operator, key[#key])
   for i = #key - 1, 1, -1 do
-    local name = quoted(of.key[i].name)
-    condition = ("%s = %s AND %s"):format(name, key[i], condition)
-    if operator ~= "=" then condition = ("(%s %s %s OR %s)"):format(name, operator:sub(1, 1), key[i], condition) end
+    condition = ("%s AND %s"):format(comparison(of.key[i], "=", key[i]), condition)
+    if operator ~= "=" then
+      condition = ("(%s OR %s)"):format(comparison(of.key[i], operator == ">" and ">" or "<", key[i]), condition)
+    end
   end
   return condition
 end

@@ -60,16 +60,53 @@ differs digits 'UPDATE digits SET d = 11 WHERE d = 1' 'UPDATE digits SET d = 1 W
   '10 rows, and db1 has 10 with other values'
 differs old 'DELETE FROM old WHERE id = 9' 'INSERT INTO old VALUES (9, 9)' 'where `id` > 6 it has 2 rows, and db1 has 3'
 differs t 'ALTER TABLE t ADD more INT' 'ALTER TABLE t DROP more' 'its columns have other names, types or collations'
+mentions "it has \`more\` int where db1 has none"
+mentions "rebuild --target db2 --from db1"
 secretly db2 'RENAME TABLE t TO u'
 ha verify
 exits 2 "a renamed table"
 prints 'db2 differs from db1: 6 of 7 tables are equal, with 1121 rows
 - app.u: the table is not on db1
 - app.t: the table is missing
-If the data of db1 is right, replace that of db2 with `opshost run mysql_ha.rebuild --target db2`
+If the data of db1 is right, replace that of db2 with `opshost run mysql_ha.rebuild --target db2 --from db3`
 db3 is equal to db1: 7 of 7 tables are equal, with 1122 rows'
 secretly db2 'RENAME TABLE u TO t'
 for host in db1 db2 db3; do same "the GTIDs of $host" "$before" "$(position "$host")"; done
+
+q db1 "CREATE TABLE app.typed (n INT, s VARCHAR(20), d DECIMAL(5,2), e ENUM('a(1)', 'b'), at DATETIME, y YEAR)"
+wait_until in_sync
+for change in 'n INT UNSIGNED/n INT' 's VARCHAR(200)/s VARCHAR(20)' 'd DECIMAL(12,2)/d DECIMAL(5,2)' \
+  "e ENUM('a(2)', 'b')/e ENUM('a(1)', 'b')" 'at DATETIME(6)/at DATETIME'; do
+  differs typed "ALTER TABLE typed MODIFY ${change%/*}" "ALTER TABLE typed MODIFY ${change#*/}" \
+    "its columns have other names, types or collations: it has \`${change%% *}\` "
+done
+secretly db2 'ALTER TABLE typed MODIFY n INT(5)'
+ha verify --tables app.typed
+exits 0 "another display width"
+
+# The key has the invalid value 0, a member that looks like a number, and members with a quote and a comma.
+q db1 "USE app; SET sql_mode = ''; DROP TABLE typed;
+  CREATE TABLE listed (k ENUM('z', '3', 'it''s', ''','''), id INT, v INT, PRIMARY KEY (k, id));
+  INSERT INTO listed SELECT a.d % 5, a.d + 10 * b.d + 100 * c.d + 1000 * e.d, 0 FROM digits a, digits b, digits c, digits e;
+  ANALYZE TABLE listed" >/dev/null
+wait_until in_sync
+reads() {
+  q db1 "SHOW GLOBAL STATUS WHERE Variable_name IN ('Handler_read_next', 'Handler_read_rnd_next')" |
+    awk '{ n += $2 } END { print n }'
+}
+before=$(reads)
+ha verify --tables app.listed --chunk-rows 50
+exits 0 "a key that begins with an ENUM"
+mentions "db2 is equal to db1: 1 of 1 tables are equal, with 10000 rows"
+count=$(($(reads) - before))
+holds "the primary has read each row about twice: $count" test "$count" -lt 40000
+for k in 0 4; do
+  secretly db2 "UPDATE listed SET v = 1 WHERE id = 500$k"
+  ha verify --tables app.listed --chunk-rows 1500
+  mentions "- app.listed: the row \`k\` = $k AND \`id\` = 500$k has other values"
+  secretly db2 'UPDATE listed SET v = 0'
+done
+q db1 'DROP TABLE app.listed'
 
 q db1 "CREATE TABLE app.wide (id INT PRIMARY KEY, v VARBINARY(20000)); INSERT INTO app.wide VALUES (1, REPEAT('a', 15000))"
 wait_until in_sync
