@@ -273,6 +273,8 @@ module.record("StepOptions", "A step", {
   { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
   { "irreversible", "string", "what no rollback can restore, for the plan page. To refuse the rollback, use"
     .. " ctx:point_of_no_return" },
+  { "skip_if_unplanned", "boolean", "true: the run can do without the step. A run with --as-planned skips it if the"
+    .. " plan has no change of it, instead of stopping" },
   { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."
     .. " An error in its `run`, `done`, `verify` or facts names only the program of a command,"
     .. " but quotes what a program or server answered. The state that `done` and `verify` return is recorded and shown",

@@ -8,11 +8,15 @@ local text = native.internal("front/text")
 ---@field modules { name: string, copy: string? }[]  the loaded library modules, and the files that replace them
 ---@field sources { file: string, sha256: string, is_download: boolean? }[]
 ---@field hosts string[]?  since version 2: the selected hosts of the inventory, see plan_hosts.lua
+---@field skippable string[]?  the paths of the steps with `skip_if_unplanned` that have a change in the plan
 
 ---@return inputs.Planned
 return function()
   local planned, loaded = native.internal("inputs/sources").planned, native.globals.package.loaded
+  local notes, changing = native.internal("plan/notes").steps, native.internal("procedure/planned").changing
+  local skippable = text.map(text.keys(changing), function(path) return (notes[path] or {}).is_skippable and path end)
   return {
+    skippable = skippable[1] and skippable or nil,
     site = native.internal("site/file").identity() or false,
     modules = text.map(text.keys(native.built_in_paths()), function(name)
       local script = loaded[name] and native.find_script(name)

@@ -505,7 +505,19 @@ local function may_have_hooks(name, options)
     and native.group_ended(frames.path("site: instead of " .. (options.key or name)))
 end
 
+-- Plans of earlier versions list no such steps, so their runs skip all of them.
+local function is_unplanned(path)
+  local plan = native.saved_plan_inputs()
+  for _, planned in ipairs(plan and plan.inputs.skippable or {}) do
+    if planned == path then return false end
+  end
+  return plan ~= nil or run.options.as_planned ~= nil
+end
+
 function steps.step(name, options)
+  if options.skip_if_unplanned and run.mode ~= "plan" and is_unplanned(frames.path(options.key or name)) then
+    options.done, options.verify = function() return true, "the saved plan has no change of it" end, nil
+  end
   if not may_have_hooks(name, options) then return steps.without_hooks(name, options) end
   return steps.hooked(name, options, function(own) return steps.without_hooks(name, own) end)
 end
