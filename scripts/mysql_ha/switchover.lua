@@ -9,12 +9,16 @@ local replication, semi_sync = require "mysql_ha.lib.replication", require "mysq
 local transactions, writes = require "mysql_ha.lib.transactions", require "mysql_ha.lib.writes"
 local readiness, stall = require "mysql_ha.lib.checks.readiness", require "mysql_ha.lib.checks.stall"
 local merge, sessions = require("ops.table").merge, require "mysql_ha.lib.sessions"
+local log_rotation, list = require "mysql_ha.internal.log_rotation", require "ops.list"
 local param = procedure.param
 
 ---@class mysql_ha.Switchover: mysql_ha.Promotion  The first of its replicas is the old primary.
 ---@field id string  the server_id of the old primary
 ---@field events string[]
 ---@field scheduler string
+---@field damage string?  the new primary has skipped replication errors
+---@field differences string[]?  of its settings
+---@field rotates boolean?  true: its binary log is rotated before the outage
 
 local ASSUMED = { "supported", "identity", "switchover privileges", "gtid", "login", "persisted" }
 
@@ -31,6 +35,8 @@ local function decide(ctx, group, p)
   chosen.id = tostring(old:value "@@server_id")
   chosen.events, chosen.scheduler = events.enabled(old), old:value "@@GLOBAL.event_scheduler"
   readiness.require(ctx, group, chosen)
+  local replicas = list.map(chosen.replicas, function(name) return group:get(name) end)
+  chosen.rotates = log_rotation.is_due(group:get(chosen.new), replicas) or nil
   return chosen
 end
 
@@ -55,6 +61,15 @@ local function decide_again(ctx, group, roles, p)
   if not can_move then ctx:refuse(seen) end
 end
 
+---@param roles mysql_ha.Switchover
+---@return string[]  what clients may notice of the new primary
+local function warnings(roles)
+  local differences = roles.differences or {}
+  return list.map(roles.damage and { roles.damage, unpack(differences) } or differences, function(clause)
+    return "Warning: " .. clause
+  end)
+end
+
 --- Checks everything that can be checked while the old primary still takes writes.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
@@ -70,6 +85,7 @@ local function check(ctx, group, p)
   end)
   -- The clients move only after the point of no return. A failure there would leave them on a read-only server.
   ctx:require("the clients can move", function() return clients.can_move(group, group:get(roles.new)) end)
+  for _, warning in ipairs(warnings(roles)) do ctx:log(warning .. ".") end
   return roles, is_fresh
 end
 
@@ -151,7 +167,9 @@ end
 ---@param roles mysql_ha.Switchover
 local function promote(ctx, group, roles)
   local new = group:get(roles.new)
-  ctx:point_of_no_return("promotion", new.name .. " may have taken writes; the way back is another switchover")
+  -- A plan omits ctx:log, so it shows the warnings here.
+  ctx:point_of_no_return("promotion", table.concat({ new.name .. " may have taken writes; the way back is another "
+    .. "switchover", unpack(ctx.planning and warnings(roles) or {}) }, ". "))
   promotion.finish(ctx, group, roles, function()
     -- If the old primary has died since the last comparison, continue: an error here would leave no primary.
     return ops.try(function() return lacks(group, roles) end, { "mysql.*" }) or ""
@@ -163,6 +181,10 @@ local function promote(ctx, group, roles)
   if errant ~= "" then
     ctx:found(("%s has written %s after the switchover. Save that with `%s`"):format(roles.old, errant,
       group:command("rejoin --target " .. roles.old)))
+  end
+  if roles.damage then
+    ctx:found(("the new primary %s. Compare them with those of %s: `%s`"):format(roles.damage, roles.old,
+      group:command "verify"))
   end
 end
 
@@ -194,6 +216,7 @@ end
 ---@return { old: string, new: string }?  nil: it was given up
 local function attempt(ctx, group, p)
   local roles, is_fresh = check(ctx, group, p)
+  if roles.rotates then log_rotation.rotate(ctx, group:get(roles.new), group:get(roles.old)) end
   local _, failure = ctx:try("outage", function() hand_over(ctx, group, roles, p, is_fresh) end,
     { "procedure.require", unpack(groups.FAILURES) })
   return promotion.with_advice(ctx, group, function()
@@ -208,7 +231,7 @@ return procedure.define {
   forbid_skips = "two servers could accept writes",
   params = {
     servers = groups.PARAM,
-    to = param.string { optional = true, doc = "the new primary; default: the suitable replica with the least lag" },
+    to = param.string { optional = true, doc = "the new primary; default: the most suitable replica" },
     max_outage = param.duration { default = "10s", doc = "after this time without writes, the old primary reopens" },
     allow_older = param.boolean { default = false, doc = "the old primary may have an older version, in an upgrade" },
     resumable = param.boolean { default = false, doc = "if it is given up, fail, so that a resume tries again" },

@@ -1,6 +1,7 @@
 -- How a server's settings would change the service if it became the primary, and whether it has skipped replication
 -- errors. A pure function of the facts. A fact that is missing gives no result.
-local list, topology = require "ops.list", require "mysql_ha.lib.decision.topology"
+local list, preference = require "ops.list", require "mysql_ha.lib.decision.preference"
+local topology = require "mysql_ha.lib.decision.topology"
 
 local drift = {}
 
@@ -17,7 +18,7 @@ local drift = {}
 ---@field is_versioned boolean?  its default differs between release series
 ---@field compared string?  the fact that is compared in its place, if the server has reported that
 
---- More than all rules together: such a server can lose rows at any time, and MySQL does not count those.
+--- More than all rules together: such a server can lose rows at any time, and not every skip is counted.
 local SKIPS_ERRORS = 100
 
 ---@param value string
@@ -174,6 +175,39 @@ function drift.of(view, member, old)
     if other then
       table.insert(found.differences, clause(rule.name, member, other))
       found.weight = found.weight + (counts and rule.weight or 0)
+    end
+  end
+  return found
+end
+
+--- The finding about a replica that has skipped errors. It stops no procedure, because other replicas may be intact.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@return mysql_ha.Finding?
+function drift.finding(view, member)
+  local damage = view.roles.primary and member ~= view.roles.primary and drift.damage(member)
+  if not damage then return nil end
+  local command = view:command "verify"
+  return { server = member.name, command = command, is_warning = true, text = drift.with_cure(damage, command) }
+end
+
+---@param damage string
+---@param command string  that of `verify`
+---@return string
+function drift.with_cure(damage, command)
+  return ("%s. Compare them with `%s`. Then remove that setting and restart the server, which resets the count")
+    :format(damage, command)
+end
+
+--- The differences of the replicas that may become the primary. They are no findings: the cluster works.
+---@param view mysql_ha.View
+---@return { server: string, text: string }[]
+function drift.warnings(view)
+  local found, primary = {}, view.roles.primary
+  for _, member in ipairs(primary and view:others(primary) or {}) do
+    local may_be_promoted = not preference.objection(member) and not (member.replica and member.replica.delay > 0)
+    for _, text in ipairs(may_be_promoted and drift.of(view, member, primary).differences or {}) do
+      found[#found + 1] = { server = member.name, text = text }
     end
   end
   return found

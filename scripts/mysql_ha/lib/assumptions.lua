@@ -9,6 +9,7 @@ local events, login = require "mysql_ha.lib.events", require "mysql_ha.lib.login
 local memory_tables, privileges = require "mysql_ha.lib.checks.memory_tables", require "mysql_ha.lib.checks.privileges"
 local catch_up, sessions = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.sessions"
 local option_files, shape = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.checks.shape"
+local drift, drift_evidence = require "mysql_ha.internal.drift", require "mysql_ha.internal.drift_evidence"
 local settings = require("mysql_ha.library").settings
 
 ---@param group mysql_ha.Group
@@ -170,6 +171,14 @@ return doctor.declare("mysql_ha", {
     check = cured_by_prepare(function(member)
       return not promotion.filter_of(member), promotion.filter_of(member)
     end) },
+  { id = "skipped errors", text = "No replica has skipped a replication error since its start.",
+    subjects = function(group)
+      return list.filter(members(group), function(one) return one.version ~= nil and not one.writable end)
+    end,
+    check = function(member, group)
+      local damage = drift_evidence.damage(group:get(member.name), member.version)
+      return not damage, damage and drift.with_cure(damage, group:command "verify") or "none is counted"
+    end },
   -- Any server may become the primary. If it refuses the account, it has no replicas after its promotion.
   { id = "login", text = "The replication account can log in to each server.",
     subjects = function(group) return settings.replication.check_login and answering(group) or {} end,

@@ -2,7 +2,7 @@
 local drift, merge = require "mysql_ha.internal.drift", require("ops.table").merge
 local t, topology = require "testing", require "mysql_ha.lib.decision.topology"
 
-local USUAL = { time_zone = "SYSTEM (UTC)", utc_offsets = "0,0", sql_mode = "STRICT_TRANS_TABLES,NO_ZERO_DATE",
+local USUAL = { time_zone = "SYSTEM/UTC", utc_offsets = "0,0", sql_mode = "STRICT_TRANS_TABLES,NO_ZERO_DATE",
   collation_server = "utf8mb4_general_ci", sync_binlog = "1", innodb_flush_log_at_trx_commit = "1",
   max_connections = "1000", slave_skip_errors = "OFF", slave_exec_mode = "STRICT" }
 local DEAD, NONE = "dead", { differences = {}, weight = 0 }
@@ -21,7 +21,7 @@ t.test("each difference from the primary is named", function()
   t.equal(of_db2 { {}, {}, { max_connections = "5000" } }, NONE)
   t.equal(of_db2 { {}, { time_zone = "+08:00", utc_offsets = "480,480", sql_mode = "ANSI_QUOTES,NO_ZERO_DATE",
     sync_binlog = "1000", max_connections = "20" } }, { weight = 13, differences = {
-    "db2 has time_zone=+08:00 (db1 has SYSTEM (UTC))",
+    "db2 has time_zone=+08:00 (db1 has SYSTEM/UTC)",
     "db2 has another sql_mode than db1 (with ANSI_QUOTES; without STRICT_TRANS_TABLES)",
     "db2 has sync_binlog=1000 (db1 has 1)", "db2 has max_connections=20 (db1 has 1000)" } })
 end)

@@ -1,8 +1,30 @@
 -- Which replica takes over from a healthy primary.
 local list, preference = require "ops.list", require "mysql_ha.lib.decision.preference"
 local rejoin, topology = require "mysql_ha.lib.decision.rejoin", require "mysql_ha.lib.decision.topology"
+local drift, transactions = require "mysql_ha.internal.drift", require "mysql_ha.lib.transactions"
 
 local switchover = {}
+
+--- An estimate for a replica's applier. Smaller differences are noise, because the servers are not read at one instant.
+local TRANSACTIONS_PER_SECOND = 1000
+
+--- The whole seconds that a replica needs to catch up. Its lag alone would not do: that is 0 while a slow link keeps
+--- its relay log empty.
+---@param member mysql_ha.Member
+---@param old mysql_ha.Member
+---@return integer
+local function seconds_behind(member, old)
+  local count, lacking, is_counted = 0, transactions.lacking(old.executed, "", member.executed), {}
+  for part in lacking:gmatch("[^,]+") do
+    local domain = part:match("^(%d+)%-%d+%-%d+$")
+    if domain and not is_counted[domain] then
+      is_counted[domain] = true
+      count = count + transactions.last_in(old.executed, domain) - transactions.last_in(member.executed, domain)
+    end
+    for first, last in part:gmatch(":(%d+)%-?(%d*)") do count = count + (tonumber(last) or first) - first + 1 end
+  end
+  return math.max(member.replica.lag or 0, math.floor(count / TRANSACTIONS_PER_SECOND))
+end
 
 ---@param view mysql_ha.View
 ---@param member mysql_ha.Member
@@ -51,7 +73,8 @@ end
 
 ---@param view mysql_ha.View
 ---@param request mysql_ha.Request
----@return { old: string, new: string, replicas: string[], sources: table<string, table>, is_pair: boolean? }?
+---@return { old: string, new: string, replicas: string[], sources: table<string, table>, is_pair: boolean?,
+---  damage: string?, differences: string[]? }?
 ---@return mysql_ha.Finding? refusal
 function switchover.decide(view, request)
   -- A replica that lags, is stopped or has errant transactions could prolong the outage, or fail to follow afterwards.
@@ -69,8 +92,9 @@ function switchover.decide(view, request)
     obstacles[#obstacles + 1] = why
     return not why
   end), function(member)
-    return { not view.settings.keepalived or member.has_keepalived ~= false, not member.has_filters,
-      preference.rank(member, old), -(member.replica.lag or 0) }
+    local found = drift.of(view, member, old)
+    return { not view.settings.keepalived or member.has_keepalived ~= false, not found.damage, not member.has_filters,
+      preference.rank(member, old), -found.weight, -seconds_behind(member, old) }
   end)
   if not new then
     return nil, view:finding(nil, "no switchover is possible: "
@@ -92,8 +116,10 @@ function switchover.decide(view, request)
   -- acknowledge, so that its commits would hang.
   local required = old.semi_sync and old.semi_sync.primary_enabled and old.semi_sync.required or 1
   for _, name in ipairs(#replicas < required and chained or {}) do replicas[#replicas + 1] = name end
+  local found = drift.of(view, new, old)
   return { old = old.name, new = new.name, replicas = replicas, sources = sources,
-    is_pair = view:partner(old) == new or nil }
+    is_pair = view:partner(old) == new or nil, damage = found.damage,
+    differences = found.differences[1] and found.differences or nil }
 end
 
 return switchover

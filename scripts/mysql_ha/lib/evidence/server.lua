@@ -1,7 +1,7 @@
--- What a server that answers shows beyond its replication: its sessions, its databases, and the start of its log.
+-- What a server that answers shows beyond replication: its sessions, databases, variables, and the start of its log.
 local list, mysql, ops = require "ops.list", require "mysql", require "ops"
 local sessions, transactions = require "mysql_ha.lib.evidence.sessions", require "mysql_ha.lib.transactions"
-local settings = require("mysql_ha.library").settings
+local drift_evidence, settings = require "mysql_ha.internal.drift_evidence", require("mysql_ha.library").settings
 
 --- A rebuild creates this schema before it deletes data, and drops it when the data is complete.
 local REBUILDING = "opshost_rebuilding"
@@ -121,6 +121,7 @@ return function(server, member, seen)
   else
     member.purged = own.purged and mysql.gtid_union(own.purged, "")
   end
+  drift_evidence.read(query, member)
   member.unread = member.unread or seen.error and not member.disk
     and ("%s cannot be checked completely: %s"):format(member.name, seen.error.message) or nil
   local databases = list.filter(names, function(name) return not list.contains(NOT_OF_APPLICATIONS, name) end)

@@ -39,6 +39,34 @@ t.test("the rules choose among equal replicas", function()
   end
 end)
 
+t.test("a switchover ranks by skipped errors, then the rules, then the settings, then the time to catch up", function()
+  local usual, small = { max_connections = "1000" }, { max_connections = "20" }
+  local function chosen(change)
+    local facts = survey.facts(space.build(space.parse("MySQL, " .. UP)))
+    for _, member in ipairs(facts.members) do member.variables = usual end
+    change(facts.members[2], facts.members[3])
+    return decide(facts, { lossless = true, max_lag = 30 }, SWITCHOVER).action.new
+  end
+  t.equal(chosen(function(db2, db3) db2.skipped_errors, db2.promotion, db3.promotion = 1, "prefer", "avoid" end), "db3")
+  t.equal(chosen(function(_, db3) db3.variables, db3.promotion = small, "prefer" end), "db3")
+  t.equal(chosen(function(db2, db3) db2.variables, db3.replica.lag = small, 3 end), "db3")
+  t.equal(chosen(function(db2) db2.replica.lag = 1 end), "db3")
+end)
+
+t.test("a replica that a slow link holds back is not the soonest, although its lag is 0", function()
+  for product, set in pairs { MySQL = "%s:1-%d", MariaDB = "0-%s-%d" } do
+    for behind, expected in pairs { [20] = "db2", [5000] = "db3" } do
+      local facts = survey.facts(space.build(space.parse(product .. ", " .. UP)))
+      for i, member in ipairs(facts.members) do
+        member.executed = set:format(facts.members[1].origin, i == 2 and 9000 - behind or 9000)
+        member.received, member.logged = member.executed, member.logged and member.executed
+        if member.replica and member.replica.applied then member.replica.applied = member.executed end
+      end
+      t.equal(decide(facts, { lossless = true, max_lag = 30 }, SWITCHOVER).action.new, expected)
+    end
+  end
+end)
+
 t.test("only a failover can overrule an exclusion, with --to", function()
   t.equal(choice(UP, { db2 = NEVER }, { procedure = "switchover", to = "db2" }), "no switchover is possible: db2 has "
     .. "mysql_promotion=never. See the servers with `opshost run mysql_ha.status`")
