@@ -1,6 +1,7 @@
 -- opshost run mysql_ha.doctor [--servers HOSTS]: checks that a switchover and a failover would work.
 -- Exit code 2: something differs or is unknown. Changes nothing.
 local assumptions, groups, ops = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group", require "ops"
+local report = require "mysql_ha.lib.report"
 
 local group = groups.of_arguments(ops.args)
 for _, server in ipairs(group.servers) do
@@ -16,5 +17,8 @@ for _, server in ipairs(group.servers) do
   end
 end
 for _, note in ipairs(require("mysql_ha.internal.timeouts").notes(group)) do print(note) end
+for _, warning in ipairs(group:survey().primary and report.read(group).warnings or {}) do
+  print(report.printable(("Warning: %s."):format(warning.text)))
+end
 assumptions:doctor(group)
 print(("Next: `%s`"):format(group:command("switchover"):gsub("^opshost run", "opshost plan")))

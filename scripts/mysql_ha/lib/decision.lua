@@ -15,7 +15,7 @@
 --   decision/switchover.lua   which replica takes over from a healthy primary
 local health, roles = require "mysql_ha.lib.decision.health", require "mysql_ha.lib.decision.roles"
 local errant, topology = require "mysql_ha.lib.decision.errant", require "mysql_ha.lib.decision.topology"
-local pair = require "mysql_ha.lib.decision.pair"
+local drift, pair = require "mysql_ha.internal.drift", require "mysql_ha.lib.decision.pair"
 
 local RULES = {
   declare_harmless = errant.decide,
@@ -111,6 +111,7 @@ local RULES = {
 ---@class mysql_ha.Decision
 ---@field primary string?  the server that takes the writes
 ---@field findings mysql_ha.Finding[]  the most urgent one first
+---@field warnings { server: string, text: string }[]?  without a request: the differing settings of replicas
 ---@field refusal mysql_ha.Finding?  why the requested procedure must not act
 ---@field action table?  what it does otherwise; see the file of its rules
 
@@ -136,6 +137,7 @@ function decision.decide(facts, settings, request)
   local view = view_of(facts, settings, request)
   view.findings = health.findings(view)
   local result = { primary = view.roles.primary and view.roles.primary.name, findings = view.findings }
+  result.warnings = not request and drift.warnings(view) or nil
   if request then result.action, result.refusal = RULES[request.procedure](view, request) end
   return result
 end

@@ -32,6 +32,7 @@ function report.read(group)
         and ops.try(function() return writes.blockers(group:get(member.name)) end, { "mysql.*" }) or {}) }
   end), function(one) return one.value end)
   return { primary = result.primary, writable = data.list(survey.writable), healthy = #result.findings == 0,
+    warnings = result.warnings[1] and data.list(result.warnings) or nil,
     servers = servers, findings = data.list(result.findings), unchecked = data.list { without_ssh[1]
       and ("the free disk space of %s, which needs ssh"):format(table.concat(without_ssh, ", ")) } }
 end
@@ -111,6 +112,7 @@ end
 function report.text(state)
   local lines = { "", state.healthy and "Healthy." or nil }
   for _, finding in ipairs(state.findings) do lines[#lines + 1] = "- " .. decision.sentence(finding) end
+  for _, warning in ipairs(state.warnings or {}) do lines[#lines + 1] = ("Warning: %s."):format(warning.text) end
   for _, server in ipairs(state.servers) do
     for _, reader in ipairs(server.unlisted or {}) do
       lines[#lines + 1] = ("Not listed: %s replicates from %s. No procedure checks or moves it; add it to the "

@@ -4,7 +4,7 @@ local list, semi_sync = require "ops.list", require "mysql_ha.lib.semi_sync"
 local failover, rejoin = require "mysql_ha.lib.decision.failover", require "mysql_ha.lib.decision.rejoin"
 local repair, roles = require "mysql_ha.lib.decision.repair", require "mysql_ha.lib.decision.roles"
 local errant, topology = require "mysql_ha.lib.decision.errant", require "mysql_ha.lib.decision.topology"
-local pair = require "mysql_ha.lib.decision.pair"
+local drift, pair = require "mysql_ha.internal.drift", require "mysql_ha.lib.decision.pair"
 
 local health = {}
 
@@ -291,6 +291,7 @@ function health.findings(view)
     end
   end
   for _, member in ipairs(view.up) do
+    add(drift.finding(view, member))
     add(member.unread and { server = member.name, text = member.unread, is_warning = true })
   end
   return found
