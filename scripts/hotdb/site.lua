@@ -161,6 +161,11 @@ site.settings = {
 -- @type secret_names.# string
 site.secret_names = {}
 
+-- Replication filters that are intended, as hotdb.facts prints them: "Replicate_Ignore_Table = hotdb_config.log". With
+-- any other filter that affects the config database, its servers are not in sync.
+-- @type replication_filters.# string
+site.replication_filters = {}
+
 -- Where packages and dumps of the config databases are kept on the hosts. The login has to be able to write there.
 site.work_folder = "/var/tmp/hotdb-upgrade"
 

@@ -1,4 +1,6 @@
 -- Parses the output of the site's commands.
+local sync = require "shared.internal.sync"
+
 local M = {}
 
 --- The roles printed by `dbs`, by port: {["3306"] = "RW"}.
@@ -53,15 +55,7 @@ local function known(value)
 end
 
 --- The filters in a row of SHOW SLAVE STATUS or SHOW MASTER STATUS: a sorted list of "NAME = VALUE"; nil: none.
-function M.filters(fields)
-  local list = {}
-  for name, value in pairs(fields) do
-    local is_filter = name:find("^Replicate_") or name:find("^Binlog_%a+_DB$")
-    if is_filter and type(value) == "string" and known(value) then list[#list + 1] = name .. " = " .. value end
-  end
-  table.sort(list)
-  return list[1] and list
-end
+function M.filters(fields) return sync.filters(fields) end
 
 --- Parses SHOW SLAVE STATUS in vertical form to {from, io, sql, lag, errno, error, connecting, log, position}; nil if
 --- the server does not replicate. `io` and `sql`: whether that thread runs. `lag`: in seconds, nil if the server does

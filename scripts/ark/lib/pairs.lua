@@ -1,48 +1,17 @@
 -- The definition of a healthy database pair, for ark.facts, ark.recover and the guards: both servers answer, exactly
 -- one is writable, and each replicates from the other and is in sync. ark.lib.pair_evidence reads what a status lacks.
-local ops = require "ops"
 local site = require "ark.site"
+local sync = require "shared.internal.sync"
 
 local M = {}
 
 local function name_of(side) return side.container .. " on " .. side.host end
 
-local SYSTEM_SCHEMAS = { mysql = true, sys = true, information_schema = true, performance_schema = true }
-
-local function drops_data(filter)
-  local names = filter:match("^%S*Ignore_DB = (.*)") or filter:match("^%S*Ignore_Table = (.*)")
-  for name in (names or "all"):gmatch("[^,]+") do
-    if not SYSTEM_SCHEMAS[name:match("^%s*([^.]*)")] then
-      return not ops.list.contains(site.replication_filters, filter)
-    end
-  end
-  return false
-end
+local function policy() return { intended = site.replication_filters } end
 
 --- The problem of a side that does not get all changes of its partner, although it is in sync; nil: none. It has the
 --- filters of its own replication, and in `source_filters` those of its primary's binary log.
-function M.filter_problem(side)
-  for _, filters in ipairs { side.replication and side.replication.filters or {}, side.source_filters or {} } do
-    for _, filter in ipairs(filters) do
-      if drops_data(filter) then return ('replicates with the filter "%s"'):format(filter) end
-    end
-  end
-  return nil
-end
-
-local function thread_problem(side)
-  local replication = side.replication
-  if not replication then return "has no replication source" end
-  if replication.errno then
-    return ("does not replicate: error %d, %s"):format(replication.errno, replication.error or "no text")
-  end
-  if replication.connecting then return "does not reach " .. (replication.from or "its partner") end
-  if not replication.io then return "has its I/O thread stopped" end
-  if not replication.sql then return "has its SQL thread stopped" end
-  if not replication.lag then return "does not report its replication lag" end
-  if replication.lag > 0 then return ("is %d s behind"):format(replication.lag) end
-  return side.backlog
-end
+function M.filter_problem(side) return sync.filter_problem(side, policy()) end
 
 --- Whether a replica has applied its source's binary log up to a position.
 M.has_applied = require("shared.replication.state").has_applied
@@ -72,7 +41,7 @@ function M.side_problem(side, partner)
   if not side.container_runs then return side.error or "its container does not run" end
   if side.error then return side.error end
   if not side.server_runs then return "its server does not run" end
-  return M.source_problem(side, partner) or thread_problem(side) or M.filter_problem(side)
+  return M.source_problem(side, partner) or sync.problem(side, policy())
 end
 
 local function with_role(sides, role)

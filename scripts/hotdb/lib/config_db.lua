@@ -2,6 +2,7 @@
 -- other. Where they are and how to log in is in the program's own configuration file. Changes nothing.
 local mysql = require "mysql"
 local ops = require "ops"
+local replicas = require "hotdb.internal.replicas"
 local secret = require "ops.secret"
 local widening = require "hotdb.lib.widening"
 
@@ -235,36 +236,12 @@ function ConfigDb:in_use(manager)
   return nil, "no config database has the position that the node reports (show @@config_master_status)"
 end
 
--- One server may replicate from nobody: the one that the others follow.
-local function problem_of(member, may_lead)
-  if not member.reachable then return "does not answer: " .. member.error.message end
-  if member.error then return "does not report its replication: " .. member.error.message end
-  if #member.replicas == 0 then return not may_lead and "has no replication source" or nil end
-  for _, status in ipairs(member.replicas) do
-    if status.io ~= "running" or status.applier ~= "running" then
-      local failure = status.applier_error or status.io_error
-      return ("does not replicate (receiver %s, applier %s%s)"):format(status.io, status.applier,
-        failure and ": " .. failure.message or "")
-    end
-    if status.lag ~= 0 then return status.lag and status.lag .. " s behind" or "does not report its replication lag" end
-  end
-  return nil
-end
-
 --- Whether all servers have applied what the others wrote. Nodes start and switch only then. Returns a boolean and what
 --- was seen.
 function ConfigDb:is_level()
   if #self.names == 1 and not self.is_copy then return true, "there is one config database" end
   if self.is_group then return group_is_level(self) end
-  local problems, leader = {}, nil
-  for _, member in ipairs(mysql.topology(self.servers).members) do
-    local follows_nobody = member.reachable and member.replicas ~= nil and #member.replicas == 0
-    -- A copy always follows another room.
-    local is_leader = follows_nobody and member.writable and not leader and not self.is_copy
-    if is_leader then leader = member.name end
-    local problem = problem_of(member, is_leader)
-    if problem then problems[#problems + 1] = member.name .. " " .. problem end
-  end
+  local problems = replicas.problems(self)
   if #problems > 0 then return false, table.concat(problems, "; ") end
   return true, table.concat(self.names, " and ") .. (#self.names > 1 and " are in sync" or " is in sync")
 end

@@ -53,7 +53,7 @@ hotdb1: its service port 3323 does not answer
 hotdb1: keepalived.conf: priority is 101 instead of 100
 hotdb2: haNodeHost in server.xml is "10.94.0.41:3326" instead of "10.94.0.41:3325"
 hotdb2: keepalived does not run
-config database: 10.94.0.42:3306 does not replicate (receiver running, applier stopped)
+config database: 10.94.0.42:3306 has its SQL thread stopped
 END
 )" "$(sees)"
 

@@ -28,7 +28,7 @@ refused "two members without downtime" "$(not_met "a majority is left without an
   "without one node 1 of 2 members run; a majority is 2")"
 on hotdb3 'mariadb -e "STOP SLAVE SQL_THREAD"'
 refused "a recovery room that does not replicate" "$(not_met "the config database of the recovery room is that of the center" \
-  "$LAB_HOTDB3:3306 does not replicate (receiver running, applier stopped)")" --downtime
+  "$LAB_HOTDB3:3306 has its SQL thread stopped")" --downtime
 on hotdb3 'mariadb -e "START SLAVE SQL_THREAD"'
 
 component hotdb4 stop

@@ -16,7 +16,7 @@ holds "it says so" grep -qF 'nodes in the center: 2, in the recovery room: 0' "$
 on hotdb3 'mariadb -e "STOP SLAVE SQL_THREAD"'
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 5 "a recovery room that does not replicate"
-holds "it says what" grep -qF "$LAB_HOTDB3:3306 does not replicate (receiver running, applier stopped)" "$TMPDIR/stderr"
+holds "it says what" grep -qF "$LAB_HOTDB3:3306 has its SQL thread stopped" "$TMPDIR/stderr"
 on hotdb3 'mariadb -e "START SLAVE SQL_THREAD"'
 
 procedure plan upgrade.rooms "${upgrade[@]}"
