@@ -7,9 +7,11 @@ local ops = require "ops"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
 local patience = require "ark.lib.patience"
+local relay_log = require "ark.internal.relay_log"
 local site = require "ark.site"
 local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
+local sync = require "shared.internal.sync"
 
 local M = {}
 
@@ -154,7 +156,8 @@ local function level(side)
   local both, seen = M.threads(side)
   local lag = side.replication and side.replication.lag
   if not both then return false, seen end
-  return lag == 0, lag and lag .. " s behind" or "it does not report its replication lag"
+  return not sync.thread_problem(side.replication),
+    lag and lag .. " s behind" or "it does not report its replication lag"
 end
 
 --- Runs START SLAVE also on the side that will write, because each side replicates from the other. `nobody`: the other
@@ -236,20 +239,12 @@ function M.await_level(ctx, world, of)
   return result.seen ~= nil
 end
 
---- Waits until a side has applied what it had received from its dead partner. Applied later, that would overwrite the
---- rows that clients write meanwhile.
-function M.await_relay_log(ctx, world, of)
-  ctx:wait(of.side.container .. " has applied its relay log", function()
-    -- The mark lets recordings without this query replay.
-    local rows, problem = own_server(world, of.side).query("SHOW SLAVE STATUS /* opshost: health check */")
-    if not rows then return false, problem end
-    local status = rows[1] or {}
-    if status.Slave_SQL_Running ~= "Yes" then return true, "its applier does not run" end
-    -- The last transaction may be incomplete, and is then never applied.
-    local state = status.Slave_SQL_Running_State or ""
-    return state:find("read all relay log", 1, true) ~= nil or status.Relay_Master_Log_File == status.Master_Log_File
-      and status.Exec_Master_Log_Pos == status.Read_Master_Log_Pos, state
-  end, { timeout = site.times.database_start })
+--- Waits until a side has applied what it had received from its dead partner, and fails if its applier stops before
+--- that. `starts_applier`: no earlier step has started its replication.
+function M.await_relay_log(ctx, world, of, starts_applier)
+  local name = of.side.container
+  relay_log.apply(ctx, name, own_server(world, of.side),
+    starts_applier and function(statement) M.run_sql(world, name, statement) end or nil)
 end
 
 --- Makes a side writable while the other one is not. `partner_dead`, `levelled`: see M.may_write.
@@ -280,6 +275,7 @@ function M.start(ctx, world, of, writes, partner_dead)
   M.start_server(ctx, world, of)
   M.replicate(ctx, world, of, partner_dead or comes_first(of, writes))
   if not writes then return end
+  if partner_dead then M.await_relay_log(ctx, world, of) end
   local levelled = of.other and not partner_dead and M.await_level(ctx, world, of) or false
   M.open_for_writing(ctx, world, of, partner_dead, levelled)
 end

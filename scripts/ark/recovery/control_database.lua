@@ -135,7 +135,8 @@ local function choose_primary(ctx, pair)
   return ahead == own.name and own or ahead == other.name and other or ask_which_writes(ctx, pair)
 end
 
--- `of`: the side to open first. A side that was silent when the recovery began may be back.
+-- `of`: the side to open first. A side that was silent when the recovery began may be back. `is_early`: the replication
+-- of the pair is not restored yet.
 local function open(ctx, world, of, has_partner, is_early)
   ctx:guard("no other side of " .. of.pair.name .. " writes", function()
     for _, side in ipairs(survey_pair(world, of.pair.name).sides) do
@@ -148,7 +149,7 @@ local function open(ctx, world, of, has_partner, is_early)
     end
     return true, "none is seen writable"
   end, function()
-    if not has_partner then database_steps.await_relay_log(ctx, world, of) end
+    if not has_partner then database_steps.await_relay_log(ctx, world, of, is_early) end
     local levelled = has_partner and not is_early and database_steps.await_level(ctx, world, of)
     database_steps.open_for_writing(ctx, world, of, not has_partner, levelled)
   end)
@@ -184,7 +185,7 @@ end
 local function open_primary(ctx, pair, primary)
   local replica = primary == pair.own and pair.other or pair.own
   local world, of = primary.world(), { pair = { name = pair.name }, side = primary.side, other = replica.side }
-  if replica == pair.own and (pair.is_lost or replica.failure) then return open(ctx, world, of, false) end
+  if replica == pair.own and (pair.is_lost or replica.failure) then return open(ctx, world, of, false, true) end
   pair_recovery.bring_back(ctx, pair, true)
   pair_recovery.replicate(ctx, pair, primary)
   if not pair.other.role then return open(ctx, world, of, false) end

@@ -39,6 +39,10 @@ local function database(server, status)
       ["my 3306 --batch -e SHOW MASTER STATUS /* opshost: health check */"] = function()
         return said(("File\tPosition\nbin.1\t%d\n"):format(server.written or 100))
       end,
+      ["my 3306 --batch -e SHOW SLAVE STATUS /* opshost: health check */"] = function()
+        return said("Slave_SQL_Running\tMaster_Log_File\tRead_Master_Log_Pos\tRelay_Master_Log_File\t"
+          .. ("Exec_Master_Log_Pos\nYes\tbin.1\t100\tbin.1\t%d\n"):format(server.applied or 100))
+      end,
       ["pgrep -x mysqld|mariadbd"] = function() return server.runs and said("12") or DEAD end,
     },
   }
@@ -155,6 +159,13 @@ test("a dead other side: a person said to go on, and its receiver finds nobody",
   t.equal({ own.role, run.said[#run.said] }, { "RW", "did make own writable" })
   own.role = "RO"
   t.equal({ database_steps.may_write(one, of_pair(), false, false) }, { false, "h2/other does not answer" })
+end)
+
+test("with a dead other side, the relay log is applied before the server is opened", function(site)
+  local own = { runs = true, role = "RO", threads = true, connecting = true, applied = 97 }
+  driver.run(site, { START, world(database(own), database { runs = false }), of_pair(), true, true },
+    { tick = function() own.applied = own.applied + 1 end })
+  t.equal({ own.applied, own.role }, { 100, "RW" })
 end)
 
 test("both sides on the host: the read-only one first, which finds its partner when that comes", function(site)

@@ -8,14 +8,17 @@ local model = {}
 local NAME, VOLUME = "task_7_g0_ark-metadb_ark_", "/data/db:/u01/my3306/data"
 local FAILED = { exit_code = 1, stdout = "", stderr = "ERROR 2002" }
 
--- `written`: the end of its binary log; `applied`: how far it has applied that of its partner.
+-- `written`: the end of its binary log; `applied`: how far it has applied that of its partner. `received`: how far
+-- its relay log goes, if that is further.
 local function status(server, partner)
+  if server.applies then server.applied = math.max(server.applied, server.received or 0) end
   if server.replicates and partner.runs then server.applied = partner.written end
   local threads = server.replicates and "Yes" or "No"
-  return { Master_Host = "10.0.1." .. partner.number, Slave_SQL_Running = threads, Seconds_Behind_Master = 0,
+  return { Master_Host = "10.0.1." .. partner.number, Seconds_Behind_Master = 0,
+    Slave_SQL_Running = server.applies and "Yes" or threads,
     Slave_IO_Running = server.replicates and not partner.runs and "Connecting" or threads,
     Relay_Master_Log_File = "bin.1", Exec_Master_Log_Pos = server.applied, Master_Log_File = "bin.1",
-    Read_Master_Log_Pos = server.applied }
+    Read_Master_Log_Pos = math.max(server.applied, server.received or 0) }
 end
 
 local function answer(server, partner, words)
@@ -45,7 +48,9 @@ local function host_of(server, partner, violations)
   server.container = one
   function one.on_run(words)
     if words == "myadm start" and server.state ~= "broken" then server.runs, server.role = true, "RO" end
-    if words:find("START SLAVE") then server.replicates = true end
+    if words:find("START SLAVE") then
+      server.applies, server.replicates = true, server.replicates or not words:find("SQL_THREAD")
+    end
     if words:find("read_only = 0") then
       server.role = "RW"
       if partner.role == "RW" then violations[#violations + 1] = "two primaries" end

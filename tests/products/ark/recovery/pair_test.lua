@@ -32,6 +32,13 @@ test("a primary that does not start does not keep its replica from serving, if a
   t.equal({ seen.roles, seen.violations }, { "down RW", { "lost writes" } })
 end)
 
+test("a replica with a stopped applier applies its relay log before it is opened", function(site)
+  local options = { fails = "procedure.goal" }
+  options.questions = { { ROLE_OF_2, "writable", function() options.servers[2].received = 9 end } }
+  local seen = model.recover(site, { "broken", "RO" }, 1, options)
+  t.equal({ seen.roles, seen.violations }, { "down RW", {} })
+end)
+
 test("a partner that is back when the question is answered keeps the replica from being promoted", function(site)
   local options = { fails = "procedure.guard" }
   options.questions = { { ROLE_OF_1, "writable", function()
