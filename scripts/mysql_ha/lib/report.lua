@@ -6,21 +6,34 @@ local readers, settings = require "mysql_ha.lib.readers", require("mysql_ha.libr
 
 local report = {}
 
+---@class mysql_ha.ReadOptions  for a caller that has probed the servers, and has checks of its own
+---@field max_lag integer?  instead of the setting
+---@field without_ssh string[]?  servers whose hosts are not read
+---@field frozen { name: string, message: string }?  a server that has timed out, so that nothing waits for it again
+---@field skips_sessions boolean?  true: leave out blocked writers, `blockers` and `unlisted`
+
+--- The status of a group, as mysql_ha.status prints it with --json.
 ---@param group mysql_ha.Group
+---@param options mysql_ha.ReadOptions?
 ---@return table
-function report.read(group)
-  local survey = group:survey()
-  local facts = evidence.read(group, nil, survey)
-  local result, by_name, without_ssh = decision.decide(facts, settings), {}, {}
+function report.read(group, options)
+  options = options or {}
+  for _, name in ipairs(options.without_ssh or {}) do group:get(name).runner = nil end
+  local frozen = options.frozen
+  local survey = group:survey(frozen and frozen.name)
+  if frozen then survey.by_name[frozen.name].error = { code = "mysql.timeout", message = frozen.message } end
+  local facts, by_name, without_ssh = evidence.read(group, nil, survey), {}, {}
   for _, member in ipairs(facts.members) do
     by_name[member.name] = member
+    if options.skips_sessions then member.blocked = nil end
     without_ssh[#without_ssh + 1] = not group:get(member.name).runner and member.name or nil
   end
+  local result = decision.decide(facts, setmetatable({ max_lag = options.max_lag }, { __index = settings }))
   local servers = list.map(ops.each(survey.members, { parallel = 128 }, function(member)
     local status, own = member.status or {}, by_name[member.name]
     -- A server that cannot commit may keep its list of replicas locked.
     local is_fine = own.state == "up" and not (own.disk or own.stalled or member.error)
-    local unlisted = is_fine and readers.unlisted(group, survey, member)
+    local unlisted = is_fine and not options.skips_sessions and readers.unlisted(group, survey, member)
     return { name = member.name, reachable = member.reachable, error = member.error and member.error.message,
       state = own.state, disk = own.disk, version = member.version, writable = member.writable,
       source = own.replica and own.replica.source or member.source, io = status.io,
@@ -28,7 +41,7 @@ function report.read(group)
       errant = member.errant ~= "" and member.errant or nil, unlisted = unlisted and data.list(unlisted) or nil,
       has_errant = member.errant and member.errant ~= "", promotion = own.promotion, location = own.location,
       in_maintenance = own.in_maintenance,
-      blockers = data.list(member.writable and own.state == "up"
+      blockers = data.list(member.writable and own.state == "up" and not options.skips_sessions
         and ops.try(function() return writes.blockers(group:get(member.name)) end, { "mysql.*" }) or {}) }
   end), function(one) return one.value end)
   return { primary = result.primary, writable = data.list(survey.writable), healthy = #result.findings == 0,

@@ -1,6 +1,6 @@
 -- Finds the replication groups among the MySQL servers of a site. mysql_ha judges one primary with its replicas, and
 -- would advise a rejoin for a server that has nothing to do with them.
-local list = require "ops.list"
+local list, ops = require "ops.list", require "ops"
 
 ---@class triage.MysqlMember
 ---@field name string
@@ -86,20 +86,37 @@ function groups.of(members)
     local is_unlinked = #member.group == 1 and not member.channels[1]
     if is_unlinked and member.seen.values.read_only ~= "OFF" then join(linked[1][1], member) end
   end
-  return distinct(members)
+  -- In the order of the inventory, the advice needs no --servers.
+  return list.map(distinct(members), function(group)
+    return list.filter(members, function(member) return member.group == group end)
+  end)
 end
 
---- Whether mysql_ha supports a group: GTIDs, one channel for each replica, no ring, and no source outside of it.
+--- Whether the setting two_way of mysql_ha names two servers of a group.
+---@param group triage.MysqlMember[]
+---@return boolean
+local function has_declared_pair(group)
+  local declared = require("mysql_ha.library").settings.two_way
+  local sides = list.filter(group, function(member) return list.contains(declared, member.name) end)
+  if #sides ~= 2 then return false end
+  -- Older recordings and stubs lack the queries of mysql_ha for such a pair. They answer this one as unsupported.
+  local db = list.filter(group, function(member) return member.channels[1] end)[1].seen.db
+  local _, failure = ops.try(function() return db:query "SELECT 'two_way' /* opshost check */" end, { "mysql.*" })
+  return not failure or failure.code ~= "mysql.unsupported"
+end
+
+--- Whether mysql_ha supports a group: GTIDs, and one channel for each replica. A ring, or a source outside of the
+--- group, may be another topology, unless the site has declared a pair.
 ---@param group triage.MysqlMember[]
 ---@return boolean
 function groups.suits_mysql_ha(group)
-  local is_ring = true
+  local is_ring, has_other_source = true, false
   for _, member in ipairs(group) do
-    if member.channels[2] or member.channels[1] and not member.source then return false end
-    if (member.seen.values.gtid_mode or "ON") ~= "ON" then return false end
+    if member.channels[2] or (member.seen.values.gtid_mode or "ON") ~= "ON" then return false end
     is_ring = is_ring and member.channels[1] ~= nil
+    has_other_source = has_other_source or member.channels[1] ~= nil and not member.source
   end
-  return #group > 1 and not is_ring
+  return #group > 1 and (not is_ring and not has_other_source or has_declared_pair(group))
 end
 
 return groups

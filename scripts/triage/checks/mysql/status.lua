@@ -65,34 +65,29 @@ local function report_channels(member, report)
   end
 end
 
---- The facts and findings of mysql_ha for one group.
+--- The findings of mysql_ha.status for one group, and its servers by name.
 ---@param members triage.MysqlMember[]
 ---@return mysql_ha.Finding[]
----@return table<string, mysql_ha.Member>
+---@return table<string, table>
 local function ask_mysql_ha(members)
-  local own = require("mysql_ha.library").settings
-  local group = require("mysql_ha.lib.group").open(list.map(members, function(member) return member.name end))
-  local frozen
-  for _, member in ipairs(members) do
-    -- mysql_ha reads hosts as root, and would wait again for one that does not answer.
-    if not (member.host.reachable and member.host.is_root) then group:get(member.name).runner = nil end
-    if member.seen.failure and is_late(member.seen.failure) then frozen = member.name end
-  end
-  local survey = group:survey(frozen)
-  if frozen then
-    survey.by_name[frozen].error = { code = "mysql.timeout",
-      message = "no answer within " .. ops.duration_text(server.patience()) }
-  end
-  local facts, by_name = require("mysql_ha.lib.evidence").read(group, nil, survey), {}
   -- mysql.locks reports the blocked writers.
-  for _, member in ipairs(facts.members) do by_name[member.name], member.blocked = member, nil end
-  local limits = { lossless = own.lossless, keepalived = own.keepalived, max_lag = settings.mysql.lag }
-  return require("mysql_ha.lib.decision").decide(facts, limits).findings, by_name
+  local options, names, by_name = { max_lag = settings.mysql.lag, skips_sessions = true, without_ssh = {} }, {}, {}
+  for index, member in ipairs(members) do
+    names[index] = member.name
+    -- mysql_ha reads hosts as root, and would wait again for one that does not answer.
+    if not (member.host.reachable and member.host.is_root) then table.insert(options.without_ssh, member.name) end
+    if member.seen.failure and is_late(member.seen.failure) then
+      options.frozen = { name = member.name, message = "no answer within " .. ops.duration_text(server.patience()) }
+    end
+  end
+  local state = require("mysql_ha.lib.report").read(require("mysql_ha.lib.group").open(names), options)
+  for _, one in ipairs(state.servers) do by_name[one.name] = one end
+  return state.findings, by_name
 end
 
 ---@param finding mysql_ha.Finding
 ---@param member triage.MysqlMember?
----@param facts mysql_ha.Member?
+---@param facts table?  the server in the result of mysql_ha.status
 ---@param report triage.Report
 local function report_finding(finding, member, facts, report)
   local problem = advice.problem(finding, "mysql_ha.status")
@@ -101,7 +96,8 @@ local function report_finding(finding, member, facts, report)
     problem.stage = "symptom"
     for _, line in ipairs(lag_evidence(member)) do table.insert(problem.evidence, line) end
   end
-  if finding.is_warning then
+  -- A warning without a cure says what could not be read.
+  if finding.is_warning and not finding.command then
     report:not_seen(finding.text, finding.server)
     return
   end
