@@ -3,11 +3,15 @@
 -- that needs both servers.
 --   REPLICATION_PASSWORD=... opshost plan --inventory hosts mysql_switchover.lua --old db1 --new db2 --zk zk1,zk2,zk3
 --
--- The pair needs GTIDs and binary logs, and `nopreempt` in keepalived.conf. Applications must not have a privilege that
--- overrides read_only. Configure both servers to start read-only: this procedure does not edit my.cnf. It refuses
--- events, semi-sync and further replicas; `opshost help mysql_ha` has a switchover that moves them.
+-- The pair needs GTIDs and binary logs, and `nopreempt` in keepalived.conf. Configure both servers to start read-only:
+-- this procedure does not edit my.cnf. It refuses events, semi-sync and further replicas; `opshost help mysql_ha` has a
+-- switchover that moves them. The other checks are those of that library, so they use its settings, and a copy of this
+-- file gets their fixes. They refuse accounts and stored routines that could write in spite of read_only.
 local inventory, procedure, secret = require "ops.inventory", require "ops.procedure", require "ops.secret"
 local keepalived, mysql, ssh, zk = require "keepalived", require "mysql", require "ssh", require "zk"
+local assumptions, groups = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group"
+local readiness, sessions = require "mysql_ha.lib.checks.readiness", require "mysql_ha.lib.sessions"
+local transactions = require "mysql_ha.lib.transactions"
 local param = procedure.param
 
 ---@param db mysql.Database
@@ -22,13 +26,20 @@ local function replicates(db)
   return status.io == "running" and status.applier == "running", status.io_error or status.applier_error or status.io
 end
 
--- What this switch would leave behind on the old primary, or would wait for with writes stopped.
+--- Gives `to` every write of the read-only `from`. An open session could still commit an XA transaction there.
+---@param ctx ops.procedure.Context
+---@param from mysql_ha.Server
+---@param to mysql_ha.Server
+local function catch_up(ctx, from, to)
+  sessions.end_all(ctx, from, 10)
+  to.db:wait_caught_up(from.db)
+end
+
+-- What this switch would leave behind on the old primary.
 local OBSTACLES = [[
 SELECT CONCAT('the event ', EVENT_NAME) AS what FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'
 UNION SELECT CONCAT(COUNT(*), ' replicas') FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'
-  HAVING COUNT(*) > 1
-UNION SELECT CONCAT('a long write of the session ', trx_mysql_thread_id) FROM information_schema.INNODB_TRX
-  WHERE trx_rows_modified > 0 AND trx_started < CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM') - INTERVAL 5 SECOND]]
+  HAVING COUNT(*) > 1]]
 
 return procedure.define {
   summary = "Switch a MySQL pair and its virtual address to the replica", api = 1,
@@ -43,7 +54,9 @@ return procedure.define {
   uses = { mysql = "change", ssh = "change", zk = "change" },
   run = function(ctx, p)
     local password = secret.env("REPLICATION_PASSWORD")
-    local old, new = mysql.connect { host = p.old }, mysql.connect { host = p.new }
+    local group = groups.open { p.old, p.new }
+    local old_server, new_server = group:get(p.old), group:get(p.new)
+    local old, new = old_server.db, new_server.db
     local hosts = { [p.old] = ssh.connect { host = p.old }, [p.new] = ssh.connect { host = p.new } }
     local pair = keepalived.cluster(hosts, { as_user = "root" })
     local settings  -- of the replica's connection: TLS and retries
@@ -60,13 +73,24 @@ return procedure.define {
         for _, member in ipairs(seen.members) do
           if member.semi_sync and member.semi_sync.primary_enabled then return false, "it uses semi-sync" end
         end
-        return #seen.problems == 0 and seen.writable[1] == p.old, { writable = seen.writable, problems = seen.problems }
+        if #seen.problems > 0 or seen.writable[1] ~= p.old then
+          return false, { writable = seen.writable, problems = seen.problems }
+        end
+        -- A replica that is delayed, or receives nothing, may report no lag. Writes would wait for it.
+        local delay = new:replica_status().delay
+        if delay > 5 then return false, ("%s is delayed by %d s; set its MASTER_DELAY to 0"):format(p.new, delay) end
+        new:wait_caught_up(old, { timeout = "10s" })
+        return true
       end)
+      assumptions:require(ctx, group, { "switchover privileges", "persisted" })
       ctx:require("the primary has the address", function() return pair:find_holder() == p.old, pair:find_holder() end)
       settings = ctx:fact("replica settings", function() return new:replica_settings() end, { if_unrecorded = {} })
       ctx:require("nothing else needs the old primary", function()
         local obstacle = old:query(OBSTACLES)[1]
-        return not obstacle, obstacle and obstacle.what
+        if obstacle then return false, obstacle.what end
+        local problems, unchecked = readiness.problems(group, { old = p.old, new = p.new, replicas = { p.old } })
+        for _, seen in ipairs(unchecked) do ctx:log("Not checked: " .. seen) end
+        return #problems == 0, table.concat(problems, ". ")
       end)
       -- The switch erases the replica's working password, and a rollback needs this one too.
       ctx:require("the replication account can log in", function()
@@ -81,7 +105,11 @@ return procedure.define {
         undo = function() old:set_read_only(false) end,
       })
       ctx:guard("the old primary is read-only", function() return is_read_only(old) end, function()
-        ctx:step("catch up", { run = function() new:wait_caught_up(old) end })
+        ctx:step("catch up", {
+          repeatable = true,
+          run = function() catch_up(ctx, old_server, new_server) end,
+          undo = function() end,  -- clients reconnect by themselves
+        })
         ctx:step("detach the replica", {
           done = function() return new:replica_status() == nil end,
           run = function() new:reset_replica() end,
@@ -100,14 +128,20 @@ return procedure.define {
             pair:switch(p.old)
           end,
         })
-        ctx:step("allow writes", {
-          done = function() return not is_read_only(new) end,
-          run = function() new:set_read_only(false) end,
-          undo = function()
-            new:set_read_only(true)
-            old:wait_caught_up(new)
-          end,
-        })
+        -- An administrator can write in spite of read_only. A rollback then keeps that write.
+        ctx:guard("the new primary has every write", function()
+          local extra = ctx.planning and "" or transactions.extra(old_server, new_server)
+          return extra == "", "it lacks " .. (extra == "" and "none" or extra)
+        end, function()
+          ctx:step("allow writes", {
+            done = function() return not is_read_only(new) end,
+            run = function() new:set_read_only(false) end,
+            undo = function()
+              new:set_read_only(true)
+              catch_up(ctx, new_server, old_server)
+            end,
+          })
+        end)
       end)
     end)
   end,

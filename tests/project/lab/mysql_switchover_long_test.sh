@@ -46,6 +46,12 @@ roles() {
 switch=(--inventory hosts.ini "$OPSHOST_SOURCE/examples/procedures/mysql_switchover.lua" --old node1 --new node2
   --zk "$LAB_ZK_CONNECT")
 
+sql node1 "CREATE PROCEDURE shop.add_order(id INT) INSERT INTO shop.orders VALUES (id); GRANT EXECUTE ON shop.* TO writer"
+long run "${switch[@]}"
+holds "a routine that writes in spite of read_only is refused" grep -q "shop.add_order (as root@localhost)" "$TMPDIR/stderr"
+roles node1 node2
+sql node1 "ALTER PROCEDURE shop.add_order SQL SECURITY INVOKER"
+
 long plan --page --save plan.json "${switch[@]}"
 exits 10 "a plan"
 cp "$TMPDIR/stdout" page
@@ -63,6 +69,15 @@ roles node1 node2
 killed_after '"k":"intent".*move the address.*"stop"' run "${switch[@]}"
 long resume --rollback last
 exits 0 "rolled back from the middle"
+roles node1 node2
+# root can write to a read-only server.
+killed_after '"k":"intent".*move the address.*"start"' run "${switch[@]}"
+sql node1 "INSERT INTO shop.orders VALUES (0)"
+echo 0 >>acknowledged
+long resume last
+holds "a replica that lacks a write is not opened" grep -q "the new primary has every write" "$TMPDIR/stderr"
+long resume --rollback last
+exits 0 "rolled back with that write"
 roles node1 node2
 same "records with the password" 0 "$(records for-replicas)"
 finish
