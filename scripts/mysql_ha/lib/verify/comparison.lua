@@ -113,10 +113,11 @@ end
 ---@return fun(): string?
 local function chunks_of(primary, of, size)
   local after = "TRUE" ---@type string?
+  local last ---@type mysql_ha.Key?
   return function()
     local from = after
-    local row = from and of.key and chunk.query(primary, of, tables.boundary_query(of, from, size))[1]
-    local last = row and tables.key_of(of, row)
+    local row = from and of.key and chunk.query(primary, of, tables.boundary_query(of, from, size, last))[1]
+    last = row and tables.key_of(of, row)
     after = last and tables.condition(of, ">", last) or nil
     return last and ((from == "TRUE" and "" or from .. " AND ") .. tables.condition(of, "<=", last)) or from
   end
@@ -143,7 +144,7 @@ local function compare_table(primary, replicas, of, size, seen)
     end)
   end
   of.columns = tables.columns(primary, of)
-  of.key = tables.key(primary, of)
+  of.key, of.index = tables.key(primary, of)
   note(replicas, function(one) return compare_columns(one, of) end)
   for _, own in pairs(seen) do own.chunks = nil end
   local rows, open = 0, list.filter(replicas, function(one) return not seen[one].difference end)

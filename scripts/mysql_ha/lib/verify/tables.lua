@@ -19,6 +19,7 @@ local tables, quoted = {}, grants.quoted
 ---@field has_row_locks boolean
 ---@field columns mysql_ha.Column[]
 ---@field key mysql_ha.Column[]?  a unique key without NULL, whose values can be written as literals
+---@field index string?  the name of that key on the primary
 
 ---@alias mysql_ha.Key string[]  a literal for each column of the key
 
@@ -98,6 +99,7 @@ end
 ---@param server mysql_ha.Server
 ---@param of mysql_ha.Table  with its columns
 ---@return mysql_ha.Column[]?
+---@return string? index  its name
 function tables.key(server, of)
   local by_name, keys, order = {}, {}, {}
   for _, column in ipairs(of.columns) do by_name[column.name] = KIND[column.type] and column end
@@ -108,7 +110,8 @@ function tables.key(server, of)
       and row.Index_type == "BTREE" and row.Visible ~= "NO" and row.Ignored ~= "YES"
     if not is_usable then keys[name] = false elseif keys[name] then table.insert(keys[name], column) end
   end
-  return keys[list.filter(order, function(name) return keys[name] ~= false end)[1] or ""]
+  local index = list.filter(order, function(name) return keys[name] ~= false end)[1]
+  return keys[index or ""], index
 end
 
 --- A text that differs for different values, whatever the collation, the time zone or the display width.
@@ -168,10 +171,9 @@ local LARGEST_LISTED_ENUM = 1000
 local function comparison(column, operator, literal)
   local name, size = quoted(column.name), operator ~= "=" and column_types.enum_size(column.full_type)
   if not size or size > LARGEST_LISTED_ENUM then return ("%s %s %s"):format(name, operator, literal) end
-  -- 0 is the invalid value, which rows may have. No row has size + 1, but with a single possible member MariaDB sorts
-  -- all its rows.
+  -- 0 is the invalid value, which rows may have. With a number above `size`, MySQL would use no index.
   local own, numbers = tonumber(literal), {}
-  for number = operator == ">" and own + 1 or 0, operator == ">" and size + 1 or operator == "<" and own - 1 or own do
+  for number = operator == ">" and own + 1 or 0, operator == ">" and size or operator == "<" and own - 1 or own do
     numbers[#numbers + 1] = number
   end
   return numbers[1] and ("%s IN (%s)"):format(name, table.concat(numbers, ", ")) or "FALSE"
@@ -206,20 +208,30 @@ end
 ---@param of mysql_ha.Table
 ---@param columns string
 ---@param where string
+---@param index string?
 ---@return string
-local function select_from(of, columns, where)
-  return ("SELECT %s FROM %s.%s WHERE %s"):format(columns, quoted(of.database), quoted(of.name), where)
+local function select_from(of, columns, where, index)
+  return ("SELECT %s FROM %s.%s%s WHERE %s"):format(columns, quoted(of.database), quoted(of.name),
+    index and (" FORCE INDEX (%s)"):format(quoted(index)) or "", where)
 end
 
 --- Selects the key of the last one of `count` rows.
 ---@param of mysql_ha.Table
 ---@param where string
 ---@param count integer
+---@param after mysql_ha.Key?  the key after which `where` begins
 ---@return string
-function tables.boundary_query(of, where, count)
+function tables.boundary_query(of, where, count, after)
   -- With the table's name, ORDER BY does not take an alias for a column of the same name.
   local order = list.map(of.key, function(column) return quoted(of.name) .. "." .. quoted(column.name) end)
-  return ("%s ORDER BY %s LIMIT 1 OFFSET %d"):format(select_from(of, key_columns(of), where),
+  -- At its last member, a leading ENUM is constant. With it in ORDER BY, the server would sort all remaining rows.
+  for i = 1, after and #of.key - 1 or 0 do
+    if tostring(column_types.enum_size(of.key[i].full_type)) ~= after[i] then break end
+    table.remove(order, 1)
+  end
+  -- If the listed members have most of the rows, MySQL would scan the index from its start.
+  local index = column_types.enum_size(of.key[1].full_type) and of.index
+  return ("%s ORDER BY %s LIMIT 1 OFFSET %d"):format(select_from(of, key_columns(of), where, index),
     table.concat(order, ", "), count - 1)
 end
 
