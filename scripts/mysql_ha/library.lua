@@ -42,6 +42,9 @@ return library.define {
       most_saved = param.string { default = "2GiB", doc = "a repair is refused if its copies would be larger" },
       most_transactions = param.integer { default = 5, doc = "how many transactions one run repairs on a replica" },
     },
+    heal = {
+      max_uptime = param.duration { default = "15m", doc = "how long after its start a primary is still reopened" },
+    },
     times = {
       query = param.duration { default = "5s", doc = "after this time a silent server counts as unreachable" },
       statement = param.duration { default = "90s",

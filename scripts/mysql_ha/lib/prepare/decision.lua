@@ -99,7 +99,7 @@ local function of_read_only(draft)
   local booting = draft:where(options.starts_writable)
   draft.boots_read_only = closes and (not booting[1] or draft:agrees("read-only boot", "configure", ("These servers "
     .. "would start writable: %s. With read_only in their options, a primary that has restarted takes no writes until "
-    .. "somebody runs mysql_ha.repair. Configure that?"):format(listed(booting)),
+    .. "somebody runs mysql_ha.repair, or a timer runs mysql_ha.heal. Configure that?"):format(listed(booting)),
     ("servers would start writable (%s), so opshost does not restart replicas"):format(listed(booting))))
   for _, setup in ipairs(draft.boots_read_only and booting or {}) do
     if setup ~= draft.primary then draft:store(setup, options.for_boot(setup)) end

@@ -1,0 +1,114 @@
+-- opshost run mysql_ha.heal [--servers HOSTS]: for a timer. Allows writes on a primary that has restarted read-only.
+-- Exit code 0: a primary is writable. 5: none is, and that needs a person. 2 or 4: an error; the next call tries again.
+--
+-- It is no procedure, because an interrupted one would lock the servers until somebody resumes it. Each call decides
+-- from the servers alone, and each change can be repeated.
+local list, ops, procedure, zk = require "ops.list", require "ops", require "ops.procedure", require "zk"
+local clients, decision = require "mysql_ha.lib.clients", require "mysql_ha.lib.decision"
+local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
+local groups, replication = require "mysql_ha.lib.group", require "mysql_ha.lib.replication"
+local report, restarted = require "mysql_ha.lib.report", require "mysql_ha.internal.restarted"
+local settings = require("mysql_ha.library").settings
+
+local EXIT_FAILED, EXIT_REFUSED = 2, 5
+local REQUEST = { procedure = "repair" }
+
+local group = groups.of_arguments(ops.args)
+
+---@class mysql_ha.Healing  Without a field: a primary is writable.
+---@field refusal string?
+---@field repair mysql_ha.Repair?
+---@field members mysql_ha.Member[]?
+
+---@param reason string
+---@return mysql_ha.Healing
+local function refuse(reason)
+  return { refusal = ("%s. `%s` names the next command"):format(reason, group:command "status") }
+end
+
+--- Whether the server that the replicas follow is writable.
+---@param survey table
+---@return boolean
+local function is_serving(survey) return survey.root ~= nil and list.contains(survey.writable, survey.root) end
+
+--- The cheap checks come first: the evidence for a failover includes a scan of the binary log.
+---@return mysql_ha.Healing
+local function decide()
+  local survey = group:survey()
+  if is_serving(survey) then return {} end
+  if survey.writable[1] then
+    local result = decision.decide(evidence.read(group, REQUEST, survey), settings)
+    return { refusal = not result.primary and decision.sentence(result.findings[1]) or nil }
+  end
+  local run = procedure.unfinished(group.names)[1]
+  if run then
+    return { refusal = ("the run %s of %s holds the servers (%s). See `opshost show %s`"):format(run.run,
+      run.procedure, run.state, run.run) }
+  end
+  local silent = list.filter(survey.members, function(member) return not member.reachable end)[1]
+  if silent then return refuse(("%s does not answer: %s"):format(silent.name, silent.error.message)) end
+  if not survey.root then return refuse "the replicas do not show which server was the primary" end
+  local doubt = restarted.doubt(restarted.read(group:get(survey.root)))
+  if doubt then return refuse(("%s stays read-only: %s"):format(survey.root, doubt)) end
+
+  local facts = evidence.read(group, REQUEST, survey)
+  local result = decision.decide(facts, settings, REQUEST)
+  local repair = result.action
+  if not repair then return { refusal = decision.sentence(result.refusal) } end
+  local obstacle = repair.primary ~= survey.root and repair.primary .. " may have been the primary"
+    or restarted.obstacle(facts.members, repair)
+  if obstacle then return refuse(("%s stays read-only: %s"):format(survey.root, obstacle)) end
+  return { repair = repair, members = facts.members }
+end
+
+---@return mysql_ha.Healing
+local function heal()
+  local found = decide()
+  if not found.repair then return found end
+  local primary = group:get(found.repair.primary)
+  -- Semi-sync comes first, or the first commits would succeed without a copy on a replica.
+  if found.repair.semi_sync == "on" then
+    local names = list.map(restarted.acknowledgers(found.members, primary.name), function(one) return one.name end)
+    replication.acknowledge(groups.open { primary.name, unpack(names) }, primary, { source_enabled = "ON" })
+    -- That has waited for the replicas, and an operator may have begun meanwhile.
+    found = decide()
+    if not found.repair then return found end
+    if found.repair.primary ~= primary.name then return refuse(primary.name .. " is no longer the primary") end
+  end
+  print(("%s has restarted read-only, and has all transactions of its replicas. Allowing writes."):format(primary.name))
+  primary.db:set_read_only(false)
+  return found
+end
+
+--- Unlike a procedure, it does not wait for the lock: the holder is changing the roles.
+---@return mysql_ha.Healing
+local function heal_under_lock()
+  if not settings.zookeeper then return heal() end
+  local found, busy = ops.try(function()
+    return zk.connect { hosts = settings.zookeeper }:lock(settings.lock, { timeout = "2s" }, heal)
+  end, { "zk.lock_busy" })
+  return found or { refusal = "another run has the lock: " .. busy.message }
+end
+
+if is_serving(group:survey()) then return end
+local result = heal_under_lock()
+if result.refusal then
+  print("Not healed: " .. report.printable(result.refusal))
+  os.exit(EXIT_REFUSED)
+end
+if not result.repair then return end
+
+local primary = group:get(result.repair.primary)
+-- A switchover starts the scheduler only until the next restart.
+local idle = primary:value "@@GLOBAL.event_scheduler" == "OFF" and events.enabled(primary) or {}
+if idle[1] then
+  print(report.printable(("Only with event_scheduler = ON does %s run %s"):format(primary.name,
+    table.concat(idle, ", "))))
+end
+-- A check script of keepalived may have moved the address during the restart.
+local holder = settings.keepalived and clients.holder(group.servers)
+if holder and holder ~= primary.name then
+  print(("The keepalived address is on the replica %s, so its clients cannot write. Run `%s`"):format(holder,
+    group:command("switchover --to " .. holder)))
+  os.exit(EXIT_FAILED)
+end
