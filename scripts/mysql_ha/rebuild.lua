@@ -8,6 +8,7 @@ local methods, replication = require "mysql_ha.lib.seed.methods", require "mysql
 local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
 local events, xa = require "mysql_ha.lib.events", require "mysql_ha.lib.seed.xa"
 local donors, ring = require "mysql_ha.internal.donors", require "mysql_ha.lib.ring"
+local scheduler = require "mysql_ha.internal.scheduler"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
 ---@class mysql_ha.Rebuild
@@ -84,10 +85,13 @@ local function start_if_fenced(ctx, servers, p)
       require_dispensable(ctx, servers, p)
       return servers:survey().primary
     end)
-    fence.lift(ctx, target)
+    local suspension = scheduler.inspect(ctx, target)
+    fence.lift(ctx, target, function() scheduler.suspend(ctx, target, suspension) end)
+    scheduler.restore(ctx, target, suspension)
     -- Only a former primary knows which events were enabled.
     local ran = ctx:fact("events", function()
-      return { names = events.enabled(target), scheduler = target:value "@@GLOBAL.event_scheduler" }
+      return { names = events.enabled(target), scheduler = suspension and "ON"
+        or target:value "@@GLOBAL.event_scheduler" }
     end)
     events.move(ctx, servers:get(primary), ran.names, #ran.names > 0 and ran.scheduler == "ON")
   end)

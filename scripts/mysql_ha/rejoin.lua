@@ -9,6 +9,7 @@ local replication, semi_sync = require "mysql_ha.lib.replication", require "mysq
 local transactions, writes = require "mysql_ha.lib.transactions", require "mysql_ha.lib.writes"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local promotion, ring = require "mysql_ha.lib.promotion", require "mysql_ha.lib.ring"
+local scheduler = require "mysql_ha.internal.scheduler"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
 --- Reports a target that cannot replicate, after saving what only it has.
@@ -109,10 +110,12 @@ end
 ---@param channel table?
 ---@param directory string
 ---@param pair { is_closed: boolean }|false  the two are a two-way pair
-local function join(ctx, group, target, primary, channel, directory, pair)
+---@param is_suspended boolean  true: its options start the event scheduler, and this run has kept it off
+local function join(ctx, group, target, primary, channel, directory, pair, is_suspended)
   -- Only a former primary knows which events were enabled.
   local ran = ctx:fact("events", function()
-    return { names = events.enabled(target), scheduler = target:value "@@GLOBAL.event_scheduler" }
+    return { names = events.enabled(target), scheduler = is_suspended and "ON"
+      or target:value "@@GLOBAL.event_scheduler" }
   end)
   -- Writes stop before the comparison, or a later write on the target would be neither found nor saved.
   ctx:step("stop writes", { title = "stop writes and events", repeatable = true,
@@ -197,10 +200,13 @@ return procedure.define {
       local channel = ctx:fact("replica settings", function()
         return replication.usual_settings(group, failover and failover.facts.roles and failover.facts.roles.channel)
       end)
+      local suspension = scheduler.inspect(ctx, target)
       fence.lift(ctx, target, function()
         -- The primary would fetch whatever the target has, before the comparison.
         if pair and pair.is_closed then ctx:group("before the start", function() ring.cut(ctx, primary, target) end) end
+        scheduler.suspend(ctx, target, suspension)
       end)
+      scheduler.restore(ctx, target, suspension)
       assumptions:require(ctx, groups.open { primary.name, target.name }, { "supported", "identity" })
       ctx:require("the replication account works", function()
         return replication.can_log_in(primary, target, replication.settings(target) or channel)
@@ -211,7 +217,7 @@ return procedure.define {
         return false, promotion.way_out(group, "it is down or read-only")
       end, function()
         promotion.with_advice(ctx, group, function()
-          join(ctx, group, target, primary, channel, p.save_to, pair)
+          join(ctx, group, target, primary, channel, p.save_to, pair, suspension ~= false)
           promotion.finish_abandoned(ctx, group, primary)
         end)
       end)

@@ -3,6 +3,7 @@ local assumptions, findings = require "mysql_ha.lib.assumptions", require "mysql
 local group, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
 local list, param = require "ops.list", require("ops.procedure").param
 local evidence, memory_tables = require "mysql_ha.lib.evidence", require "mysql_ha.lib.checks.memory_tables"
+local scheduler = require "mysql_ha.internal.scheduler"
 
 local M = {}
 
@@ -101,7 +102,7 @@ function M.run(ctx, servers, p, names, primary, work, allow_older)
   local function visit(name, source)
     local server = servers:get(name)
     ctx:group(name, function()
-      work(server)
+      scheduler.around_restart(ctx, server, function() work(server) end)
       member.replicate(ctx, servers, server, source)
     end)
   end

@@ -3,7 +3,7 @@ local list, ops, merge = require "ops.list", require "ops", require("ops.table")
 local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
 local option_files, options = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.prepare.options"
 local keepalived, settings = require "keepalived", require("mysql_ha.library").settings
-local times = settings.times
+local scheduler, times = require "mysql_ha.internal.scheduler", settings.times
 
 local restarts = {}
 
@@ -116,11 +116,14 @@ local function restart(job, server, primary, wanted, removes_filters)
       end)
     end }
   local files = job.setups[server.name].files --[[@as mysql_ha.Options]]
+  local suspension = not is_primary and scheduler.inspect(ctx, server, true)
+  scheduler.suspend(ctx, server, suspension)
   if next(wanted) or removes_filters and not files.obstacle and files.filtering[1] then
     ctx:handler("restart", step, function() job:store(server, wanted, removes_filters) end)
   else
     ctx:step("restart", step)
   end
+  scheduler.restore(ctx, server, suspension)
   ctx:require("it has the new options", function()
     if ctx.planning then return true, "only after the changes" end
     local seen, v = job.group:survey().by_name[server.name], server.db:variables("log_%")
