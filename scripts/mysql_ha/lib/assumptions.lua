@@ -11,6 +11,7 @@ local catch_up, sessions = require "mysql_ha.lib.catch_up", require "mysql_ha.li
 local option_files, shape = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.checks.shape"
 local drift, drift_evidence = require "mysql_ha.internal.drift", require "mysql_ha.internal.drift_evidence"
 local settings = require("mysql_ha.library").settings
+local login_failure = require "mysql_ha.internal.login_failure"
 
 ---@param group mysql_ha.Group
 ---@return mysql_ha.Server[]
@@ -118,8 +119,15 @@ local function account_advice(group)
     return "without a primary, create or correct the account on each replica, after `SET sql_log_bin = 0` and, on "
       .. "MySQL, with super_read_only = OFF for that time"
   end
-  return #up < #group.servers and "create or correct the account on the primary, with REPLICATION SLAVE"
-    or ("to create the account, run `%s`"):format(group:command "prepare")
+  if #up < #group.servers then return "create or correct the account on the primary, with REPLICATION SLAVE" end
+  -- `prepare` changes no password. MySQL Shell's ReplicaSet generates passwords, and shows them to nobody.
+  local is_used = list.filter(up, function(server)
+    return server.db:query("SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND "
+      .. "USER = ? /* opshost: health check */", { settings.replication.user })[1] ~= nil
+  end)[1]
+  return (is_used and login_failure(group, group:survey()) and "a replica uses this account, so correct its password "
+    .. "there. If that is unknown, name a new account there, and create it with `%s`"
+    or "to create the account, run `%s`"):format(group:command "prepare")
 end
 
 return doctor.declare("mysql_ha", {

@@ -4,10 +4,11 @@ local mysql, ops = require "mysql", require "ops"
 local bypass, clients = require "mysql_ha.lib.checks.bypass", require "mysql_ha.lib.clients"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local grants, library = require "mysql_ha.lib.checks.grants", require "mysql_ha.library"
-local login, memory_tables = require "mysql_ha.lib.login", require "mysql_ha.lib.checks.memory_tables"
+local login_failure = require "mysql_ha.internal.login_failure"
+local memory_tables = require "mysql_ha.lib.checks.memory_tables"
 local option_files, privileges = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.checks.privileges"
 local readers, readiness = require "mysql_ha.lib.readers", require "mysql_ha.lib.checks.readiness"
-local replication, shape = require "mysql_ha.lib.replication", require "mysql_ha.lib.checks.shape"
+local shape = require "mysql_ha.lib.checks.shape"
 local settings, timeouts = library.settings, require "mysql_ha.internal.timeouts"
 
 ---@class mysql_ha.Site
@@ -186,20 +187,6 @@ local function read_server(group, survey, member, request)
   setup.readers, setup.memory = facts.readers(group, survey, server.name), memory_tables.names(server)
   setup.preempting = settings.keepalived and member.has_keepalived and facts.preempting(server) or {}
   return setup
-end
-
---- Tries the password of the settings where a replica uses that account. New accounts get the same password.
----@param group mysql_ha.Group
----@param survey table
----@return string?
-local function login_failure(group, survey)
-  local seen = list.filter(survey.members, function(one)
-    return one.is_source_known and one.status.primary_user == settings.replication.user
-  end)[1]
-  if not seen then return nil end
-  local replica = group:get(seen.name)
-  local can, why = login.can_log_in(group:get(seen.source), replica, replication.settings(replica))
-  return not can and why or nil
 end
 
 ---@param site mysql_ha.Site

@@ -75,9 +75,9 @@ function refusals.of_site(site, settings)
   end
   -- New accounts would get the wrong password, and so would each replica at the next switchover.
   if site.login_failure then
-    return ("the replication account of the settings does not work: %s. Correct settings.mysql_ha.replication; if the "
-      .. "account admits only the servers and opshost has no ssh, set its check_login = false"):format(
-      site.login_failure)
+    return ("the replication account of the settings does not work: %s. Correct settings.mysql_ha.replication. If "
+      .. "the password is unknown, name a new account there, which this procedure creates. If the account admits only "
+      .. "the servers and opshost has no ssh, set check_login = false there"):format(site.login_failure)
   end
   return nil, result.primary
 end
