@@ -102,6 +102,7 @@ std::string advice_for(const Error& error, Runtime& runtime) {
   // If all items of a fan-out failed with the same error, its advice helps more.
   if (error.code() == "group.failed" && error.cause() != nullptr) return advice_for(*error.cause(), runtime);
   // The message already contains the advice.
+  if (error.message().find(kAdvisesAbandon) != std::string::npos) return {};
   if (error.code() == "script.undeclared" && error.message().find("; ") != std::string::npos) return {};
   for (auto advice : {advice_about_method(error.message(), runtime), advice_about_removed(error.message()),
                       advice_about_nil(error.message())}) {

@@ -340,6 +340,8 @@ std::string run_text(RunJournal& run, const Error& error) {
     return text + named + " has changed nothing; fix the cause, then run it again.\n" + commands;
   if (error.code() == "procedure.tolerated" && error.message().ends_with(kNeedsNewRun) && owed(history).empty())
     return text + named + " is not finished. End it with: opshost abandon " + run.folder().id + " --reason TEXT\n";
+  if (error.message().find(kAdvisesAbandon) != std::string::npos && owed(history).empty())
+    return text + named + " is not finished.\n";
   text += named + " is not finished. " + commands;
   if (const auto* plan = history.plan(); plan != nullptr && !history.rolling_back())
     text += "A resume must still match the plan " + text_field(*plan, "name") + "; --as-planned gives it a new one.\n";
