@@ -32,6 +32,8 @@ module.record("CopyBinaryLogsOptions", "How to copy binary logs", {
 })
 module.record("ReplayOptions", "How to replay transactions", {
   { "repeatable", "boolean", "true: the file is idempotent, so a resume may send it again", default = false },
+  { "plannable", "boolean", "true: with `via`, a plan continues after this call, because no argument has the name of "
+    .. "the temporary copy", default = false },
   { "ca", "string", "file with trusted certificates, on the `via` host; default is that of the connection" },
   { "timeout", "duration", "timeout of mysql", default = "1h" },
 })
@@ -47,6 +49,9 @@ local function run_client(db, call, options, hooks)
   local result
   if not via then
     result = client.run(db, call, options)
+  elseif options.plannable then
+    options.local_file = true
+    result = client.read_file(db, call, options)
   else
     local path = via:temp { type = hooks.before and "file" or "directory", as_user = user }
     call.before[1] = path
