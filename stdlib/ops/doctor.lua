@@ -163,15 +163,22 @@ return require("ops.procedure").define { summary = "Check the site", api = 2, us
   end }
 
 handle.method { "doctor",
-  params = { SITE },
+  params = { SITE, { "notes", "function?", "called as notes(site): returns lines to print below the rows. An error of"
+    .. " a binding becomes such a line" } },
   doc = "Print a row for each assumption and subject, and then the problems in full. Exit with 2 if there are any",
   example = DECLARED .. "assumptions:doctor()",
-  run = function(self, site)
+  run = function(self, site, notes)
     local rows, shown = check(self, site), {}
     for i, row in ipairs(rows) do
       shown[i] = { assumption = row.id, where = row.where, result = row.verdict, seen = row.seen }
     end
     ops.print(shown, { columns = { "assumption", "where", "result", "seen" } })
+    if notes then
+      local results, message = attempt(function() return notes(site) end)
+      for i, line in ipairs(results and results[1] or { "Not checked: " .. message }) do
+        native.write_text((i == 1 and "\n" or "") .. line:gsub("%c", " ") .. "\n")
+      end
+    end
     local problems = problems_in(rows)
     if #problems == 0 then
       return native.write_text("\nAll assumptions that can be checked without a change are confirmed.\n")

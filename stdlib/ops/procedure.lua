@@ -240,6 +240,16 @@ module.fn { "unfinished",
 for _, run in ipairs(require("ops.procedure").unfinished { "web1" }) do print(run.run, run.state) end]],
   run = function(hosts) return native.locking_runs(hosts) end,
 }
+module.record("LastOptions", "Which runs count", { { "target", "string", "only runs on this host" } })
+module.fn { "last",
+  params = { { "name", "string", "the procedure" }, { "options", "LastOptions?", "which runs count" } },
+  returns = "any", returns_doc = "{run, state, result, facts}, or nil",
+  doc = "Read the state of the latest run that sent a change, as ctx:last does, for a script that advises a command",
+  example = [[
+local stop = require("ops.procedure").last("ark.maintenance.stop", { target = "web1" })
+print(stop and stop.state or "never stopped")]],
+  run = function(name, options) return native.last_run(name, options.target) end,
+}
 
 -- The context -------------------------------------------------------------------------------------------------------
 
@@ -348,7 +358,6 @@ module.record("RollingOptions", "How to process hosts in batches", {
   { "serial", "any", "hosts in a batch: a number, or a percentage such as \"25%\"", default = 1 },
   { "max_fail", "integer", "number of hosts that may fail before the rest is stopped", default = 0 },
 })
-module.record("LastOptions", "Which runs count", { { "target", "string", "only runs on this host" } })
 
 local method, context = module.object("Context", "The first argument of a procedure's `run`: its methods record their"
   .. " results in the journal. The field `ctx.planning` is true in a plan")
